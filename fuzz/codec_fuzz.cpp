@@ -101,7 +101,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       check_configuration(bytes);
       break;
     default:
-      check_round_trip(bytes, deserialized<LeaderRecord>, serialized<LeaderRecord>);
+      check_round_trip(bytes, deserialized<LeaderRecord>,
+                       [](const LeaderRecord& record) { return serialized(record); });
       break;
   }
   return 0;

@@ -199,8 +199,9 @@ template <typename T>
   return v;
 }
 template <typename T>
-[[nodiscard]] std::string serialized(const T& v) {
+[[nodiscard]] std::string serialized(const T& v, size_t bytes_expected = 0) {
   std::string bytes;
+  bytes.reserve(bytes_expected);
   OutputArchive{Writer(bytes)}(v);
   return bytes;
 }

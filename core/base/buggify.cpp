@@ -16,7 +16,7 @@ static_assert(!kTurnNames.back().empty());
 
 }  // namespace
 
-thread_local Rarities* rarities = nullptr;
+constinit thread_local Rarities* rarities = nullptr;
 
 std::string_view rare_turn_name(RareTurn turn) { return kTurnNames[static_cast<size_t>(turn)]; }
 

@@ -46,7 +46,7 @@ class Rarities {
 };
 
 // Set for the simulated world that runs on this thread. Null: no rare events.
-extern thread_local Rarities* rarities;
+extern constinit thread_local Rarities* rarities;
 #define BUGGIFY(turn) \
   (::patronus::rarities != nullptr && ::patronus::rarities->comes(::patronus::RareTurn::turn))
 std::string_view rare_turn_name(RareTurn turn);

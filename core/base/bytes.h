@@ -2,6 +2,9 @@
 // reads everything and checks once, at the end.
 #pragma once
 
+#include <algorithm>
+#include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -9,6 +12,16 @@
 #include <string_view>
 
 namespace patronus {
+
+// The number in the next sizeof(T) bytes. Compilers make one instruction of this, but not of a loop of
+// shifts.
+template <typename T>
+T load_little_endian(const char* at) {
+  std::array<char, sizeof(T)> bytes{};
+  std::copy_n(at, sizeof(T), bytes.begin());
+  if constexpr (std::endian::native == std::endian::big) std::reverse(bytes.begin(), bytes.end());
+  return std::bit_cast<T>(bytes);
+}
 
 // Immutable bytes. Log, messages, disk writes and state share them without copying.
 class Blob {
@@ -144,12 +157,9 @@ class Reader {
       fail();
       return 0;
     }
-    uint64_t v = 0;
-    for (size_t i = 0; i < sizeof(T); ++i) {
-      v |= static_cast<uint64_t>(static_cast<unsigned char>(in_[at_ + i])) << (8 * i);
-    }
+    const T v = load_little_endian<T>(in_.data() + at_);
     at_ += sizeof(T);
-    return static_cast<T>(v);
+    return v;
   }
 
   std::string_view in_;

@@ -2,7 +2,8 @@
 
 #include <array>
 #include <cstddef>
-#include <cstring>
+
+#include "core/base/bytes.h"
 
 namespace patronus {
 namespace {
@@ -29,22 +30,13 @@ constexpr SliceTables make_tables() {
 
 constexpr SliceTables kTables = make_tables();
 
-uint32_t load32(const char* at) {
-  const auto byte = [at](int i) { return static_cast<uint32_t>(static_cast<unsigned char>(at[i])); };
-  return byte(0) | byte(1) << 8 | byte(2) << 16 | byte(3) << 24;
-}
-
 #if defined(__x86_64__)
 // x86 processors since 2008 have an instruction for this polynomial.
 __attribute__((target("sse4.2"))) uint32_t by_instruction(std::string_view bytes, uint32_t so_far) {
   uint64_t crc = ~so_far;
   const char* at = bytes.data();
   size_t left = bytes.size();
-  for (; left >= 8; at += 8, left -= 8) {
-    uint64_t word = 0;
-    std::memcpy(&word, at, 8);
-    crc = __builtin_ia32_crc32di(crc, word);
-  }
+  for (; left >= 8; at += 8, left -= 8) crc = __builtin_ia32_crc32di(crc, load_little_endian<uint64_t>(at));
   auto rest = static_cast<uint32_t>(crc);
   for (; left > 0; --left, ++at) rest = __builtin_ia32_crc32qi(rest, static_cast<unsigned char>(*at));
   return ~rest;
@@ -62,8 +54,8 @@ uint32_t crc32c_by_table(std::string_view bytes, uint32_t so_far) {
   const char* at = bytes.data();
   size_t left = bytes.size();
   while (left >= 8) {
-    const uint32_t low = load32(at) ^ crc;
-    const uint32_t high = load32(at + 4);
+    const uint32_t low = load_little_endian<uint32_t>(at) ^ crc;
+    const uint32_t high = load_little_endian<uint32_t>(at + 4);
     crc = kTables[7][low & 0xff] ^ kTables[6][(low >> 8) & 0xff] ^ kTables[5][(low >> 16) & 0xff] ^
           kTables[4][low >> 24] ^ kTables[3][high & 0xff] ^ kTables[2][(high >> 8) & 0xff] ^
           kTables[1][(high >> 16) & 0xff] ^ kTables[0][high >> 24];

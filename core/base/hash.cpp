@@ -3,6 +3,8 @@
 #include <bit>
 #include <cstddef>
 
+#include "core/base/bytes.h"
+
 namespace patronus {
 namespace {
 
@@ -11,12 +13,6 @@ constexpr uint64_t kPrime2 = 0xC2B2AE3D27D4EB4FULL;
 constexpr uint64_t kPrime3 = 0x165667B19E3779F9ULL;
 constexpr uint64_t kPrime4 = 0x85EBCA77C2B2AE63ULL;
 constexpr uint64_t kPrime5 = 0x27D4EB2F165667C5ULL;
-
-uint64_t load(const char* at, size_t bytes) {
-  uint64_t v = 0;
-  for (size_t i = 0; i < bytes; ++i) v |= static_cast<uint64_t>(static_cast<unsigned char>(at[i])) << (8 * i);
-  return v;
-}
 
 uint64_t round(uint64_t lane, uint64_t input) { return std::rotl(lane + input * kPrime2, 31) * kPrime1; }
 
@@ -32,7 +28,7 @@ uint64_t hash64(std::string_view bytes, uint64_t seed) {
     uint64_t lanes[4] = {seed + kPrime1 + kPrime2, seed + kPrime2, seed, seed - kPrime1};
     for (; left >= 32; left -= 32) {
       for (uint64_t& lane : lanes) {
-        lane = round(lane, load(at, 8));
+        lane = round(lane, load_little_endian<uint64_t>(at));
         at += 8;
       }
     }
@@ -42,15 +38,15 @@ uint64_t hash64(std::string_view bytes, uint64_t seed) {
   }
   hash += bytes.size();
   for (; left >= 8; left -= 8, at += 8) {
-    hash = std::rotl(hash ^ round(0, load(at, 8)), 27) * kPrime1 + kPrime4;
+    hash = std::rotl(hash ^ round(0, load_little_endian<uint64_t>(at)), 27) * kPrime1 + kPrime4;
   }
   if (left >= 4) {
-    hash = std::rotl(hash ^ (load(at, 4) * kPrime1), 23) * kPrime2 + kPrime3;
+    hash = std::rotl(hash ^ (load_little_endian<uint32_t>(at) * kPrime1), 23) * kPrime2 + kPrime3;
     at += 4;
     left -= 4;
   }
   for (; left > 0; --left, ++at) {
-    hash = std::rotl(hash ^ (load(at, 1) * kPrime5), 11) * kPrime1;
+    hash = std::rotl(hash ^ (load_little_endian<uint8_t>(at) * kPrime5), 11) * kPrime1;
   }
   hash = (hash ^ (hash >> 33)) * kPrime2;
   hash = (hash ^ (hash >> 29)) * kPrime3;

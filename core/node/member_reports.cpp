@@ -11,6 +11,7 @@ namespace {
 
 std::vector<MemberView> views_of_leader(const Raft& raft, const Leader& leader, Now now) {
   std::vector<MemberView> views;
+  views.reserve(raft.log().configuration().members.size());
   for (const Member& member : raft.log().configuration().members) {
     if (member.id == raft.self()) {
       views.push_back(
@@ -42,6 +43,7 @@ uint64_t lag_of(const Progress& progress, const Log& log) {
 
 Blob encode_views(const std::vector<MemberView>& views) {
   std::string bytes;
+  bytes.reserve(views.size() * sizeof(MemberView));
   OutputArchive{Writer(bytes)}(views, limits::kMembersMax, 0);
   return Blob(std::move(bytes));
 }

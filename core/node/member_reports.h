@@ -57,7 +57,9 @@ struct FollowerReport {
   }
   friend bool operator==(const FollowerReport&, const FollowerReport&) = default;
 };
-[[nodiscard]] inline Blob encode_report(const FollowerReport& report) { return Blob(serialized(report)); }
+[[nodiscard]] inline Blob encode_report(const FollowerReport& report) {
+  return Blob(serialized(report, sizeof(report)));
+}
 [[nodiscard]] inline std::optional<FollowerReport> decode_report(std::string_view bytes) {
   return deserialized<FollowerReport>(bytes);
 }

@@ -149,7 +149,9 @@ struct MemberName {
     ar.check(is_node_id(id));
     ar(incarnation);
   }
-  friend bool operator==(const MemberName&, const MemberName&) = default;
+  friend bool operator==(const MemberName& a, const MemberName& b) {
+    return a.incarnation == b.incarnation && a.id == b.id;
+  }
 };
 // The members of the sender's latest configuration, which has this index.
 struct MembersResponse {

@@ -16,7 +16,12 @@ void Reconfiguration::step(Now now, Effects& out) {
                      store_.applied() >= raft_.log().configuration_index() &&
                      store_.applied() >= std::get<Leader>(raft_.role()).first_index;
   if (!knows && !(MUTANT(kChangeBeforeOwnTerm) && raft_.may_change_configuration())) return;
-  if (members_are_those_wanted()) return;
+  const Versions versions{raft_.term(), raft_.log().configuration_index(), store_.members().version()};
+  if (settled_ == versions) return;
+  if (members_are_those_wanted()) {
+    settled_ = versions;
+    return;
+  }
   membership::Step step = membership::next_step(membership_view(now));
   if (auto* next = std::get_if<Configuration>(&step)) {
     if (raft_.change_configuration(now, *next, out))
@@ -26,7 +31,7 @@ void Reconfiguration::step(Now now, Effects& out) {
   }
 }
 
-// If this is true, there is no step to take, whichever nodes are healthy. A leader checks it at every event.
+// If this is true, there is no step to take, whichever nodes are healthy.
 bool Reconfiguration::members_are_those_wanted() const {
   const Configuration& configuration = raft_.log().configuration();
   return configuration.members.size() == store_.members().wanted().size() &&

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <tuple>
 
 #include "core/node/context.h"
 #include "core/node/membership.h"
@@ -25,6 +26,10 @@ class Reconfiguration : public Duty {
   std::optional<Outcome> obstacle_to_losing(Now now,
                                             const std::function<bool(const membership::View&)>& may) const;
 
+  // The term, the index of the configuration, and the version of the wanted members.
+  using Versions = std::tuple<Term, Index, uint64_t>;
+
+  std::optional<Versions> settled_;          // when the members last were those wanted
   std::map<NodeId, Instant> leaving_since_;  // when this node learnt that a node is leaving
 };
 

@@ -210,7 +210,7 @@ void Requests::ask_for_index(Now now, Effects& out) {
 void Requests::serve_reads(Now now, Effects& out) {
   while (std::optional<ClientRead> read = reads_.take_ready(store_.applied())) {
     ReadResult result = answer(read->query);
-    result.lease_ms = raft_.cluster_stamp(now).lease_ms;
+    result.lease_ms = raft_.lease_ms(now);
     const Freshness& freshness = raft_.freshness();
     if (read->consistency == Consistency::kStale && freshness.ever())
       result.staleness = now.mono - freshness.as_of();

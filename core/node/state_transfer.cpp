@@ -33,9 +33,10 @@ std::vector<NodeId> members_without_snapshot(const Raft& raft, Now now) {
   const auto* leader = std::get_if<Leader>(&raft.role());
   if (leader == nullptr) return members;
   for (const auto& [id, peer] : leader->peers) {
+    if (peer.progress.state() != ProgressState::kSnapshot) continue;
     const bool is_there =
         peer.contact.ever() && !raft.is_silent(now, id, peer) && !leader->departing.contains(id);
-    if (is_there && peer.progress.state() == ProgressState::kSnapshot) members.push_back(id);
+    if (is_there) members.push_back(id);
   }
   return members;
 }

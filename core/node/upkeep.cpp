@@ -27,12 +27,12 @@ std::optional<TouchSessionsOp> SessionKeeper::take_touches(Instant now) {
   return op;
 }
 
-bool SessionKeeper::expiry_is_due(const std::optional<NextExpiry>& next, const Stamp& stamp, Now now) {
+bool SessionKeeper::expiry_is_due(const std::optional<NextExpiry>& next, int64_t lease_ms, Now now) {
   if (!next || MUTANT(kExpireByNextWrite)) {
     next_expiry_ = Instant::never();
     return false;
   }
-  const int64_t wait_ms = next->lease_ms - stamp.lease_ms;
+  const int64_t wait_ms = next->lease_ms - lease_ms;
   if (wait_ms > 0) {
     next_expiry_ = now.mono + std::chrono::milliseconds(std::min<int64_t>(wait_ms, 3'600'000));
     return false;
@@ -59,17 +59,16 @@ Instant SessionKeeper::deadline() const {
   return std::min(next_expiry_, touched_.empty() ? Instant::never() : next_touch_);
 }
 
-std::optional<DropStagedOp> StagingKeeper::take_drop(const Staging& staging, const Stamp& stamp,
-                                                     Instant now) {
+std::optional<DropStagedOp> StagingKeeper::take_drop(const Staging& staging, int64_t lease_ms, Instant now) {
   next_ = Instant::never();
   if (MUTANT(kKeepStagedRows)) return std::nullopt;
   const std::optional<Restoration>& last = staging.last();
   const bool is_under_way = last && last->stage == RestoreStage::kStaging;
   if (!is_under_way && !staging.is_to_be_dropped()) return std::nullopt;
-  if (is_under_way && !staging.is_idle(stamp)) {
+  if (is_under_way && !staging.is_idle(lease_ms)) {
     constexpr int64_t kIdleMs =
         std::chrono::duration_cast<std::chrono::milliseconds>(limits::kRestoreIdle).count();
-    const int64_t wait_ms = last->stepped_lease_ms + kIdleMs - stamp.lease_ms;
+    const int64_t wait_ms = last->stepped_lease_ms + kIdleMs - lease_ms;
     next_ = now + std::chrono::milliseconds(std::clamp<int64_t>(wait_ms, 1, kIdleMs));
     return std::nullopt;
   }
@@ -102,13 +101,13 @@ void Upkeep::keep_sessions(Now now, Effects& out) {
     requests_.submit(now, AccountOp{std::move(*touches)}, limits::kExpiryRetry, out);
   // A leader that hasn't applied everything that is committed knows less than the log.
   if (!node_.knows_as_leader()) return sessions_.rest();
-  if (sessions_.expiry_is_due(store_.next_expiry(), raft_.cluster_stamp(now), now))
+  if (sessions_.expiry_is_due(store_.next_expiry(), raft_.lease_ms(now), now))
     requests_.submit(now, AccountOp{ExpireSessionsOp{}}, limits::kExpiryRetry, out);
 }
 
 void Upkeep::keep_staging(Now now, Effects& out) {
   if (!node_.knows_as_leader()) return staging_.rest();
-  std::optional<DropStagedOp> drop = staging_.take_drop(store_.staging(), raft_.cluster_stamp(now), now.mono);
+  std::optional<DropStagedOp> drop = staging_.take_drop(store_.staging(), raft_.lease_ms(now), now.mono);
   if (drop) requests_.submit(now, RestoreOp{std::move(*drop)}, limits::kExpiryRetry, out);
 }
 

@@ -25,7 +25,7 @@ class SessionKeeper {
   std::optional<TouchSessionsOp> take_touches(Instant now);
 
   // Leader only: true if an expiry must be proposed now. Call it at every step.
-  bool expiry_is_due(const std::optional<NextExpiry>& next, const Stamp& stamp, Now now);
+  bool expiry_is_due(const std::optional<NextExpiry>& next, int64_t lease_ms, Now now);
   // For a node that doesn't lead: it proposes no expiry.
   void rest() { next_expiry_ = Instant::never(); }
 
@@ -45,7 +45,7 @@ class SessionKeeper {
 class StagingKeeper {
  public:
   // The entry to propose now; nullopt if there is none. Call it at every step.
-  std::optional<DropStagedOp> take_drop(const Staging& staging, const Stamp& stamp, Instant now);
+  std::optional<DropStagedOp> take_drop(const Staging& staging, int64_t lease_ms, Instant now);
   // For a node that doesn't lead: it proposes nothing.
   void rest() { next_ = Instant::never(); }
 

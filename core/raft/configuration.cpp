@@ -17,14 +17,16 @@ const Member* Configuration::find(const NodeId& id) const {
   return at == members.end() ? nullptr : &*at;
 }
 
+// These two run several times for each message. They compare the number first, which is cheaper than the id.
 bool Configuration::is_voter(const NodeId& id, Incarnation incarnation) const {
-  const Member* member = find(id);
-  return member != nullptr && member->votes() && member->incarnation == incarnation;
+  return std::any_of(members.begin(), members.end(), [&](const Member& m) {
+    return m.incarnation == incarnation && m.id == id && m.votes();
+  });
 }
 
 bool Configuration::is_member(const NodeId& id, Incarnation incarnation) const {
-  const Member* member = find(id);
-  return member != nullptr && member->incarnation == incarnation;
+  return std::any_of(members.begin(), members.end(),
+                     [&](const Member& m) { return m.incarnation == incarnation && m.id == id; });
 }
 
 bool Configuration::has(Incarnation incarnation) const {

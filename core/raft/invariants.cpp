@@ -10,7 +10,13 @@ void Invariants::check(const Raft& raft) {
   check_now(raft);
   if (any_) check_successor(raft);
   any_ = true;
-  seen_ = {raft.hard_, raft.commit_, raft.applied_, raft.log_.last_index(), raft.is_leader()};
+  seen_.term = raft.hard_.term;
+  if (seen_.voted_for != raft.hard_.voted_for) seen_.voted_for = raft.hard_.voted_for;
+  seen_.cluster_id = raft.hard_.cluster_id;
+  seen_.commit = raft.commit_;
+  seen_.applied = raft.applied_;
+  seen_.last = raft.log_.last_index();
+  seen_.leader = raft.is_leader();
 }
 
 void Invariants::check_now(const Raft& raft) const {
@@ -39,9 +45,13 @@ void Invariants::check_now(const Raft& raft) const {
   }
   if (const auto* leader = std::get_if<Leader>(&raft.role_)) {
     PATRONUS_ASSERT(raft.hard_.voted_for == raft.self_, "a leader voted for itself");
+    // Both are in the order of their ids.
+    auto next = leader->peers.begin();
     for (const Member& member : raft.log_.configuration().members) {
-      PATRONUS_ASSERT(member.id == raft.self_ || leader->peers.contains(member.id),
-                      "a leader replicates to every member");
+      if (member.id == raft.self_) continue;
+      while (next != leader->peers.end() && next->first != member.id) ++next;
+      PATRONUS_ASSERT(next != leader->peers.end(), "a leader replicates to every member");
+      ++next;
     }
     PATRONUS_ASSERT(leader->first_index <= raft.log_.last_index(), "a leader begins its term with an entry");
     for (const auto& [id, peer] : leader->peers) {
@@ -54,20 +64,20 @@ void Invariants::check_now(const Raft& raft) const {
 }
 
 void Invariants::check_successor(const Raft& raft) const {
-  PATRONUS_ASSERT(raft.hard_.term >= seen_.hard.term, "terms never go back");
+  PATRONUS_ASSERT(raft.hard_.term >= seen_.term, "terms never go back");
   PATRONUS_ASSERT(raft.commit_ >= seen_.commit, "what was committed stays committed");
   PATRONUS_ASSERT(raft.applied_ >= seen_.applied, "what was applied stays applied");
-  PATRONUS_ASSERT(!seen_.hard.cluster_id || raft.hard_.cluster_id == seen_.hard.cluster_id,
+  PATRONUS_ASSERT(!seen_.cluster_id || raft.hard_.cluster_id == seen_.cluster_id,
                   "a node never changes its cluster");
-  if (raft.hard_.term == seen_.hard.term) {
-    PATRONUS_ASSERT(seen_.hard.voted_for.empty() || raft.hard_.voted_for == seen_.hard.voted_for ||
+  if (raft.hard_.term == seen_.term) {
+    PATRONUS_ASSERT(seen_.voted_for.empty() || raft.hard_.voted_for == seen_.voted_for ||
                         MUTANT(kVoteTwice) || MUTANT(kForgetVoteOnStepDown),
                     "a node votes once in a term");
     PATRONUS_ASSERT(!seen_.leader || !raft.is_leader() || raft.log_.last_index() >= seen_.last,
                     "a leader only appends");
-    PATRONUS_ASSERT(seen_.leader || !raft.is_leader() || seen_.hard.voted_for == raft.self_ ||
-                        seen_.hard.voted_for.empty(),
-                    "a node that voted for another one doesn't lead in that term");
+    PATRONUS_ASSERT(
+        seen_.leader || !raft.is_leader() || seen_.voted_for == raft.self_ || seen_.voted_for.empty(),
+        "a node that voted for another one doesn't lead in that term");
   }
 }
 

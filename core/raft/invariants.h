@@ -19,7 +19,9 @@ class Invariants {
   void check_successor(const Raft& raft) const;
 
   struct Seen {
-    HardState hard;
+    Term term;
+    NodeId voted_for;
+    ClusterId cluster_id;
     Index commit;
     Index applied;
     Index last;

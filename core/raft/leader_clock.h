@@ -38,9 +38,10 @@ class LeaderClock {
 
   // `last` is the log's last stamp. Neither clock goes back before it.
   Stamp stamp(Instant now, Stamp last, std::optional<int64_t> agreed_ms) const {
-    const int64_t lease_ms = std::chrono::duration_cast<std::chrono::milliseconds>(lease(now)).count();
-    return {std::clamp(lease_ms, last.lease_ms, limits::kStampMax),
-            std::clamp(wall_ms(now, agreed_ms), last.wall_ms, limits::kStampMax)};
+    return {lease_ms(now, last), std::clamp(wall_ms(now, agreed_ms), last.wall_ms, limits::kStampMax)};
+  }
+  int64_t lease_ms(Instant now, Stamp last) const {
+    return std::clamp(in_ms(lease(now)), last.lease_ms, limits::kStampMax);
   }
 
   // Sets wall time back to `to_ms`.

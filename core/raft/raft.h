@@ -229,6 +229,8 @@ class Raft {
   // The time stamp that an entry proposed now would get. A follower calculates it from what the leader last
   // reported and the time since.
   Stamp cluster_stamp(Now now) const;
+  // Its lease time alone, for which a leader needn't compare the voters' clocks.
+  int64_t lease_ms(Now now) const;
   // Leader only: how far the cluster's wall time is ahead of a majority's clocks; 0 if no majority agrees.
   int64_t wall_ahead_ms(Now now) const;
   const RaftCounters& counters() const { return counters_; }

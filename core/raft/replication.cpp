@@ -44,6 +44,12 @@ Stamp Raft::cluster_stamp(Now now) const {
   return clock_.estimate(now.mono, log_.last_stamp());
 }
 
+int64_t Raft::lease_ms(Now now) const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  return leader != nullptr ? leader->clock.lease_ms(now.mono, log_.last_stamp())
+                           : cluster_stamp(now).lease_ms;
+}
+
 Proposed Raft::propose(Now now, EntryKind kind, Blob payload, RaftOutput& out, bool corrects_time) {
   if (!is_leader()) return Proposed::kNotLeader;
   const size_t bytes = Entry::kHeaderBytes + payload.size();

@@ -8,6 +8,7 @@
 #include "io/base/time_text.h"
 #include "io/json/json.h"
 #include "io/json/members.h"
+#include "io/json/validator.h"
 
 namespace patronus::api {
 namespace {
@@ -80,15 +81,15 @@ std::string node_report(const OwnHealth& health) {
 
 void NodeReports::heard(const NodeId& from, const std::string& report, Instant now) {
   std::erase_if(heard_, [&](const auto& one) { return now - one.second.at > limits::kNodeReportValid; });
-  picojson::value value = parsed(report);
-  if (value.is<picojson::object>()) heard_[from] = {std::move(value), now};
+  if (report.starts_with('{') && !json::validate(report, {.bytes_max = report.size()}))
+    heard_[from] = {report, now};
 }
 
 std::map<NodeId, picojson::value> NodeReports::valid(const NodeId& self, const std::string& own,
                                                      Instant now) const {
   std::map<NodeId, picojson::value> reports;
   for (const auto& [id, heard] : heard_) {
-    if (now - heard.at <= limits::kNodeReportValid) reports.emplace(id, heard.report);
+    if (now - heard.at <= limits::kNodeReportValid) reports.emplace(id, parsed(heard.report));
   }
   reports[self] = parsed(own);
   return reports;

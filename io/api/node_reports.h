@@ -48,7 +48,7 @@ class NodeReports {
 
  private:
   struct Heard {
-    picojson::value report;
+    std::string report;  // as text, since most reports are never asked for
     Instant at;
   };
   std::map<NodeId, Heard> heard_;

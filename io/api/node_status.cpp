@@ -57,6 +57,7 @@ ComponentView clock_component(const NodeContext& node, Now now) {
 
 void fill_nodes(const NodeContext& node, Now now, Status& status) {
   const std::vector<MemberView> members = member_views(node.raft, now);
+  status.nodes.reserve(node.raft.log().configuration().members.size());
   for (const Member& member : node.raft.log().configuration().members) {
     NodeView view{member.id,
                   member.api_address,
@@ -116,16 +117,16 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
 // What the cluster can still lose, by the number of voters that can take an entry now.
 void fill_outlook(const Configuration& configuration, Status& status) {
   if (configuration.empty()) return;
-  const auto view_of = [&](const NodeId& id) -> const NodeView& {
-    return *std::find_if(status.nodes.begin(), status.nodes.end(),
-                         [&](const NodeView& view) { return view.id == id; });
+  // The nodes begin with the members, in their order.
+  const auto view_of = [&](const Member& member) -> const NodeView& {
+    return status.nodes.at(static_cast<size_t>(&member - configuration.members.data()));
   };
   const auto is_heard = [&](const Member& member) {
-    const NodeView& view = view_of(member.id);
+    const NodeView& view = view_of(member);
     return view.healthy && view.role != "nonmember";
   };
   const auto takes_entries = [&](const Member& member) {
-    const NodeView& view = view_of(member.id);
+    const NodeView& view = view_of(member);
     // A node that is far behind may never catch up: it may lack the space for the state that it needs
     // (simulator, seed 598).
     return is_heard(member) && view.room > LogSpace::kNone && view.lag_entries <= limits::kReadyLagEntriesMax;
@@ -138,7 +139,9 @@ void fill_outlook(const Configuration& configuration, Status& status) {
   status.failure_tolerance = MUTANT(kCountFullDisks) ? quorum::spare(configuration, is_heard)
                                                      : quorum::spare(configuration, takes_entries);
   for (NodeView& node : status.nodes) {
-    const auto is_left = [&](const Member& member) { return member.id != node.id && takes_entries(member); };
+    const auto is_left = [&](const Member& member) {
+      return &view_of(member) != &node && takes_entries(member);
+    };
     node.if_lost = !quorum::has_majority(configuration, is_left) ? IfLost::kStops
                    : quorum::spare(configuration, is_left) == 0  ? IfLost::kNoSpare
                                                                  : IfLost::kContinues;
@@ -159,7 +162,8 @@ std::string_view if_lost_name(IfLost outcome) {
 
 std::vector<ComponentView> components_of(const Node& node, Now now) {
   const Raft& raft = node.raft();
-  std::vector<ComponentView> views = node.health().view(now);
+  constexpr size_t kAddedHere = 5;
+  std::vector<ComponentView> views = node.health().view(now, kAddedHere);
   for (ComponentView& view : views) {
     // Clients that are connected are still served.
     if (view.name == "clients") view.tolerated = !view.ok;
@@ -170,18 +174,20 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   // An election must not empty the load balancer's pool, so this is longer than an election takes.
   const Duration patience = 2 * raft.election_timeout() + limits::kElectionWindowMax;
   const Duration silence = raft.is_leader() ? Duration{0} : now.mono - raft.last_leader_contact();
-  const std::string search = (node.bootstrap().search().empty() ? "" : "; " + node.bootstrap().search()) +
-                             node.departure().said_removed_by(now) + node.peer_filter().ignored(now);
+  const auto search = [&] {
+    return (node.bootstrap().search().empty() ? "" : "; " + node.bootstrap().search()) +
+           node.departure().said_removed_by(now) + node.peer_filter().ignored(now);
+  };
   ComponentView leader{"leader", true, "", WallTime{now.wall.unix_ms - in_ms(silence)}};
   if (!raft.hard_state().cluster_id) {
     leader.ok = false;
     leader.reason = node.bootstrap().waits_for(node.context().boot);
   } else if (!raft.had_leader_contact()) {
     leader.ok = false;
-    leader.reason = "no leader heard of since this node started" + search;
+    leader.reason = "no leader heard of since this node started" + search();
   } else if (silence > patience) {
     leader.ok = false;
-    leader.reason = "no leader heard of for " + std::to_string(in_ms(silence)) + " ms" + search;
+    leader.reason = "no leader heard of for " + std::to_string(in_ms(silence)) + " ms" + search();
   } else if (!node.vouches(now)) {
     leader.ok = false;
     leader.reason = "has not heard recently how far the cluster is";

@@ -116,8 +116,9 @@ std::vector<Endpoint> make_endpoints() {
 }
 
 bool leads_to(const Endpoint& endpoint, const http::Request& request) {
+  // From the end, since most paths begin alike.
   return endpoint.segments.size() == request.segments.size() &&
-         std::equal(endpoint.segments.begin(), endpoint.segments.end(), request.segments.begin(),
+         std::equal(endpoint.segments.rbegin(), endpoint.segments.rend(), request.segments.rbegin(),
                     [](std::string_view wanted, const std::string& segment) {
                       return segment == wanted || wanted.starts_with('{');
                     });

@@ -87,7 +87,7 @@ std::optional<Problem> RestoreHandler::obstacle(Now now) const {
   }
   const Staging& staging = node_.store().staging();
   const std::optional<Restoration>& last = staging.last();
-  if (!last || last->stage != RestoreStage::kStaging || staging.is_idle(node_.cluster_stamp(now)))
+  if (!last || last->stage != RestoreStage::kStaging || staging.is_idle(node_.raft().lease_ms(now)))
     return std::nullopt;
   return Problem::conflict("restore_under_way",
                            "another restore, of snapshot " + name_of(last->begun) + ", is under way since " +

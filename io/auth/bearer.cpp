@@ -8,10 +8,10 @@
 namespace patronus::auth {
 namespace {
 
-bool is_token68_char(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || http::is_digit(c) ||
-         std::string_view("-._~+/").find(c) != std::string_view::npos;
-}
+// A table, since tokens are long and their characters can't be predicted.
+constexpr std::array<bool, 256> kToken68Chars = http::alphanumerics_and("-._~+/");
+
+bool is_token68_char(char c) { return kToken68Chars[static_cast<uint8_t>(c)]; }
 
 // The b64token of RFC 6750 section 2.1: at least one such character, then any number of "=".
 bool is_token68(std::string_view text) {

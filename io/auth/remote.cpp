@@ -84,8 +84,8 @@ std::optional<IpAddress> told(std::span<const std::string_view> forwarded_for,
 }
 
 Client make_client(const IpAddress& address) {
-  if (address.is_v4()) return {address.text(), address.text()};
-  return {address.text(), masked(address, kCustomerBits).text() + "/64"};
+  const std::string text = address.text();
+  return {text, address.is_v4() ? text : masked(address, kCustomerBits).text() + "/64"};
 }
 
 }  // namespace

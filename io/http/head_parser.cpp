@@ -95,6 +95,8 @@ Refusal refusal_of(const llhttp_t& parser) {
 
 std::optional<Refusal> parse_head(std::string_view head, Request& request) {
   static const llhttp_settings_t kSettings = make_settings();
+  constexpr size_t kHeadersExpected = 8;
+  request.headers.reserve(kHeadersExpected);
   Reading reading{request};
   llhttp_t parser;
   llhttp_init(&parser, HTTP_REQUEST, &kSettings);

@@ -10,16 +10,7 @@
 namespace patronus::http {
 namespace {
 
-constexpr std::array<bool, 256> table_of(std::string_view extra) {
-  std::array<bool, 256> table{};
-  for (int c = '0'; c <= '9'; ++c) table[static_cast<size_t>(c)] = true;
-  for (int c = 'a'; c <= 'z'; ++c) table[static_cast<size_t>(c)] = true;
-  for (int c = 'A'; c <= 'Z'; ++c) table[static_cast<size_t>(c)] = true;
-  for (const char c : extra) table[static_cast<uint8_t>(c)] = true;
-  return table;
-}
-
-constexpr std::array<bool, 256> kTokenChars = table_of("!#$%&'*+-.^_`|~");
+constexpr std::array<bool, 256> kTokenChars = alphanumerics_and("!#$%&'*+-.^_`|~");
 
 // RFC 9110 section 5.6.4: characters allowed in a quoted string without an escape.
 bool is_quoted_char(char c) {
@@ -72,12 +63,13 @@ std::optional<Refusal> check_field_line(std::string_view line, bool is_first) {
     return bad_request("white space between a header's name and its colon");
   }
   if (!is_token(name)) return bad_request("an invalid character in a header's name");
+  // Without an early exit, the compiler checks many bytes at once.
+  uint8_t is_invalid = 0;
   for (const char c : line.substr(colon + 1)) {
     const auto byte = static_cast<uint8_t>(c);
-    if ((byte < 0x20 && c != '\t') || byte == 0x7F) {
-      return bad_request("an invalid character in the value of header " + std::string(name));
-    }
+    is_invalid |= static_cast<uint8_t>((byte < 0x20 && c != '\t') || byte == 0x7F);
   }
+  if (is_invalid != 0) return bad_request("an invalid character in the value of header " + std::string(name));
   return std::nullopt;
 }
 

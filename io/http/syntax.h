@@ -1,6 +1,7 @@
 // Small grammars of RFC 9110 section 5, used in several checks.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,6 +10,16 @@
 #include "io/http/refusal.h"
 
 namespace patronus::http {
+
+// For each byte, whether it is an ASCII letter, a digit, or in `extra`.
+constexpr std::array<bool, 256> alphanumerics_and(std::string_view extra) {
+  std::array<bool, 256> table{};
+  for (int c = '0'; c <= '9'; ++c) table[static_cast<size_t>(c)] = true;
+  for (int c = 'a'; c <= 'z'; ++c) table[static_cast<size_t>(c)] = true;
+  for (int c = 'A'; c <= 'Z'; ++c) table[static_cast<size_t>(c)] = true;
+  for (const char c : extra) table[static_cast<uint8_t>(c)] = true;
+  return table;
+}
 
 // RFC 9110 section 5.6.2: the characters of a token.
 [[nodiscard]] bool is_token_char(char c);

@@ -177,7 +177,7 @@ void PeerLinks::received(ConnId conn, std::string_view bytes, Instant now) {
   if (failure.empty() && session.established() && slot == kAccepted && !at->second.visits)
     failure = rival_of(conn, at->second, now);
   if (session.established() && failure.empty()) {
-    const PeerIdentity from = session.peer();
+    const PeerIdentity& from = session.peer();
     if (slot == kAccepted) {
       retire_older(conn, from.id, now);
       if (!std::exchange(at->second.visits, true)) {
@@ -246,12 +246,12 @@ std::string PeerLinks::failure_of(ConnId conn, Stream& stream) const {
 
 // A node that connects again has abandoned its former stream, even if that end hasn't arrived here yet.
 void PeerLinks::retire_older(ConnId conn, const NodeId& peer, Instant now) {
-  const auto older = std::find_if(streams_.begin(), streams_.end(), [&](const auto& other) {
-    const auto& [other_conn, stream] = other;
-    return other_conn < conn && stream.slot == kAccepted && stream.session.established() &&
-           stream.session.peer().id == peer;
+  const auto end = streams_.lower_bound(conn);
+  const auto older = std::find_if(streams_.begin(), end, [&](const auto& other) {
+    const Stream& stream = other.second;
+    return stream.slot == kAccepted && stream.session.established() && stream.session.peer().id == peer;
   });
-  if (older != streams_.end()) drop(older->first, LinkEnd::kReset, now);
+  if (older != end) drop(older->first, LinkEnd::kReset, now);
 }
 
 // Returns false if the stream was dropped because the node is already linked.

@@ -193,7 +193,8 @@ class PeerLinks {
   std::map<NodeId, Caller> callers_;
   std::string namesake_;
   Instant namesake_at_;
-  bool proves_ = false;  // certificates identify the other end before any data is sent
+  bool has_output_ = false;  // something was queued since the last flush
+  bool proves_ = false;      // certificates identify the other end before any data is sent
 };
 
 }  // namespace patronus

@@ -102,7 +102,7 @@ std::string PeerLinks::rival_of(ConnId conn, const Stream& stream, Instant now) 
 }
 
 std::string PeerLinks::namesake(Instant now) const {
-  return !namesake_.empty() && now - namesake_at_ < 2 * limits::kNamesakeDelayMax ? namesake_ : "";
+  return !namesake_.empty() && now - namesake_at_ < 2 * limits::kNamesakeDelayMax ? namesake_ : std::string();
 }
 
 bool PeerLinks::lists_itself() const {
@@ -116,7 +116,7 @@ bool PeerLinks::lists_itself() const {
 std::string PeerLinks::listed_twice() const {
   const std::string* itself = nullptr;
   for (const auto& [index, slot] : slots_) {
-    if (slot.origin != Origin::kListed || !slot.peer.id.empty()) continue;
+    if (slot.origin != Origin::kListed || !slot.peer.id.empty() || slot.state == State::kOpen) continue;
     const std::string* other = nullptr;
     std::string who;
     if (slot.is_self) {

@@ -1,4 +1,6 @@
 // What is sent over the links.
+#include <utility>
+
 #include "core/base/buggify.h"
 #include "io/limits.h"
 #include "io/peer/links.h"
@@ -16,7 +18,9 @@ void PeerLinks::send(const NodeId& to, const Message& message) {
   const Slot* slot = open_slot(to);
   if (slot == nullptr) return;
   peer::Session& session = streams_.at(slot->conn).session;
-  if (session.established() && listener_.may_send_to(session.peer(), message)) session.send(message);
+  if (!session.established() || !listener_.may_send_to(session.peer(), message)) return;
+  session.send(message);
+  has_output_ = true;
 }
 
 bool PeerLinks::relay(const NodeId& to, std::string_view bytes) {
@@ -26,6 +30,7 @@ bool PeerLinks::relay(const NodeId& to, std::string_view bytes) {
   const size_t queued = ports_.backlog(slot->conn) + session.output_bytes();
   if (!session.established() || queued + bytes.size() > limits::kRelayBacklogMax) return false;
   session.relay(bytes);
+  has_output_ = true;
   return true;
 }
 
@@ -38,6 +43,7 @@ void PeerLinks::write_out(ConnId conn, Stream& stream) {
 }
 
 void PeerLinks::flush(Instant now) {
+  if (!std::exchange(has_output_, false)) return;
   std::vector<ConnId> clogged;
   for (const auto& [index, slot] : slots_) {
     if (slot.state != State::kOpen) continue;

@@ -287,24 +287,25 @@ void RaftClockTrials::ends_are_proposed_once() {
   for (size_t count = 12; count > 0; --count) {
     const int64_t wait = 1 + draw(5'000);
     const NextExpiry next{time.lease_ms + wait, count};
-    if (keeper.expiry_is_due(next, time, now) ||
+    if (keeper.expiry_is_due(next, time.lease_ms, now) ||
         keeper.deadline() != now.mono + std::chrono::milliseconds(wait))
       fail("a session should end in " + std::to_string(wait) + " ms, and its leader does not wait for that");
     pass_by(wait - 1);
-    if (keeper.expiry_is_due(next, time, now)) fail("a session ends too early");
+    if (keeper.expiry_is_due(next, time.lease_ms, now)) fail("a session ends too early");
     pass_by(1 + 20);  // a moment later, if another one ended shortly before
-    if (!keeper.expiry_is_due(next, time, now)) fail("a session's time is over, and nobody ends it");
+    if (!keeper.expiry_is_due(next, time.lease_ms, now)) fail("a session's time is over, and nobody ends it");
     pass_by(1'999);
-    if (keeper.expiry_is_due(next, time, now)) fail("the end of a session is proposed again and again");
+    if (keeper.expiry_is_due(next, time.lease_ms, now))
+      fail("the end of a session is proposed again and again");
     pass_by(1);
-    if (!keeper.expiry_is_due(next, time, now))
+    if (!keeper.expiry_is_due(next, time.lease_ms, now))
       fail("the end of a session was lost, and is not proposed again");
     if (tape_.chance(300)) {
       keeper.rest();
       if (keeper.deadline() != Instant::never()) fail("a node that does not lead waits for ends of sessions");
     }
   }
-  if (keeper.expiry_is_due(std::nullopt, time, now) || keeper.deadline() != Instant::never())
+  if (keeper.expiry_is_due(std::nullopt, time.lease_ms, now) || keeper.deadline() != Instant::never())
     fail("a leader waits for ends of sessions, and there are none");
 }
 

@@ -31,8 +31,9 @@ void Health::report(std::string_view name, bool ok, std::string_view text, Now n
   at->last_report_wall = now.wall;
 }
 
-std::vector<ComponentView> Health::view(Now now) const {
+std::vector<ComponentView> Health::view(Now now, size_t more) const {
   std::vector<ComponentView> views;
+  views.reserve(components_.size() + more);
   for (const Component& component : components_) {
     if (component.ok && component.is_silent(now)) {
       views.push_back({component.name, false, "has not reported in time", component.silent_since()});

@@ -30,8 +30,8 @@ class Health {
   void failed(std::string_view name, std::string_view reason, Now now) { report(name, false, reason, now); }
   void report(std::string_view name, bool ok, std::string_view text, Now now);
 
-  // All components as of now, in the order in which they were added.
-  std::vector<ComponentView> view(Now now) const;
+  // All components as of now, in the order in which they were added. The result has room for `more`.
+  std::vector<ComponentView> view(Now now, size_t more = 0) const;
 
  private:
   struct Component {

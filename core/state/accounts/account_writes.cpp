@@ -175,7 +175,7 @@ WriteResult Accounts::execute(const ExpireSessionsOp&, Index, const Stamp& stamp
        next = sessions_.first_end()) {
     const bool is_one_too_many = MUTANT(kExpireByProposer) && ended == 0;
     if (next->first > stamp.lease_ms && !is_one_too_many) break;
-    (void)sessions_.erase(next->second);
+    (void)sessions_.erase(std::string(next->second));
     ++ended;
   }
   return done({}, ended);

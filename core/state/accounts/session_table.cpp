@@ -83,9 +83,9 @@ size_t SessionTable::count_of_user(std::string_view user_id) const {
   return own == by_user_.end() ? 0 : own->second.size();
 }
 
-std::optional<std::pair<int64_t, std::string>> SessionTable::first_end() const {
+std::optional<std::pair<int64_t, std::string_view>> SessionTable::first_end() const {
   if (by_end_.empty()) return std::nullopt;
-  return std::pair(by_end_.begin()->lease_ms, std::string(by_end_.begin()->session->id()));
+  return std::pair(by_end_.begin()->lease_ms, by_end_.begin()->session->id());
 }
 
 void SessionTable::put(const Session& session) {

@@ -46,7 +46,7 @@ class SessionTable {
   // The users who have sessions.
   const auto& users() const { return by_user_; }
   // The session that expires first, and when by lease time. nullopt if there are no sessions.
-  std::optional<std::pair<int64_t, std::string>> first_end() const;
+  std::optional<std::pair<int64_t, std::string_view>> first_end() const;
 
   // Adds the session, or replaces the one with its id, which must belong to the same user.
   void put(const Session& session);

@@ -28,7 +28,7 @@ Outcome Staging::begin(const BeginRestoreOp& op, const std::string& by, Index at
   const bool is_staging = last() && last()->stage == RestoreStage::kStaging;
   if (last() && last()->begun.id == op.id) return is_staging ? Outcome::kOk : Outcome::kRestoreOver;
   if (is_staging) {
-    if (!is_idle(stamp)) return Outcome::kRestoreUnderWay;
+    if (!is_idle(stamp.lease_ms)) return Outcome::kRestoreUnderWay;
     abandon(stamp);
   }
   if (pieces_.size() > 0) {
@@ -87,7 +87,7 @@ Outcome Staging::drop(const DropStagedOp& op, const Stamp& stamp) {
   if (!last() || last()->begun.id != op.id) return Outcome::kNotFound;
   if (last()->stage == RestoreStage::kStaging) {
     // The node that proposed this may have known less than the log.
-    if (op.only_if_idle && !is_idle(stamp)) return Outcome::kRestoreUnderWay;
+    if (op.only_if_idle && !is_idle(stamp.lease_ms)) return Outcome::kRestoreUnderWay;
     abandon(stamp);
   }
   drop_some();
@@ -109,9 +109,9 @@ void Staging::drop_some() {
   last_.edit({}, [&](std::optional<Restoration>& last) { last->first_piece += count; });
 }
 
-bool Staging::is_idle(const Stamp& stamp) const {
+bool Staging::is_idle(int64_t lease_ms) const {
   return last() && last()->stage == RestoreStage::kStaging &&
-         stamp.lease_ms - last()->stepped_lease_ms >= in_ms(limits::kRestoreIdle);
+         lease_ms - last()->stepped_lease_ms >= in_ms(limits::kRestoreIdle);
 }
 
 bool Staging::load(OnlyRow, std::optional<Restoration> last, const Loading&) {

@@ -79,7 +79,7 @@ class Staging : public TableComponent<Staging> {
   size_t bytes() const { return pieces_.bytes(); }
 
   // True if the restore in progress had no step for limits::kRestoreIdle.
-  bool is_idle(const Stamp& stamp) const;
+  bool is_idle(int64_t lease_ms) const;
   // True if the restore is over, but some of its rows are left.
   bool is_to_be_dropped() const {
     return last() && last()->stage != RestoreStage::kStaging && pieces_.size() > 0;

@@ -178,14 +178,14 @@ void HttpServer::count_request(std::string_view path, http::Method method, int s
 void HttpServer::tell_failure(const Waiting& waiting, const http::Response& response, Now now) {
   const bool is_slow =
       waiting.write_began != Instant::never() && now.mono - waiting.write_began >= limits::kSlowWrite;
-  const std::string path(waiting.target.path());
+  const std::string_view path = waiting.target.path();
   if ((response.status < 500 && !is_slow) || path.starts_with("/health")) return;
   if (now.mono >= failures_.until) failures_ = {now.mono + std::chrono::seconds(1), 0};
   if (++failures_.told > limits::kFailuresToldPerSecond) return;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now.mono - waiting.began);
   const NodeId leader = listener_.leader_id();
   ports_.log({response.status < 500 ? NoticeKind::kSlow : NoticeKind::kFailed,
-              std::string(method_label(waiting.method)) + " " + path + " was answered " +
+              std::string(method_label(waiting.method)) + " " + std::string(path) + " was answered " +
                   std::to_string(response.status) + (response.problem.empty() ? "" : " ") +
                   std::string(response.problem) + " after " + std::to_string(took.count()) + " ms; " +
                   (leader.empty() ? std::string("no leader is known") : leader + " leads"),

@@ -140,14 +140,14 @@ TEST(SessionKeeper, AnExpiryIsProposedWhenItsTimeComesAndNotAtEveryStep) {
   EXPECT_EQ(world.open("s", "a"), Outcome::kOk);
   SessionKeeper keeper;
   const Now at{Instant{1'000'000'000}, WallTime{}};
-  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now, at));
+  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now.lease_ms, at));
   EXPECT_EQ(keeper.deadline(), at.mono + std::chrono::minutes(30));
   Stamp later = world.now;
   later.lease_ms += 30 * kMinute;
-  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), later, at));
-  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), later, at));
+  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), later.lease_ms, at));
+  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), later.lease_ms, at));
   const Now again{at.mono + limits::kExpiryRetry, WallTime{}};
-  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), later, again));
+  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), later.lease_ms, again));
 }
 
 TEST(SessionKeeper, ProposesAgainSoonIfOneEntryCantEndAll) {
@@ -160,13 +160,15 @@ TEST(SessionKeeper, ProposesAgainSoonIfOneEntryCantEndAll) {
   SessionKeeper keeper;
   const Now at{Instant{1'000'000'000}, WallTime{}};
   world.pass(600 * kMinute);
-  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now, at));
-  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now, at)) << "it is under way";
+  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now.lease_ms, at));
+  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now.lease_ms, at))
+      << "it is under way";
   EXPECT_EQ(world.apply(EndSessionsOp{"", "s", ""}).outcome, Outcome::kOk);  // as many as one entry may end
-  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now, at)) << "not an entry for each";
+  EXPECT_FALSE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now.lease_ms, at))
+      << "not an entry for each";
   const Now soon{keeper.deadline(), WallTime{}};
   EXPECT_LE(soon.mono - at.mono, std::chrono::milliseconds(50));
-  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now, soon));
+  EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now.lease_ms, soon));
 }
 
 }  // namespace

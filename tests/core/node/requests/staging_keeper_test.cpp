@@ -22,7 +22,7 @@ TEST(StagingKeeper, DropsIdleOrFinishedRestoresInPieces) {
   const auto apply = [&](RestoreOp op) { return staging.apply(op, "", Index{++index}, stamp); };
   StagingKeeper keeper;
   Instant now{1'000'000'000};
-  EXPECT_FALSE(keeper.take_drop(staging, stamp, now));
+  EXPECT_FALSE(keeper.take_drop(staging, stamp.lease_ms, now));
   EXPECT_EQ(keeper.deadline(), Instant::never());
   EXPECT_EQ(apply(BeginRestoreOp{"r", Index{1}, 1, LoneNode::kCluster, 1'000}).outcome, Outcome::kOk);
   for (uint64_t i = 1; i <= limits::kStagedPiecesDroppedPerApplyMax + 1; ++i) {
@@ -30,19 +30,19 @@ TEST(StagingKeeper, DropsIdleOrFinishedRestoresInPieces) {
     put_staged(row, {"a", std::to_string(1000 + i), "", ""});
     EXPECT_EQ(apply(StageRowsOp{"r", i, Blob(row)}).outcome, Outcome::kOk);
   }
-  EXPECT_FALSE(keeper.take_drop(staging, stamp, now));
+  EXPECT_FALSE(keeper.take_drop(staging, stamp.lease_ms, now));
   EXPECT_EQ(keeper.deadline(), now + limits::kRestoreIdle);
   stamp.lease_ms += kIdleMs;
-  const auto drop = keeper.take_drop(staging, stamp, now);
+  const auto drop = keeper.take_drop(staging, stamp.lease_ms, now);
   ASSERT_TRUE(drop);
   EXPECT_EQ(*drop, (DropStagedOp{"r", true}));
-  EXPECT_FALSE(keeper.take_drop(staging, stamp, now)) << "it is under way";
+  EXPECT_FALSE(keeper.take_drop(staging, stamp.lease_ms, now)) << "it is under way";
   now = now + limits::kExpiryRetry;
-  EXPECT_TRUE(keeper.take_drop(staging, stamp, now)) << "it was lost";
+  EXPECT_TRUE(keeper.take_drop(staging, stamp.lease_ms, now)) << "it was lost";
   EXPECT_EQ(apply(*drop).number, 1U);
-  EXPECT_TRUE(keeper.take_drop(staging, stamp, now)) << "the rest of it";
+  EXPECT_TRUE(keeper.take_drop(staging, stamp.lease_ms, now)) << "the rest of it";
   EXPECT_EQ(apply(*drop).number, 0U);
-  EXPECT_FALSE(keeper.take_drop(staging, stamp, now));
+  EXPECT_FALSE(keeper.take_drop(staging, stamp.lease_ms, now));
   EXPECT_EQ(keeper.deadline(), Instant::never());
 }
 
