@@ -38,11 +38,11 @@ void Checkers::after_step(const Host& host) {
   election_safety(host, seen);
   commits(host, seen);
   state_hash(host, seen);
-  seen.last = host.node().raft().log().last_index();
-  if (const Configuration& latest = host.node().raft().log().configuration(); !latest.empty()) {
-    Configuration& known = latest_[host.id()];
-    if (known != latest) known = latest;
-  }
+  const Log& log = host.node().raft().log();
+  seen.last = log.last_index();
+  const LogEnd place{log.term_at(log.configuration_index()).value_or(Term{}), log.configuration_index()};
+  if (std::exchange(seen.configuration, place) != place && !log.configuration().empty())
+    latest_[host.id()] = log.configuration();
 }
 
 std::vector<Configuration> Checkers::configurations_in_force() const {

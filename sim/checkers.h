@@ -67,19 +67,20 @@ class Checkers {
     uint64_t content = 0;
     Term in;  // the term in which it was committed, which may be later than its own
   };
-  struct Seen {
-    uint32_t boots = 0;
-    Index commit;
-    Index applied;
-    Term led;
-    Index last;  // of the log
-    Term voted;  // the last term in which it voted
-  };
   // How a log ends, in the order that decides elections.
   struct LogEnd {
     Term term;
     Index index;
     friend auto operator<=>(const LogEnd&, const LogEnd&) = default;
+  };
+  struct Seen {
+    uint32_t boots = 0;
+    Index commit;
+    Index applied;
+    Term led;
+    Index last;              // of the log
+    Term voted;              // the last term in which it voted
+    LogEnd configuration{};  // the entry of its latest one
   };
 
   void election_safety(const Host& host, Seen& seen);

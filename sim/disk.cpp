@@ -16,7 +16,7 @@ constexpr size_t kSectorBytes = 512;
 void Disk::put(uint64_t segment, uint64_t offset, std::string_view bytes) {
   std::string& content = content_.segments[segment];
   // A segment is filled with zeros after its written part; these aren't stored.
-  if (content.size() < offset + bytes.size()) content.resize(offset + bytes.size(), '\0');
+  if (content.size() < offset) content.resize(offset, '\0');
   content.replace(offset, bytes.size(), bytes);
 }
 

@@ -19,7 +19,15 @@ class Events {
  public:
   Instant now() const { return now_; }
   void at(Instant when, std::function<void()> what) {
-    heap_.push({std::max(when, now_), next_++, std::move(what)});
+    size_t place = actions_.size();
+    if (free_.empty()) {
+      actions_.push_back(std::move(what));
+    } else {
+      place = free_.back();
+      free_.pop_back();
+      actions_[place] = std::move(what);
+    }
+    heap_.push({std::max(when, now_), next_++, place});
   }
   void after(Duration wait, std::function<void()> what) { at(now_ + wait, std::move(what)); }
   bool empty() const { return heap_.empty(); }
@@ -30,9 +38,8 @@ class Events {
 
   // Runs the next event.
   void step() {
-    // top() is const to protect the heap's order. Moving `what` out is safe, since the order doesn't depend
-    // on it.
-    std::function<void()> what = std::move(const_cast<Item&>(heap_.top()).what);
+    const std::function<void()> what = std::exchange(actions_[heap_.top().place], nullptr);
+    free_.push_back(heap_.top().place);
     now_ = heap_.top().when;
     heap_.pop();
     ++count_;
@@ -51,7 +58,7 @@ class Events {
   struct Item {
     Instant when;
     uint64_t order;  // events at the same time run in the order in which they were added
-    std::function<void()> what;
+    size_t place;    // in actions_, so that the heap moves only numbers
     bool operator<(const Item& other) const {
       return when != other.when ? other.when < when : other.order < order;
     }
@@ -60,6 +67,8 @@ class Events {
   static constexpr uint64_t kPerSecondMax = 100'000;
 
   std::priority_queue<Item> heap_;
+  std::vector<std::function<void()>> actions_;
+  std::vector<size_t> free_;  // places in actions_
   Instant now_;
   uint64_t next_ = 0;
   uint64_t count_ = 0;

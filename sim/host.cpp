@@ -225,14 +225,8 @@ void Host::thaw() {
   for (std::function<void()>& what : std::exchange(while_frozen_, {})) what();
 }
 
-void Host::run(uint64_t process, std::function<void(Driver&)> what) {
-  if (process != process_ || !is_up()) return;
-  if (frozen_) {
-    while_frozen_.emplace_back([this, process, moved = std::move(what)] { run(process, moved); });
-    return;
-  }
-  what(*driver_);
-  after_step();
+void Host::run_after_thaw(uint64_t process, std::function<void(Driver&)> what) {
+  while_frozen_.emplace_back([this, process, moved = std::move(what)] { run(process, moved); });
 }
 
 void Host::upgrade_if_needed() {
@@ -300,9 +294,9 @@ void Host::dial(ConnId conn, const std::string& address, size_t attempt) {
 
 size_t Host::write(ConnId conn, std::string&& bytes) {
   if (network_.is_stuck(id_, conn)) return write_slowly(conn, bytes);
-  const size_t size = bytes.size();
-  network_.write(id_, conn, std::move(bytes));
-  return size;
+  // A copy, as a kernel makes one: the caller uses its buffer again.
+  network_.write(id_, conn, bytes);
+  return bytes.size();
 }
 
 // A stored password is just a fast hash here. The time that hashing takes is drawn from the tape.

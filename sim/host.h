@@ -303,7 +303,14 @@ class Host final : private Ports {
   uint64_t fresh_word();
   // Calls `what` if the process `process` still runs; then notifies the observer and schedules a flush. While
   // the process is frozen, the call waits.
-  void run(uint64_t process, std::function<void(Driver&)> what);
+  template <typename What>
+  void run(uint64_t process, What what) {
+    if (process != process_ || !is_up()) return;
+    if (frozen_) return run_after_thaw(process, std::move(what));
+    what(*driver_);
+    after_step();
+  }
+  void run_after_thaw(uint64_t process, std::function<void(Driver&)> what);
   void after_step();
   // Starts the next version if the one that runs can't decode the log, as the node asks its operator to do.
   void upgrade_if_needed();

@@ -11,11 +11,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kStallCheck = 50ms;       // how often blocked data is retransmitted
-constexpr Duration kStallLimit = 5s;         // after this time the sender's kernel gives up the stream
-constexpr Duration kSilentDeathNotice = 5s;  // after this time keep-alive detects a host without power
-constexpr size_t kWindow = 4'096;            // what a client that doesn't read takes in all the same
-constexpr size_t kQueuedPiece = 16'384;      // of a queue, sent at a time
+constexpr Duration kStallCheck = 50ms;   // how often blocked data is retransmitted
+constexpr Duration kStallLimit = 5s;     // after this time the sender's kernel gives up the stream
+constexpr size_t kWindow = 4'096;        // what a client that doesn't read takes in all the same
+constexpr size_t kQueuedPiece = 16'384;  // of a queue, sent at a time
 constexpr Duration kQueuedPieceTime = 1ms;
 constexpr size_t kNarrowPiece = 8'192;  // sent at a time through a narrow link
 
@@ -134,7 +133,7 @@ void Network::write(HostId host, ConnId conn, std::string bytes) {
 void Network::send_frames(StreamId id, int from, std::string_view bytes) {
   while (bytes.size() >= peer::kFrameHeaderBytes) {
     const size_t size = frame_size(bytes);
-    const std::string frame(bytes.substr(0, size));
+    std::string frame(bytes.substr(0, size));
     bytes.remove_prefix(std::min(size, bytes.size()));
     if (profile_.frame_loss && tape_.chance(40)) {
       ++frames_lost_;
@@ -148,7 +147,7 @@ void Network::send_frames(StreamId id, int from, std::string_view bytes) {
       ++frames_doubled_;
       send_chunk(id, from, frame, false);
     }
-    send_chunk(id, from, frame, !overtakes);
+    send_chunk(id, from, std::move(frame), !overtakes);
   }
 }
 
@@ -406,43 +405,6 @@ void Network::break_stream(StreamId id, LinkEnd how) {
 void Network::forget_if_done(StreamId id) {
   const auto at = streams_.find(id);
   if (at != streams_.end() && !at->second.ends[0].open && !at->second.ends[1].open) streams_.erase(at);
-}
-
-bool Network::is_calm_since(Instant since) const {
-  const bool frames = frame_faults_ && (profile_.frame_loss || profile_.duplication || profile_.reordering);
-  return cut_.empty() && slow_.empty() && !refusing_ && !frames && broke_one_ <= since;
-}
-
-bool Network::reset_one() {
-  std::vector<StreamId> candidates;
-  for (const auto& [id, stream] : streams_) {
-    if (stream.established && stream.ends[0].open && stream.ends[1].open) candidates.push_back(id);
-  }
-  if (candidates.empty()) return false;
-  broke_one_ = events_.now();
-  break_stream(candidates[tape_.choose(static_cast<uint32_t>(candidates.size()))], LinkEnd::kReset);
-  return true;
-}
-
-void Network::host_died(HostId host, bool told) {
-  std::vector<std::pair<StreamId, int>> mine;
-  for (const auto& [key, where] : by_conn_) {
-    if (key.first == host) mine.push_back(where);
-  }
-  for (const auto& [id, side] : mine) {
-    Stream* stream = find(id);
-    if (stream == nullptr) continue;
-    End& end = stream->ends[side];
-    end.open = false;
-    by_conn_.erase({end.host, end.conn});
-    const int other = 1 - side;
-    if (!stream->ends[other].open) {
-      forget_if_done(id);
-      continue;
-    }
-    const Duration wait = told ? latency(host, stream->ends[other].host) : kSilentDeathNotice;
-    events_.after(wait, [this, ended = id, other] { end_side(ended, other, LinkEnd::kReset); });
-  }
 }
 
 }  // namespace patronus::sim

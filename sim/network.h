@@ -4,12 +4,13 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "core/node/event.h"
@@ -115,14 +116,14 @@ class Network {
     ConnId conn = 0;
     bool open = false;
     bool paused = false;
-    Instant last_arrival;          // later data never arrives earlier
-    std::deque<std::string> held;  // arrived while reading was paused
+    Instant last_arrival;           // later data never arrives earlier
+    std::vector<std::string> held;  // arrived while reading was paused
     bool input_ended = false;
     std::string unsent;  // waits until the client at the other end reads
     size_t ahead = 0;    // bytes that this client was sent since it paused reading
     Sent on_sent;
     // Data that arrived while the link was cut, in order. An empty string is the end of the stream.
-    std::deque<std::pair<Instant, std::string>> stalled;
+    std::list<std::pair<Instant, std::string>> stalled;
   };
   struct Stream {
     End ends[2];  // the dialling end first
@@ -132,6 +133,10 @@ class Network {
     bool refused = false;  // nobody listens where it leads
   };
   using StreamId = uint64_t;
+  using Connection = std::pair<HostId, ConnId>;
+  struct ConnectionHash {
+    size_t operator()(const Connection& one) const noexcept { return one.second * 4'099 + one.first; }
+  };
 
   Duration latency(HostId from, HostId to);
   // How long so many bytes occupy the link.
@@ -159,8 +164,9 @@ class Network {
   Track& latency_;
   const Profile& profile_;
   Hosts& hosts_;
-  std::map<StreamId, Stream> streams_;
-  std::map<std::pair<HostId, ConnId>, std::pair<StreamId, int>> by_conn_;
+  // Hash tables, for speed. What is collected from them is sorted, so that their order changes no run.
+  std::unordered_map<StreamId, Stream> streams_;
+  std::unordered_map<Connection, std::pair<StreamId, int>, ConnectionHash> by_conn_;
   std::map<std::pair<HostId, HostId>, bool> cut_;
   std::map<std::pair<HostId, HostId>, Duration> slow_;
   std::map<std::pair<HostId, HostId>, uint64_t> narrow_;

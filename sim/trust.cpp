@@ -43,9 +43,8 @@ void World::wait_until_ready(const std::vector<Host*>& hosts) {
     std::string reasons;
     const auto is_ready = [&] {
       if (!host->is_up()) return false;
-      const Status status = status_of(*host);
-      reasons = status.draining ? "it drains" : "";
-      for (const ComponentView& one : status.components) {
+      reasons = host->node().is_draining() ? "it drains" : "";
+      for (const ComponentView& one : components_of(host->node(), host->clock())) {
         // The simulated database reports only its own loss.
         if (!one.allows_ready() && one.name != "database") reasons += one.name + ": " + one.reason + "; ";
       }
