@@ -79,41 +79,8 @@ int fail(const std::string& why) {
   std::_Exit(exit_code);
 }
 
-int run(int argc, char** argv) {
-  CLI::App app(
-      "patronusd: one node of a highly available dashboard.\n"
-      "Settings come from flags, then the environment (also PATRONUS_X_FILE), then --config, then defaults.",
-      "patronusd");
-  app.set_version_flag("--version", std::string("patronusd ") + PATRONUS_VERSION);
-  std::string config_file;
-  app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
-  std::map<std::string, std::string> flags;
-  add_flags(app, flags);
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) {
-      const int code = app.exit(error);
-      if (std::cout.flush().good()) return code;
-      std::fputs("patronusd: the output can't be written\n", stderr);
-      return EXIT_FAILURE;
-    }
-    std::fprintf(stderr, "patronusd: %s; see patronusd --help\n", error.what());
-    return kExitUsage;
-  }
-
-  uv::SettingSources sources;
-  for (const Setting& setting : settings()) {
-    const std::string name(setting.name);
-    if (app.count(setting.flag()) > 0) sources.flags.emplace(name, flags[name]);
-  }
-  sources.environment = environ;
-  sources.file = config_file;
-  uv::NodeSettings loaded = uv::read_node_settings(sources);
-  for (const std::string& error : loaded.errors) std::fprintf(stderr, "patronusd: %s\n", error.c_str());
-  // systemd starts the node again unless it has wrong settings.
-  if (!loaded.errors.empty()) return loaded.settings_are_valid ? kExitError : kExitUsage;
-
+// Opens the data and runs the node. `argv` is for starting the program again.
+int serve(uv::NodeSettings&& loaded, char** argv) {
   set_up_log(loaded.config.node_id, loaded.config.log_level);
   for (const std::string& warning : loaded.warnings) log_line(LogLevel::kWarn, "configuration", warning);
   uv::ServiceNotifier service;
@@ -169,6 +136,43 @@ int run(int argc, char** argv) {
   flush_log();
   execv("/proc/self/exe", argv);
   leave(fail(std::string("can't start itself again: ") + std::strerror(errno)));
+}
+
+int run(int argc, char** argv) {
+  CLI::App app(
+      "patronusd: one node of a highly available dashboard.\n"
+      "Settings come from flags, then the environment (also PATRONUS_X_FILE), then --config, then defaults.",
+      "patronusd");
+  app.set_version_flag("--version", std::string("patronusd ") + PATRONUS_VERSION);
+  std::string config_file;
+  app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
+  std::map<std::string, std::string> flags;
+  add_flags(app, flags);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() == 0) {
+      const int code = app.exit(error);
+      if (std::cout.flush().good()) return code;
+      std::fputs("patronusd: the output can't be written\n", stderr);
+      return EXIT_FAILURE;
+    }
+    std::fprintf(stderr, "patronusd: %s; see patronusd --help\n", error.what());
+    return kExitUsage;
+  }
+
+  uv::SettingSources sources;
+  for (const Setting& setting : settings()) {
+    const std::string name(setting.name);
+    if (app.count(setting.flag()) > 0) sources.flags.emplace(name, flags[name]);
+  }
+  sources.environment = environ;
+  sources.file = config_file;
+  uv::NodeSettings loaded = uv::read_node_settings(sources);
+  for (const std::string& error : loaded.errors) std::fprintf(stderr, "patronusd: %s\n", error.c_str());
+  // systemd starts the node again unless it has wrong settings.
+  if (!loaded.errors.empty()) return loaded.settings_are_valid ? kExitError : kExitUsage;
+  return serve(std::move(loaded), argv);
 }
 
 }  // namespace

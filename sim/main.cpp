@@ -149,24 +149,7 @@ bool parse_range(const std::string& text, Options& options) {
   return first && last && dots > 0 && dots + 2 < text.size() && options.seeds.first <= options.seeds.last;
 }
 
-int run(int argc, char** argv) {
-  CLI::App app(
-      "patronus-sim: the production node in a simulated world. A seed gives the same run every time.",
-      "patronus-sim");
-  Options options;
-  std::string range;
-  std::string mutant;
-  app.add_option("--seed", options.seeds.first, "run one seed");
-  app.add_option("--seeds", range, "run seeds A..B");
-  app.add_option("--jobs", options.seeds.jobs, "threads to run seeds on")->check(CLI::Range(1, 256));
-  app.add_option("--trace", options.trace_file, "write what happened to this file (one seed or tape)");
-  app.add_option("--html", options.html_file, "write a page that shows what happened (one seed or tape)");
-  CLI::Option* transcript =
-      app.add_option(
-             "--transcript", options.transcript_file,
-             "tell what happened in plain words, to this file or the standard output (one seed or tape)")
-          ->expected(0, 1);
-  app.add_option("--tape", options.tape_file, "run the decisions in this file instead of a seed");
+void add_run_options(CLI::App& app, Options& options) {
   app.add_option("--keep-tape", options.keep_tape, "write the run's decisions to this file");
   app.add_option("--keep-failures", options.seeds.keep_failures,
                  "write the tape of each seed that fails to this directory");
@@ -189,6 +172,27 @@ int run(int argc, char** argv) {
   app.add_flag("--states", options.shows_states,
                "of a range: print how often nodes entered each state of the protocol");
   app.add_flag("--stop-at-first", options.seeds.stop_at_first, "stop at the first violation");
+}
+
+int run(int argc, char** argv) {
+  CLI::App app(
+      "patronus-sim: the production node in a simulated world. A seed gives the same run every time.",
+      "patronus-sim");
+  Options options;
+  std::string range;
+  std::string mutant;
+  app.add_option("--seed", options.seeds.first, "run one seed");
+  app.add_option("--seeds", range, "run seeds A..B");
+  app.add_option("--jobs", options.seeds.jobs, "threads to run seeds on")->check(CLI::Range(1, 256));
+  app.add_option("--trace", options.trace_file, "write what happened to this file (one seed or tape)");
+  app.add_option("--html", options.html_file, "write a page that shows what happened (one seed or tape)");
+  CLI::Option* transcript =
+      app.add_option(
+             "--transcript", options.transcript_file,
+             "tell what happened in plain words, to this file or the standard output (one seed or tape)")
+          ->expected(0, 1);
+  app.add_option("--tape", options.tape_file, "run the decisions in this file instead of a seed");
+  add_run_options(app, options);
 #ifdef PATRONUS_MUTANTS
   app.add_option("--mutant", mutant, "take one protection out");
 #endif

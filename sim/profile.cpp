@@ -62,52 +62,7 @@ void stretch(Track& tape, Profile& p) {
   if (p.churn) p.churn_interval = tape.between(10s, 60s);
 }
 
-Profile draw_short(Track& tape) {
-  Profile p;
-  p.nodes = tape.chance(300) ? 5 : 3;
-  if (tape.chance(30)) p.nodes = 1;
-  p.clients = 2 + tape.choose(4);
-  p.keys = 1 + tape.choose(4);
-  p.users = 1 + tape.choose(2);
-  p.lockers = 3;
-  p.length = tape.between(3s, 10s);
-  p.election_timeout = tape.between(200ms, 1s);
-  p.heartbeat_interval = p.election_timeout / (5 + tape.choose(3));
-  p.latency_min = tape.between(20us, 500us);
-  p.latency_max = p.latency_min + tape.between(100us, 8ms);
-  p.sync_min = tape.between(50us, 1ms);
-  p.sync_max = p.sync_min + tape.between(100us, 12ms);
-  p.think_max = tape.pause(2ms, 300ms);
-  p.session_idle = std::chrono::hours(2);
-  p.segment_bytes = tape.chance(500) ? 256 * limits::kKiB : limits::kWalSegmentBytes;
-  draw_checkpoint(tape, p);
-  for (bool* family :
-       {&p.partitions, &p.one_way, &p.frame_loss, &p.duplication, &p.reordering, &p.slow_links, &p.resets,
-        &p.refused_redials, &p.crashes, &p.power_cuts, &p.wipes, &p.freezes, &p.drains, &p.chunks,
-        &p.clock_skew, &p.slow_disks, &p.full_disks, &p.versions, &p.operators}) {
-    *family = tape.chance(400);
-  }
-  if (tape.chance(400)) {
-    for (uint8_t& priority : p.leader_priorities) priority = static_cast<uint8_t>(10 * tape.choose(3));
-  }
-  p.trouble_interval = tape.between(100ms, 2s);
-  p.down_max = 2s;
-  // Half of the seeds have short timeouts and quickly repeated faults at the worst moments.
-  if (tape.chance(500)) {
-    p.election_timeout = tape.between(50ms, 250ms);
-    p.heartbeat_interval = p.election_timeout / (5 + tape.choose(3));
-    p.trouble_interval = p.election_timeout * (2 + tape.choose(4)) / 2;
-    p.down_max = p.election_timeout * (1 + tape.choose(4)) / 2;
-    p.strike_leaders = tape.chance(800);
-    p.strike_elections = tape.chance(500);
-    p.length = tape.between(2s, 7s);
-    p.sync_max = std::min<Duration>(p.sync_max, p.election_timeout / 20);
-    p.sync_min = std::min<Duration>(p.sync_min, p.sync_max / 2);
-    p.latency_max = std::min<Duration>(p.latency_max, p.election_timeout / 20);
-    p.latency_min = std::min<Duration>(p.latency_min, p.latency_max / 2);
-    if (tape.chance(300)) p.latency_max = p.election_timeout / 4;
-    p.think_max = tape.pause(1ms, 40ms);
-  }
+void draw_more_faults(Track& tape, Profile& p) {
   p.churn = tape.chance(500);
   if (p.churn) {
     p.extras = 1 + tape.choose(2);
@@ -139,6 +94,10 @@ Profile draw_short(Track& tape) {
   if (tape.chance(400)) {
     for (uint32_t& gap : p.rare_turns) gap = tape.chance(250) ? 2U << tape.choose(6) : 0;
   }
+}
+
+// What clients use, and what is tried once the faults are healed.
+void draw_features(Track& tape, Profile& p) {
   p.trusts_reports = tape.chance(300);
   p.few_responses = tape.chance(300) && !p.tables;
   if (p.few_responses) {
@@ -185,6 +144,56 @@ Profile draw_short(Track& tape) {
   // Production's threads write the files, and they don't know a world's low limits.
   p.files = tape.chance(100) && p.ceilings == Ceilings{} && p.segment_bytes <= 256 * limits::kKiB;
   if (p.files) p.ceilings[static_cast<size_t>(Ceiling::kSegmentBytes)] = p.segment_bytes;
+}
+
+Profile draw_short(Track& tape) {
+  Profile p;
+  p.nodes = tape.chance(300) ? 5 : 3;
+  if (tape.chance(30)) p.nodes = 1;
+  p.clients = 2 + tape.choose(4);
+  p.keys = 1 + tape.choose(4);
+  p.users = 1 + tape.choose(2);
+  p.lockers = 3;
+  p.length = tape.between(3s, 10s);
+  p.election_timeout = tape.between(200ms, 1s);
+  p.heartbeat_interval = p.election_timeout / (5 + tape.choose(3));
+  p.latency_min = tape.between(20us, 500us);
+  p.latency_max = p.latency_min + tape.between(100us, 8ms);
+  p.sync_min = tape.between(50us, 1ms);
+  p.sync_max = p.sync_min + tape.between(100us, 12ms);
+  p.think_max = tape.pause(2ms, 300ms);
+  p.session_idle = std::chrono::hours(2);
+  p.segment_bytes = tape.chance(500) ? 256 * limits::kKiB : limits::kWalSegmentBytes;
+  draw_checkpoint(tape, p);
+  for (bool* family :
+       {&p.partitions, &p.one_way, &p.frame_loss, &p.duplication, &p.reordering, &p.slow_links, &p.resets,
+        &p.refused_redials, &p.crashes, &p.power_cuts, &p.wipes, &p.freezes, &p.drains, &p.chunks,
+        &p.clock_skew, &p.slow_disks, &p.full_disks, &p.versions, &p.operators}) {
+    *family = tape.chance(400);
+  }
+  if (tape.chance(400)) {
+    for (uint8_t& priority : p.leader_priorities) priority = static_cast<uint8_t>(10 * tape.choose(3));
+  }
+  p.trouble_interval = tape.between(100ms, 2s);
+  p.down_max = 2s;
+  // Half of the seeds have short timeouts and quickly repeated faults at the worst moments.
+  if (tape.chance(500)) {
+    p.election_timeout = tape.between(50ms, 250ms);
+    p.heartbeat_interval = p.election_timeout / (5 + tape.choose(3));
+    p.trouble_interval = p.election_timeout * (2 + tape.choose(4)) / 2;
+    p.down_max = p.election_timeout * (1 + tape.choose(4)) / 2;
+    p.strike_leaders = tape.chance(800);
+    p.strike_elections = tape.chance(500);
+    p.length = tape.between(2s, 7s);
+    p.sync_max = std::min<Duration>(p.sync_max, p.election_timeout / 20);
+    p.sync_min = std::min<Duration>(p.sync_min, p.sync_max / 2);
+    p.latency_max = std::min<Duration>(p.latency_max, p.election_timeout / 20);
+    p.latency_min = std::min<Duration>(p.latency_min, p.latency_max / 2);
+    if (tape.chance(300)) p.latency_max = p.election_timeout / 4;
+    p.think_max = tape.pause(1ms, 40ms);
+  }
+  draw_more_faults(tape, p);
+  draw_features(tape, p);
   return p;
 }
 

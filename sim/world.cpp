@@ -271,6 +271,14 @@ void World::report(Outcome& outcome) const {
     outcome.sessions.refusals_after_end += counts.refusals_after_end;
   }
   outcome.states = states_;
+  report_counts(outcome);
+  outcome.trace = trace_.lines();
+  outcome.hosts = static_cast<uint32_t>(hosts_.size());
+  outcome.recording = trace_.recording();
+}
+
+// How often each fault happened, and each thing that clients did.
+void World::report_counts(Outcome& outcome) const {
   outcome.faults = faults_;
   if (impostor_.frames() > 0) outcome.faults["impostor frame"] = impostor_.frames();
   if (operator_.moved() > 0) outcome.faults["leadership moved"] = operator_.moved();
@@ -316,9 +324,6 @@ void World::report(Outcome& outcome) const {
   outcome.faults["frame lost"] = network_.frames_lost();
   outcome.faults["frame doubled"] = network_.frames_doubled();
   outcome.faults["frame overtaken"] = network_.frames_overtaken();
-  outcome.trace = trace_.lines();
-  outcome.hosts = static_cast<uint32_t>(hosts_.size());
-  outcome.recording = trace_.recording();
 }
 
 Outcome run_world(Tape tape, bool keep_trace, Onlooker onlooker, bool replays) {

@@ -102,6 +102,7 @@ class World final : private Network::Hosts {
   void on_ended(HostId host, ConnId conn, LinkEnd how) override;
   bool is_up(HostId host) const override { return host == kImpostorHost || hosts_[host]->is_up(); }
 
+  void report_counts(Outcome& outcome) const;
   void record(const Host& host);
   void record_down(const Host& host);
   void start_clients();

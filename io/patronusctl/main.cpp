@@ -80,29 +80,7 @@ int finish_output(int code) {
   return code == kOk ? kError : code;
 }
 
-int run(int argc, char** argv) {
-  std::vector<std::string> arguments(argv + 1, argv + argc);
-  // "help node drain" is "node drain --help".
-  if (!arguments.empty() && arguments.front() == "help") {
-    arguments.erase(arguments.begin());
-    arguments.emplace_back("--help");
-  }
-  // For the test of the documentation: says whether the rest is a valid command, and runs nothing.
-  const bool only_parses = !arguments.empty() && arguments.front() == "__parse";
-  if (only_parses) arguments.erase(arguments.begin());
-  CLI::App app(
-      "patronusctl: operates a Patronus cluster.\n"
-      "Exit codes: 0 ok, 1 error, 2 usage, 3 degraded, 4 no quorum,\n5 not allowed, 6 conflict.",
-      "patronusctl");
-  app.set_version_flag("--version", std::string("patronusctl ") + PATRONUS_VERSION);
-  app.require_subcommand(1);
-  app.fallthrough();
-  Format format = Format::kTable;
-  std::string output = "table";
-  app.add_option("-o,--output", output, "table or json")->capture_default_str();
-  std::function<int()> chosen;
-  Connection connection;
-  add_connection_options(app, connection);
+void add_commands(CLI::App& app, Connection& connection, Format& format, std::function<int()>& chosen) {
   add_cluster_commands(app, connection, chosen);
   add_doctor_command(app, connection, chosen);
   add_recover_command(app, connection, chosen);
@@ -127,6 +105,32 @@ int run(int argc, char** argv) {
   add_config_commands(app, format, chosen);
   add_bench_commands(app, format, chosen);
   add_completion_command(app, chosen);
+}
+
+int run(int argc, char** argv) {
+  std::vector<std::string> arguments(argv + 1, argv + argc);
+  // "help node drain" is "node drain --help".
+  if (!arguments.empty() && arguments.front() == "help") {
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
+  }
+  // For the test of the documentation: says whether the rest is a valid command, and runs nothing.
+  const bool only_parses = !arguments.empty() && arguments.front() == "__parse";
+  if (only_parses) arguments.erase(arguments.begin());
+  CLI::App app(
+      "patronusctl: operates a Patronus cluster.\n"
+      "Exit codes: 0 ok, 1 error, 2 usage, 3 degraded, 4 no quorum,\n5 not allowed, 6 conflict.",
+      "patronusctl");
+  app.set_version_flag("--version", std::string("patronusctl ") + PATRONUS_VERSION);
+  app.require_subcommand(1);
+  app.fallthrough();
+  Format format = Format::kTable;
+  std::string output = "table";
+  app.add_option("-o,--output", output, "table or json")->capture_default_str();
+  std::function<int()> chosen;
+  Connection connection;
+  add_connection_options(app, connection);
+  add_commands(app, connection, format, chosen);
   if (!arguments.empty() && arguments.front() == kCompleteWord) {
     print_candidates(app, {arguments.begin() + 1, arguments.end()});
     return finish_output(kOk);
