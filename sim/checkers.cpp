@@ -203,8 +203,7 @@ void Checkers::leader_completeness(const Host& host) const {
   const Log& log = host.node().raft().log();
   for (size_t i = committed_.size(); i > 0 && i + 64 > committed_.size(); --i) {
     const Index index{i};
-    // A leader of an older term doesn't need entries that were committed in newer terms, even if the entries
-    // themselves are from earlier terms (Raft paper, figure 3).
+    // A leader needn't have what was committed in later terms, however old it is (Raft paper, figure 3).
     if (committed_[i - 1].in >= host.node().raft().term()) continue;
     if (index <= log.base_index()) break;
     if (log.term_at(index) != committed_[i - 1].term) {
@@ -344,7 +343,8 @@ void Checkers::note_applied(const Entry& entry) {
   };
   if (applied.result.outcome != Outcome::kOk) return;
   if (const auto* put = std::get_if<PutOp>(&command->op)) effect(put->value, applied.result.record);
-  if (const auto* batch = std::get_if<BatchOp>(&command->op)) {
+  // With branches, results and steps don't correspond. The clients whose values are counted use none.
+  if (const auto* batch = std::get_if<BatchOp>(&command->op); batch != nullptr && batch->branches.empty()) {
     for (size_t i = 0; applied.result.succeeded && i < applied.result.steps.size(); ++i) {
       if (applied.result.steps[i].record) effect(batch->then[i].value, *applied.result.steps[i].record);
     }

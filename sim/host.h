@@ -90,6 +90,8 @@ class Host final : private Ports {
   Lines& lines() const { return *lines_; }
   // host_probes.cpp: whether it measures the lines of sites, also after a restart.
   void measure(bool on);
+  // Adds what it has measured since the last call to its history. Without that, it has none.
+  void record_history();
   // What its SD-WAN engine says about itself.
   const std::string& probe_remark() const;
   // Submits an operator's write through this node.
@@ -266,6 +268,8 @@ class Host final : private Ports {
   // host_database.cpp
   void project(Project&& piece) override;
   void open_database(Duration after);
+  // host_history.cpp
+  bool query_history(history::Query&& query) override;
   // host_probes.cpp
   void start_prober();
   void run_prober(uint64_t process, std::function<void()> what);
@@ -338,6 +342,7 @@ class Host final : private Ports {
   std::unique_ptr<Replay> replay_;  // null: what the node does is not repeated
   Lines* lines_ = nullptr;
   bool measures_ = false;
+  std::map<std::string, std::vector<std::string>> history_;                // encoded points, by track
   std::map<std::string, std::pair<SnapshotInfo, std::string>> snapshots_;  // by id, with their bytes
   // Reads the snapshot that is restored. It returns few rows at a time, so that a small state comes in
   // several pieces too.

@@ -215,6 +215,7 @@ std::unique_ptr<Trials> copy_restore_trials(Examination& shared);
 std::unique_ptr<Trials> copy_restore_run_trials(Examination& shared);
 std::unique_ptr<Trials> copy_trials(Examination& shared);
 std::unique_ptr<Trials> disk_trials(Examination& shared);
+std::unique_ptr<Trials> etcd_trials(Examination& shared);
 std::unique_ptr<Trials> figure_trials(Examination& shared);
 std::unique_ptr<Trials> file_trials(Examination& shared);
 std::unique_ptr<Trials> finding_trials(Examination& shared);
@@ -253,6 +254,7 @@ std::unique_ptr<Trials> path_trials(Examination& shared);
 std::unique_ptr<Trials> probe_trials(Examination& shared);
 std::unique_ptr<Trials> raft_basic_trials(Examination& shared);
 std::unique_ptr<Trials> raft_clock_trials(Examination& shared);
+std::unique_ptr<Trials> raft_fault_trials(Examination& shared);
 std::unique_ptr<Trials> raft_follower_trials(Examination& shared);
 std::unique_ptr<Trials> raft_leader_trials(Examination& shared);
 std::unique_ptr<Trials> raft_member_trials(Examination& shared);
@@ -261,6 +263,7 @@ std::unique_ptr<Trials> raft_vote_trials(Examination& shared);
 std::unique_ptr<Trials> record_rule_trials(Examination& shared);
 std::unique_ptr<Trials> record_trials(Examination& shared);
 std::unique_ptr<Trials> recovery_trials(Examination& shared);
+std::unique_ptr<Trials> redis_command_trials(Examination& shared);
 std::unique_ptr<Trials> redis_trials(Examination& shared);
 std::unique_ptr<Trials> report_trials(Examination& shared);
 std::unique_ptr<Trials> restore_rule_trials(Examination& shared);
@@ -272,6 +275,7 @@ std::unique_ptr<Trials> share_trials(Examination& shared);
 std::unique_ptr<Trials> signature_trials(Examination& shared);
 std::unique_ptr<Trials> site_trials(Examination& shared);
 std::unique_ptr<Trials> snapshot_trials(Examination& shared);
+std::unique_ptr<Trials> socket_trials(Examination& shared);
 std::unique_ptr<Trials> state_trials(Examination& shared);
 std::unique_ptr<Trials> table_limit_trials(Examination& shared);
 std::unique_ptr<Trials> table_rule_trials(Examination& shared);
@@ -301,6 +305,7 @@ inline constexpr MakeTrials kAllTrials[] = {account_rule_trials,
                                             copy_restore_run_trials,
                                             copy_trials,
                                             disk_trials,
+                                            etcd_trials,
                                             figure_trials,
                                             file_trials,
                                             finding_trials,
@@ -339,6 +344,7 @@ inline constexpr MakeTrials kAllTrials[] = {account_rule_trials,
                                             probe_trials,
                                             raft_basic_trials,
                                             raft_clock_trials,
+                                            raft_fault_trials,
                                             raft_follower_trials,
                                             raft_leader_trials,
                                             raft_member_trials,
@@ -347,6 +353,7 @@ inline constexpr MakeTrials kAllTrials[] = {account_rule_trials,
                                             record_rule_trials,
                                             record_trials,
                                             recovery_trials,
+                                            redis_command_trials,
                                             redis_trials,
                                             report_trials,
                                             restore_rule_trials,
@@ -358,6 +365,7 @@ inline constexpr MakeTrials kAllTrials[] = {account_rule_trials,
                                             signature_trials,
                                             site_trials,
                                             snapshot_trials,
+                                            socket_trials,
                                             state_trials,
                                             table_limit_trials,
                                             table_rule_trials,
