@@ -13,7 +13,7 @@ UNIT := build-asan
 MUTANTS := build-mutants
 TSAN := build-tsan
 
-.PHONY: attack sim-profile sim-coverage deps build build-nodes build-asan build-mutants build-tsan build-tsan-node image test test-full bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint clean help
+.PHONY: attack swarm build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-asan build-mutants build-tsan build-tsan-node image test test-full bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -42,7 +42,7 @@ build-asan: deps
 
 # The simulator, and those of the tests that let a world's time pass for long: with the sanitizers that takes minutes.
 build-mutants: deps
-	@deploy/deps.sh test
+	@deploy/deps.sh test asan
 	@$(CONFIGURE) mutants > /dev/null
 	@cmake --build $(MUTANTS) -j $(JOBS) --target patronus-sim transfer_world_test election_trial_test
 
@@ -72,7 +72,7 @@ test: build-nodes build-asan build-mutants build-tsan package ## build and run a
 	@cmake -G Ninja -S tests/suite -B build/suite > /dev/null
 	@cd build/suite && ctest -j $$(($(JOBS) + 2)) -LE full --output-on-failure --timeout 600 || $(FAILURES)
 
-test-full: build-nodes build-asan build-mutants build-tsan-node package ## also the tests that take hours, or need containers and systemd
+test-full: build-nodes build-asan build-mutants build-swarm build-tsan-node package ## also the tests that take hours, or need containers and systemd
 	@deploy/deps.sh package-test containers
 	@cmake -G Ninja -S tests/suite -B build/suite > /dev/null
 	@cd build/suite && ctest -j $(JOBS) --output-on-failure --timeout 3600 || $(FAILURES)
@@ -83,9 +83,10 @@ package: build-nodes ## build the Debian package
 	@deploy/package/build.sh
 
 # Goes on where it was broken off; what fails is kept in build/failures.
+run_seeds = mkdir -p build/failures && \
+  $(1)/patronus-sim --seeds $(SEEDS) --jobs $(JOBS) --keep-failures build/failures --resume build/seeds-$(SEEDS)
 sim: build-mutants ## run simulator seeds, SEEDS=1..5000; continues where it was stopped
-	@mkdir -p build/failures
-	@$(MUTANTS)/patronus-sim --seeds $(SEEDS) --jobs $(JOBS) --keep-failures build/failures --resume build/seeds-$(SEEDS)
+	@$(call run_seeds,$(MUTANTS))
 
 # Where the simulator's time goes. Options in PROFILE, such as PROFILE='--long --seeds 1..10'.
 sim-profile: build-mutants ## where the simulator spends its time
@@ -94,11 +95,27 @@ sim-profile: build-mutants ## where the simulator spends its time
 
 # Which lines the simulator's seeds reach. Options in COVERAGE, such as COVERAGE='--show core/raft/log.cpp'.
 COVERED := build-coverage
-sim-coverage: deps ## which lines of core/ and io/ the simulator reaches
-	@deploy/deps.sh test
+build-coverage: deps
+	@deploy/deps.sh asan swarm
 	@$(CONFIGURE) coverage > /dev/null
 	@cmake --build $(COVERED) -j $(JOBS) --target patronus-sim
+
+sim-coverage: build-coverage ## which lines of core/ and io/ the simulator reaches
 	@bench/sim_coverage.py $(COVERED) $(COVERAGE)
+
+# The simulator, optimised by the counts of some seeds. These are kept, since old counts only make changed functions slower.
+SWARM := build-swarm
+$(COVERED)/swarm.profdata:
+	@$(MAKE) --no-print-directory sim-coverage COVERAGE='--seeds 1..300 --count-only'
+	@cp $(COVERED)/counts.profdata $@
+
+build-swarm: deps $(COVERED)/swarm.profdata
+	@deploy/deps.sh asan swarm
+	@$(CONFIGURE) swarm > /dev/null
+	@cmake --build $(SWARM) -j $(JOBS) --target patronus-sim
+
+swarm: build-swarm ## like sim, for tens of thousands of seeds: builds longer, runs faster
+	@$(call run_seeds,$(SWARM))
 
 # Takes each protection out in turn: how many seeds until the simulator notices.
 mutants: build-mutants ## take out each protection in turn; the simulator must notice
@@ -246,4 +263,4 @@ lint: ## run clang-format, clang-tidy and shellcheck
 
 clean: ## stop the local cluster and delete all builds
 	@deploy/local.sh stop > /dev/null 2>&1 || true
-	@rm -rf build build-asan build-mutants build-tsan build-fuzz build-fuzz-tapes $(COVERED) $(LINT) .run
+	@rm -rf build build-asan build-mutants build-tsan build-fuzz build-fuzz-tapes $(COVERED) $(SWARM) $(LINT) .run

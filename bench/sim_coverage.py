@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Which lines and branches of core/, and of the code in io/ that nodes share with the simulator, a number of seeds reach:
-sim_coverage.py BUILD, a directory that was built with --coverage. Exit code: 0, or 1 if it could not be measured."""
+sim_coverage.py BUILD, a directory that was built with the preset coverage. Exit code: 0, or 1 if it could not be measured."""
 
 from __future__ import annotations
 
@@ -14,57 +14,49 @@ import json
 import os
 import re
 import subprocess
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 # Files of io/ that are linked and that no simulated node runs.
 OUTSIDE = re.compile(r"io/(storage|uv|tls|config|backup|sdwan|web)/")
+COUNTS = "counts.profdata"
 
 
-def run_seeds(sim: Path, seeds: str, jobs: int) -> str | None:
-    """Runs the seeds in as many processes, which add their counts to the same files. Returns an error."""
+def run_seeds(build: Path, seeds: str, jobs: int) -> str | None:
+    """Runs the seeds in as many processes, each of which writes its counts to a file. Returns an error."""
     first, last = (int(number) for number in seeds.split(".."))
     size = -(-(last - first + 1) // jobs)
-    ranges = [(at, min(at + size - 1, last)) for at in range(first, last + 1, size)]
-    running = [subprocess.Popen([sim, "--seeds", f"{begin}..{end}", "--jobs", "1", "--check-every", "0"],
-                                stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) for begin, end in ranges]
-    ends = [(process.communicate()[1], process.returncode) for process in running]
-    return next((text.strip()[-300:] for text, code in ends if code != 0), None)
+    ranges = [f"{at}..{min(at + size - 1, last)}" for at in range(first, last + 1, size)]
+    print(f"running seeds {seeds}; the progress is that of {ranges[0]}", file=sys.stderr)
+    running = [subprocess.Popen([build / "patronus-sim", "--seeds", part, "--jobs", "1", "--check-every", "0"],
+                                env={**os.environ, "LLVM_PROFILE_FILE": str(build / f"seeds-{part}.profraw")}, text=True,
+                                stdout=subprocess.PIPE, stderr=None if part == ranges[0] else subprocess.STDOUT)
+               for part in ranges]
+    ends = [(process.communicate()[0], process.returncode) for process in running]
+    return next((text.strip()[-300:] or f"exit code {code}" for text, code in ends if code != 0), None)
 
 
 class Counts:
-    """How often each line, and each way out of a branch, was taken; the same line may be compiled several times."""
+    """How often each line, and each way out of a branch, was taken; a template's are added up over its instances."""
 
     def __init__(self) -> None:
-        self.lines: dict[int, int] = collections.defaultdict(int)
-        self.branches: dict[int, list[int]] = {}
-
-    def add(self, line: dict) -> None:
-        number = line["line_number"]
-        self.lines[number] += line["count"]
-        ways = [branch["count"] for branch in line["branches"] if not branch["throw"]]
-        known = self.branches.get(number, [])
-        if len(known) == len(ways):
-            self.branches[number] = [a + b for a, b in zip(known, ways)]
-        elif len(ways) > len(known):
-            self.branches[number] = ways
+        self.lines: dict[int, int] = {}
+        self.branches: dict[int, list[int]] = collections.defaultdict(list)
 
 
-def read_counts(build: Path, source: Path, jobs: int) -> dict[str, Counts]:
-    def gcov(data: Path) -> dict:
-        run = subprocess.run(["gcov", "--json-format", "--stdout", "--branch-probabilities", data], capture_output=True,
-                             cwd=build, check=True)
-        return json.loads(run.stdout)
-
-    files: dict[str, Counts] = collections.defaultdict(Counts)
-    with ThreadPoolExecutor(jobs) as pool:
-        for unit in pool.map(gcov, sorted(build.rglob("*.gcda"))):
-            for file in unit["files"]:
-                path = os.path.relpath(os.path.join(unit["current_working_directory"], file["file"]), source)
-                if not path.startswith(("core/", "io/")) or OUTSIDE.match(path):
-                    continue
-                for line in file["lines"]:
-                    files[path].add(line)
+def read_counts(build: Path, source: Path) -> dict[str, Counts]:
+    export = subprocess.run(["llvm-cov-19", "export", "--skip-functions", "--format=lcov",
+                             f"--instr-profile={build / COUNTS}", build / "patronus-sim", source / "core", source / "io"],
+                            capture_output=True, text=True, check=True).stdout
+    files: dict[str, Counts] = {}
+    for record in export.split("end_of_record"):
+        name = re.search(r"^SF:(.*)", record, re.MULTILINE)
+        path = os.path.relpath(name[1], source) if name else ""
+        if not path or OUTSIDE.match(path):
+            continue
+        counts = files[path] = Counts()
+        counts.lines = {int(line): int(count) for line, count in re.findall(r"^DA:(\d+),(\d+)", record, re.MULTILINE)}
+        for line, count in re.findall(r"^BRDA:(\d+),\d+,\d+,(\d+|-)", record, re.MULTILINE):
+            counts.branches[int(line)].append(0 if count == "-" else int(count))
     return files
 
 
@@ -84,18 +76,23 @@ def main() -> int:
     parser.add_argument("--seeds", default="1..2000", help="that it runs (%(default)s)")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1)
     parser.add_argument("--keep", action="store_true", help="add to the counts of earlier runs")
+    parser.add_argument("--count-only", action="store_true", help=f"write BUILD/{COUNTS}, and no report")
+    parser.add_argument("--report-only", action="store_true", help="run no seeds; report the counts of the last run")
     parser.add_argument("--show", metavar="FILE", help="print this file with the lines that no seed reaches marked")
     parser.add_argument("-o", dest="output", choices=("table", "json"), default="table", help="table (default) or json")
     options = parser.parse_args()
     build, source = options.build.resolve(), Path(__file__).resolve().parent.parent
-    if not options.show:
+    if not options.show and not options.report_only:
         if not options.keep:
-            for data in build.rglob("*.gcda"):
+            for data in build.glob("*.profraw"):
                 data.unlink()
-        if error := run_seeds(build / "patronus-sim", options.seeds, options.jobs):
+        if error := run_seeds(build, options.seeds, options.jobs):
             print(f"sim_coverage: {error}", file=sys.stderr)
             return 1
-    files = read_counts(build, source, options.jobs)
+        subprocess.run(["llvm-profdata-19", "merge", "-o", build / COUNTS, *build.glob("*.profraw")], check=True)
+    if options.count_only:
+        return 0
+    files = read_counts(build, source)
     if options.show:
         counts = files[options.show]
         for number, text in enumerate((source / options.show).read_text().splitlines(), 1):

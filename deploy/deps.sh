@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what is missing, and only that: deps.sh build|image|run|test|asan|containers|package|package-test|bench|peers|scaling|failover|tokens|testssl|fuzz|profile|lint ...
+# Installs what is missing, and only that: deps.sh build|image|run|test|asan|swarm|containers|package|package-test|bench|peers|scaling|failover|tokens|testssl|fuzz|profile|lint ...
 set -euo pipefail
 
 declare -A groups=(
@@ -8,6 +8,7 @@ declare -A groups=(
   [run]="curl haproxy"
   [test]="iproute2 procps haproxy nginx caddy faketime apache2-utils openssl libgtest-dev librapidcheck-dev python3 pyflakes3 python3-yaml python3-redis redis-tools php-cli php-redis etcd-server patroni python3-etcd postgresql-15 chromium fonts-inter dnsmasq-base prometheus docker-compose yamllint systemd zsh fish"
   [asan]="clang-19 libclang-rt-19-dev llvm-19"
+  [swarm]="python3 lld-19"
   [package]="debhelper help2man"
   [package-test]="debootstrap lintian systemd-container"
   [containers]="podman runc netavark aardvark-dns iptables debootstrap docker-compose"
@@ -24,7 +25,7 @@ declare -A groups=(
 
 missing=()
 for group in "$@"; do
-  for package in ${groups[$group]:?unknown group $group; use build, image, run, test, asan, containers, package, package-test, bench, peers, scaling, failover, tokens, testssl, fuzz, profile or lint}; do
+  for package in ${groups[$group]:?unknown group $group; use build, image, run, test, asan, swarm, containers, package, package-test, bench, peers, scaling, failover, tokens, testssl, fuzz, profile or lint}; do
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' || missing+=("$package")
   done
 done

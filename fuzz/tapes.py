@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """libFuzzer on tapes of the simulator, from nothing, on mutants; beside random seeds in the same time.
 
-Each finding of libFuzzer is a tape: it is replayed by patronus-sim, which is built by another compiler without
+Each finding of libFuzzer is a tape: it is replayed by patronus-sim, which is built without
 instruments, and must fail there as well, and must not without the mutant.
 """
 
