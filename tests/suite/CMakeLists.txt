@@ -89,6 +89,8 @@ set_tests_properties(e2e/rebuild e2e/sdwan e2e/database e2e/state_transfer e2e/h
   PROPERTIES COST 90)
 # It compares times that two programs have measured.
 set_tests_properties(e2e/pages_drill PROPERTIES RUN_SERIAL TRUE)
+# A node that stops first checks the passwords of the attackers' last logins. Beside other tests that can take ten seconds.
+set_tests_properties(e2e/attack PROPERTIES RUN_SERIAL TRUE)
 # They keep both processors busy by themselves, and no request may fail: they run alone.
 set_tests_properties(e2e/failover_drills e2e/haproxy_under_load e2e/haproxy_names_under_load PROPERTIES RUN_SERIAL TRUE COST 250 TIMEOUT 1200)
 foreach(PIECE from_files from_s3 told pace)
