@@ -60,7 +60,10 @@ void World::remove_node() {
   for (const Voters& voters : voters_in_question(kNobody)) {
     if (lost_disks(voters, kNobody) > 0) return;
   }
-  doomed_[hosts_[id]->name()] = events_.now();
+  // A frozen node takes the request only when it thaws, at the latest when all is healed (seed 4891).
+  const Instant taken = hosts_[through]->is_frozen() ? Instant{} + profile_.length : events_.now();
+  Instant& asked = doomed_[hosts_[id]->name()];
+  asked = std::max(asked, taken);
   count("removal asked for");
   if (trace_.keeps()) trace_.line(events_.now(), "operator", "removes " + hosts_[id]->name());
   hosts_[through]->submit(MemberOp{RemoveNodeOp{hosts_[id]->name(), false}});
