@@ -80,9 +80,12 @@ class Holders(Case):
 
             left = others.submit(wait_and_leave)
             wait_for("the client to wait for the lock", lambda: waiting(node) == 1)
-            behind = others.submit(node.post, LOCK, {"ttl_seconds": 60, "wait_seconds": 8})
+            # It gives up earlier, so it gets the lock only if the first one loses its place because it has left.
+            behind = others.submit(node.post, LOCK, {"ttl_seconds": 60, "wait_seconds": 7})
             wait_for("another one to wait behind it", lambda: waiting(node) == 2)
             left.result()
+            # Until HAProxy has passed the disconnection on, the node can't know of it.
+            wait_for("the node to notice that the client has left", lambda: waiting(node) == 1)
             self.assert_status(node.ask("DELETE", f"{LOCK}?fencing_token={first['fencing_token']}"), 204)
             answer = self.assert_status(behind.result(), 200)
             self.saw(f"the next client got the lock, {answer.seconds:.1f} s after it asked")
