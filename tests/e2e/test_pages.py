@@ -272,7 +272,10 @@ class Pages(PagesCase):
         wait_for("a smooth scroll over all sites", is_smooth)
         page.run("scrollTo(0, 1e6)")
         page.wait_text("Branch 09999")
-        page.run("scrollTo(0, 0)")
+        # Rows reuse the elements of others, but never one that has the focus.
+        page.run("document.querySelector('a[title=\"Branch 09999\"]').focus(); scrollTo(0, 0)")
+        page.wait_text("Branch 00002")
+        self.assertFalse(page.run("document.querySelector('tbody').contains(document.activeElement)"))
         page.call("fill", "input[type=search]", "lte 00123")
         wait_for("the filter to apply", lambda: page.run("document.querySelectorAll('tbody tr').length") == 1)
         self.assert_no_faults(page)

@@ -42,7 +42,12 @@ export function duration(ms) {
   if (s < 129_600) return `${Math.round(s / 3600)} h`;
   return `${Math.round(s / 86_400)} days`;
 }
-export const time_of = iso => new Date(iso).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "medium" });
+// toLocaleString() would build such a formatter again for each row of a table.
+const FULL_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
+export function time_of(iso) {
+  const date = new Date(iso);
+  return Number.isNaN(date.getTime()) ? "an unknown time" : FULL_TIME.format(date);
+}
 export const since = iso =>
   iso ? h("time", { datetime: iso, title: time_of(iso) }, duration(Date.now() - Date.parse(iso))) : "–";
 export function ago(iso) {
@@ -167,6 +172,7 @@ export function pending(name) {
 
 // Tables sort by a click on a column and filter by text. Of long lists only the rows in sight are in the document.
 const ROW_PX = 41;
+const ROWS_OUT_OF_SIGHT = 6; // of a long table, above and below the window
 const words = new WeakMap();
 const sorted = new WeakMap();
 
@@ -228,6 +234,20 @@ export const search = (id, what) =>
 export const matches = (id, text) =>
   table_state(id).filter.toLowerCase().split(/\s+/).every(part => text.toLowerCase().includes(part));
 
+let elements_made = 0;
+// The keys of the elements for these rows of a long table. A row keeps its element. After a jump, new rows take the elements of
+// those that have left, since the browser needs twice as long for new ones. But the focus must not get into another row.
+function element_keys(id, row_keys) {
+  const kept = table_state(id);
+  const shown = new Set(row_keys);
+  const left = [...(kept.elements ?? [])].filter(([key]) => !shown.has(key)).map(([, element]) => element);
+  const has_focus = document.getElementById(id)?.tBodies[0].contains(document.activeElement);
+  const free = left.length > shown.size / 2 && !has_focus ? left : [];
+  const elements = row_keys.map(key => kept.elements?.get(key) ?? free.shift() ?? ++elements_made);
+  kept.elements = new Map(row_keys.map((key, at) => [key, elements[at]]));
+  return elements;
+}
+
 // Columns: {name, value(row) for sorting and filtering, view(row), class, width}.
 export function table(id, rows, columns, key = row => row.id, by = "") {
   const order = table_state(id);
@@ -236,9 +256,12 @@ export function table(id, rows, columns, key = row => row.id, by = "") {
   let [first, last] = [0, shown.length];
   if (shown.length > 150) {
     const top = document.getElementById(id)?.getBoundingClientRect().top ?? 300;
-    first = Math.max(0, Math.min(shown.length - 40, Math.floor(-top / ROW_PX) - 8));
-    last = Math.min(shown.length, first + Math.max(40, Math.ceil(innerHeight / ROW_PX) + 16));
+    const number = Math.ceil(innerHeight / ROW_PX) + 2 * ROWS_OUT_OF_SIGHT;
+    first = Math.max(0, Math.min(shown.length - number, Math.floor(-top / ROW_PX) - ROWS_OUT_OF_SIGHT));
+    last = Math.min(shown.length, first + number);
   }
+  const in_sight = shown.slice(first, last);
+  const keys = in_sight.length < shown.length ? element_keys(id, in_sight.map(key)) : in_sight.map(key);
   const space = (name, number) =>
     number > 0 &&
     h(
@@ -291,10 +314,10 @@ export function table(id, rows, columns, key = row => row.id, by = "") {
         "tbody",
         {},
         space("before", first),
-        shown.slice(first, last).map((row, at) =>
+        in_sight.map((row, at) =>
           h(
             "tr",
-            { key: key(row), "aria-rowindex": first + at + 2 },
+            { key: keys[at], "aria-rowindex": first + at + 2 },
             columns.map(column =>
               h("td", { class: column.class }, column.view ? column.view(row) : (column.value(row) ?? "–")),
             ),

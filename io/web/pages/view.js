@@ -1,7 +1,8 @@
 // A view is a tree of plain objects that h() makes. render() changes the document until it matches the view. Text
 // always becomes a text node, so that nothing a user has entered can become markup.
 const SVG = "http://www.w3.org/2000/svg";
-const views = new WeakMap(); // what each node of the document shows
+// The property in which a node of the document has the view that it shows. A WeakMap would make garbage collections slow.
+const VIEW = Symbol("view");
 
 // Characters that nobody sees or that reorder a text appear as their codes. Otherwise, a name could look like another one.
 const UNSEEN = /(?![\n\t])\p{Cc}|\p{Bidi_Control}|[\u00ad\u200b\u2028\u2029\u2060\ufeff]/gu;
@@ -12,16 +13,32 @@ export const visible = (text, name = code => `\\u{${code}}`) =>
 // changes; "style" is an object; "mounted" is called once, when the element is in the document. All others are
 // attributes: true sets an empty one; false, null and undefined remove it.
 export function h(tag, props, ...children) {
-  const shown = children.flat(Infinity).filter(child => child != null && child !== false && child !== true);
-  return { tag, props: props ?? {}, children: shown.map(child => (typeof child === "object" ? child : String(child))) };
+  return { tag, props: props ?? {}, children: flatten(children, []) };
+}
+
+function flatten(children, shown) {
+  for (const child of children) {
+    if (Array.isArray(child)) flatten(child, shown);
+    else if (child != null && typeof child !== "boolean") shown.push(typeof child === "object" ? child : String(child));
+  }
+  return shown;
 }
 
 // Makes `children` the content of `parent`. A view that is the same object as last time is not looked at again.
 export function render(parent, children) {
+  // Most elements are new when a long table is scrolled, and there is nothing to compare them with.
+  if (!parent.firstChild) {
+    for (const view of children) {
+      const node = create(view, parent);
+      update(node, view);
+      parent.appendChild(node);
+    }
+    return;
+  }
   const keyed = new Map();
   const free = [];
   for (const node of parent.childNodes) {
-    const key = views.get(node)?.props?.key;
+    const key = node[VIEW]?.props?.key;
     if (key === undefined) free.push(node);
     else keyed.set(key, node);
   }
@@ -45,11 +62,11 @@ function take(view, keyed, free) {
   const key = view.props?.key;
   if (key !== undefined) {
     const node = keyed.get(key);
-    if (!node || views.get(node).tag !== view.tag) return null;
+    if (!node || node[VIEW].tag !== view.tag) return null;
     keyed.delete(key);
     return node;
   }
-  const at = free.findIndex(node => views.has(node) && views.get(node).tag === view.tag);
+  const at = free.findIndex(node => VIEW in node && node[VIEW].tag === view.tag);
   return at < 0 ? null : free.splice(at, 1)[0];
 }
 
@@ -61,16 +78,16 @@ function create(view, parent) {
 }
 
 function update(node, view) {
-  const before = views.get(node);
+  const before = node[VIEW];
   if (before === view) return;
-  views.set(node, view);
+  node[VIEW] = view;
   if (typeof view === "string") {
     const text = visible(view);
     if (node.data !== text) node.data = text;
     return;
   }
   const old = before?.props ?? {};
-  const changed = [...new Set([...Object.keys(old), ...Object.keys(view.props)])].filter(
+  const changed = Object.keys({ ...old, ...view.props }).filter(
     name => old[name] !== view.props[name] && name !== "key" && name !== "mounted",
   );
   for (const name of changed) if (name !== "value") set(node, name, view.props[name], old[name]);
