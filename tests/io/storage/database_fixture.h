@@ -1,9 +1,11 @@
 // A database in its own directory, filled from a state, and queried with SQL as other programs do.
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "core/node/effect.h"
@@ -73,15 +75,22 @@ inline std::string sql(const std::string& path, const std::string& question) {
   return answer;
 }
 
-// Moves the WAL into the database file, as Litestream does.
+// Moves the WAL into the database file, as Litestream does. SQLite refuses that while another connection
+// reads or does the same, so it is tried again.
 inline void checkpoint(const std::string& path) {
   sqlite3* opened = nullptr;
   const int code = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READWRITE, nullptr);
   const sqlite::Connection connection(opened);
-  std::string busy;
-  if (code != SQLITE_OK || sqlite::ask(opened, "PRAGMA wal_checkpoint(TRUNCATE)", busy) != SQLITE_OK ||
-      busy != "0")
-    throw std::runtime_error("no checkpoint");
+  if (code != SQLITE_OK) throw std::runtime_error(sqlite3_errstr(code));
+  const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  while (std::chrono::steady_clock::now() < end) {
+    std::string busy;
+    const int asked = sqlite::ask(opened, "PRAGMA wal_checkpoint(TRUNCATE)", busy);
+    if (asked == SQLITE_OK && busy == "0") return;
+    if (asked != SQLITE_OK && asked != SQLITE_BUSY) throw std::runtime_error(sqlite3_errmsg(opened));
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  throw std::runtime_error("another connection has prevented a checkpoint for a minute");
 }
 
 }  // namespace patronus::test
