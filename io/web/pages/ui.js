@@ -236,12 +236,13 @@ export const matches = (id, text) =>
 
 let elements_made = 0;
 // The keys of the elements for these rows of a long table. A row keeps its element. After a jump, new rows take the elements of
-// those that have left, since the browser needs twice as long for new ones. But the focus must not get into another row.
+// those that have left, since the browser needs twice as long for new ones. But the focus must not get into another row,
+// nor return there from a dialog.
 function element_keys(id, row_keys) {
   const kept = table_state(id);
   const shown = new Set(row_keys);
   const left = [...(kept.elements ?? [])].filter(([key]) => !shown.has(key)).map(([, element]) => element);
-  const has_focus = document.getElementById(id)?.tBodies[0].contains(document.activeElement);
+  const has_focus = document.getElementById(id)?.tBodies[0].contains(app.dialog?.opener ?? document.activeElement);
   const free = left.length > shown.size / 2 && !has_focus ? left : [];
   const elements = row_keys.map(key => kept.elements?.get(key) ?? free.shift() ?? ++elements_made);
   kept.elements = new Map(row_keys.map((key, at) => [key, elements[at]]));
