@@ -86,6 +86,36 @@ int lengthen_file(MDB_env* environment) {
   return ::ftruncate(file, static_cast<off_t>(needed)) == 0 && ::fsync(file) == 0 ? 0 : errno;
 }
 
+using Cursor = std::unique_ptr<MDB_cursor, void (*)(MDB_cursor*)>;
+
+// Writes or deletes a row. Returns LMDB's error, or 0.
+int write_row(MDB_cursor* cursor, const Row& row) {
+  MDB_val key = value_of(row.key);
+  if (!row.value) {
+    const int code = mdb_cursor_get(cursor, &key, nullptr, MDB_SET);
+    if (code != 0) return code == MDB_NOTFOUND ? 0 : code;
+    return mdb_cursor_del(cursor, 0);
+  }
+  MDB_val value{row.value->size(), nullptr};
+  if (const int code = mdb_cursor_put(cursor, &key, &value, MDB_RESERVE)) return code;
+  auto* place = static_cast<char*>(value.mv_data);
+  std::memcpy(place, row.value->head.data(), row.value->head.size());
+  const std::string_view tail = row.value->tail.view();
+  if (!tail.empty()) std::memcpy(place + row.value->head.size(), tail.data(), tail.size());
+  return 0;
+}
+
+// Most rows come in the order of their keys, and a cursor first looks at the page of the row before.
+int write_rows(MDB_txn* transaction, MDB_dbi table, const std::vector<Row>& rows) {
+  MDB_cursor* opened = nullptr;
+  if (const int code = mdb_cursor_open(transaction, table, &opened)) return code;
+  const Cursor cursor(opened, mdb_cursor_close);
+  for (const Row& row : rows) {
+    if (const int code = write_row(cursor.get(), row)) return code;
+  }
+  return 0;
+}
+
 // LMDB's table of free pages: a list under each transaction that freed some, with its length first.
 constexpr MDB_dbi kFreePages = 0;
 
@@ -197,7 +227,7 @@ std::optional<CheckpointError> CheckpointStore::read(const ReadRow& row) {
   if (auto failed = start(true, transaction)) return failed;
   MDB_cursor* opened = nullptr;
   if (const int code = mdb_cursor_open(transaction.get(), rows_, &opened)) return error("read", code);
-  const std::unique_ptr<MDB_cursor, void (*)(MDB_cursor*)> cursor(opened, mdb_cursor_close);
+  const Cursor cursor(opened, mdb_cursor_close);
   MDB_val key{};
   MDB_val value{};
   int code = mdb_cursor_get(cursor.get(), &key, &value, MDB_FIRST);
@@ -214,7 +244,7 @@ bool CheckpointStore::has_whole_free_lists() {
   if (start(true, transaction)) return false;
   MDB_cursor* opened = nullptr;
   if (mdb_cursor_open(transaction.get(), kFreePages, &opened) != 0) return false;
-  const std::unique_ptr<MDB_cursor, void (*)(MDB_cursor*)> cursor(opened, mdb_cursor_close);
+  const Cursor cursor(opened, mdb_cursor_close);
   MDB_val key{};
   MDB_val list{};
   int code = mdb_cursor_get(cursor.get(), &key, &list, MDB_FIRST);
@@ -239,29 +269,10 @@ std::optional<CheckpointError> CheckpointStore::begin() {
 }
 
 std::optional<CheckpointError> CheckpointStore::write(const std::vector<Row>& rows) {
-  for (const Row& row : rows) {
-    if (std::optional<CheckpointError> failed = write(row)) {
-      abandon();
-      return failed;
-    }
-  }
-  return std::nullopt;
-}
-
-std::optional<CheckpointError> CheckpointStore::write(const Row& row) {
-  MDB_val key = value_of(row.key);
-  if (!row.value) {
-    const int code = mdb_del(transaction_.get(), rows_, &key, nullptr);
-    return code == 0 || code == MDB_NOTFOUND ? std::nullopt : std::optional(error("write", code));
-  }
-  MDB_val value{row.value->size(), nullptr};
-  if (const int code = mdb_put(transaction_.get(), rows_, &key, &value, MDB_RESERVE))
-    return error("write", code);
-  auto* place = static_cast<char*>(value.mv_data);
-  std::memcpy(place, row.value->head.data(), row.value->head.size());
-  const std::string_view tail = row.value->tail.view();
-  if (!tail.empty()) std::memcpy(place + row.value->head.size(), tail.data(), tail.size());
-  return std::nullopt;
+  const int code = write_rows(transaction_.get(), rows_, rows);
+  if (code == 0) return std::nullopt;
+  abandon();
+  return error("write", code);
 }
 
 std::optional<CheckpointError> CheckpointStore::settle(const CheckpointInfo& about) {

@@ -97,7 +97,6 @@ class CheckpointStore {
   std::optional<CheckpointError> open_tables(bool read_only);
   explicit CheckpointStore(std::string path) : path_(std::move(path)) {}
   std::optional<CheckpointError> start(bool read_only, Transaction& transaction);
-  std::optional<CheckpointError> write(const Row& row);
   CheckpointError error(std::string_view what, int code) const;
 
   std::string path_;

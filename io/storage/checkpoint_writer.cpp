@@ -19,10 +19,11 @@ CheckpointWriter::CheckpointWriter(std::string path, size_t map_bytes, Checkpoin
       checkpoint_store_(std::move(checkpoint_store)),
       worker_(std::move(notify), [this] { run(); }) {}
 
-void CheckpointWriter::submit(Checkpoint&& piece) {
+void CheckpointWriter::submit(Checkpoint&& piece, Duration delay) {
   worker_.submit([&](Shared& shared) {
     PATRONUS_ASSERT(!shared.submitted && !shared.done, "one piece at a time");
     shared.submitted = std::move(piece);
+    shared.not_before = std::chrono::steady_clock::now() + delay;
   });
 }
 
@@ -36,7 +37,8 @@ void CheckpointWriter::run() {
   };
   while (!failed_ && worker_.wait(has_work)) {
     if (std::optional<Checkpoint> piece = worker_.take(&Shared::submitted)) {
-      take(std::move(*piece));
+      const auto not_before = worker_.locked([](const Shared& shared) { return shared.not_before; });
+      if (std::chrono::steady_clock::now() >= not_before || rest_until(not_before)) take(std::move(*piece));
     } else if (const auto path = worker_.take(&Shared::wanted_transfer_copy)) {
       make(*path);
     } else if (const auto snapshot = worker_.take(&Shared::wanted_snapshot)) {
@@ -46,6 +48,10 @@ void CheckpointWriter::run() {
   // LMDB requires that the thread that began a transaction ends it.
   if (checkpoint_store_) checkpoint_store_->abandon();
   if (fresh_) fresh_->abandon();
+}
+
+bool CheckpointWriter::rest_until(std::chrono::steady_clock::time_point time) {
+  return worker_.wait_until(time, [](const Shared&) { return false; });
 }
 
 void CheckpointWriter::take(Checkpoint&& piece) {
@@ -160,8 +166,7 @@ bool CheckpointWriter::insist(std::optional<CheckpointError> failed) {
         if (std::exchange(shared.wanted_transfer_copy, std::nullopt))
           shared.made = SnapshotMade{std::nullopt, failed->text};
       });
-      const auto never = [](const Shared&) { return false; };
-      if (!worker_.wait_until(std::chrono::steady_clock::now() + retry_, never)) return false;
+      if (!rest_until(std::chrono::steady_clock::now() + retry_)) return false;
     }
     failed = write_all();
     if (!failed) return true;

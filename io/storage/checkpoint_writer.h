@@ -2,6 +2,7 @@
 // retries until the checkpoint is written; the log isn't compacted until then. Any other error is final.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -33,8 +34,8 @@ class CheckpointWriter {
   CheckpointWriter(const CheckpointWriter&) = delete;
   CheckpointWriter& operator=(const CheckpointWriter&) = delete;
 
-  // Writes a piece. Submit the next one only after take_done() has returned a result.
-  void submit(Checkpoint&& piece);
+  // Writes a piece, after this delay. Submit the next one only after take_done() has returned a result.
+  void submit(Checkpoint&& piece, Duration delay = {});
   // The result of the submitted piece; nullopt while it is being written.
   [[nodiscard]] std::optional<Done> take_done();
   // How many pieces are kept in case their checkpoint must be written again; none once it is complete. Call
@@ -56,6 +57,7 @@ class CheckpointWriter {
  private:
   struct Shared {
     std::optional<Checkpoint> submitted;
+    std::chrono::steady_clock::time_point not_before;  // for the submitted piece
     std::optional<Done> done;
     std::optional<std::string> complaint;
     std::optional<std::string> damage;
@@ -66,6 +68,8 @@ class CheckpointWriter {
   };
 
   void run();
+  // Waits until this time. False if the writer stops first.
+  bool rest_until(std::chrono::steady_clock::time_point time);
   void take(Checkpoint&& piece);
   [[nodiscard]] std::optional<CheckpointError> write(const Checkpoint& piece);
   [[nodiscard]] std::optional<CheckpointError> write_all();

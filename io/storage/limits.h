@@ -22,6 +22,13 @@ inline constexpr size_t kCheckpointSpareBytes =
     32 * kMiB;                                // with less free space, a failed write counts as a full disk
 inline constexpr size_t kQuarantinedMax = 4;  // damaged data directories that are kept
 
+// While clients write, each piece of a checkpoint waits for as long as the log needs to grow by some bytes.
+inline constexpr size_t kCheckpointDelayLogBytes = 48 * kKiB;
+inline constexpr Duration kCheckpointDelayMax = 10ms;
+// After either of these, the rest is written at full speed. The checkpoint must end before the next is due.
+inline constexpr Duration kCheckpointSpreadTime = 8s;
+inline constexpr size_t kCheckpointSpreadLogBytes = kCheckpointBytes / 8 * 7;
+
 // The dashboard's database.
 inline constexpr Duration kDatabaseCheckPeriod = 1s;      // for the cheap check: header, size, path
 inline constexpr Duration kDatabaseRetry = 5s;            // after it was full or couldn't be opened

@@ -8,6 +8,7 @@
 #include "io/auth/password_workers.h"
 #include "io/config/config.h"
 #include "io/driver/driver.h"
+#include "io/storage/checkpoint_throttle.h"
 #include "io/storage/checkpoint_writer.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/database_writer.h"
@@ -62,9 +63,9 @@ class Server final : private Ports, private TlsStreams::Listener {
   }
   bool ask_backup(const backup::Requests& requests) override;
   bool hash_password(auth::PasswordJob&& job) override { return passwords_->submit(std::move(job)); }
-  void write_log(wal::Write&& write) override { writer_->submit(std::move(write)); }
+  void write_log(wal::Write&& write) override;
   void compact_log(uint64_t first_kept_segment) override { writer_->cut(first_kept_segment); }
-  void checkpoint(Checkpoint&& piece) override { checkpoint_store_->submit(std::move(piece)); }
+  void checkpoint(Checkpoint&& piece) override;
   void project(Project&& piece) override { database_->submit(std::move(piece)); }
   void make_transfer_copy() override {
     checkpoint_store_->make_transfer_copy(transfer_paths(directory_.path).made);
@@ -154,6 +155,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::shared_ptr<BackupMailbox> backup_;  // null without a database
   std::unique_ptr<LogWriter> writer_;
   std::unique_ptr<CheckpointWriter> checkpoint_store_;
+  CheckpointThrottle throttle_;
   std::unique_ptr<DatabaseWriter> database_;  // null without a database
   std::unique_ptr<SnapshotWorker> transfers_of_state_;
   std::unique_ptr<auth::PasswordWorkers> passwords_;

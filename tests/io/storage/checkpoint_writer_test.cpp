@@ -68,6 +68,22 @@ TEST(CheckpointWriter, WritesPiecesAsOneCheckpoint) {
   EXPECT_EQ(rows_of(checkpoint_store).size(), 6U);
 }
 
+TEST(CheckpointWriter, APieceWaitsForItsDelayUnlessTheWriterStops) {
+  const TemporaryDirectory directory;
+  Waker waker;
+  {
+    CheckpointWriter writer(directory.checkpoint_store(), kMapBytes, open(directory.checkpoint_store()),
+                            kDirectory, 1ms, [&] { waker.notify(); });
+    const auto submitted = std::chrono::steady_clock::now();
+    writer.submit({{{"row 1", RowValue{"v", {}}}}, end_at(1)}, 200ms);
+    ASSERT_TRUE(waker.wait([&] { return writer.take_done().has_value(); })) << "the writer hangs";
+    EXPECT_GE(std::chrono::steady_clock::now() - submitted, 200ms);
+    writer.submit({{{"row 2", RowValue{"v", {}}}}, end_at(2)}, 24h);
+  }
+  CheckpointStore checkpoint_store = open(directory.checkpoint_store());
+  EXPECT_EQ(about(checkpoint_store)->end, end_at(1));
+}
+
 TEST(CheckpointWriter, RebuildsADamagedStore) {
   const TemporaryDirectory directory;
   Waker waker;
