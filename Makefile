@@ -103,19 +103,25 @@ build-coverage: deps
 sim-coverage: build-coverage ## which lines of core/ and io/ the simulator reaches
 	@bench/sim_coverage.py $(COVERED) $(COVERAGE)
 
-# The simulator, optimised by the counts of some seeds. These are kept, since old counts only make changed functions slower.
+# The simulator, optimised by the profile of some seeds. That is kept, since an old profile only makes changed functions slower.
+# Delete build-training for a new one.
+TRAINING := build-training
 SWARM := build-swarm
-$(COVERED)/swarm.profdata:
-	@$(MAKE) --no-print-directory sim-coverage COVERAGE='--seeds 1..300 --count-only'
-	@cp $(COVERED)/counts.profdata $@
+$(TRAINING)/swarm.profdata: | deps
+	@deploy/deps.sh asan swarm
+	@$(CONFIGURE) training > /dev/null
+	@cmake --build $(TRAINING) -j $(JOBS) --target patronus-sim
+	@sim/optimise.sh profile $(TRAINING)/patronus-sim $@
+	@rm -rf $(SWARM)
 
-build-swarm: deps $(COVERED)/swarm.profdata
+build-swarm: deps $(TRAINING)/swarm.profdata
 	@deploy/deps.sh asan swarm
 	@$(CONFIGURE) swarm > /dev/null
 	@cmake --build $(SWARM) -j $(JOBS) --target patronus-sim
+	@sim/optimise.sh layout $(SWARM)/patronus-sim $(SWARM)/bolt/patronus-sim
 
 swarm: build-swarm ## like sim, for tens of thousands of seeds: builds longer, runs faster
-	@$(call run_seeds,$(SWARM))
+	@$(call run_seeds,$(SWARM)/bolt)
 
 # Takes each protection out in turn: how many seeds until the simulator notices.
 mutants: build-mutants ## take out each protection in turn; the simulator must notice
@@ -259,8 +265,8 @@ lint: ## run clang-format, clang-tidy and shellcheck
 	@cmake --preset lint > /dev/null
 	@git ls-files '*.h' '*.cpp' | xargs clang-format-19 --dry-run --Werror
 	@find $(LINT) -name 'unity_*.cxx' | xargs -P $(JOBS) -n 1 clang-tidy-19 -p $(LINT) --quiet
-	@shellcheck deploy/*.sh deploy/*/*.sh tests/*/*.sh .ci/run
+	@shellcheck deploy/*.sh deploy/*/*.sh sim/*.sh tests/*/*.sh .ci/run
 
 clean: ## stop the local cluster and delete all builds
 	@deploy/local.sh stop > /dev/null 2>&1 || true
-	@rm -rf build build-asan build-mutants build-tsan build-fuzz build-fuzz-tapes $(COVERED) $(SWARM) $(LINT) .run
+	@rm -rf build build-asan build-mutants build-tsan build-fuzz build-fuzz-tapes $(COVERED) $(TRAINING) $(SWARM) $(LINT) .run

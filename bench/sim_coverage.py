@@ -76,7 +76,6 @@ def main() -> int:
     parser.add_argument("--seeds", default="1..2000", help="that it runs (%(default)s)")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1)
     parser.add_argument("--keep", action="store_true", help="add to the counts of earlier runs")
-    parser.add_argument("--count-only", action="store_true", help=f"write BUILD/{COUNTS}, and no report")
     parser.add_argument("--report-only", action="store_true", help="run no seeds; report the counts of the last run")
     parser.add_argument("--show", metavar="FILE", help="print this file with the lines that no seed reaches marked")
     parser.add_argument("-o", dest="output", choices=("table", "json"), default="table", help="table (default) or json")
@@ -90,8 +89,6 @@ def main() -> int:
             print(f"sim_coverage: {error}", file=sys.stderr)
             return 1
         subprocess.run(["llvm-profdata-19", "merge", "-o", build / COUNTS, *build.glob("*.profraw")], check=True)
-    if options.count_only:
-        return 0
     files = read_counts(build, source)
     if options.show:
         counts = files[options.show]

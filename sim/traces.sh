@@ -6,4 +6,5 @@
 set -eu
 [ $# = 3 ] || { sed -n '2,5s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 export SIMULATOR="$1"
+# shellcheck disable=SC2016 # The inner shell expands it.
 seq "$2" "$3" | xargs -P "$(nproc)" -I{} sh -c 'echo "{} $("$SIMULATOR" --seed {} | grep "^trace hash")"' | sort -n

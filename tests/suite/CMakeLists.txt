@@ -113,5 +113,5 @@ set_tests_properties(e2e/full_patroni PROPERTIES LABELS full ENVIRONMENT "PATRON
 # Builds the image, and so compiles everything once more.
 add_test(NAME e2e/full_containers COMMAND ${PYTHON} ${ROOT}/tests/e2e/full_containers.py)
 set_tests_properties(e2e/full_containers PROPERTIES LABELS full ENVIRONMENT "PATRONUSD=${ROOT}/build/patronusd")
-add_test(NAME sim/full_swarm COMMAND ${ROOT}/build-swarm/patronus-sim --seeds 1..50000 --jobs 2)
+add_test(NAME sim/full_swarm COMMAND ${ROOT}/build-swarm/bolt/patronus-sim --seeds 1..50000 --jobs 2)
 set_tests_properties(sim/full_swarm PROPERTIES LABELS full)
