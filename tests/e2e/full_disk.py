@@ -11,6 +11,7 @@ from cluster import Node
 from prometheus import parse
 
 MIB = 1024 * 1024
+SEGMENT_BYTES = 16 * MIB
 
 
 class SmallDisk:
@@ -38,6 +39,11 @@ class SmallDisk:
                     # The node may have taken some of it meanwhile.
                     if error.errno != errno.ENOSPC:
                         raise
+
+    def has_next_segment(self) -> bool:
+        """True once the node has prepared all of the log's next segment."""
+        prepared = self._node.data / "next.tmp"
+        return prepared.exists() and prepared.stat().st_size == SEGMENT_BYTES
 
     def make_room(self) -> None:
         self._filler.unlink(missing_ok=True)

@@ -85,6 +85,8 @@ class FullDisk(Case):
     def test_where_all_disks_are_full_reads_go_on_and_room_mends_it(self) -> None:
         with ExitStack() as stack:
             cluster, disks = self.start(stack)
+            # A node without it would be full long before the others, fall behind, and rightly answer no reads.
+            wait_for("each node to prepare its next segment", lambda: all(disk.has_next_segment() for disk in disks.values()))
             written, refused = self.fill(cluster, disks, 0, True)
             assert refused is not None
             problem = self.assert_problem(refused, 507)
