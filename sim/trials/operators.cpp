@@ -61,8 +61,17 @@ std::unique_ptr<Trials> operator_trials(Examination& shared) {
 }
 
 void OperatorTrials::the_last_node_is_not_drained() {
+  Term known;
   for (const Host* one : nodes_) {
-    const HttpAnswer answer = ask({one->id(), "POST", "/api/v1/admin/drain", admin_.token, "", ""});
+    const auto drain = [&] { return ask({one->id(), "POST", "/api/v1/admin/drain", admin_.token, "", ""}); };
+    HttpAnswer answer = drain();
+    // A node that has only just been elected hasn't heard the others yet, and refuses (seed 41010).
+    if (answer.status == 409 && one != nodes_.back() && one->node().raft().is_leader() &&
+        one->node().raft().term() != known) {
+      pass(profile_.by_slowest_clock(profile_.election_timeout));
+      answer = drain();
+    }
+    if (one->is_up()) known = one->node().raft().term();
     expect(answer, one == nodes_.back() ? 409 : 200, "draining " + one->name());
     pass(profile_.by_slowest_clock(2 * profile_.election_timeout) + 100ms);  // all nodes know about the drain
     const HttpAnswer written = ask(put(nodes_.back()->id(), "meanwhile", "x"));
