@@ -68,7 +68,7 @@ image: ## build the container image
 FAILURES := { ../../tests/failures.py Testing/Temporary/LastTest.log; exit 1; }
 
 # End-to-end tests mostly wait, so that two more than there are processors run at a time.
-test: build-nodes build-asan build-mutants build-tsan package ## build and run all tests: about 40 minutes at first
+test: build-nodes build-asan build-mutants build-tsan package ## build and run all tests: 40 to 60 minutes at first
 	@cmake -G Ninja -S tests/suite -B build/suite > /dev/null
 	@cd build/suite && ctest -j $$(($(JOBS) + 2)) -LE full --output-on-failure --timeout 600 || $(FAILURES)
 

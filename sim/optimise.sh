@@ -2,7 +2,7 @@
 # The two steps of `make swarm` that run seeds to find out which code is hot:
 #   optimise.sh profile PROGRAM PROFILE   PROGRAM is built with the preset training; writes the profile for the compiler
 #   optimise.sh layout PROGRAM RESULT     PROGRAM is built with the preset swarm; BOLT puts its hot code together
-# The simulator has no hot loop, but megabytes of warm code. So it mostly waits for the processor's instruction cache.
+# The simulator has no hot loop, but megabytes of warm code. With that code put together it runs a tenth faster.
 set -euo pipefail
 
 if [ $# -ne 3 ] || [[ $1 != profile && $1 != layout ]]; then
