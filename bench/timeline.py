@@ -70,8 +70,9 @@ def parse_arguments() -> argparse.Namespace:
 
 
 def number(fields: str, name: str) -> int:
-    found = re.search(rf"\b{name}: 0x([0-9a-f]+)", fields)
-    return int(found[1], 16) if found else -1
+    # Where perf does not know the format of a newer kernel, it prints "fd=5" instead of "fd: 0x00000005".
+    found = re.search(rf"\b{name}(?:: |=)(0x[0-9a-f]+|\d+)", fields)
+    return int(found[1], 0) if found else -1
 
 
 def signed(text: str) -> int:
