@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/kv/lock_place.h"
 #include "io/api/body.h"
 #include "io/api/call.h"
 #include "io/api/leases.h"
@@ -96,11 +97,15 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
                              !std::exchange(is_renewed_, true);
       return may_renew ? ask(0, true, limits::kLockAnswerMargin) : Step(held());
     }
-    if (now.mono < next_ && !may_take()) return pause();
+    // The place may have been removed with an earlier request that the client gave up (seed 13536).
+    if (now.mono < next_ && !may_take() && has_place()) return pause();
     return ask(0, true, until_ - now.mono + limits::kLockAnswerMargin);
   }
 
   bool may_take() const { return node_.node.store().kv().may_take(lock_, token_); }
+  bool has_place() const {
+    return node_.node.store().get(kLockNamespace, place_key(lock_, token_)) != nullptr;
+  }
 
   // Removes the client's place in the queue. If the lease was created for the request, ends the lease, which
   // also releases the lock.

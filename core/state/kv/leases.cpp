@@ -16,17 +16,12 @@
 #include "core/base/mutant.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/kv/keys.h"
+#include "core/state/kv/lock_place.h"
 
 namespace patronus {
 namespace {
 
-// Lower than all characters that a lock's name may have, so that the places of one lock follow each other.
-constexpr char kPlaceSeparator = '\n';
 constexpr std::string_view kLastTokenKey = "\n";
-
-std::string place_key(std::string_view lock, FencingToken token) {
-  return std::string(lock) + kPlaceSeparator + to_hex(token.value);
-}
 
 // Of a place, or of kLastTokenKey.
 FencingToken token_of(const Record& record) { return FencingToken{Reader(record.value.view()).u64()}; }
