@@ -87,6 +87,8 @@ void Raft::become_follower(Now now, Term term, const NodeId& leader, RaftOutput&
     fail_reads();
     // Time continues from this leader's clock until another leader reports it.
     clock_.set(stamp(now), now.mono);
+    // The last report that it received is from before it led, and may call dead nodes healthy (seed 5332).
+    known_leader_.report = Blob();
   }
   if (term > hard_.term || MUTANT(kForgetVoteOnStepDown)) {
     hard_.term = term;

@@ -29,6 +29,31 @@ class TransferObstacle : public ::testing::Test {
   size_t third = 0;
 };
 
+struct SomeReports final : HeartbeatReports {
+  Blob for_members(const Raft&, Now) const override { return Blob("all are healthy"); }
+  Blob for_leader(const Raft&) const override { return Blob(); }
+};
+
+// Seed 5332: until its next heartbeat, a former leader showed a node as healthy that had died long ago.
+TEST(FormerLeader, ForgetsTheReportFromBeforeItLed) {
+  const SomeReports reports;
+  RaftCluster cluster(3, false, SIZE_MAX, reports);
+  cluster.run(4 * kTimeout);
+  const size_t first = cluster.leader();
+  const size_t second = (first + 1) % 3;
+  ASSERT_FALSE(cluster.raft(second).leader_report().empty());
+  cluster.step(first, [&](Raft& raft, RaftOutput& out) {
+    EXPECT_TRUE(raft.transfer(cluster.now(), RaftCluster::name(second), LeaderCause::kForced, out));
+  });
+  cluster.deliver();
+  ASSERT_EQ(cluster.leader(), second);
+  const Raft& raft = cluster.raft(second);
+  (void)cluster.tell(second, first, raft.term().next(),
+                     AppendRequest{raft.log().last_index(), raft.log().last_term(), Index{}, {}});
+  EXPECT_EQ(raft.leader(), RaftCluster::name(first));
+  EXPECT_TRUE(raft.leader_report().empty());
+}
+
 TEST_F(TransferObstacle, AHealthyVoterHasNone) {
   EXPECT_FALSE(obstacle(RaftCluster::name(other)));
   EXPECT_FALSE(obstacle(NodeId{}));
