@@ -66,6 +66,7 @@ inline constexpr size_t kStateBytesMax = 384 * kMiB;  // quota for keys, values,
 inline constexpr size_t kChangeLogBytesMax =
     32 * kMiB;  // the latest changes of keys, for clients that watch them
 inline constexpr size_t kChangeLogCountMax = 131'072;
+inline constexpr size_t kLookupCacheSlotsMax = 65'536;  // of 24 bytes, for keys that were looked up lately
 inline constexpr size_t kHistoryLeadersMax = 256;       // leader changes kept for cluster/history
 inline constexpr size_t kRowKeyBytesMax = 511;          // a row of the state has an LMDB key
 inline constexpr size_t kWindowsMax = 4 * kMembersMax;  // for deduplication; includes members that just left
@@ -128,7 +129,8 @@ inline constexpr size_t kEntryBytesMax = 2 * kMiB;         // an encoded command
 inline constexpr size_t kAppendBytesMax = kMiB;            // entries of one append, but at least one entry
 inline constexpr size_t kAppendBytesWhenFull = 16 * kKiB;  // to a member whose disk is full
 inline constexpr size_t kAppendEntriesMax = 4'096;
-inline constexpr size_t kInflightMessagesMax = 4;  // a small window lets entries gather into batches
+inline constexpr size_t kForwardedWritesMax = 256;  // in a message; the leader proposes them in one step
+inline constexpr size_t kInflightMessagesMax = 4;   // a small window lets entries gather into batches
 inline constexpr size_t kInflightBytesMax = 8 * kMiB;
 inline constexpr size_t kProposalsUncommittedBytesMax = 64 * kMiB;
 inline constexpr size_t kLogBytesMax = 1024 * kMiB;  // that can't be compacted; then writes are refused
@@ -267,6 +269,7 @@ static_assert(kLogReserveBytes <= kWalSegmentBytes / kLogReserveShare);
 static_assert(kLogMarginBytes <= kWalSegmentBytes / kLogMarginShare);
 static_assert(kLogMarginBytes >= kLogReserveBytes + kAppendBytesMax + kEntryBytesMax,
               "an append that was under way fits the margin");
+static_assert(kForwardedWritesMax <= kWritesInFlightMax, "the leader can decode what is forwarded");
 static_assert(kInflightBytesMax >= kAppendBytesMax + kEntryBytesMax);
 static_assert(kProposalsUncommittedBytesMax >= kPendingWriteBytesMax + kEntryBytesMax);
 static_assert(kListBytesMax >= kValueBytesMax, "a page holds at least one item");

@@ -35,8 +35,8 @@ bool Keys::is_expired(const Record& record) const {
 const Record* Keys::find(std::string_view ns, std::string_view key) const {
   const auto keys = namespaces_.find(ns);
   if (keys == namespaces_.end()) return nullptr;
-  const auto at = keys->second.find(key);
-  return at == keys->second.end() ? nullptr : &at->second.record;
+  const auto at = lookups_.lower_bound(keys->second, key, count_);
+  return at == keys->second.end() || at->first != key ? nullptr : &at->second.record;
 }
 
 size_t Keys::count(std::string_view ns) const {
@@ -69,7 +69,9 @@ size_t Keys::system_bytes() const {
 Keys::Position Keys::position_of(std::string_view ns, std::string_view key) {
   const auto keys = namespaces_.find(ns);
   if (keys == namespaces_.end()) return {keys, {}, false};
-  const auto slot = keys->second.lower_bound(key);
+  const auto found = lookups_.lower_bound(keys->second, key, count_);
+  // To erase an empty range is the way to get an iterator from a const_iterator.
+  const auto slot = keys->second.erase(found, found);
   return {keys, slot, slot != keys->second.end() && slot->first == key};
 }
 
@@ -173,6 +175,7 @@ Keys::Namespace::iterator Keys::take_out(const std::string& ns, Namespace& keys,
   hash_ -= slot->second.hash;
   bytes_ -= record_cost(slot->first, record);
   --count_;
+  lookups_.forget(slot->first);
   return keys.erase(slot);
 }
 

@@ -21,6 +21,7 @@
 #include "core/state/kv/key_rows.h"
 #include "core/state/kv/lease_ops.h"
 #include "core/state/kv/listing.h"
+#include "core/state/kv/lookup_cache.h"
 #include "core/state/restore/staging.h"
 #include "core/state/result.h"
 
@@ -208,6 +209,7 @@ class Keys : public CustomComponent {
   void index(const std::string& ns, const std::string& key, const Record& record);
 
   Namespaces namespaces_;
+  mutable LookupCache<Namespace> lookups_;  // a copy begins with an empty one
   size_t bytes_ = 0;
   size_t count_ = 0;
   KeyIndex<int64_t> expiring_;  // keys that expire, by when that is in lease time
