@@ -182,6 +182,7 @@ class Cluster {
   Cluster() {
     for (size_t i = 0; i < kNodes; ++i) {
       Boot boot;
+      boot.waits_for_flush = true;
       boot.id = name(i);
       boot.incarnation = Incarnation{i + 1};
       boot.peer_address = boot.id + ":7001";
@@ -236,6 +237,13 @@ class Cluster {
       nodes_[at].step(now_, std::move(event), effects);
       ++events_;
       deliver(at, effects);
+      if (queue_.empty()) end_turn();
+    }
+  }
+
+  void end_turn() {
+    for (size_t i = 0; i < kNodes; ++i) {
+      if (nodes_[i].needs_flush()) queue_.emplace_back(i, Flush{});
     }
   }
 

@@ -145,6 +145,7 @@ void Host::start_replay(DriverOptions& options, const wal::Recovered& recovered)
   Boot boot = options.boot;
   options.boot.state = std::move(state);
   boot.state = std::get<Store>(load(recovered));
+  boot.waits_for_flush = true;  // as the driver sets it
   replay_ = std::make_unique<Replay>(std::move(boot), options.version, clock());
 }
 

@@ -31,6 +31,7 @@ class EffectBytes {
   }
   void add(const Checkpoint& piece) {
     out_.boolean(piece.all);
+    out_.boolean(piece.is_urgent);
     add(piece.rows);
     if (!piece.end) return;
     encode(out_, piece.end->base);

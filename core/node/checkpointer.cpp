@@ -47,8 +47,10 @@ void Checkpointer::step(Instant now, Store& store, Effects& out) {
     pieces_.begin(store, rebuilds_);
     bytes_ = 0;
     first_at_.reset();
-    hurries_ = false;
+    was_hurried_ = std::exchange(hurries_, false);
   }
+  // An early checkpoint can only begin after this one, and so can the rebuild of a damaged store.
+  piece.is_urgent = was_hurried_ || hurries_ || damaged_ || is_short_of_room_ || is_draining_;
   piece.end = pieces_.next(store, piece.rows);
   out.emplace_back(std::move(piece));
 }

@@ -30,6 +30,8 @@ class Checkpointer {
   bool is_damaged() const { return damaged_; }
   // The disk is short of space. Checkpoints then begin earlier, because they free segments of the log.
   void set_short_of_room(bool is_short) { is_short_of_room_ = is_short; }
+  // The process may end soon, so its checkpoints are urgent.
+  void set_draining(bool is_draining) { is_draining_ = is_draining; }
   // The last piece was written.
   void taken();
   // Sends the next piece, if one is due. `store` has only entries that are in this node's own durable log
@@ -48,10 +50,12 @@ class Checkpointer {
   size_t bytes_ = 0;                 // applied since the last checkpoint began
   std::optional<Instant> first_at_;  // when the first of these entries was applied
   bool hurries_ = false;
+  bool was_hurried_ = false;  // the checkpoint in progress
   bool damaged_ = false;
   bool rebuilds_ = false;       // the checkpoint in progress rebuilds the store
   bool needs_rebuild_ = false;  // the next checkpoint rebuilds it
   bool is_short_of_room_ = false;
+  bool is_draining_ = false;
   CopyPieces pieces_;
 };
 

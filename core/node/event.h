@@ -160,6 +160,8 @@ struct PeersSought {
 struct Drain {
   bool on = true;
 };
+// No more events are ready for now. See RaftOptions::waits_for_flush.
+struct Flush {};
 // Only time has passed.
 struct Wake {};
 
@@ -191,6 +193,6 @@ using Report = std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted,
 using Event = std::variant<LinkUp, LinkLost, PeerGone, JoiningNodeCame, JoiningNodeLeft, PeersSought,
                            ClusterAbandoned, PeerMessage, WriteDone, CheckpointTaken, Projected,
                            DatabaseReport, SnapshotMade, CheckpointDamaged, PartWritten, ClientWrite,
-                           ClientRead, ClientTransfer, Drain, Report, Wake>;
+                           ClientRead, ClientTransfer, Drain, Report, Wake, Flush>;
 
 }  // namespace patronus

@@ -139,6 +139,7 @@ void Node::do_duties(Now now, Effects& out) {
 }
 
 Instant Node::deadline() const {
+  if (needs_flush()) return Instant{};
   return std::apply([&](const auto&... duty) { return std::min({raft().deadline(), duty.deadline()...}); },
                     duties(*this));
 }
@@ -202,6 +203,10 @@ void Node::handle(Now now, Event&& event, Effects& out) {
       [&](ClientWrite& e) { requests_.on_write(now, e, out); },
       [&](ClientRead& e) { requests_.on_read(now, e, out); },
       [&](ClientTransfer& e) { transfer_requests_.on_client(now, e, out); },
+      [&](Flush&) {
+        requests_.flush(now, out);
+        context_.raft.flush(now, out);
+      },
       [&](Drain& e) { drain(now, e.on, out); }, [](Report&) {}, [](Wake&) {}};
   std::visit(route, event);
 }
@@ -243,6 +248,8 @@ void Node::on_message(Now now, PeerMessage& event, Effects& out) {
   MessageBody& body = event.message.body;
   if (is_of_the_node(body)) return on_own_message(now, event, out);
   const bool is_heartbeat = std::holds_alternative<Heartbeat>(body);
+  // The response must not overtake earlier writes, or they would count as lost (Requests::retry_lost).
+  if (is_heartbeat) requests_.send_forwarded(out);
   auto* append = std::get_if<AppendRequest>(&body);
   if (append != nullptr && event.message.term >= raft().term()) undecodable_.leave_out(*append);
   if (const auto* response = std::get_if<HeartbeatResponse>(&body))
@@ -342,6 +349,7 @@ void Node::apply_committed(Now now, Effects& out) {
 
 void Node::write_checkpoints(Now now, Effects& out) {
   checkpointer_.set_short_of_room(raft().room() < LogSpace::kUnknown);
+  checkpointer_.set_draining(is_draining());
   checkpointer_.step(now.mono, context_.store, out);
   // While the checkpoint store is damaged, the log is needed to recover the state.
   const bool may_compact = !checkpointer_.is_damaged();

@@ -42,6 +42,8 @@ class Node {
   void step(Now now, Event&& event, Effects& out);
   // When to call step() with Wake, unless another event comes first.
   Instant deadline() const;
+  // True if messages wait for the event Flush. The deadline is due meanwhile, but Wake doesn't send them.
+  bool needs_flush() const { return raft().needs_flush() || requests_.needs_flush(); }
 
   // How this node identifies itself to its peers.
   PeerIdentity identity() const { return context_.identity(); }

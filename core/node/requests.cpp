@@ -154,6 +154,8 @@ void Requests::follow_leader(Now now, Effects& out) {
   node_.known_term = raft_.term();
   node_.leader_known_since = now.mono;
   reads_.drop_request();
+  to_forward_.clear();
+  to_forward_bytes_ = 0;
   if (leader.empty()) {
     if (!node_.known_leader.empty()) out.emplace_back(Notice{NoticeKind::kLeaderLost, "no leader is known"});
     node_.known_leader.clear();
@@ -179,16 +181,37 @@ std::optional<Outcome> Requests::send_write(Now now, PendingWrite& write, Effect
     write.proposed_in = raft_.term();
   } else if (node_.links.contains(node_.known_leader)) {  // otherwise it is sent when the link comes up
     write.sent = true;
-    node_.send(node_.known_leader, ForwardWrites{{write.command}}, out);
+    forward(write.command, out);
   }
   return std::nullopt;
+}
+
+void Requests::forward(const Blob& command, Effects& out) {
+  to_forward_.push_back(command);
+  to_forward_bytes_ += command.size();
+  const bool is_full =
+      to_forward_.size() == limits::kForwardedWritesMax || to_forward_bytes_ >= limits::kAppendBytesMax;
+  if (is_full || !boot_.waits_for_flush) send_forwarded(out);
+}
+
+void Requests::send_forwarded(Effects& out) {
+  if (to_forward_.empty()) return;
+  to_forward_bytes_ = 0;
+  node_.send(node_.known_leader, ForwardWrites{std::exchange(to_forward_, {})}, out);
+}
+
+void Requests::flush(Now now, Effects& out) {
+  // A timer may have begun an election in this very step.
+  follow_leader(now, out);
+  send_forwarded(out);
+  ask_for_index(now, out);
 }
 
 void Requests::ask_for_indexes(Now now, Effects& out) {
   for (const ReadTicket& failed : raft_.take_failed_reads()) {
     if (failed.peer.empty() && failed.ticket == reads_.ticket()) reads_.drop_request();
   }
-  ask_for_index(now, out);
+  if (!boot_.waits_for_flush) ask_for_index(now, out);
   for (const ReadReady& ready : raft_.take_ready_reads()) {
     if (ready.ticket.peer.empty()) {
       reads_.answered(ready.ticket.ticket, ready.index);
@@ -198,11 +221,16 @@ void Requests::ask_for_indexes(Now now, Effects& out) {
   }
 }
 
+bool Requests::may_ask_for_index() const {
+  return reads_.wants_index() && !node_.known_leader.empty() &&
+         (raft_.is_leader() ? raft_.has_room_for_read() : node_.links.contains(node_.known_leader));
+}
+
 void Requests::ask_for_index(Now now, Effects& out) {
-  if (!reads_.wants_index() || node_.known_leader.empty()) return;
+  if (!may_ask_for_index()) return;
   if (raft_.is_leader()) {
     raft_.request_read(now, {NodeId{}, reads_.ask(now.mono)}, out);
-  } else if (node_.links.contains(node_.known_leader)) {
+  } else {
     node_.send(node_.known_leader, ReadIndexRequest{reads_.ask(now.mono)}, out);
   }
 }

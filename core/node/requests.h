@@ -41,6 +41,11 @@ class Requests : public Duty {
     follow_leader(now, out);
     ask_for_indexes(now, out);
   }
+  // Sends the leader the writes and the request for a read index that have waited for the event Flush.
+  void flush(Now now, Effects& out);
+  bool needs_flush() const { return !to_forward_.empty() || (boot_.waits_for_flush && may_ask_for_index()); }
+  // Sends only the writes.
+  void send_forwarded(Effects& out);
   // Answers reads. Comes after all committed entries are applied.
   void serve_reads(Now now, Effects& out);
   // Repeats requests that may be lost, and answers those whose deadline has passed. Comes after everything
@@ -59,6 +64,8 @@ class Requests : public Duty {
   void follow_leader(Now now, Effects& out);
   void ask_for_indexes(Now now, Effects& out);
   [[nodiscard]] std::optional<Outcome> send_write(Now now, PendingWrite& write, Effects& out);
+  void forward(const Blob& command, Effects& out);
+  bool may_ask_for_index() const;
   void ask_for_index(Now now, Effects& out);
   void retry_lost(Now now, Effects& out);
   void expire(Now now, Effects& out);
@@ -69,6 +76,8 @@ class Requests : public Duty {
   const Reconfiguration& changes_;
   std::optional<PendingWrites> writes_;
   PendingReads reads_;
+  std::vector<Blob> to_forward_;  // to the known leader, in one message
+  size_t to_forward_bytes_ = 0;
   Instant next_retry_ = Instant::never();
   // Writes of other nodes that arrived during a leadership transfer. The rest is sent again by those nodes.
   std::vector<Blob> postponed_;

@@ -1,6 +1,7 @@
 // How much space a node's disk has left for its log.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -30,6 +31,10 @@ class FreeLogSpace {
 
   // `left`: bytes that the log can still take if its disk is full; nullopt if it isn't full.
   void set(std::optional<size_t> left) { left_ = left; }
+  // Counts a write until the next set(), since one event can cause many.
+  void use(size_t bytes) {
+    if (left_) *left_ -= std::min(*left_, bytes);
+  }
   LogSpace level() const;
   // True if a follower may accept entries of this size.
   bool fits(size_t bytes) const { return !left_ || reserve_.reserve + bytes <= *left_; }

@@ -65,11 +65,15 @@ struct AppendRequest {
   Term prev_term;
   Index commit;
   std::vector<Entry> entries;
+  // False if it only reports the commit index: the leader has an acknowledgement of all entries already. A
+  // refusal is sent all the same.
+  bool wants_ack = true;
 
   void serialize(auto& ar) {
     ar(prev_index);
     ar(prev_term);
     ar(commit);
+    ar(wants_ack);
     ar(entries, limits::kAppendEntriesMax, Entry::kHeaderBytes);
     ar.check(is_possible());
   }

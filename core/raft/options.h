@@ -22,6 +22,9 @@ struct RaftOptions {
   // For benchmarks: elections as in the Raft paper, without pre-vote. Followers and candidates draw their
   // timeouts from a window of this width above the election timeout.
   std::optional<Duration> paper_elections;
+  // Appends and requests for reads wait for the next flush, so that those of many events share a message. A
+  // user that doesn't know when a burst of events ends leaves it off; then they are sent at once.
+  bool waits_for_flush = false;
   uint64_t seed = 0;                                    // random for each start
   size_t persist_bytes_max = limits::kPersistBytesMax;  // a long append is written in pieces of this size
   LogReserve log_reserve = patronus::log_reserve(limits::kWalSegmentBytes);

@@ -37,6 +37,11 @@ class Progress {
            in_flight_bytes_ < CEILING(kInflightBytes, limits::kInflightBytesMax);
   }
   bool waits() const { return state_ == ProgressState::kReplicate ? !in_flight_.empty() : probe_sent_; }
+  // True if the member must be told this commit index by a message of its own. While appends are in flight,
+  // it learns it after their acknowledgement.
+  bool lacks_commit(Index commit) const {
+    return state_ == ProgressState::kReplicate && in_flight_.empty() && commit_sent_ < commit;
+  }
   // True if a response is overdue. What was sent may be lost, or it waits in a slow link.
   bool overdue(Instant now, Duration after) const { return waits() && now - waiting_since_ >= after; }
   // A response is overdue, and this round of heartbeats is sent next. Links keep their order, so if the

@@ -13,6 +13,7 @@ Raft::Raft(const RaftOptions& options, const Base& base, Now now, const Heartbea
     : self_(options.id),
       incarnation_(options.incarnation),
       heartbeat_interval_(options.heartbeat_interval),
+      waits_for_flush_(options.waits_for_flush),
       timer_(options.election_timeout, options.paper_elections, options.seed, now.mono),
       hard_(options.hard),
       log_(options.entries, base),
@@ -74,6 +75,19 @@ Instant Raft::deadline() const {
     return leader->transfer ? std::min(leader->next_tick, leader->transfer->deadline) : leader->next_tick;
   }
   return may_campaign() && !is_abstaining() ? timer_.deadline() : Instant::never();
+}
+
+bool Raft::needs_flush() const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  return leader != nullptr && leader->needs_flush;
+}
+
+void Raft::flush(Now now, RaftOutput& out) {
+  if (!needs_flush()) return;
+  auto& leader = std::get<Leader>(role_);
+  leader.needs_flush = false;
+  for (auto& [id, peer] : leader.peers) send_appends(now, id, peer, out);
+  if (leader.reads.anyone_waits() && !leader.reads.under_way()) start_read_round(now, out);
 }
 
 void Raft::write(std::span<const Entry> entries, bool hard, RaftOutput& out) {

@@ -63,6 +63,7 @@ struct Leader {
   ReadRounds reads;
   ClockEcho own_clock;
   std::optional<Transfer> transfer;
+  bool needs_flush = false;
 };
 using Role = std::variant<Follower, Candidate, Leader>;
 
@@ -106,6 +107,9 @@ class Raft {
   // Runs the timers that are due.
   void tick(Now now, RaftOutput& out);
   Instant deadline() const;
+  // With RaftOptions::waits_for_flush: sends the appends and begins the read round that have waited.
+  void flush(Now now, RaftOutput& out);
+  bool needs_flush() const;
 
   // Handles a peer's message. Drops messages of other clusters, and responses from data directories that
   // aren't members.
@@ -171,6 +175,8 @@ class Raft {
   // once the state has applied that index. If leadership ends first or too many reads wait, it comes back
   // through take_failed_reads().
   void request_read(Now now, ReadTicket ticket, RaftOutput& out);
+  // True if this node leads, and not too many reads wait.
+  bool has_room_for_read() const;
   std::vector<ReadReady> take_ready_reads() { return std::exchange(finished_reads_.ready, {}); }
   std::vector<ReadTicket> take_failed_reads() { return std::exchange(finished_reads_.failed, {}); }
   // Leader only: from now on, ignores what this data directory acknowledges, because its disk was rolled
@@ -263,7 +269,7 @@ class Raft {
   void on(Now now, const NodeId& from, Incarnation incarnation, const HeartbeatResponse& m, RaftOutput& out);
   // transfer.cpp
   void on(Now now, const NodeId& from, Incarnation incarnation, const TimeoutNow& m, RaftOutput& out);
-  void continue_transfer(RaftOutput& out);
+  void continue_transfer(Now now, RaftOutput& out);
   // Leader only. may_lead(): the node is a healthy voter and isn't draining. lags(): it lacks too many
   // entries to take over now.
   bool may_lead(Now now, const NodeId& id, const Peer& peer) const;
@@ -278,6 +284,7 @@ class Raft {
   void append_own(Now now, EntryKind kind, Blob payload, RaftOutput& out, bool corrects_time = false);
   void replicate(Now now, const NodeId& id, Peer& peer, RaftOutput& out);
   void replicate_all(Now now, RaftOutput& out);
+  void send_appends(Now now, const NodeId& id, Peer& peer, RaftOutput& out);
   void send_append(Now now, const NodeId& id, Progress& progress, std::vector<Entry> entries,
                    RaftOutput& out);
   void lead(Now now, RaftOutput& out);
@@ -296,6 +303,7 @@ class Raft {
   void retire(Now now, RaftOutput& out);
 
   // reads.cpp
+  void want_read_round(Now now, RaftOutput& out);
   void start_read_round(Now now, RaftOutput& out);
   void finish_read_rounds(Now now, RaftOutput& out);
   void confirm_clocks(Now now, Round confirmed, RaftOutput& out);
@@ -316,6 +324,7 @@ class Raft {
   NodeId self_;
   Incarnation incarnation_;
   Duration heartbeat_interval_;
+  bool waits_for_flush_;
   ElectionTimer timer_;
 
   HardState hard_;

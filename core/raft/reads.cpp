@@ -7,9 +7,14 @@
 
 namespace patronus {
 
+bool Raft::has_room_for_read() const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  return leader != nullptr && leader->reads.size() < limits::kReadsInFlightMax;
+}
+
 void Raft::request_read(Now now, ReadTicket ticket, RaftOutput& out) {
   auto* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr || leader->reads.size() >= limits::kReadsInFlightMax || BUGGIFY(kReadRoundFull)) {
+  if (!has_room_for_read() || BUGGIFY(kReadRoundFull)) {
     finished_reads_.failed.push_back(std::move(ticket));
     return;
   }
@@ -19,7 +24,15 @@ void Raft::request_read(Now now, ReadTicket ticket, RaftOutput& out) {
   }
   leader->reads.wait(std::move(ticket));
   if (MUTANT(kReadByEarlierRound) && leader->reads.under_way()) leader->reads.join_round();
-  if (!leader->reads.under_way()) start_read_round(now, out);
+  if (!leader->reads.under_way()) want_read_round(now, out);
+}
+
+void Raft::want_read_round(Now now, RaftOutput& out) {
+  if (waits_for_flush_) {
+    std::get<Leader>(role_).needs_flush = true;
+  } else {
+    start_read_round(now, out);
+  }
 }
 
 void Raft::start_read_round(Now now, RaftOutput& out) {
@@ -42,7 +55,7 @@ void Raft::finish_read_rounds(Now now, RaftOutput& out) {
   std::vector<ReadReady> ready = leader.reads.finish();
   finished_reads_.ready.insert(finished_reads_.ready.end(), std::make_move_iterator(ready.begin()),
                                std::make_move_iterator(ready.end()));
-  if (leader.reads.anyone_waits()) start_read_round(now, out);
+  if (leader.reads.anyone_waits()) want_read_round(now, out);
 }
 
 // Until its first entry is committed, a leader doesn't know what is committed, so it confirms nothing.

@@ -64,6 +64,7 @@ Proposed Raft::propose(Now now, EntryKind kind, Blob payload, RaftOutput& out, b
       BUGGIFY(kProposalsFull))
     return Proposed::kBusy;
   append_own(now, kind, std::move(payload), out, corrects_time);
+  space_.use(bytes);
   replicate_all(now, out);
   maybe_commit(now, out);
   return Proposed::kAccepted;
@@ -93,7 +94,19 @@ void Raft::replicate_all(Now now, RaftOutput& out) {
   for (auto& [id, peer] : std::get<Leader>(role_).peers) replicate(now, id, peer, out);
 }
 
+// A probe doesn't wait for the flush: there is only one at a time, and the member waits for it.
 void Raft::replicate(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
+  Progress& progress = peer.progress;
+  progress.keep_above(log_.base_index());
+  if (!waits_for_flush_ || progress.state() != ProgressState::kReplicate) {
+    send_appends(now, id, peer, out);
+  } else if ((progress.window_open() && progress.next() <= log_.last_index()) ||
+             progress.lacks_commit(commit_)) {
+    std::get<Leader>(role_).needs_flush = true;
+  }
+}
+
+void Raft::send_appends(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
   Progress& progress = peer.progress;
   progress.keep_above(log_.base_index());
   if (progress.state() == ProgressState::kSnapshot) return;
@@ -107,10 +120,7 @@ void Raft::replicate(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
     send_append(now, id, progress, log_.slice(progress.next(), bytes_max, entries_max), out);
     if (probing) return;
   }
-  // A follower that has everything must still learn the commit index. If appends are in flight, it learns it
-  // after their acknowledgement.
-  if (!probing && !progress.waits() && progress.commit_sent() < commit_)
-    send_append(now, id, progress, {}, out);
+  if (progress.lacks_commit(commit_)) send_append(now, id, progress, {}, out);
 }
 
 void Raft::send_append(Now now, const NodeId& id, Progress& progress, std::vector<Entry> entries,
@@ -122,7 +132,8 @@ void Raft::send_append(Now now, const NodeId& id, Progress& progress, std::vecto
   size_t bytes = 0;
   for (const Entry& entry : entries) bytes += entry.encoded_bytes();
   const Index last = entries.empty() ? prev : entries.back().index;
-  send(id, AppendRequest{prev, *prev_term, commit_, std::move(entries)}, PersistId{}, out);
+  const bool wants_ack = !entries.empty() || progress.state() != ProgressState::kReplicate;
+  send(id, AppendRequest{prev, *prev_term, commit_, std::move(entries), wants_ack}, PersistId{}, out);
   progress.sent(now.mono, last, bytes, commit_);
 }
 
@@ -202,6 +213,7 @@ void Raft::take_entries(const NodeId& from, AppendRequest& m, RaftOutput& out) {
   }
   log_.mark_equal_to_leader(hard_.term, last_new);
   advance_commit(std::min(m.commit, last_new));
+  if (!m.wants_ack) return;
   // Acknowledge only when all entries up to last_new are on disk, including those of earlier appends.
   send(from, AppendResponse{true, last_new, m.prev_index, Index{}, Term{}}, log_.write_of(last_new), out);
 }
@@ -244,7 +256,7 @@ void Raft::on(Now now, const NodeId& from, Incarnation, const AppendResponse& m,
   }
   if (!is_leader()) return;
   replicate(now, from, peer, out);
-  continue_transfer(out);
+  continue_transfer(now, out);
 }
 
 void Raft::maybe_commit(Now now, RaftOutput& out) {

@@ -96,16 +96,19 @@ bool Raft::transfer(Now now, const NodeId& target, LeaderCause cause, RaftOutput
                                                   ")");
   leader->transfer =
       Transfer{chosen, cause, now.mono + std::min(election_timeout(), limits::kTransferTimeout), false};
-  continue_transfer(out);
+  continue_transfer(now, out);
   return true;
 }
 
 // The target receives missing entries like any other follower. Each of its responses calls this function.
-void Raft::continue_transfer(RaftOutput& out) {
+void Raft::continue_transfer(Now now, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
   if (!leader.transfer || leader.transfer->timeout_now_sent) return;
   if (leader.peers.at(leader.transfer->target).progress.match() < log_.last_index()) return;
   leader.transfer->timeout_now_sent = true;
+  // In the next term the commit index would be refused, and the followers' clients would wait for the
+  // election.
+  flush(now, out);
   send(leader.transfer->target, TimeoutNow{leader.transfer->cause}, PersistId{}, out);
 }
 

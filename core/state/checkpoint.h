@@ -22,7 +22,8 @@ struct CheckpointEnd {
 struct Checkpoint {
   std::vector<Row> rows;
   std::optional<CheckpointEnd> end;
-  bool all = false;  // in the first piece: the rows that follow are all that there are
+  bool all = false;        // in the first piece: the rows that follow are all that there are
+  bool is_urgent = false;  // something waits for this checkpoint, so it must not be slowed down
 };
 
 }  // namespace patronus

@@ -20,6 +20,12 @@ constexpr size_t kEffectsKept = 1'024;
 // A write to the log that takes longer than this makes the node unready.
 constexpr Duration kLogWritePatience = std::chrono::seconds(5);
 
+// The driver knows when a burst of events ends.
+Boot with_flushes(Boot&& boot) {
+  boot.waits_for_flush = true;
+  return std::move(boot);
+}
+
 }  // namespace
 
 Driver::Driver(DriverOptions options, Ports& ports)
@@ -27,7 +33,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       crypto_(std::move(options.crypto)),
       now_(ports.now()),
       leave_grace_(options.boot.leave_grace),
-      node_(std::move(options.boot), options.version, now_),
+      node_(with_flushes(std::move(options.boot)), options.version, now_),
       links_(std::move(options.peers), ports, *this, std::move(options.peers_name)),
       http_({node_.identity().id, options.version, options.request_timeout, std::move(options.accounts),
              std::move(options.joins), options.clients, std::move(options.web_directory),
@@ -344,7 +350,13 @@ void Driver::sdwan_engine_ran(std::string_view remark) {
   report(ComponentReport{"sdwan", true, std::string(remark)});
 }
 
+void Driver::flush_node() {
+  if (node_.needs_flush()) step(Flush{});
+}
+
 void Driver::flush() {
+  // First, so that a node which is about to say goodbye has sent everything.
+  flush_node();
   recorder_.follow_leader(!node_.raft().leader().empty(), now_.mono);
   keep_signing_key();
   follow_shortage();
@@ -362,6 +374,7 @@ void Driver::flush() {
   http_.flush(now_);
   redis_.flush(now_);
   // What clients have asked for since.
+  flush_node();
   links_.flush(now_.mono);
   write_log();
   if (const std::optional<ClusterId> cluster = std::exchange(forces_new_cluster_, std::nullopt);

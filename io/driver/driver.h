@@ -203,6 +203,7 @@ class Driver final : private PeerLinks::Listener,
   void perform(Effect&& effect);
   // Sends a message or answers a client.
   void pass(Gate::Gated&& effect);
+  void flush_node();
   void write_log();
   std::optional<size_t> log_space() const;
   void check_log_health();

@@ -16,14 +16,13 @@ class CheckpointThrottle {
   // Call it for each write to the log.
   void log_written(size_t bytes, Instant now);
   // How long to wait before this piece is written; call it once for each piece. Zero if nobody writes, if the
-  // checkpoint replaces a damaged store, or if it has taken too long or the log has grown too much since it
+  // checkpoint is urgent, or if it has taken too long or the log has grown too much since it
   // began (limits.h).
   [[nodiscard]] Duration delay_of(const Checkpoint& piece, Instant now);
 
  private:
   struct UnderWay {
     Instant began;
-    bool is_rebuild = false;
     size_t log_bytes = 0;  // since it began
   };
 

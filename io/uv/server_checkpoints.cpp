@@ -6,10 +6,7 @@ namespace patronus::uv {
 
 void Server::checkpoint(Checkpoint&& piece) {
   const Duration delay = throttle_.delay_of(piece, monotonic());
-  // A node that stops waits for its checkpoint, and one with a full disk needs it to free the log's space.
-  const Node& node = driver_->node();
-  const bool is_urgent = node.is_draining() || node.raft().room() < LogSpace::kUnknown;
-  checkpoint_store_->submit(std::move(piece), is_urgent ? Duration{} : delay);
+  checkpoint_store_->submit(std::move(piece), delay);
 }
 
 void Server::on_checkpoint_done() {

@@ -87,8 +87,8 @@ auto fields(const VoteResponse& m) {
   return std::tie(granted, wall);
 }
 auto fields(const AppendRequest& m) {
-  const auto& [prev_index, prev_term, commit, entries] = m;
-  return std::tie(prev_index, prev_term, commit, entries);
+  const auto& [prev_index, prev_term, commit, entries, wants_ack] = m;
+  return std::tie(prev_index, prev_term, commit, entries, wants_ack);
 }
 auto fields(const AppendResponse& m) {
   const auto& [success, match, prev_index, hint_index, hint_term] = m;
@@ -176,7 +176,8 @@ std::unique_ptr<Trials> message_trials(Examination& shared) {
 }
 
 AppendRequest MessageTrials::append(Term term) {
-  AppendRequest m{Index{number(limits::kCounterMax / 2)}, Term{number(term.value)}, Index{number()}, {}};
+  AppendRequest m{
+      Index{number(limits::kCounterMax / 2)}, Term{number(term.value)}, Index{number()}, {}, flag()};
   Index index = m.prev_index;
   for (uint32_t left = tape_.choose(5); left > 0; --left) {
     index = index.next();

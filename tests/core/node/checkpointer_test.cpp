@@ -98,6 +98,35 @@ TEST_F(CheckpointerTest, BeginsEarlyWhenTheProcessIsAboutToEnd) {
   EXPECT_FALSE(step()) << "there is nothing to write";
 }
 
+TEST_F(CheckpointerTest, ACheckpointThatIsWaitedForIsUrgentAndSoIsTheOneBeforeIt) {
+  const auto finish = [&](bool is_urgent) {
+    for (bool ended = false; !ended; checkpointer_.taken()) {
+      const Checkpoint piece = step().value();
+      EXPECT_EQ(piece.is_urgent, is_urgent);
+      ended = piece.end.has_value();
+    }
+  };
+  put(2 * limits::kCheckpointPieceRows);
+  EXPECT_FALSE(step().value().is_urgent);
+  checkpointer_.taken();
+  put(limits::kCheckpointPieceRows);
+  checkpointer_.hurry();
+  finish(true);
+  finish(true);
+  put(20);
+  finish(false);
+  put(20);
+  checkpointer_.set_short_of_room(true);
+  finish(true);
+  checkpointer_.set_short_of_room(false);
+  put(20);
+  checkpointer_.set_draining(true);
+  finish(true);
+  checkpointer_.set_draining(false);
+  ASSERT_TRUE(checkpointer_.start_rebuild());
+  finish(true);
+}
+
 // Changes that are applied while pieces are written belong to the next checkpoint.
 TEST_F(CheckpointerTest, AllPiecesAreOfOneIndex) {
   put(3 * limits::kCheckpointPieceRows);

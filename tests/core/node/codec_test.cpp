@@ -23,7 +23,9 @@ auto fields(const PreVoteRequest& m) { return std::tie(m.next_term, m.last_index
 auto fields(const PreVoteResponse& m) { return std::tie(m.next_term, m.granted); }
 auto fields(const VoteRequest& m) { return std::tie(m.last_index, m.last_term, m.transfer); }
 auto fields(const VoteResponse& m) { return std::tie(m.granted, m.wall); }
-auto fields(const AppendRequest& m) { return std::tie(m.prev_index, m.prev_term, m.commit, m.entries); }
+auto fields(const AppendRequest& m) {
+  return std::tie(m.prev_index, m.prev_term, m.commit, m.entries, m.wants_ack);
+}
 auto fields(const AppendResponse& m) {
   return std::tie(m.success, m.match, m.prev_index, m.hint_index, m.hint_term);
 }
@@ -61,7 +63,7 @@ bool same(const Message& a, const Message& b) {
 }
 
 AppendRequest append(Term message_term) {
-  AppendRequest m{Index{*rc::gen::inRange<uint64_t>(0, 1000)}, Term{}, Index{number()}, {}};
+  AppendRequest m{Index{*rc::gen::inRange<uint64_t>(0, 1000)}, Term{}, Index{number()}, {}, coin()};
   m.prev_term = Term{*rc::gen::inRange<uint64_t>(0, message_term.value + 1)};
   uint64_t term = std::max<uint64_t>(1, m.prev_term.value);
   const size_t count = few();

@@ -45,8 +45,8 @@ inline PeerIdentity identity(const NodeId& id, Incarnation incarnation,
 // Node "a". Its writes finish at once.
 class NodeA {
  public:
-  explicit NodeA(std::vector<Entry> entries = {configuration(1, three())})
-      : node_(boot(entries), "1.0", now()) {
+  explicit NodeA(std::vector<Entry> entries = {configuration(1, three())}, bool waits_for_flush = false)
+      : node_(boot(entries, waits_for_flush), "1.0", now()) {
     Effects effects;
     node_.start(now(), effects);
     take(std::move(effects));
@@ -97,8 +97,9 @@ class NodeA {
   std::vector<Outcome> refused;  // of writes
 
  private:
-  static Boot boot(const std::vector<Entry>& entries) {
+  static Boot boot(const std::vector<Entry>& entries, bool waits_for_flush) {
     Boot boot;
+    boot.waits_for_flush = waits_for_flush;
     boot.id = "a";
     boot.incarnation = Incarnation{1};
     boot.election_timeout = kTimeout;

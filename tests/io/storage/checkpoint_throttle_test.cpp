@@ -46,11 +46,12 @@ TEST_F(CheckpointThrottleTest, TheFasterTheLogGrowsTheShorterTheyWait) {
   EXPECT_EQ(after(10ms, 5 * limits::kCheckpointDelayLogBytes), 2ms);
 }
 
-TEST_F(CheckpointThrottleTest, ADamagedStoreIsReplacedAtFullSpeed) {
-  Checkpoint first;
-  first.all = true;
-  EXPECT_EQ(after(1ms, 500, first), 0ms);
+TEST_F(CheckpointThrottleTest, AnUrgentPieceDoesNotWait) {
+  Checkpoint urgent;
+  urgent.is_urgent = true;
   EXPECT_EQ(after(1ms, 500), 0ms);
+  EXPECT_EQ(after(1ms, 500), limits::kCheckpointDelayMax);
+  EXPECT_EQ(after(1ms, 500, urgent), 0ms);
 }
 
 TEST_F(CheckpointThrottleTest, EachCheckpointHasItsOwnTime) {
