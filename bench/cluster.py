@@ -19,6 +19,7 @@ from typing import Any, Optional
 import goals
 import redis_clients
 import report
+from floor_cluster import WAYS, Floor
 from interruption import BenchError, run_to_end, say
 from load_generator import run_load
 from machine import describe_machine, etcd_version, measure_disk
@@ -26,8 +27,8 @@ from patronus import Patronus
 from systems import NODES, Cluster, Etcd
 
 ROOT = Path(__file__).resolve().parent.parent
-WORKLOADS = {"patronus": "patronus", "patronus-leader": "patronus", "etcd-json": "etcd-json", "etcd-grpc": "etcd-grpc"}
-SYSTEMS = ("patronus", "etcd", "redis")
+USUAL_SYSTEMS = ("patronus", "etcd", "redis", "floor")
+SYSTEMS = ("patronus", "etcd", "redis", *WAYS)
 OPS = ("write", "insert", "read")
 # New keys fill the state, whose size is limited. So only this many clients write them, and they use all nodes.
 INSERTING_CLIENTS = 64
@@ -37,8 +38,9 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build-dir", type=Path, default=ROOT / "build", help="where the binaries are (build)")
     parser.add_argument("--patronusd", help="another binary than BUILD/patronusd")
+    parser.add_argument("--before", metavar="BINARY", help="an earlier patronusd, to compare with in the same run")
     parser.add_argument("--etcd", default="etcd", help="the etcd to compare with")
-    parser.add_argument("--systems", default=",".join(SYSTEMS), help="some of %(default)s")
+    parser.add_argument("--systems", default=",".join(USUAL_SYSTEMS), help=f"some of {', '.join(SYSTEMS)} (%(default)s)")
     parser.add_argument("--clients", default="1,64,256", help="numbers of clients (1,64,256)")
     parser.add_argument("--ops", default=",".join(OPS),
                         help="some of %(default)s; insert: writes of new keys, by 64 clients")
@@ -90,6 +92,9 @@ class Bench:
         columns = []
         if "patronus" in self.arguments.systems:
             columns += ["patronus", "patronus-leader"]
+        if self.arguments.before:
+            columns.append("before")
+        columns += [way for way in WAYS if way in self.arguments.systems]
         if "etcd" in self.arguments.systems:
             columns.append("etcd-json")
             features = subprocess.run([self.load, "--features"], capture_output=True, text=True, check=True).stdout
@@ -107,6 +112,11 @@ class Bench:
             settings = [*([redis_clients.SETTING] if "redis" in arguments.systems else []), *arguments.patronus_env]
             self.clusters["patronus"] = Patronus(binary, self.directory / "patronus", settings,
                                                  arguments.patronus_login, arguments.patronus_header)
+        if arguments.before:
+            self.clusters["before"] = Patronus(find(arguments.before, "--before wants a patronusd"), self.directory / "before",
+                                               arguments.patronus_env)
+        for way in WAYS.keys() & arguments.systems:
+            self.clusters[way] = Floor(find(str(build / "patronus-floor"), "run `make bench`"), self.directory / way, WAYS[way])
         if "etcd" in arguments.systems:
             binary = find(arguments.etcd, "apt-get install etcd-server etcd-client")
             self.clusters["etcd"] = Etcd(binary, self.directory / "etcd")
@@ -115,7 +125,7 @@ class Bench:
             self.clusters["redis"] = redis
             patronus = self.clusters.get("patronus")
             self.redis = redis_clients.RedisComparison(redis, patronus if isinstance(patronus, Patronus) else None,
-                                                       arguments.seconds)
+                                                       self.clusters.get("floor"), arguments.seconds)
 
     def describe(self) -> dict[str, Any]:
         arguments = self.arguments
@@ -131,7 +141,7 @@ class Bench:
         """Each operation with its number of clients and its column, in the order of the columns."""
         return [(op, clients, column) for op in self.arguments.ops
                 for clients in ([INSERTING_CLIENTS] if op == "insert" else self.arguments.clients)
-                for column in self.columns if op != "insert" or column != "patronus-leader"]
+                for column in self.columns if op != "insert" or column not in ("patronus-leader", *WAYS)]
 
     def count_runs(self) -> int:
         return len(self.loads()) * self.arguments.rounds
@@ -140,7 +150,7 @@ class Bench:
         self.directory.mkdir(exist_ok=True)
         self.result["about"] = self.describe()
         self.start()
-        for name in self.clusters.keys() - {"redis"}:
+        for name in self.clusters.keys() - {"redis", *WAYS}:
             self.preload(name)
         total = self.count_runs()
         done = 0
@@ -171,7 +181,7 @@ class Bench:
 
     def preload(self, name: str) -> None:
         say(f"filling {name} with {self.arguments.keys:,} keys")
-        workload = "patronus-write" if name == "patronus" else "etcd-json-write"
+        workload = "etcd-json-write" if name == "etcd" else "patronus-write"
         outcome = self.run_load(workload, self.clusters[name], self.clusters[name].addresses,
                                 ["--clients", "64", "--each-key-once"], 120)
         if outcome["total_requests"] != self.arguments.keys or outcome["objections"]:
@@ -199,7 +209,10 @@ class Bench:
                  "--seed", str(arguments.seed + round_number)]
         if op == "insert":
             extra += ["--new-keys", str(self.next_new_key[name])]
-        outcome = self.run_load(f"{WORKLOADS[column]}-{'read' if op == 'read' else 'write'}", cluster, addresses, extra,
+        if isinstance(cluster, Floor):
+            extra.append("--no-verify")  # It keeps no values.
+        protocol = column if name == "etcd" else "patronus"
+        outcome = self.run_load(f"{protocol}-{'read' if op == 'read' else 'write'}", cluster, addresses, extra,
                                 arguments.seconds + arguments.warmup + 60)
         if op == "insert":
             self.next_new_key[name] += outcome["total_requests"] + outcome["errors"]

@@ -2,76 +2,83 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from statistics import median
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
-from report import LABELS, Run, chosen, redis_medians, summarise
+from report import chosen, redis_medians, summarise, text_table
 
-CPU_GOALS = {"write": 40, "read": 20}  # microseconds for a request, of all nodes together
+Figure = Callable[[str], Optional[float]]  # of a column; None if it was not measured
 
 
-class Goals:
+@dataclass(frozen=True)
+class Goal:
+    what: str
+    figure: Figure
+    limit: float
+    is_minimum: bool = False
+
+
+def over(a: Optional[float], b: Optional[float]) -> Optional[float]:
+    return a / b if a and b else None
+
+
+class Figures:
     def __init__(self, result: dict[str, Any]) -> None:
-        self.runs: list[Run] = result["runs"]
         self.result = result
-        self.lines: list[str] = []
+        self.syncs = median(one["p50_us"] for one in result["disk_at_once"])
 
-    def most(self, what: str, value: float, limit: float) -> None:
-        self.add(what, value, f"at most {limit:,.4g}", value <= limit)
+    def of(self, column: str, op: str, name: str, clients: int = 64) -> Optional[float]:
+        summary = summarise(chosen(self.result["runs"], op, clients, column))
+        return summary[name] if summary else None
 
-    def least(self, what: str, value: float, limit: float) -> None:
-        self.add(what, value, f"at least {limit:,.4g}", value >= limit)
+    def throughput(self, op: str) -> Figure:
+        return lambda column: over(self.of(column, op, "rps"), self.of("etcd-json", op, "rps"))
 
-    def add(self, what: str, value: float, goal: str, is_met: bool) -> None:
-        self.lines.append(f"  {'met   ' if is_met else 'MISSED'}  {what}: {value:,.4g} ({goal})")
+    def tail(self, op: str) -> Figure:
+        both = [p99 for p99 in (self.of(one, op, "p99") for one in ("etcd-json", "etcd-grpc")) if p99]
+        return lambda column: over(self.of(column, op, "p99"), min(both, default=None))
 
-    def summary(self, op: str, clients: int, column: str) -> Optional[dict[str, float]]:
-        return summarise(chosen(self.runs, op, clients, column))
+    def cpu(self, op: str) -> Figure:
+        return lambda column: self.of(column, op, "cpu")
 
-    def beside_etcd(self) -> None:
-        for op in ("write", "read"):
-            ours, theirs = self.summary(op, 64, "patronus"), self.summary(op, 64, "etcd-json")
-            if ours and theirs and theirs["rps"]:
-                self.least(f"64 clients, {op}s per second over {LABELS['etcd-json'].split(',')[0]}'s",
-                           ours["rps"] / theirs["rps"], 10)
-        for op, keys in (("write", "existing keys"), ("insert", "new keys")):
-            ours = self.summary(op, 64, "patronus")
-            both = [each["p99"] for each in (self.summary(op, 64, one) for one in ("etcd-json", "etcd-grpc")) if each]
-            if ours and both:
-                self.most(f"64 clients, {keys}, p99 of a write over that of etcd's faster interface",
-                          ours["p99"] / min(both), 1 / 3)
+    def redis_sets(self, column: str) -> Optional[float]:
+        sets = {name: one["requests_per_s"] for name, one in redis_medians(self.result["redis"], "SET").items()}
+        return over(sets.get("patronus-leader" if column == "patronus" else column), sets.get("redis"))
 
-    def beside_redis(self) -> None:
-        sets = redis_medians(self.result["redis"], "SET")
-        if "redis" in sets and "patronus-leader" in sets:
-            self.least("redis-benchmark SET per second over Redis's",
-                       sets["patronus-leader"]["requests_per_s"] / sets["redis"]["requests_per_s"], 0.5)
+    def one_client(self, column: str) -> Optional[float]:
+        return over(self.of(column, "write", "p50", clients=1), self.syncs)
 
-    def beside_the_disk(self, cpus: int) -> None:
+    def many_clients(self, column: str) -> Optional[float]:
         """No write can be faster than the nodes' syncs, nor than the processors."""
-        syncs = median(one["p50_us"] for one in self.result["disk_at_once"])
-        one = self.summary("write", 1, "patronus")
-        if one:
-            self.most("one client, p50 of a write over three syncs at once", one["p50"] / syncs, 1.5)
-        many = self.summary("write", 64, "patronus")
-        if many:
-            floor = max(syncs, 64 * many["cpu"] / cpus)
-            self.most("64 clients, p50 of a write over three syncs at once, or over the CPU time of 64 writes",
-                      many["p50"] / floor, 1.3)
+        cpu = self.of(column, "write", "cpu") or 0
+        return over(self.of(column, "write", "p50"), max(self.syncs, 64 * cpu / self.result["about"]["cpus"]))
 
-    def processors_and_memory(self) -> None:
-        for op, limit in CPU_GOALS.items():
-            ours = self.summary(op, 64, "patronus")
-            if ours:
-                self.most(f"64 clients, us of CPU for a {op}, all nodes together", ours["cpu"], limit)
-        if "patronus" in self.result["memory"]:
-            self.most("MB of a node at rest", max(self.result["memory"]["patronus"]["at_rest"]), 30)
+    def memory(self, column: str) -> Optional[float]:
+        return max(self.result["memory"][column]["at_rest"]) if column in self.result["memory"] else None
+
+
+def goals_of(figures: Figures) -> list[Goal]:
+    return [Goal("64 clients, writes per second over etcd JSON's", figures.throughput("write"), 10, is_minimum=True),
+            Goal("64 clients, reads per second over etcd JSON's", figures.throughput("read"), 10, is_minimum=True),
+            Goal("64 clients, existing keys, p99 over that of etcd's faster interface", figures.tail("write"), 1 / 3),
+            Goal("64 clients, new keys, p99 over that of etcd's faster interface", figures.tail("insert"), 1 / 3),
+            Goal("redis-benchmark SET per second over Redis's", figures.redis_sets, 0.5, is_minimum=True),
+            Goal("one client, p50 of a write over three syncs at once", figures.one_client, 1.5),
+            Goal("64 clients, p50 over three syncs at once or the CPU time of 64 writes", figures.many_clients, 1.3),
+            Goal("64 clients, us of CPU for a write, all nodes together", figures.cpu("write"), 40),
+            Goal("64 clients, us of CPU for a read, all nodes together", figures.cpu("read"), 20),
+            Goal("MB of a node at rest", figures.memory, 30)]
 
 
 def render(result: dict[str, Any]) -> str:
-    goals = Goals(result)
-    goals.beside_etcd()
-    goals.beside_redis()
-    goals.beside_the_disk(result["about"]["cpus"])
-    goals.processors_and_memory()
-    return "\n".join(["", "Goals:"] + goals.lines) if goals.lines else ""
+    columns = [column for column in ("patronus", "before", "floor") if column in result["memory"]]
+    rows = [["", "goal", "", *columns]]
+    for goal in goals_of(Figures(result)):
+        ours = goal.figure("patronus")
+        if ours is None:
+            continue
+        is_met = ours >= goal.limit if goal.is_minimum else ours <= goal.limit
+        rows.append([goal.what, f"at {'least' if goal.is_minimum else 'most'} {goal.limit:.3g}", "met" if is_met else "MISSED",
+                     *("-" if value is None else f"{value:.3g}" for value in map(goal.figure, columns))])
+    return "\n".join(["", "Goals:"] + text_table(rows)) if len(rows) > 1 else ""

@@ -50,11 +50,12 @@ def make_token(cluster: Patronus) -> str:
 
 
 class RedisComparison:
-    """SET and GET of both systems, one after the other in each round."""
+    """SET and GET of each system, one after the other in each round."""
 
-    def __init__(self, redis: Redis, cluster: Optional[Patronus], seconds: float) -> None:
+    def __init__(self, redis: Redis, cluster: Optional[Patronus], floor: Optional[Cluster], seconds: float) -> None:
         self.redis = redis
         self.cluster = cluster
+        self.floor = floor
         self.seconds = seconds
         self.token = ""
 
@@ -67,6 +68,8 @@ class RedisComparison:
             for name, address in (("patronus-leader", leader), ("patronus-follower", follower)):
                 redis_address = self.cluster.node_at(address).environment["PATRONUS_REDIS_ADDR"]
                 targets[name] = (self.cluster, redis_address, ["-a", self.token])
+        if self.floor is not None:
+            targets["floor"] = (self.floor, self.floor.leader(), [])
         runs = []
         for command in ("SET", "GET"):  # in this order, so that the keys exist when they are read
             for column, (system, address, credentials) in targets.items():

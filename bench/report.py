@@ -6,11 +6,13 @@ from statistics import median
 from typing import Any, Iterable, Optional
 
 Run = dict[str, Any]
-COLUMNS = ("patronus", "patronus-leader", "etcd-json", "etcd-grpc")
-LABELS = {"patronus": "patronus, all nodes", "patronus-leader": "patronus, leader only",
-          "etcd-json": "etcd JSON, all nodes", "etcd-grpc": "etcd gRPC, all nodes"}
+LABELS = {"patronus": "patronus, all nodes", "patronus-leader": "patronus, leader only", "before": "before, all nodes",
+          "etcd-json": "etcd JSON, all nodes", "etcd-grpc": "etcd gRPC, all nodes", "floor": "floor, all nodes",
+          "floor_direct": "floor, direct writes", "floor_loop": "floor, sync on loop", "floor_uring": "floor, io_uring",
+          "floor_uring_direct": "floor, io_uring direct"}
+COLUMNS = tuple(LABELS)
 REDIS_COLUMNS = {"redis": "redis, appendfsync always", "patronus-leader": "patronus, leader",
-                 "patronus-follower": "patronus, a follower"}
+                 "patronus-follower": "patronus, a follower", "floor": "floor, leader"}
 TITLES = {"write": "Durable write", "insert": "Durable write of new keys", "read": "Linearizable read"}
 PERCENTILES = ("p50", "p90", "p99", "p99_9", "max")
 
@@ -116,7 +118,7 @@ def idle_lines(runs: list[Run]) -> list[str]:
     for system in ("patronus", "etcd"):
         shares = [run["idle_cpu_share"][system] for run in runs if system in run["idle_cpu_share"]]
         if shares:
-            lines.append(f"  {system} while the other was under load: {median(shares):.1%} of one core (three nodes)")
+            lines.append(f"  {system} while another was under load: {median(shares):.1%} of one core (three nodes)")
     return ["", "Taken by the system that was not under measure, median over the runs:"] + lines if lines else []
 
 
@@ -129,7 +131,9 @@ def render(result: dict[str, Any]) -> str:
              f"rounds. CPU us/req: of all three nodes together;",
              "load CPU: the share of one core that the load generator took on the same machine."]
     if len(about["systems"]) > 1:
-        lines.append("Both clusters run all the time and one at a time is loaded, the two in turn for every line.")
+        lines.append("All clusters run all the time and one at a time is loaded, in turn for every line.")
+    if any(system.startswith("floor") for system in about["systems"]):
+        lines.append("floor: three nodes that only send and sync what a request needs; they keep no state and check nothing.")
     for op in about["ops"]:
         for clients in sorted({run["clients"] for run in runs if run["op"] == op}):
             lines += ["", f"{TITLES[op]}, {clients} client{'s' if clients > 1 else ''}"]
