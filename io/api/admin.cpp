@@ -105,10 +105,15 @@ Step drain(Services& node, Call& call, Now) {
     return other.id != status.id && other.voter && other.healthy && !other.draining;
   });
   if (others_serve || *force || status.draining) return set_draining(node, call, true);
-  return Problem::conflict(
+  Problem refusal = Problem::conflict(
       "last_node",
       "no other node would take new clients: the others drain or are not heard; undrain or start one of them "
       "first, or use ?force=1");
+  // A leader that has only just been elected hasn't heard the others yet (seeds 41010 and 23729).
+  refusal.retryable = std::any_of(status.nodes.begin(), status.nodes.end(), [](const NodeView& other) {
+    return other.voter && other.last_contact_ms < 0;
+  });
+  return refusal;
 }
 
 Step undrain(Services& node, Call& call, Now) {

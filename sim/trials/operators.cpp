@@ -21,6 +21,7 @@ class OperatorTrials final : public Trials {
 
  private:
   enum class Trouble : uint8_t { kNone, kSlowDisks, kCutOff };
+  HttpAnswer drain(HostId asked, const std::string& query);
   void the_last_node_is_not_drained();
   void a_snapshot_has_what_was_confirmed();
   void a_restore_gets_done();
@@ -60,18 +61,20 @@ std::unique_ptr<Trials> operator_trials(Examination& shared) {
   return std::make_unique<OperatorTrials>(shared);
 }
 
+// Asks once more if the refusal says that this may help.
+HttpAnswer OperatorTrials::drain(HostId asked, const std::string& query) {
+  const auto try_it = [&] {
+    return ask({asked, "POST", "/api/v1/admin/drain" + query, admin_.token, "", ""});
+  };
+  HttpAnswer answer = try_it();
+  if (answer.status != 409 || answer.body.find("\"retryable\":true") == std::string::npos) return answer;
+  pass(profile_.by_slowest_clock(profile_.election_timeout));
+  return try_it();
+}
+
 void OperatorTrials::the_last_node_is_not_drained() {
-  Term known;
   for (const Host* one : nodes_) {
-    const auto drain = [&] { return ask({one->id(), "POST", "/api/v1/admin/drain", admin_.token, "", ""}); };
-    HttpAnswer answer = drain();
-    // A node that has only just been elected hasn't heard the others yet, and refuses (seed 41010).
-    if (answer.status == 409 && one != nodes_.back() && one->node().raft().is_leader() &&
-        one->node().raft().term() != known) {
-      pass(profile_.by_slowest_clock(profile_.election_timeout));
-      answer = drain();
-    }
-    if (one->is_up()) known = one->node().raft().term();
+    const HttpAnswer answer = drain(one->id(), "");
     expect(answer, one == nodes_.back() ? 409 : 200, "draining " + one->name());
     pass(profile_.by_slowest_clock(2 * profile_.election_timeout) + 100ms);  // all nodes know about the drain
     const HttpAnswer written = ask(put(nodes_.back()->id(), "meanwhile", "x"));
@@ -251,8 +254,7 @@ void OperatorTrials::any_node_passes_requests_on() {
   const Session session = log_in(asked, viewer);
   expect(ask({asked, "POST", "/api/v1/admin/drain" + node, session.token, "", ""}), 403,
          "draining another node as a viewer");
-  expect(ask({asked, "POST", "/api/v1/admin/drain" + node, admin_.token, "", ""}), 200,
-         "draining another node");
+  expect(drain(asked, node), 200, "draining another node");
   expect(ask({named.id(), "GET", "/health/ready", "", "", ""}), 404, "the health of a drained node");
   expect(ask({asked, "POST", "/api/v1/admin/undrain" + node, admin_.token, "", ""}), 200,
          "taking another node in again");
