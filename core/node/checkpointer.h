@@ -50,7 +50,7 @@ class Checkpointer {
   size_t bytes_ = 0;                 // applied since the last checkpoint began
   std::optional<Instant> first_at_;  // when the first of these entries was applied
   bool hurries_ = false;
-  bool was_hurried_ = false;  // the checkpoint in progress
+  bool was_hurried_ = false;  // hurry() asked for the checkpoint in progress
   bool damaged_ = false;
   bool rebuilds_ = false;       // the checkpoint in progress rebuilds the store
   bool needs_rebuild_ = false;  // the next checkpoint rebuilds it

@@ -160,7 +160,7 @@ struct PeersSought {
 struct Drain {
   bool on = true;
 };
-// No more events are ready for now. See RaftOptions::waits_for_flush.
+// A turn of the event loop has ended: send what waits for that (RaftOptions::waits_for_flush).
 struct Flush {};
 // Only time has passed.
 struct Wake {};

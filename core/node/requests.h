@@ -44,7 +44,7 @@ class Requests : public Duty {
   // Sends the leader the writes and the request for a read index that have waited for the event Flush.
   void flush(Now now, Effects& out);
   bool needs_flush() const { return !to_forward_.empty() || (boot_.waits_for_flush && may_ask_for_index()); }
-  // Sends only the writes.
+  // Sends the leader the writes that wait for the event Flush, without waiting for it.
   void send_forwarded(Effects& out);
   // Answers reads. Comes after all committed entries are applied.
   void serve_reads(Now now, Effects& out);
