@@ -89,12 +89,17 @@ std::variant<RenewalBody, Problem> read_renewal(const http::Request& request) {
 }
 
 // A running node would conflict with the new one. A node that is down may be replaced.
-std::optional<Problem> refuse_name(const std::string& id, const Status& status) {
+std::optional<Problem> refuse_name(const std::string& id, const Services& node) {
+  const Status status = node.control.node_status();
   const auto same = std::find_if(status.nodes.begin(), status.nodes.end(),
-                                 [&](const NodeView& node) { return node.id == id; });
+                                 [&](const NodeView& one) { return one.id == id; });
   if (same == status.nodes.end() || !same->healthy) return std::nullopt;
+  // A machine that has lost its power counts as up for an election timeout, and the leader's report of that
+  // may take a while to get here.
+  const auto noticed = std::chrono::ceil<std::chrono::seconds>(2 * node.node.raft().election_timeout());
   return Problem::conflict("node_is_up",
-                           "the cluster has a node " + id + ", which is up; choose another name with --node");
+                           "the cluster has a node " + id + ", which is up; choose another name with --node")
+      .with_retry_after(noticed.count());
 }
 
 const Object kJoinToken{"", {{"token", kText}, {"expires_at", kTime}}};
@@ -246,7 +251,7 @@ Step join_with_token(Services& node, const http::Request& request, const std::st
   const std::string kind = wanted.id.empty() ? "balancer\n" : "node\n";
   const std::string used_by = node.crypto.mac("join-request", kind + wanted.name() + '\n' + wanted.request);
   if (!token->used_by.empty() && token->used_by != used_by && !MUTANT(kJoinTwice)) return invalid_token();
-  if (auto taken = refuse_name(wanted.id, node.control.node_status())) return std::move(*taken);
+  if (auto taken = refuse_name(wanted.id, node)) return std::move(*taken);
   std::variant<http::Response, Problem> issued =
       issue(node, {{}, {}, wanted.request, wanted.id, wanted.names, 0}, true, now);
   if (auto* wrong = std::get_if<Problem>(&issued)) return std::move(*wrong);

@@ -10,8 +10,8 @@ http::Response problem_response(const Problem& problem, const Origin& origin) {
   response.problem = problem.code;
   response.headers.push_back({"Content-Type", "application/problem+json"});
   if (problem.status == 401) response.headers.push_back({"WWW-Authenticate", "Bearer"});
-  if (problem.status == 429 || (problem.status == 503 && problem.retryable)) {
-    response.headers.push_back({"Retry-After", std::to_string(problem.retry_after_seconds)});
+  if (problem.retry_after_seconds || problem.status == 429 || (problem.status == 503 && problem.retryable)) {
+    response.headers.push_back({"Retry-After", std::to_string(problem.retry_after_seconds.value_or(1))});
   }
   if (!problem.etag.empty()) response.headers.push_back({"ETag", problem.etag});
   json::Writer out(response.body);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,8 +22,8 @@ struct Problem {
   bool retryable = false;  // the same request may succeed later
   bool maybe_applied = false;
   std::vector<json::FieldError> errors;
-  int64_t retry_after_seconds = 1;  // for a 429, and for a 503 that may be retried
-  std::string etag;                 // for a 412: the present one, if there is one
+  std::optional<int64_t> retry_after_seconds;  // else 1 for a 429, and for a 503 that may be retried
+  std::string etag;                            // for a 412: the present one, if there is one
 
   Problem() = default;
 
@@ -63,9 +64,7 @@ struct Problem {
   }
   [[nodiscard]] static Problem too_many_requests(std::string_view code, std::string detail,
                                                  int64_t retry_after_seconds) {
-    Problem problem = Problem(429, code, std::move(detail)).with_retry();
-    problem.retry_after_seconds = retry_after_seconds;
-    return problem;
+    return Problem(429, code, std::move(detail)).with_retry_after(retry_after_seconds);
   }
   // The node can't do this now, and changed nothing; the client may retry.
   [[nodiscard]] static Problem unavailable(std::string_view code, std::string detail) {
@@ -82,6 +81,10 @@ struct Problem {
   [[nodiscard]] Problem with_retry() && {
     retryable = true;
     return std::move(*this);
+  }
+  [[nodiscard]] Problem with_retry_after(int64_t seconds) && {
+    retry_after_seconds = seconds;
+    return std::move(*this).with_retry();
   }
   [[nodiscard]] Problem with_maybe_applied(bool maybe) && {
     maybe_applied = maybe;

@@ -7,11 +7,13 @@ import json
 import os
 import shlex
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 from typing import Any, Optional
+from unittest import mock
 
 from case import Case, main
 from certificates import patronusctl, run_ctl
@@ -186,6 +188,22 @@ class SetUp(Case):
         self.assertEqual(taken.returncode, CONFLICT)
         self.assertIn("choose another name", taken.stderr)
         self.saw(again.stderr.strip())
+
+    def test_a_machine_is_replaced_the_moment_it_has_lost_power(self) -> None:
+        """No connection is closed, so the others count it as up until an election timeout has passed."""
+        with mock.patch.dict(PACE, {"PATRONUS_ELECTION_TIMEOUT": "3s"}):
+            self.found()
+            for machine in self.machines[1:]:
+                self.join(machine)
+        lost = self.machines[2]
+        assert lost.process is not None
+        token = self.token()
+        new = Machine("new", self.root, self.ports)
+        new.name = lost.name
+        lost.process.send_signal(signal.SIGSTOP)
+        done = new.setup("--join", token)
+        self.assertEqual(done.returncode, OK, done.stderr)
+        self.saw(done.stderr.strip())
 
     def test_a_token_is_not_lost_with_an_attempt(self) -> None:
         """Its answer could not be written down; and the machine was first set up alone by mistake."""

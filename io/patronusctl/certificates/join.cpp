@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <chrono>
 #include <optional>
 #include <thread>
@@ -13,6 +14,7 @@
 #include "io/patronusctl/cluster.h"
 #include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/files.h"
+#include "io/patronusctl/output.h"
 #include "io/patronusctl/scratch.h"
 #include "io/patronusctl/verbs.h"
 #include "io/tls/certificate.h"
@@ -25,6 +27,9 @@ namespace {
 // Enough time for an election.
 constexpr int kRounds = 5;
 constexpr auto kRoundPause = std::chrono::seconds(1);
+
+constexpr auto kNodeUpPause = std::chrono::milliseconds(250);
+constexpr std::chrono::seconds kNodeUpWaitMax = std::chrono::minutes(2);
 
 std::string fingerprint(const X509* certificate) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
@@ -76,6 +81,29 @@ Joined read_answer(const HttpReply& reply, const std::string& key) {
   return joined;
 }
 
+bool says_node_is_up(const HttpReply& reply) {
+  return reply.status == 409 && text_of(json_of(reply), "code") == "node_is_up";
+}
+
+// The machine that this one replaces may have been switched off only a moment ago. The cluster says how long
+// it takes to notice that; a node that is still up then is really running.
+HttpReply ask_until_node_is_down(HttpClient& client, const HttpRequest& request) {
+  HttpReply reply = client.ask(request);
+  if (!says_node_is_up(reply)) return reply;
+  const std::string_view told = reply.header("retry-after");
+  int seconds = 0;
+  std::from_chars(told.data(), told.data() + told.size(), seconds);
+  const auto wait = std::min(std::chrono::seconds(seconds), kNodeUpWaitMax);
+  const auto end = std::chrono::steady_clock::now() + wait;
+  print_warning("a node of this name was up a moment ago; waiting up to " + std::to_string(wait.count()) +
+                " s for the cluster to notice if it is gone");
+  while (says_node_is_up(reply) && std::chrono::steady_clock::now() < end) {
+    std::this_thread::sleep_for(kNodeUpPause);
+    reply = client.ask(request);
+  }
+  return reply;
+}
+
 // Nullopt if the next endpoint should be asked. Sets `may_have_answered` if a response may have been lost, so
 // that this one is asked again.
 std::optional<std::variant<HttpReply, JoinFault>> ask(const std::string& endpoint, const std::string& ca_file,
@@ -89,7 +117,8 @@ std::optional<std::variant<HttpReply, JoinFault>> ask(const std::string& endpoin
                      "Authorization: Join " + json::base64url_encode(token.secret)};
   request.body = body;
   request.has_body = true;
-  HttpReply reply = HttpClient(ca_file, timeout).ask(request);
+  HttpClient client(ca_file, timeout);
+  HttpReply reply = ask_until_node_is_down(client, request);
   if (reply.status == 200) return reply;
   if (reply.status == 0 || reply.status == 503 || reply.status == 504) {
     may_have_answered = may_have_answered || reply.was_sent;

@@ -25,7 +25,8 @@ struct JoinFault {
   int code = 0;  // exit code
 };
 // Sends the request with the token's secret and returns the cluster's response. Asks the nodes one after the
-// other, and again if a response may have been lost.
+// other, and again if a response may have been lost. If a node of the same name counts as up, waits until the
+// cluster would have noticed its end.
 [[nodiscard]] std::variant<HttpReply, JoinFault> send_join(const auth::JoinToken& token,
                                                            const std::string& body, Duration timeout);
 // `names` are additional names that clients use for the node. `own` is the machine's key and request. Store

@@ -143,6 +143,7 @@ TEST_F(JoinsTest, TheIdOfARunningNodeIsRefused) {
   const ApiAnswer refused = join(joining(new_token().secret, "a"));
   EXPECT_EQ(refused.status, 409);
   EXPECT_NE(refused.body.find("node_is_up"), std::string::npos);
+  EXPECT_NE(refused.header("Retry-After"), "") << "it may have just lost power";
 }
 
 TEST_F(JoinsTest, ABadRequestDoesNotUseTheTokenUp) {
