@@ -37,14 +37,25 @@ std::optional<Op> decode_only(std::string_view bytes) {
   return in.done() ? std::optional(std::move(op)) : std::nullopt;
 }
 
+// The log keeps an encoded command as it is, so a string that has grown by doubling would waste memory. 0 for
+// operations that carry no values.
+size_t expected_bytes(const WriteOp& op) {
+  constexpr size_t kOthers = 128;  // numbers, and the ids of a user and a session
+  if (const auto* put = std::get_if<PutOp>(&op))
+    return put->ns.size() + put->key.size() + put->content_type.size() + put->value.size() + kOthers;
+  const auto* batch = std::get_if<BatchOp>(&op);
+  if (batch == nullptr) return 0;
+  size_t bytes = batch->ns.size() + kOthers;
+  for (const BatchStep& step : batch->then)
+    bytes += step.key.size() + step.content_type.size() + step.value.size() + kBatchStepBytesMin;
+  return bytes;
+}
+
 }  // namespace
 
 std::string encode_command(const Command& command, bool* is_valid) {
   std::string bytes;
-  if (const auto* put = std::get_if<PutOp>(&command.op)) {
-    constexpr size_t kOthers = 128;  // numbers, and the ids of a user and a session
-    bytes.reserve(put->ns.size() + put->key.size() + put->content_type.size() + put->value.size() + kOthers);
-  }
+  bytes.reserve(expected_bytes(command.op));
   Writer out(bytes);
   out.u8(static_cast<uint8_t>(protocol_of(command.op)));
   OutputArchive archive{out};
