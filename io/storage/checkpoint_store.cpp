@@ -88,8 +88,8 @@ int lengthen_file(MDB_env* environment) {
 
 using Cursor = std::unique_ptr<MDB_cursor, void (*)(MDB_cursor*)>;
 
-// Writes or deletes a row. Returns LMDB's error, or 0.
-int write_row(MDB_cursor* cursor, const Row& row) {
+// Writes or deletes a row. `flags` are those of mdb_cursor_put(). Returns LMDB's error, or 0.
+int write_row(MDB_cursor* cursor, const Row& row, unsigned flags) {
   MDB_val key = value_of(row.key);
   if (!row.value) {
     const int code = mdb_cursor_get(cursor, &key, nullptr, MDB_SET);
@@ -97,7 +97,7 @@ int write_row(MDB_cursor* cursor, const Row& row) {
     return mdb_cursor_del(cursor, 0);
   }
   MDB_val value{row.value->size(), nullptr};
-  if (const int code = mdb_cursor_put(cursor, &key, &value, MDB_RESERVE)) return code;
+  if (const int code = mdb_cursor_put(cursor, &key, &value, MDB_RESERVE | flags)) return code;
   auto* place = static_cast<char*>(value.mv_data);
   std::memcpy(place, row.value->head.data(), row.value->head.size());
   const std::string_view tail = row.value->tail.view();
@@ -106,12 +106,12 @@ int write_row(MDB_cursor* cursor, const Row& row) {
 }
 
 // Most rows come in the order of their keys, and a cursor first looks at the page of the row before.
-int write_rows(MDB_txn* transaction, MDB_dbi table, const std::vector<Row>& rows) {
+int write_rows(MDB_txn* transaction, MDB_dbi table, const std::vector<Row>& rows, unsigned flags) {
   MDB_cursor* opened = nullptr;
   if (const int code = mdb_cursor_open(transaction, table, &opened)) return code;
   const Cursor cursor(opened, mdb_cursor_close);
   for (const Row& row : rows) {
-    if (const int code = write_row(cursor.get(), row)) return code;
+    if (const int code = write_row(cursor.get(), row, flags)) return code;
   }
   return 0;
 }
@@ -269,10 +269,19 @@ std::optional<CheckpointError> CheckpointStore::begin() {
 }
 
 std::optional<CheckpointError> CheckpointStore::write(const std::vector<Row>& rows) {
-  const int code = write_rows(transaction_.get(), rows_, rows);
+  const int code = write_rows(transaction_.get(), rows_, rows, 0);
   if (code == 0) return std::nullopt;
   abandon();
   return error("write", code);
+}
+
+// With MDB_APPEND, LMDB fills its pages instead of splitting each in the middle.
+std::optional<CheckpointError> CheckpointStore::fill(const std::vector<Row>& rows) {
+  Transaction transaction;
+  if (auto failed = start(false, transaction)) return failed;
+  if (const int code = write_rows(transaction.get(), rows_, rows, MDB_APPEND)) return error("write", code);
+  if (const int code = mdb_txn_commit(transaction.release())) return error("write", code);
+  return std::nullopt;
 }
 
 std::optional<CheckpointError> CheckpointStore::settle(const CheckpointInfo& about) {

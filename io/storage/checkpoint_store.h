@@ -75,6 +75,10 @@ class CheckpointStore {
   // `installed`: see CheckpointInfo.
   [[nodiscard]] std::optional<CheckpointError> commit(Incarnation incarnation, const CheckpointEnd& end,
                                                       bool installed = false);
+  // Fills a new store, in a transaction of its own for each call: one for all rows would keep them in memory,
+  // and then occupy the disk for a second or more. Keys must ascend, from call to call too. Until the first
+  // commit() the store counts as damaged, so give it its final name only then.
+  [[nodiscard]] std::optional<CheckpointError> fill(const std::vector<Row>& rows);
   // Clears `installed`: the log matches the store now. From now on a mismatch means damage.
   [[nodiscard]] std::optional<CheckpointError> settle(const CheckpointInfo& about);
   // True if the file ends before its last page.

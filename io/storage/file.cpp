@@ -12,6 +12,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "io/storage/limits.h"
+
 namespace patronus {
 
 bool has_less_room(const std::string& path, uint64_t bytes) {
@@ -83,6 +85,17 @@ std::optional<std::string> File::sync_data() {
 
 void File::begin_to_write_back(uint64_t offset, uint64_t bytes) {
   (void)::sync_file_range(fd_, static_cast<off_t>(offset), static_cast<off_t>(bytes), SYNC_FILE_RANGE_WRITE);
+}
+
+// An error only ends the steps, since closing frees the rest.
+void File::close_in_steps() {
+  constexpr auto kStep = static_cast<off_t>(limits::kFreedBetweenSyncs);
+  struct stat info{};
+  if (::fstat(fd_, &info) == 0 && info.st_nlink == 0) {
+    off_t size = info.st_size - kStep;
+    while (size > 0 && ::ftruncate(fd_, size) == 0 && ::fdatasync(fd_) == 0) size -= kStep;
+  }
+  close();
 }
 
 std::optional<std::string> File::read_all(std::string& into, size_t size_max) {

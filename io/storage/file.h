@@ -35,6 +35,10 @@ class File {
   // Tells the kernel to write this part to the disk soon, without waiting for it. Nothing is durable until
   // sync_data(), which also reports errors.
   void begin_to_write_back(uint64_t offset, uint64_t bytes);
+  // Closes the file. If it has no name any more and is open for writing, first frees its space in steps: a
+  // disk that discards freed blocks would else be busy for a tenth of a second or more. Nobody else may be
+  // reading it.
+  void close_in_steps();
   // Reads the whole file, at most size_max bytes.
   [[nodiscard]] std::optional<std::string> read_all(std::string& into, size_t size_max);
   // False if another process holds it.

@@ -10,10 +10,15 @@ namespace patronus::limits {
 
 // Log.
 inline constexpr size_t kWalRecordsPerBatchMax = 65'536;
-inline constexpr size_t kLogSpareBytes = 8 * kMiB;        // left free for a checkpoint by new segments
-inline constexpr Duration kSegmentStepPause = 4ms;        // between steps that prepare the next segment
-inline constexpr Duration kLogSpaceRetry = 1s;            // until a segment that had no space is tried again
-inline constexpr size_t kWrittenBetweenSyncs = 4 * kMiB;  // of a large file, so that its last sync is short
+inline constexpr size_t kLogSpareBytes = 8 * kMiB;       // left free for a checkpoint by new segments
+inline constexpr Duration kSegmentStepPause = 4ms;       // between steps that prepare the next segment
+inline constexpr Duration kLogSpaceRetry = 1s;           // until a segment that had no space is tried again
+inline constexpr size_t kZeroedBetweenSyncs = 4 * kMiB;  // of a new segment, so that its last sync is short
+
+// Snapshots and other large files. A sync of the log waits for whatever else the disk is doing, so they are
+// written and freed in steps of a few milliseconds.
+inline constexpr size_t kWrittenBetweenSyncs = 512 * kKiB;
+inline constexpr size_t kFreedBetweenSyncs = 2 * kMiB;
 
 // Checkpoint store.
 inline constexpr size_t kCheckpointMapBytes = 10'752 * kMiB;  // the file is only as large as its content

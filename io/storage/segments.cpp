@@ -20,7 +20,7 @@ namespace patronus {
 namespace {
 
 constexpr uint64_t kPieceBytes = 128 * limits::kKiB;
-static_assert(limits::kWrittenBetweenSyncs % kPieceBytes == 0);
+static_assert(limits::kZeroedBetweenSyncs % kPieceBytes == 0);
 
 SegmentError failure(std::string text) {
   const bool no_room = is_want_of_room();
@@ -77,7 +77,7 @@ std::optional<SegmentError> PreparedSegment::work(uint64_t spare) {
   zeroed_ += piece;
   // To sync each piece would delay the log's next batch each time. But a sync that has much to write would
   // delay it much longer.
-  if (zeroed_ < bytes_ && zeroed_ % limits::kWrittenBetweenSyncs != 0) {
+  if (zeroed_ < bytes_ && zeroed_ % limits::kZeroedBetweenSyncs != 0) {
     file_.begin_to_write_back(zeroed_ - piece, piece);
     return std::nullopt;
   }

@@ -75,7 +75,8 @@ void SnapshotWorker::run() {
 std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Made& made) {
   // The open file may have been replaced by a new one with the same name; the old one is no longer sent.
   made_.reset();
-  std::variant<File, std::string> opened = File::open(paths_.made, O_RDONLY);
+  made_file_.close_in_steps();
+  std::variant<File, std::string> opened = File::open(paths_.made, O_RDWR);
   if (auto* file = std::get_if<File>(&opened)) {
     made_file_ = std::move(*file);
     made_ = made.snapshot;

@@ -27,22 +27,18 @@ class Output {
  public:
   explicit Output(File&& file) : file_(std::move(file)) {}
 
-  // Writes `bytes` to the file if there are enough of them, or if `all`.
+  // Writes `bytes` to the file and syncs it if there are enough of them, or if `all`.
   std::optional<std::string> take(std::string& bytes, bool all) {
-    if (bytes.size() < kReadBytes && !all) return std::nullopt;
+    if (bytes.size() < limits::kWrittenBetweenSyncs && !all) return std::nullopt;
     if (auto error = file_.write_at(at_, bytes)) return error;
     at_ += bytes.size();
-    unsynced_ += bytes.size();
     bytes.clear();
-    if (unsynced_ < limits::kWrittenBetweenSyncs) return std::nullopt;
-    unsynced_ = 0;
     return file_.sync_data();
   }
 
  private:
   File file_;
   uint64_t at_ = 0;
-  size_t unsynced_ = 0;
 };
 
 // Feeds the whole file to the decoder. Returns disk errors; `fault` is set if the content is wrong.
@@ -70,14 +66,12 @@ class Installation {
 
   // Returns a reason to stop: a wrong row or a disk error. The latter is also kept in error().
   std::optional<std::string> row(const CheckpointEnd& end, std::string_view key, std::string_view value) {
-    if (!loader_) {
-      loader_.emplace(end.base);
-      if ((error_ = checkpoint_store_.begin())) return error_->text;
-    }
+    if (!loader_) loader_.emplace(end.base);
     if (loader_->rows() % kRowsBetweenProgress == 0) progress_(loader_->rows(), 0);
     if (auto reason = loader_->add(key, value)) return reason;
     rows_.push_back({std::string(key), RowValue{std::string(value), {}}});
-    return rows_.size() < limits::kCheckpointPieceRows ? std::nullopt : flush();
+    bytes_ += key.size() + value.size();
+    return bytes_ < limits::kWrittenBetweenSyncs ? std::nullopt : flush();
   }
   // Call this after the last row. Checks the state and makes the checkpoint store durable.
   std::optional<std::string> finish(Incarnation incarnation, const CheckpointEnd& end) {
@@ -85,15 +79,17 @@ class Installation {
     if (auto reason = flush()) return reason;
     std::variant<Store, std::string> built = std::move(*loader_).finish(end.state_hash);
     if (auto* reason = std::get_if<std::string>(&built)) return std::move(*reason);
-    error_ = checkpoint_store_.commit(incarnation, end, true);
+    error_ = checkpoint_store_.begin();
+    if (!error_) error_ = checkpoint_store_.commit(incarnation, end, true);
     return error_ ? std::optional(error_->text) : std::nullopt;
   }
   const std::optional<CheckpointError>& error() const { return error_; }
 
  private:
   std::optional<std::string> flush() {
-    error_ = checkpoint_store_.write(rows_);
+    error_ = checkpoint_store_.fill(rows_);
     rows_.clear();
+    bytes_ = 0;
     return error_ ? std::optional(error_->text) : std::nullopt;
   }
 
@@ -101,6 +97,7 @@ class Installation {
   const LoadProgress& progress_;
   std::optional<StoreLoader> loader_;
   std::vector<Row> rows_;
+  size_t bytes_ = 0;  // of rows_
   std::optional<CheckpointError> error_;
 };
 
@@ -209,7 +206,7 @@ Arrival install_arrived(const std::string& directory, Incarnation incarnation, c
     if (auto error = remove_file(leftover)) return {*error, false};
   }
   if (::access(paths.arrived.c_str(), F_OK) != 0) return {};
-  std::variant<File, std::string> opened = File::open(paths.arrived, O_RDONLY);
+  std::variant<File, std::string> opened = File::open(paths.arrived, O_RDWR);
   if (auto* error = std::get_if<std::string>(&opened)) return {std::move(*error), false};
   const std::string checkpoint_store = checkpoint_path(directory);
   const Installed installed = install(std::get<File>(opened), fresh, incarnation, cluster,
@@ -234,6 +231,9 @@ Arrival install_arrived(const std::string& directory, Incarnation incarnation, c
   if (!error) error = remove_file(fresh + "-lock");
   if (!error) error = sync_directory(directory);
   if (!error) error = remove_file(paths.arrived);
+  // A crash must not bring back a file that is cut short.
+  if (!error) error = sync_directory(directory);
+  if (!error) std::get<File>(opened).close_in_steps();
   return {error.value_or(""), unusable != nullptr && !unusable->is_old};
 }
 

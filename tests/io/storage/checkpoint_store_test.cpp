@@ -81,6 +81,28 @@ TEST(CheckpointStore, DeletingALargeRowIsNoDamage) {
   }
 }
 
+TEST(CheckpointStore, AFilledStoreIsValidOnlyAfterItsCommit) {
+  const TemporaryDirectory directory;
+  CheckpointStore store = open(directory.checkpoint_store());
+  const std::string value(300, 'x');
+  Rows all;
+  for (int piece = 10; piece < 20; ++piece) {
+    std::vector<Row> rows;
+    for (int i = 1'000; i < 2'000; ++i) {
+      rows.push_back({std::to_string(piece) + std::to_string(i), RowValue{value, Blob()}});
+      all.emplace(rows.back().key, value);
+    }
+    ASSERT_FALSE(store.fill(rows));
+  }
+  EXPECT_TRUE(std::holds_alternative<CheckpointError>(store.about()));
+  EXPECT_TRUE(store.fill({{"0", RowValue{value, Blob()}}})) << "keys must ascend";
+  ASSERT_FALSE(store.begin());
+  ASSERT_FALSE(store.commit(kDirectory, end_at(1)));
+  EXPECT_FALSE(std::holds_alternative<CheckpointError>(store.about()));
+  EXPECT_EQ(rows_of(store), all);
+  EXPECT_LT(std::filesystem::file_size(directory.checkpoint_store()), all.size() * value.size() * 5 / 4);
+}
+
 // Its pages would never be used again, and each checkpoint would make the file longer.
 TEST(CheckpointStore, AKilledReaderKeepsNoSpace) {
   const TemporaryDirectory directory;

@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/state/command.h"
 #include "io/storage/data_directory.h"
+#include "io/storage/limits.h"
 #include "io/storage/load_state.h"
 #include "io/storage/log_directory.h"
 #include "io/storage/snapshot_worker.h"
@@ -144,6 +145,16 @@ TEST_F(TransferFiles, AnInstalledSnapshotIsTheNewState) {
   // After that, a checkpoint store that doesn't match the log counts as damage again.
   auto about = std::get<LoadedState>(loaded).checkpoint_store.about();
   EXPECT_FALSE(std::get<std::optional<CheckpointInfo>>(about)->installed);
+}
+
+TEST_F(TransferFiles, ASnapshotOfManyStepsIsInstalledWhole) {
+  constexpr uint64_t kEntries = 4 * limits::kWrittenBetweenSyncs / 1'000;
+  LogDirectory log = log_with(20);
+  (void)give(kEntries);
+  ASSERT_FALSE(install());
+  std::variant<LoadedState, StateFault> loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
+  ASSERT_TRUE(std::holds_alternative<LoadedState>(loaded)) << std::get<StateFault>(loaded).reason;
+  EXPECT_EQ(std::get<LoadedState>(loaded).store.hash(), state_of(kEntries).hash());
 }
 
 // LMDB keeps the number of the last transaction in a lock file, which it shares with the reader. In the new
