@@ -80,7 +80,7 @@ Report run(const Options& options) {
   } else {
     RandomSource source(options, Clock::now(), log);
     runner.drive(source);
-    report.seconds = options.seconds;
+    report.seconds = source.measured_seconds();
     report.tally = source.tally();
   }
   if (options.kind == Kind::kWrite && options.verify) {
@@ -114,6 +114,7 @@ int main_of(int argc, const char* const* argv) {
     std::fprintf(stderr, "patronus-load: %s\n%s", parsed.error.c_str(), usage());
     return 2;
   }
+  end_measured_time_on_signal();
   const auto start = Clock::now();
   const Report report = run(parsed.options);
   const double wall = std::chrono::duration<double>(Clock::now() - start).count();

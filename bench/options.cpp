@@ -150,7 +150,7 @@ const char* usage() {
          "  --targets LIST   clients are spread over these evenly\n"
          "  --only INDEX     use only this one of the targets, counted from 0\n"
          "  --clients N      connections, each with one request outstanding (64)\n"
-         "  --seconds S      measured time (5)\n"
+         "  --seconds S      measured time (5); SIGUSR1 ends it early\n"
          "  --warmup S       time before it that is not measured (1)\n"
          "  --timeout S      after which a request has failed (5)\n"
          "  --keys N         size of the keyspace (10000)\n"

@@ -13,6 +13,7 @@ import argparse
 import json
 import os
 import shutil
+import signal
 import subprocess
 import time
 from statistics import median
@@ -26,6 +27,10 @@ from systems import Node
 
 RETENTION = "8MiB"
 BEGINS_AGAIN = "restarts from the state"
+# The measured clients write what those of `make bench` write, so that their own checkpoints don't hide the transfer.
+KEYS = 10_000
+VALUE_BYTES = 256
+BACK_SECONDS_MAX = 120
 PHASES = ("before", "during", "after")
 
 
@@ -34,8 +39,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=3, help="the median is shown (3)")
     parser.add_argument("--writes", type=int, default=100_000, help="while the node is away (100000)")
     parser.add_argument("--value-size", type=int, default=1_000, help="bytes of each (1000)")
-    parser.add_argument("--clients", type=int, default=16, help="writing to the other two, one write outstanding each (16)")
-    parser.add_argument("--seconds", type=float, default=5, help="measured before, from the node's start on, and after (5)")
+    parser.add_argument("--clients", type=int, default=64, help="writing to the other two, one write outstanding each (64)")
+    parser.add_argument("--seconds", type=float, default=5, help="measured before and after (5)")
     parser.add_argument("-o", dest="output", choices=("table", "json"), default="table", help="table (default) or json")
     arguments = parser.parse_args()
     if min(arguments.rounds, arguments.writes, arguments.clients) < 1 or arguments.seconds < 1:
@@ -49,8 +54,8 @@ class Return:
         self.load_binary = find_binary("patronus-load", "PATRONUS_LOAD", "run `make bench-return`")
         self.directory = ROOT / "build" / f"return-run-{os.getpid()}"
         self.cluster = Patronus(find_binary("patronusd", "PATRONUSD"), self.directory / "patronus",
-                                [f"PATRONUS_LOG_RETENTION={RETENTION}", "PATRONUS_CHECKPOINT_INTERVAL=2s",
-                                 "PATRONUS_ELECTION_TIMEOUT=1s", "PATRONUS_HEARTBEAT_INTERVAL=100ms"])
+                                [f"PATRONUS_LOG_RETENTION={RETENTION}", "PATRONUS_ELECTION_TIMEOUT=1s",
+                                 "PATRONUS_HEARTBEAT_INTERVAL=100ms"])
         self.result: dict[str, Any] = {"rounds": []}
 
     def run(self) -> None:
@@ -71,21 +76,25 @@ class Return:
         taken = self.times_taken(away)
         away.kill()
         cluster.nodes.remove(away)  # it is not expected to run
-        written = self.load(others, ["--each-key-once"], 300)
-        seconds = str(arguments.seconds)
-        one = {"before": self.load(others, ["--seconds", seconds, "--seed", str(3 * number + 1)], 60)}
+        written = finish_load(start_load(self.load_binary, "patronus-write", cluster, others, [
+            "--clients", str(arguments.clients), "--value-size", str(arguments.value_size), "--keys", str(arguments.writes),
+            "--each-key-once"]), 300)
+        self.load(others, 5 * number)  # Until the checkpoint of those writes has ended.
+        one = {"before": self.load(others, 5 * number + 1)}
         began = time.monotonic()
         away.start()
-        process = self.start_load(others, ["--seconds", seconds, "--seed", str(3 * number + 2)])
+        process = self.start_load(others, BACK_SECONDS_MAX, 5 * number + 2)
         while not cluster.is_ready(away_address):
             away.check()
-            if time.monotonic() - began > 60:
-                raise BenchError(f"{away.name} is not back after a minute:\n{away.log_tail()}")
-            time.sleep(0.01)
+            if time.monotonic() - began > BACK_SECONDS_MAX:
+                raise BenchError(f"{away.name} is not back after {BACK_SECONDS_MAX} s:\n{away.log_tail()}")
+            time.sleep(0.05)
         back = time.monotonic() - began
+        process.send_signal(signal.SIGUSR1)
         one["during"] = finish_load(process, 60)
         cluster.nodes.insert(cluster.addresses.index(away_address), away)
-        one["after"] = self.load(others, ["--seconds", seconds, "--seed", str(3 * number + 3)], 60)
+        self.load(others, 5 * number + 3)  # Until the node has written its first checkpoint.
+        one["after"] = self.load(others, 5 * number + 4)
         if self.times_taken(away) != taken + 1:
             raise BenchError(f"{away.name} did not come back by the whole state:\n{away.log_tail()}")
         outcome = {"round": number, "written": written["total_requests"], "back_s": back,
@@ -107,14 +116,13 @@ class Return:
         last = [line for line in node.log.read_text(errors="replace").splitlines() if BEGINS_AGAIN in line][-1]
         return int(last[last.rindex("(") + 1:].split()[0])
 
-    def start_load(self, addresses: list[str], extra: list[str]) -> subprocess.Popen:
-        arguments = self.arguments
+    def start_load(self, addresses: list[str], seconds: float, seed: int) -> subprocess.Popen:
         return start_load(self.load_binary, "patronus-write", self.cluster, addresses, [
-            "--clients", str(arguments.clients), "--value-size", str(arguments.value_size), "--warmup", "0",
-            "--keys", str(arguments.writes), *extra])
+            "--clients", str(self.arguments.clients), "--value-size", str(VALUE_BYTES), "--keys", str(KEYS), "--warmup", "0",
+            "--seconds", str(seconds), "--seed", str(seed + 1)])
 
-    def load(self, addresses: list[str], extra: list[str], limit: float) -> dict[str, Any]:
-        return finish_load(self.start_load(addresses, extra), limit)
+    def load(self, addresses: list[str], seed: int) -> dict[str, Any]:
+        return finish_load(self.start_load(addresses, self.arguments.seconds, seed), self.arguments.seconds + 60)
 
     def stop(self) -> None:
         self.cluster.stop()
@@ -129,13 +137,15 @@ def render(result: dict[str, Any]) -> str:
              f"the whole state ({middle(one['state_bytes'] for one in rounds) / 1e6:.0f} MB) after "
              f"{middle(one['back_s'] for one in rounds):.2f} s (from its start to ready; median of {about['rounds']} rounds). "
              f"{about['cpus']} CPUs, {about['kernel']}.",
-             f"{about['clients']} clients write to the other two meanwhile:", "",
+             f"{about['clients']} clients write {VALUE_BYTES} bytes to the other two; \"during\" lasts from its start to ready:", "",
              f"  {'':8}{'writes/s':>12}{'p50 us':>10}{'p99 us':>10}{'max us':>10}"]
     for phase in PHASES:
         lines.append(f"  {phase:8}" + "".join(f"{middle(one[phase][name] for one in rounds):>{width},.0f}" for name, width in
                                               (("rps", 12), ("p50", 10), ("p99", 10), ("max", 10))))
-    ratio = middle(one["during"]["p99"] / one["before"]["p99"] for one in rounds)
-    return "\n".join(lines + [f"  p99 during / before: x {ratio:.2f}"])
+    for phase, running in (("before", "two"), ("after", "three")):
+        ratio = middle(one["during"]["p99"] / one[phase]["p99"] for one in rounds)
+        lines.append(f"  p99 during / {phase}, when {running} nodes share this machine: x {ratio:.2f}")
+    return "\n".join(lines)
 
 
 def main() -> int:

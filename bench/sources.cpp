@@ -1,8 +1,18 @@
 #include "bench/sources.h"
 
 #include <algorithm>
+#include <csignal>
 
 namespace patronus::bench {
+namespace {
+
+volatile std::sig_atomic_t is_told_to_end = 0;
+
+}  // namespace
+
+void end_measured_time_on_signal() {
+  (void)std::signal(SIGUSR1, [](int) { is_told_to_end = 1; });
+}
 
 void WriteLog::issued(std::size_t key, std::uint64_t write) {
   auto slot = slot_of_key_.find(key);
@@ -53,6 +63,7 @@ RandomSource::RandomSource(const Options& options, Clock::time_point start, Writ
 }
 
 std::optional<Operation> RandomSource::next(Clock::time_point now) {
+  if (is_told_to_end != 0 && now > from_) until_ = std::min(until_, now);
   if (now >= until_) return std::nullopt;
   const std::size_t key = next_new_key_ ? (*next_new_key_)++ : key_(random_);
   Operation operation{kind_, key, 0, false};

@@ -51,6 +51,9 @@ struct Tally {
   Histogram latency;  // nanoseconds, of successful requests that started within the measured time
 };
 
+// From now on, SIGUSR1 ends the measured time of a RandomSource.
+void end_measured_time_on_signal();
+
 // Random keys until the time is over; or new ones, if the options say so.
 class RandomSource final : public Source {
  public:
@@ -61,6 +64,7 @@ class RandomSource final : public Source {
             Clock::time_point now) override;
 
   const Tally& tally() const { return tally_; }
+  double measured_seconds() const { return std::chrono::duration<double>(until_ - from_).count(); }
 
  private:
   Kind kind_;
