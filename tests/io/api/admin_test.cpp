@@ -62,5 +62,22 @@ TEST(ForceElection, EachRefusalHasItsOwnCode) {
   EXPECT_EQ(codes.size(), static_cast<size_t>(TransferFailure::kBusy));
 }
 
+// Seed 23729: a new leader hasn't heard the others yet.
+TEST(Drain, TheRefusalOfTheLastNodeIsRetryableWhileAVoterWasNeverHeard) {
+  test::ApiNode api;
+  api.status = status_of(*api.node, api.node.now());
+  api.status->nodes.front().last_contact_ms = 0;
+  NodeView other;
+  other.id = "other";
+  other.voter = true;
+  api.status->nodes.push_back(other);
+  for (const auto& [last_contact_ms, retryable] : {std::pair(-1, "true"), std::pair(60'000, "false")}) {
+    api.status->nodes.back().last_contact_ms = last_contact_ms;
+    const test::ApiAnswer refused = api.ask("POST /api/v1/admin/drain");
+    EXPECT_EQ(refused.text("code"), "last_node");
+    EXPECT_EQ(refused.text("retryable"), retryable);
+  }
+}
+
 }  // namespace
 }  // namespace patronus::api::admin_test

@@ -104,6 +104,10 @@ class ApiNode : private HttpServer::Listener {
   }
   // More bytes from a client, such as frames of a WebSocket.
   void receive(ConnId conn, const std::string& bytes) { server_->received(conn, bytes, node.now()); }
+  void disconnect(ConnId conn) {
+    server_->ended(conn);
+    work();
+  }
   // What a connection was sent since the last call, as it is.
   std::string output(ConnId conn) {
     work();
