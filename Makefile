@@ -12,8 +12,17 @@ CONFIGURE := cmake -DPATRONUS_UNITY=$(UNITY) --preset
 UNIT := build-asan
 MUTANTS := build-mutants
 TSAN := build-tsan
+FASTEST := build-optimised
 
-.PHONY: attack swarm build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-asan build-mutants build-tsan build-tsan-node image test test-full bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint clean help
+# With OPTIMISED=1, the package, the end-to-end tests and the benchmarks take the node of `make build-optimised`.
+PROGRAMS := build
+ifdef OPTIMISED
+PROGRAMS := $(FASTEST)
+export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
+package bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
+endif
+
+.PHONY: attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-asan build-mutants build-tsan build-tsan-node image test test-full bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -32,6 +41,21 @@ build-nodes: deps
 	@$(CONFIGURE) release > build.log 2>&1 || { cat build.log; rm -f build.log; exit 1; }
 	@rm -f build.log
 	@cmake --build build -j $(JOBS) --target patronusd patronusctl
+
+# The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
+# fetches that code again. patronusctl is the usual one.
+NODE_TRAINING := build-node-training
+build-optimised: build-nodes ## build a patronusd that is a fifth faster, in 12 minutes more; OPTIMISED=1 uses it
+	@deploy/deps.sh asan swarm bench
+	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
+	@cmake --build build -j $(JOBS) --target patronus-load
+	@$(CONFIGURE) node-training > /dev/null
+	@cmake --build $(NODE_TRAINING) -j $(JOBS) --target patronusd
+	@[ $(NODE_TRAINING)/node.profdata -nt $(NODE_TRAINING)/patronusd ] || \
+	  { rm -rf $(FASTEST) && bench/train.py $(NODE_TRAINING)/patronusd $(NODE_TRAINING)/node.profdata; }
+	@$(CONFIGURE) optimised > /dev/null
+	@cmake --build $(FASTEST) -j $(JOBS) --target patronusd
+	@ln -sf ../build/patronusctl $(FASTEST)/patronusctl
 
 # Unit tests run with the sanitizers, and with protections that can be taken out. Not optimised: to compile takes far longer
 # than to run.
@@ -69,18 +93,18 @@ FAILURES := { ../../tests/failures.py Testing/Temporary/LastTest.log; exit 1; }
 
 # End-to-end tests mostly wait, so that two more than there are processors run at a time.
 test: build-nodes build-asan build-mutants build-tsan package ## build and run all tests: 40 to 60 minutes at first
-	@cmake -G Ninja -S tests/suite -B build/suite > /dev/null
+	@cmake -G Ninja -S tests/suite -B build/suite -DPROGRAMS=$(PROGRAMS) > /dev/null
 	@cd build/suite && ctest -j $$(($(JOBS) + 2)) -LE full --output-on-failure --timeout 600 || $(FAILURES)
 
 test-full: build-nodes build-asan build-mutants build-swarm build-tsan-node package ## also the tests that take hours, or need containers and systemd
 	@deploy/deps.sh package-test containers
-	@cmake -G Ninja -S tests/suite -B build/suite > /dev/null
+	@cmake -G Ninja -S tests/suite -B build/suite -DPROGRAMS=$(PROGRAMS) > /dev/null
 	@cd build/suite && ctest -j $(JOBS) --output-on-failure --timeout 3600 || $(FAILURES)
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
 package: build-nodes ## build the Debian package
 	@deploy/deps.sh package
-	@deploy/package/build.sh
+	@deploy/package/build.sh $(PROGRAMS)
 
 # Goes on where it was broken off; what fails is kept in build/failures.
 run_seeds = mkdir -p build/failures && \
@@ -127,12 +151,12 @@ swarm: build-swarm ## like sim, for tens of thousands of seeds: builds longer, r
 mutants: build-mutants ## take out each protection in turn; the simulator must notice
 	@python3 tests/sim/mutants_test.py $(MUTANTS)/patronus-sim
 
-bench: ## measure beside etcd and Redis, in the same run
+bench: ## measure beside etcd and Redis, in the same run; BENCH=--help
 	@deploy/deps.sh build bench
 	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS)
+	@cmake --build build -j $(JOBS) --target patronusd patronus-load patronus-disk patronus-floor core-bench
 	@build/core-bench --benchmark_min_time=0.2
-	@bench/cluster.py
+	@bench/cluster.py $(if $(OPTIMISED),--usual build/patronusd) $(BENCH)
 
 # Patronus, etcd, Redis, ZooKeeper and NATS in one run; options in PEERS, such as PEERS='--systems patronus,nats'.
 bench-peers: ## writes and reads beside etcd, Redis, ZooKeeper and NATS; PEERS=--help
@@ -269,4 +293,4 @@ lint: ## run clang-format, clang-tidy and shellcheck
 
 clean: ## stop the local cluster and delete all builds
 	@deploy/local.sh stop > /dev/null 2>&1 || true
-	@rm -rf build build-asan build-mutants build-tsan build-fuzz build-fuzz-tapes $(COVERED) $(TRAINING) $(SWARM) $(LINT) .run
+	@rm -rf build build-asan build-mutants build-tsan build-fuzz build-fuzz-tapes $(COVERED) $(TRAINING) $(SWARM) $(NODE_TRAINING) $(FASTEST) $(LINT) .run

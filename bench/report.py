@@ -6,7 +6,8 @@ from statistics import median
 from typing import Any, Iterable, Optional
 
 Run = dict[str, Any]
-LABELS = {"patronus": "patronus, all nodes", "patronus-leader": "patronus, leader only", "before": "before, all nodes",
+LABELS = {"patronus": "patronus, all nodes", "patronus-leader": "patronus, leader only", "usual": "usual build, all nodes",
+          "before": "before, all nodes",
           "etcd-json": "etcd JSON, all nodes", "etcd-grpc": "etcd gRPC, all nodes", "floor": "floor, all nodes",
           "floor_direct": "floor, direct writes", "floor_loop": "floor, sync on loop", "floor_uring": "floor, io_uring",
           "floor_uring_direct": "floor, io_uring direct"}
