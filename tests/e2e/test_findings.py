@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from typing import Any, Optional, Union
 
 from case import main
-from cluster import ADMIN, PASSWORD, Cluster, Node, binary, clean_environment
+from cluster import ADMIN, PASSWORD, ROOT, Cluster, Node, clean_environment
 from full_disk import SmallDisk
 from load import BULK, BULK_BYTES
 from operators import CONFLICT, DEGRADED, NO_QUORUM, OK, Ctl, Operator
@@ -182,10 +182,10 @@ class Findings(Ctl):
             self.assertIn(f"{third} runs twice", seen.wait("same_id")["text"])
             twin.kill()
 
-            # The same program, but for its name.
+            # The same program, but for its version. Always the usual build: in the optimised one that isn't a string.
             version = third.ask("GET", "/health").json()["version"].encode()
             upgraded = cluster.directory / "upgraded"
-            upgraded.write_bytes(binary().read_bytes().replace(version + b"\0", version[:-1] + b"x\0"))
+            upgraded.write_bytes((ROOT / "build" / "patronusd").read_bytes().replace(version + b"\0", version[:-1] + b"x\0"))
             upgraded.chmod(0o755)
             for program, then in ((upgraded, seen.wait), (None, seen.wait_gone)):
                 self.assertEqual(third.terminate(), 0)
