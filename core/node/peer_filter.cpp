@@ -94,11 +94,11 @@ bool PeerFilter::accepts_unknown(Now now, const MemberName& sender, Effects& out
   const std::optional<Index> later_than =
       has_leader ? std::nullopt : std::optional(raft_.log().configuration_index());
   // It may have been removed since the others last said who the members are. A node that has a leader can
-  // wait until they say so again.
-  const Duration recent =
-      std::max(limits::kMembersAskPatience, limits::kUnknownNodePatienceTimeouts * raft_.election_timeout());
+  // wait until they say so again. The first refusal may be from when the sender still was a member, so a
+  // confirmation also ends after an election timeout (seed 44609).
   const Instant confirmed_since =
-      has_leader ? std::max(reports_.refused_since(sender.id, now.mono), now.mono - recent) : Instant{};
+      has_leader ? std::max(reports_.refused_since(sender.id, now.mono), now.mono - raft_.election_timeout())
+                 : Instant{};
   const PeerReports::Opinions said = reports_.on(sender, later_than, now.mono, confirmed_since);
   if (said.in_favour > 0 && said.in_favour >= said.against) return true;
   const Instant since = reports_.refused_since(sender.id, now.mono);

@@ -245,6 +245,28 @@ TEST(EmptyNodes, FollowAnotherLeaderOnlyOnceOthersConfirmItAgain) {
   EXPECT_EQ(a->raft().leader(), "c");
 }
 
+// "x" was refused, confirmed and followed while it was a member; then it was removed (seed 44609).
+TEST(EmptyNodes, DoNotFollowAFormerLeaderByAnOldConfirmation) {
+  NodeA a(std::vector<Entry>{});
+  a.link("b", kB);
+  a.hear("b", kB, 1, Heartbeat{});
+  a.hear("x", kX, 2, Heartbeat{});
+  a.list("b", kWithX);
+  a.hear("x", kX, 2, Heartbeat{});
+  ASSERT_EQ(a->raft().leader(), "x");
+  a.link("c", kC);
+  a.hear("b", kB, 3, Heartbeat{});
+  a.list("c", kWithX);
+  for (int i = 0; i < 3; ++i) {
+    a.hear("b", kB, 3, Heartbeat{});
+    a.pass(kTimeout / 2);
+  }
+  a.hear("b", kB, 3, Heartbeat{});
+  ASSERT_EQ(a->raft().leader(), "b");
+  a.hear("x", kX, 40, Heartbeat{});
+  EXPECT_EQ(a->raft().leader(), "b");
+}
+
 bool a_removed_node_is_heeded() {
   const Command removal{{kB, 1, 1}, {}, MemberOp{RemoveNodeOp{"x", false}}, {}};
   std::vector<Member> four = three();
