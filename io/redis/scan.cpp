@@ -20,6 +20,25 @@ uint64_t cursor_of(std::string_view ns, std::string_view key) {
   return cursor == 0 ? 1 : cursor;  // 0 means the beginning, and the end
 }
 
+// Looks at about `keys_max` keys after `after` for the one that the cursor names, and returns the key before
+// it. Usually it is the first one, so that is listed alone.
+std::optional<std::string> key_before(uint64_t cursor, std::string_view ns, const std::string& after,
+                                      size_t keys_max, const Store& store) {
+  ListQuery query{std::string(ns), "", after, 1, true};
+  for (size_t looked = 0; looked < keys_max;) {
+    const ListPage page = store.list(query);
+    for (const ListItem& item : page.items) {
+      if (cursor_of(ns, item.key) == cursor) return query.after_key;
+      query.after_key = item.key;
+    }
+    if (!page.more) break;
+    if (!page.stopped_at.empty()) query.after_key = page.stopped_at;
+    looked += page.stopped_at.empty() ? query.limit : limits::kRedisScanMax;
+    query.limit = std::min(limits::kRedisScanMax, keys_max - std::min(keys_max, looked));
+  }
+  return std::nullopt;
+}
+
 // Reads a set such as [^a-c] whose '[' is at `at`, and moves `at` behind it. A set without an end reaches to
 // the end of the pattern.
 bool set_has(std::string_view pattern, size_t& at, char c) {
@@ -142,18 +161,12 @@ uint64_t ScanCursors::remember(std::string_view ns, std::string_view last, std::
 }
 
 std::optional<std::string> ScanCursors::find(uint64_t cursor, std::string_view ns, const Store& store) const {
-  if (const auto at = places_.find(cursor); at != places_.end()) return at->second;
-  ListQuery query{std::string(ns), "", "", limits::kRedisScanMax, true};
-  for (size_t looked = 0; looked < limits::kRedisCursorSearchMax;) {
-    const ListPage page = store.list(query);
-    for (const ListItem& item : page.items) {
-      if (cursor_of(ns, item.key) == cursor) return query.after_key;
-      query.after_key = item.key;
-    }
-    if (!page.more) break;
-    if (!page.stopped_at.empty()) query.after_key = page.stopped_at;
-    looked += limits::kRedisScanMax;
+  if (const auto at = places_.find(cursor); at != places_.end()) {
+    // The place may be from an earlier scan, and another node may since have listed new keys that lie between
+    // it and the cursor's key (seed 44712).
+    return key_before(cursor, ns, at->second, limits::kRedisScanMax, store).value_or(at->second);
   }
+  if (auto before = key_before(cursor, ns, "", limits::kRedisCursorSearchMax, store)) return before;
   // The key may have been deleted since.
   const std::deque<KeyChange>& changes = store.change_log().all();
   size_t left = limits::kRedisCursorSearchMax;

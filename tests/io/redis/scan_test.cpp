@@ -40,5 +40,18 @@ TEST(RedisScan, AnotherNodeFindsTheCursor) {
   EXPECT_EQ(other.find(cursor + 1, "redis", (*node).store()), std::nullopt);
 }
 
+// Seed 44712: the same cursor comes again, now from another node, which has listed "ab" already.
+TEST(RedisScan, ARememberedPlaceDoesNotRepeatKeysThatWereAddedSince) {
+  test::LoneNode node;
+  for (const char* key : {"a", "b", "c"}) (void)node.write(PutOp{"redis", key, Blob("1"), "", {}});
+  ScanCursors cursors;
+  const uint64_t cursor = cursors.remember("redis", "a", "b");
+  EXPECT_EQ(cursors.find(cursor, "redis", (*node).store()), "a");
+  (void)node.write(PutOp{"redis", "ab", Blob("1"), "", {}});
+  EXPECT_EQ(cursors.find(cursor, "redis", (*node).store()), "ab");
+  (void)node.write(DeleteOp{"redis", "b", {}});
+  EXPECT_EQ(cursors.find(cursor, "redis", (*node).store()), "a") << "better a key twice than never";
+}
+
 }  // namespace
 }  // namespace patronus::redis::scan_test
