@@ -16,7 +16,7 @@ FASTEST := build-optimised
 
 # With OPTIMISED=1, the package, the end-to-end tests and the benchmarks take the node of `make build-optimised`.
 PROGRAMS := build
-ifdef OPTIMISED
+ifeq ($(OPTIMISED),1)
 PROGRAMS := $(FASTEST)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
 package bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
@@ -156,7 +156,7 @@ bench: ## measure beside etcd and Redis, in the same run; BENCH=--help
 	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
 	@cmake --build build -j $(JOBS) --target patronusd patronus-load patronus-disk patronus-floor core-bench
 	@build/core-bench --benchmark_min_time=0.2
-	@bench/cluster.py $(if $(OPTIMISED),--usual build/patronusd) $(BENCH)
+	@bench/cluster.py $(if $(filter 1,$(OPTIMISED)),--usual build/patronusd) $(BENCH)
 
 # Patronus, etcd, Redis, ZooKeeper and NATS in one run; options in PEERS, such as PEERS='--systems patronus,nats'.
 bench-peers: ## writes and reads beside etcd, Redis, ZooKeeper and NATS; PEERS=--help
