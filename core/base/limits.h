@@ -128,7 +128,9 @@ inline constexpr size_t kReadsInFlightMax = 16'384;  // reads one node waits for
 inline constexpr size_t kEntryBytesMax = 2 * kMiB;         // an encoded command
 inline constexpr size_t kAppendBytesMax = kMiB;            // entries of one append, but at least one entry
 inline constexpr size_t kAppendBytesWhenFull = 16 * kKiB;  // to a member whose disk is full
-inline constexpr size_t kAppendEntriesMax = 4'096;
+inline constexpr size_t kAppendEntriesMax = 4'096;         // in an append that a node accepts
+// The leader's clients wait while it encodes a whole window for a member that catches up.
+inline constexpr size_t kAppendEntriesSentMax = 1'024;
 inline constexpr size_t kForwardedWritesMax = 256;  // in a message; the leader proposes them in one step
 inline constexpr size_t kInflightMessagesMax = 4;   // a small window lets entries gather into batches
 inline constexpr size_t kInflightBytesMax = 8 * kMiB;
@@ -271,6 +273,7 @@ static_assert(kLogMarginBytes >= kLogReserveBytes + kAppendBytesMax + kEntryByte
               "an append that was under way fits the margin");
 static_assert(kForwardedWritesMax <= kWritesInFlightMax, "the leader can decode what is forwarded");
 static_assert(kInflightBytesMax >= kAppendBytesMax + kEntryBytesMax);
+static_assert(kAppendEntriesSentMax <= kAppendEntriesMax);
 static_assert(kProposalsUncommittedBytesMax >= kPendingWriteBytesMax + kEntryBytesMax);
 static_assert(kListBytesMax >= kValueBytesMax, "a page holds at least one item");
 static_assert(kBatchResultBytesMax >= kValueBytesMax + kBatchOpsMax * (kKeyBytesMax + 64),

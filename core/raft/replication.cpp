@@ -116,7 +116,7 @@ void Raft::send_appends(Now now, const NodeId& id, Peer& peer, RaftOutput& out) 
                                ? limits::kAppendBytesWhenFull
                                : CEILING(kAppendBytes, limits::kAppendBytesMax);
   while (progress.window_open() && (progress.next() <= log_.last_index() || probing)) {
-    const size_t entries_max = BUGGIFY(kOneEntryAppend) ? 1 : limits::kAppendEntriesMax;
+    const size_t entries_max = BUGGIFY(kOneEntryAppend) ? 1 : limits::kAppendEntriesSentMax;
     send_append(now, id, progress, log_.slice(progress.next(), bytes_max, entries_max), out);
     if (probing) return;
   }

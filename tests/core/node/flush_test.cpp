@@ -132,6 +132,26 @@ TEST_F(FlushTest, ALeaderSendsItsEntriesInOneAppend) {
   }
 }
 
+TEST_F(FlushTest, AFollowerThatCatchesUpIsSentSmallAppends) {
+  lead();
+  const auto commit_without_b = [&](size_t times, size_t writes) {
+    for (size_t i = 0; i < times; ++i) {
+      write(writes);
+      a_.step(Flush{});
+      a_.hear("c", kC, 2, AppendResponse{true, a_->raft().log().last_index(), Index{}, Index{}, Term{}});
+    }
+  };
+  commit_without_b(limits::kInflightMessagesMax, 1);
+  const Index end_of_window = a_->raft().log().last_index();
+  a_.sent.clear();
+  commit_without_b(limits::kInflightMessagesMax + 1, limits::kAppendEntriesSentMax);
+  a_.hear("b", kB, 2, AppendResponse{true, end_of_window, Index{}, Index{}, Term{}});
+  a_.step(Flush{});
+  std::vector<size_t> counts;
+  for (const AppendRequest& append : sent_to<AppendRequest>("b")) counts.push_back(append.entries.size());
+  EXPECT_EQ(counts, std::vector<size_t>(limits::kInflightMessagesMax, limits::kAppendEntriesSentMax));
+}
+
 TEST_F(FlushTest, TheCommitIndexAloneWantsNoAcknowledgement) {
   lead();
   write(1);
