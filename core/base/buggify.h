@@ -32,8 +32,9 @@ enum class RareTurn : uint8_t {
   kConnectionsFull,   // the maximum of clients is connected
   kInputFull,         // clients' requests use all memory that they may use
   kPasswordsFull,     // the maximum of passwords is being checked
+  kNearMember,        // a member seems to be near, however long it took to acknowledge an append
 };
-inline constexpr size_t kRareTurns = static_cast<size_t>(RareTurn::kPasswordsFull) + 1;
+inline constexpr size_t kRareTurns = static_cast<size_t>(RareTurn::kNearMember) + 1;
 
 #ifdef PATRONUS_MUTANTS
 class Rarities {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <deque>
 
+#include "core/base/buggify.h"
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -36,6 +37,10 @@ class Progress {
     return in_flight_.size() < limits::kInflightMessagesMax &&
            in_flight_bytes_ < CEILING(kInflightBytes, limits::kInflightBytesMax);
   }
+  // True if new entries should wait for the response to the append in flight, as in Nagle's algorithm (RFC
+  // 896). A member that is near would hardly have them sooner, but would sync its disk more often. With
+  // several appends in flight, only the window counts, so that a member that catches up isn't slowed down.
+  bool gathers() const { return is_near_ && in_flight_.size() == 1; }
   bool waits() const { return state_ == ProgressState::kReplicate ? !in_flight_.empty() : probe_sent_; }
   // True if the member must be told this commit index by a message of its own. While appends are in flight,
   // it learns it after their acknowledgement.
@@ -61,7 +66,7 @@ class Progress {
       return;
     }
     if (last < next_) return;  // no entries: nothing is in flight
-    in_flight_.push_back({last, bytes});
+    in_flight_.push_back({last, bytes, now});
     in_flight_bytes_ += bytes;
     next_ = last.next();
   }
@@ -76,6 +81,7 @@ class Progress {
     match_ = std::max(match_, match);
     next_ = std::max(next_, match_.next());
     while (!in_flight_.empty() && in_flight_.front().last <= match_) {
+      note_round_trip(now, now - in_flight_.front().sent_at);
       in_flight_bytes_ -= in_flight_.front().bytes;
       in_flight_.pop_front();
       waiting_since_ = now;
@@ -119,7 +125,14 @@ class Progress {
   struct InFlight {
     Index last;
     size_t bytes;
+    Instant sent_at;
   };
+
+  // Under load most responses wait for a processor or the disk, so the quickest recent one counts.
+  void note_round_trip(Instant now, Duration took) {
+    if (took <= limits::kNearRoundTrip || BUGGIFY(kNearMember)) near_until_ = now + limits::kNearMemory;
+    is_near_ = now < near_until_;
+  }
 
   void become_probe(Index next) {
     state_ = ProgressState::kProbe;
@@ -140,7 +153,9 @@ class Progress {
   size_t in_flight_bytes_ = 0;
   Index commit_sent_;
   Instant waiting_since_;
-  Round doubted_in_;  // 0: no response is overdue
+  Instant near_until_;
+  bool is_near_ = false;  // at its last response
+  Round doubted_in_;      // 0: no response is overdue
   bool distrusted_ = false;
 };
 

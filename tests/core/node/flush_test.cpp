@@ -33,9 +33,18 @@ class FlushTest : public ::testing::Test {
     a_.sent.clear();
   }
   void acknowledge_all() {
-    const AppendResponse ack{true, a_->raft().log().last_index(), Index{}, Index{}, Term{}};
-    a_.hear("b", kB, 2, ack);
-    a_.hear("c", kC, 2, ack);
+    const Index last = a_->raft().log().last_index();
+    acknowledge("b", kB, last);
+    acknowledge("c", kC, last);
+  }
+  void acknowledge(const NodeId& from, Incarnation incarnation, Index match) {
+    a_.hear(from, incarnation, 2, AppendResponse{true, match, Index{}, Index{}, Term{}});
+  }
+  // Returns the index of the last of them.
+  Index write_and_flush(size_t count) {
+    write(count);
+    a_.step(Flush{});
+    return a_->raft().log().last_index();
   }
   void write(size_t count, size_t bytes = 10) {
     for (size_t i = 0; i < count; ++i) {
@@ -55,6 +64,11 @@ class FlushTest : public ::testing::Test {
       if (body != nullptr && send.to == peer) bodies.push_back(*body);
     }
     return bodies;
+  }
+  std::vector<size_t> appended_to(const NodeId& peer) const {
+    std::vector<size_t> counts;
+    for (const AppendRequest& append : sent_to<AppendRequest>(peer)) counts.push_back(append.entries.size());
+    return counts;
   }
   std::vector<size_t> forwarded_to(const NodeId& peer) const {
     std::vector<size_t> counts;
@@ -132,24 +146,35 @@ TEST_F(FlushTest, ALeaderSendsItsEntriesInOneAppend) {
   }
 }
 
-TEST_F(FlushTest, AFollowerThatCatchesUpIsSentSmallAppends) {
+TEST_F(FlushTest, NewEntriesWaitForTheResponseOfANearFollowerOnly) {
   lead();
-  const auto commit_without_b = [&](size_t times, size_t writes) {
-    for (size_t i = 0; i < times; ++i) {
-      write(writes);
-      a_.step(Flush{});
-      a_.hear("c", kC, 2, AppendResponse{true, a_->raft().log().last_index(), Index{}, Index{}, Term{}});
-    }
-  };
-  commit_without_b(limits::kInflightMessagesMax, 1);
-  const Index end_of_window = a_->raft().log().last_index();
+  const Index first = write_and_flush(1);
+  acknowledge("b", kB, first);
+  a_.pass(2 * limits::kNearRoundTrip);
+  acknowledge("c", kC, first);
   a_.sent.clear();
-  commit_without_b(limits::kInflightMessagesMax + 1, limits::kAppendEntriesSentMax);
-  a_.hear("b", kB, 2, AppendResponse{true, end_of_window, Index{}, Index{}, Term{}});
+  const Index second = write_and_flush(1);
+  write_and_flush(2);
+  write_and_flush(3);
+  EXPECT_EQ(appended_to("b"), std::vector<size_t>{1});
+  EXPECT_EQ(appended_to("c"), (std::vector<size_t>{1, 2, 3}));
+  EXPECT_FALSE(a_->needs_flush());
+  acknowledge("b", kB, second);
   a_.step(Flush{});
-  std::vector<size_t> counts;
-  for (const AppendRequest& append : sent_to<AppendRequest>("b")) counts.push_back(append.entries.size());
-  EXPECT_EQ(counts, std::vector<size_t>(limits::kInflightMessagesMax, limits::kAppendEntriesSentMax));
+  EXPECT_EQ(appended_to("b"), (std::vector<size_t>{1, 5}));
+}
+
+TEST_F(FlushTest, AFollowerThatCatchesUpIsSentAWindowOfSmallAppends) {
+  lead();
+  acknowledge("b", kB, write_and_flush(1));
+  const Index in_flight = write_and_flush(1);
+  a_.sent.clear();
+  for (size_t i = 0; i <= limits::kInflightMessagesMax; ++i)
+    acknowledge("c", kC, write_and_flush(limits::kAppendEntriesSentMax));
+  acknowledge("b", kB, in_flight);
+  a_.step(Flush{});
+  EXPECT_EQ(appended_to("b"),
+            std::vector<size_t>(limits::kInflightMessagesMax, limits::kAppendEntriesSentMax));
 }
 
 TEST_F(FlushTest, TheCommitIndexAloneWantsNoAcknowledgement) {

@@ -90,6 +90,36 @@ TEST_F(ProgressTest, TheWindowLimitsMessages) {
   EXPECT_TRUE(progress_.window_open());
 }
 
+TEST_F(ProgressTest, AMemberIsNearForAWhileAfterAQuickResponse) {
+  replicate_from(10);
+  uint64_t last = 10;
+  const auto gathers_after = [&](int64_t sent_ms, int64_t answered_ms) {
+    send(++last, 10, sent_ms);
+    EXPECT_TRUE(progress_.acknowledged(at(answered_ms), Index{last}));
+    Progress with_append = progress_;
+    with_append.sent(at(answered_ms), Index{last + 1}, 10, Index{});
+    return with_append.gathers();
+  };
+  const int64_t memory = limits::kNearMemory / 1ms;
+  EXPECT_FALSE(gathers_after(0, 2));
+  EXPECT_TRUE(gathers_after(9, 10));
+  EXPECT_TRUE(gathers_after(memory, memory + 9));
+  EXPECT_FALSE(gathers_after(memory + 9, memory + 11));
+}
+
+TEST_F(ProgressTest, EntriesGatherOnlyBehindASingleAppend) {
+  replicate_from(10);
+  send(11);
+  EXPECT_TRUE(progress_.acknowledged(at(0), Index{11}));
+  EXPECT_FALSE(progress_.gathers());
+  send(12);
+  EXPECT_TRUE(progress_.gathers());
+  send(13);
+  EXPECT_FALSE(progress_.gathers());
+  progress_.restart();
+  EXPECT_FALSE(progress_.gathers());
+}
+
 TEST_F(ProgressTest, TheWindowLimitsBytes) {
   replicate_from(10);
   send(11, limits::kInflightBytesMax);
