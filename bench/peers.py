@@ -29,6 +29,9 @@ from systems import Cluster, Etcd
 from zookeeper import ZooKeeper
 
 MAJORITY = "on the disks of a majority"
+# ZooKeeper before 3.8.1 can lose a wake-up, and then a lone client waits until another one sends something.
+KNOWN_HANG = "ZOOKEEPER-4537"
+HANG_ATTEMPTS = 10
 FIGURES = ("requests/s", "p50 us", "p99 us")
 
 
@@ -100,6 +103,7 @@ class Peers:
         self.runs: list[dict[str, Any]] = []
         self.disks: list[dict[str, float]] = []
         self.about: dict[str, Any] = {}
+        self.hangs = 0
 
     def rows(self, rows: list[Row]) -> list[Row]:
         return [row for row in rows if row.system in self.clusters]
@@ -124,7 +128,16 @@ class Peers:
                 turn = number % len(rows)
                 for clients in arguments.clients:
                     for row in rows[turn:] + rows[:turn]:
-                        self.note(row, clients, number, self.measure(row, clients, number))
+                        self.note(row, clients, number, self.measure_without_hang(row, clients, number))
+
+    def measure_without_hang(self, row: Row, clients: int, number: int) -> dict[str, Any]:
+        for _ in range(HANG_ATTEMPTS - 1):
+            outcome = self.measure(row, clients, number)
+            if (row.system, clients, list(outcome["errors_by_status"])) != ("zookeeper", 1, ["timeout"]) or outcome["objections"]:
+                return outcome
+            self.hangs += 1
+            say(f"ZooKeeper left its only client waiting, as in {KNOWN_HANG}; repeating the run")
+        return self.measure(row, clients, number)
 
     def measure(self, row: Row, clients: int, number: int) -> dict[str, Any]:
         arguments = self.arguments
@@ -185,6 +198,8 @@ class Peers:
                  "rounds. Each client has one request outstanding.", disk_line(self.disks)]
         lines += self.table("Write", "what is safe when it is acknowledged", self.rows(WRITES))
         lines += self.table("Read", "what is returned", self.rows(READS))
+        if self.hangs:
+            lines += ["", f"Runs repeated because ZooKeeper left its only client waiting, as in {KNOWN_HANG}: {self.hangs}"]
         faults = self.faults()
         return "\n".join(lines + ([""] + ["NOT TO BE TRUSTED:"] + ["  " + fault for fault in faults] if faults else []))
 
@@ -193,8 +208,8 @@ def main() -> int:
     arguments = parse_arguments()
     bench = run_to_end("peers", lambda: Peers(arguments))
     if arguments.output == "json":
-        print(json.dumps({"about": bench.about, "disk": bench.disks, "runs": bench.runs, "faults": bench.faults()},
-                         indent=1))
+        print(json.dumps({"about": bench.about, "disk": bench.disks, "runs": bench.runs, "faults": bench.faults(),
+                          "repeated_runs": bench.hangs}, indent=1))
     else:
         print(bench.render())
     return 1 if bench.faults() else 0
