@@ -22,7 +22,7 @@ import report
 from floor_cluster import WAYS, Floor
 from interruption import BenchError, run_to_end, say
 from load_generator import run_load
-from machine import describe_machine, etcd_version, measure_disk
+from machine import describe_machine, etcd_version, measure_disk, stolen_seconds
 from patronus import Patronus
 from systems import NODES, Cluster, Etcd
 
@@ -206,7 +206,7 @@ class Bench:
             addresses = [cluster.leader()]
         revision = cluster.revision() if isinstance(cluster, Etcd) else 0
         before = {each: one.cpu_seconds() for each, one in self.clusters.items()}
-        began = time.monotonic()
+        began, stolen = time.monotonic(), stolen_seconds()
         extra = ["--clients", str(clients), "--seconds", str(arguments.seconds), "--warmup", str(arguments.warmup),
                  "--seed", str(arguments.seed + round_number)]
         if op == "insert":
@@ -224,6 +224,7 @@ class Bench:
             self.check_revision(outcome, cluster.revision() - revision)
         asked = max(1, outcome["total_requests"] + outcome["verified_keys"])
         outcome |= {"round": round_number, "op": op, "column": column, "node_cpu_seconds": used[name],
+                    "steal_share": (stolen_seconds() - stolen) / elapsed,
                     "cpu_us_per_request": 1e6 * sum(used[name]) / asked,
                     "idle_cpu_share": {each: sum(cpu) / elapsed for each, cpu in used.items() if each != name}}
         self.result["runs"].append(outcome)

@@ -30,6 +30,11 @@ def describe_machine(data: Path) -> dict[str, Any]:
             "filesystem": filesystem_of(data), "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
 
 
+def stolen_seconds() -> float:
+    """How long the host of this virtual machine has kept its processors from running, all added up."""
+    return int(Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
+
+
 def etcd_version(binary: str) -> str:
     version = subprocess.run([binary, "--version"], capture_output=True, text=True, check=True).stdout
     return version.splitlines()[0].split(":")[-1].strip()

@@ -30,6 +30,7 @@ def summarise(runs: list[Run]) -> Optional[dict[str, float]]:
     result["rps"] = median(run["requests_per_s"] for run in runs)
     result["cpu"] = median(run["cpu_us_per_request"] for run in runs)
     result["load"] = median(run["load_cpu_share"] for run in runs)
+    result["steal"] = median(run["steal_share"] for run in runs)
     result["errors"] = sum(run["errors"] for run in runs)
     result["objections"] = sum(len(run["objections"]) for run in runs)
     return result
@@ -46,13 +47,14 @@ def text_table(rows: list[list[str]]) -> list[str]:
 
 
 def cell_table(runs: list[Run], op: str, clients: int) -> list[str]:
-    rows = [["", "requests/s", "p50 us", "p90", "p99", "p99.9", "max", "CPU us/req", "load CPU", "errors"]]
+    rows = [["", "requests/s", "p50 us", "p90", "p99", "p99.9", "max", "CPU us/req", "load CPU", "steal", "errors"]]
     summaries = {column: summarise(chosen(runs, op, clients, column)) for column in COLUMNS}
     for column, summary in summaries.items():
         if summary is None:
             continue
         rows.append([LABELS[column], f"{summary['rps']:,.0f}"] + [f"{summary[name]:,.0f}" for name in PERCENTILES] +
-                    [f"{summary['cpu']:,.0f}", f"{summary['load']:.0%}", f"{summary['errors']:,.0f}"])
+                    [f"{summary['cpu']:,.0f}", f"{summary['load']:.0%}", f"{summary['steal']:.0%}",
+                     f"{summary['errors']:,.0f}"])
     lines = text_table(rows)
     ours = summaries["patronus"]
     for column in ("etcd-json", "etcd-grpc"):
@@ -130,7 +132,8 @@ def render(result: dict[str, Any]) -> str:
              f"data on {about['filesystem']}; etcd {about.get('etcd_version', 'absent')}",
              f"{about['keys']:,} keys, values of 256 bytes, {about['seconds']:g} s a run, median of {about['rounds']} "
              f"rounds. CPU us/req: of all three nodes together;",
-             "load CPU: the share of one core that the load generator took on the same machine."]
+             "load CPU: the share of one core that the load generator took on the same machine.",
+             "steal: the share of one core that the host withheld from this machine. Its pauses show in the tail."]
     if len(about["systems"]) > 1:
         lines.append("All clusters run all the time and one at a time is loaded, in turn for every line.")
     if any(system.startswith("floor") for system in about["systems"]):
