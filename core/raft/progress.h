@@ -38,9 +38,13 @@ class Progress {
            in_flight_bytes_ < CEILING(kInflightBytes, limits::kInflightBytesMax);
   }
   // True if new entries should wait for the response to the append in flight, as in Nagle's algorithm (RFC
-  // 896). A member that is near would hardly have them sooner, but would sync its disk more often. With
-  // several appends in flight, only the window counts, so that a member that catches up isn't slowed down.
-  bool gathers() const { return is_near_ && in_flight_.size() == 1; }
+  // 896). A member that is near would hardly have them sooner, but would sync its disk more often. Entries
+  // don't wait if there are as many as an append carries, or if several appends are in flight: the member is
+  // catching up then. `last`: the end of the leader's log.
+  bool gathers(Index last) const {
+    return is_near_ && in_flight_.size() == 1 &&
+           last.next().value < next_.value + limits::kAppendEntriesSentMax;
+  }
   bool waits() const { return state_ == ProgressState::kReplicate ? !in_flight_.empty() : probe_sent_; }
   // True if the member must be told this commit index by a message of its own. While appends are in flight,
   // it learns it after their acknowledgement.

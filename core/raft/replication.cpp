@@ -98,7 +98,7 @@ void Raft::replicate_all(Now now, RaftOutput& out) {
 void Raft::replicate(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
   Progress& progress = peer.progress;
   progress.keep_above(log_.base_index());
-  if (progress.gathers()) return;
+  if (progress.gathers(log_.last_index())) return;
   if (!waits_for_flush_ || progress.state() != ProgressState::kReplicate) {
     send_appends(now, id, peer, out);
   } else if ((progress.window_open() && progress.next() <= log_.last_index()) ||
@@ -110,7 +110,7 @@ void Raft::replicate(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
 void Raft::send_appends(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
   Progress& progress = peer.progress;
   progress.keep_above(log_.base_index());
-  if (progress.state() == ProgressState::kSnapshot || progress.gathers()) return;
+  if (progress.state() == ProgressState::kSnapshot || progress.gathers(log_.last_index())) return;
   const bool probing = progress.state() == ProgressState::kProbe;
   // A member with a full disk accepts little, and is sent the same entries again and again.
   const size_t bytes_max = peer.report.room == LogSpace::kNone

@@ -98,7 +98,7 @@ TEST_F(ProgressTest, AMemberIsNearForAWhileAfterAQuickResponse) {
     EXPECT_TRUE(progress_.acknowledged(at(answered_ms), Index{last}));
     Progress with_append = progress_;
     with_append.sent(at(answered_ms), Index{last + 1}, 10, Index{});
-    return with_append.gathers();
+    return with_append.gathers(Index{last + 2});
   };
   const int64_t memory = limits::kNearMemory / 1ms;
   EXPECT_FALSE(gathers_after(0, 2));
@@ -111,13 +111,22 @@ TEST_F(ProgressTest, EntriesGatherOnlyBehindASingleAppend) {
   replicate_from(10);
   send(11);
   EXPECT_TRUE(progress_.acknowledged(at(0), Index{11}));
-  EXPECT_FALSE(progress_.gathers());
+  EXPECT_FALSE(progress_.gathers(Index{14}));
   send(12);
-  EXPECT_TRUE(progress_.gathers());
+  EXPECT_TRUE(progress_.gathers(Index{14}));
   send(13);
-  EXPECT_FALSE(progress_.gathers());
+  EXPECT_FALSE(progress_.gathers(Index{14}));
   progress_.restart();
-  EXPECT_FALSE(progress_.gathers());
+  EXPECT_FALSE(progress_.gathers(Index{14}));
+}
+
+TEST_F(ProgressTest, AFullAppendDoesNotWait) {
+  replicate_from(10);
+  send(11);
+  EXPECT_TRUE(progress_.acknowledged(at(0), Index{11}));
+  send(12);
+  EXPECT_TRUE(progress_.gathers(Index{12 + limits::kAppendEntriesSentMax - 1}));
+  EXPECT_FALSE(progress_.gathers(Index{12 + limits::kAppendEntriesSentMax}));
 }
 
 TEST_F(ProgressTest, TheWindowLimitsBytes) {
