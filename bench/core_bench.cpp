@@ -256,6 +256,8 @@ class Cluster {
         const auto to = static_cast<size_t>(send->to[0] - 'a');
         queue_.emplace_back(to, PeerMessage{name(from), Incarnation{from + 1}, std::move(send->message)});
       }
+      if (const auto* redial = std::get_if<Redial>(&effect))
+        queue_.emplace_back(from, LinkUp{nodes_[static_cast<size_t>(redial->peer[0] - 'a')].identity()});
       // Replies to the node's own requests have request id 0.
       const auto* reply = std::get_if<Reply>(&effect);
       if (reply != nullptr && reply->request != RequestId{}) {

@@ -27,6 +27,7 @@ enum class Mutant {
   kSequenceFromZero,         // sequence numbers of writes start again after a restart
   kIgnoreIncarnation,        // a node with a wiped disk votes under its old id
   kBootstrapWithMajority,    // a majority of empty nodes bootstraps a cluster
+  kTrustOldHello,            // a node counts as empty by what it said when its link was opened
   kCutCorruption,            // recovery truncates the log at any damage
   kNoRandomTimeout,          // elections are not spread over time
   kAppendWithoutCheck,       // a follower appends without comparing the previous entry

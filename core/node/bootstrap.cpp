@@ -6,22 +6,36 @@
 
 namespace patronus {
 
-std::optional<Configuration> Bootstrap::try_bootstrap(const Boot& self, Random& random) const {
-  if (self.rebuilds || nodes() == 0) return std::nullopt;
+std::vector<Member> Bootstrap::founders(const Boot& self) const {
+  if (self.rebuilds || nodes() == 0) return {};
   const size_t needed = MUTANT(kBootstrapWithMajority) ? nodes() / 2 + 1 : nodes();
-  if (present_.size() + 1 < needed || !search_.empty() || unmet() != nullptr) return std::nullopt;
-  Configuration first;
-  first.members.push_back(
-      {self.id, self.incarnation, self.peer_address, self.api_address, MemberState::kVoter});
+  if (present_.size() + 1 < needed || !search_.empty() || unmet() != nullptr) return {};
+  std::vector<Member> members{
+      {self.id, self.incarnation, self.peer_address, self.api_address, MemberState::kVoter}};
   for (const auto& [id, peer] : present_) {
     const bool forgotten = MUTANT(kBootstrapWithMajority) && peer.cluster_id;
     if (forgotten) continue;
-    if (peer.cluster_id || peer.rebuilds || id <= self.id) return std::nullopt;
-    first.members.push_back({id, peer.incarnation, peer.peer_address, peer.api_address, MemberState::kVoter});
+    if (peer.cluster_id || peer.rebuilds || id <= self.id) return {};
+    members.push_back({id, peer.incarnation, peer.peer_address, peer.api_address, MemberState::kVoter});
   }
-  if (first.members.size() < needed || (first.members.size() != nodes() && !MUTANT(kBootstrapWithMajority))) {
-    return std::nullopt;
-  }
+  if (members.size() < needed || (members.size() != nodes() && !MUTANT(kBootstrapWithMajority))) return {};
+  return members;
+}
+
+std::vector<NodeId> Bootstrap::begin_confirmation(const Boot& self) {
+  std::vector<Member> members = founders(self);
+  if (members.empty() || members == dialled_again_) return {};
+  dialled_again_ = std::move(members);
+  std::vector<NodeId> others;
+  if (MUTANT(kTrustOldHello)) return others;
+  for (const auto& [id, peer] : std::exchange(present_, {})) others.push_back(id);
+  return others;
+}
+
+std::optional<Configuration> Bootstrap::try_bootstrap(const Boot& self, Random& random) const {
+  Configuration first;
+  first.members = founders(self);
+  if (first.members.empty() || first.members != dialled_again_) return std::nullopt;
   first.cluster_id.words = {random.nonzero(), random.next()};
   return first;
 }

@@ -1,6 +1,10 @@
 // Bootstraps a cluster. All configured nodes must be present and empty, and the one with the lowest id writes
 // the first entry. So a node that lost its data can't elect a leader that lacks acknowledged entries, and two
 // wiped nodes can't create a second cluster while the third still has the first one.
+//
+// A node says whether it is empty only when a link is opened, and may have joined a cluster since. So once
+// all seem empty, all are dialled again. If the same data directories are still empty, then all were empty at
+// the same moment, between the two rounds.
 #pragma once
 
 #include <map>
@@ -8,6 +12,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/random.h"
 #include "core/base/types.h"
@@ -33,12 +38,17 @@ class Bootstrap {
   void lists_itself(bool yes) { lists_itself_ = yes; }
   const std::string& search() const { return search_; }
 
+  // The nodes that this empty node must dial again now; they don't count as present until they have answered.
+  // The caller must not report links to them that were dialled before.
+  [[nodiscard]] std::vector<NodeId> begin_confirmation(const Boot& self);
   // The first configuration, if this empty node must write it now; else nullopt. The cluster's id is random.
   std::optional<Configuration> try_bootstrap(const Boot& self, Random& random) const;
   // What the bootstrap waits for, as text.
   std::string waits_for(const Boot& self) const;
 
  private:
+  // The first members, if all seem to be present and empty and this node has the lowest id; else none.
+  std::vector<Member> founders(const Boot& self) const;
   // A node that has connected to this one, but wasn't reached yet; null if there is none.
   const NodeId* unmet() const;
 
@@ -50,7 +60,8 @@ class Bootstrap {
   bool by_name_;
   std::string search_;
   std::map<NodeId, PeerIdentity> present_;
-  std::set<NodeId> incoming_peers_;  // at most one for each connection
+  std::vector<Member> dialled_again_;  // the founders when begin_confirmation() last returned any
+  std::set<NodeId> incoming_peers_;    // at most one for each connection
 };
 
 }  // namespace patronus

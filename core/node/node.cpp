@@ -299,6 +299,7 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
 
 void Node::try_bootstrap(Now now, Effects& out) {
   if (raft().hard_state().cluster_id) return;
+  for (NodeId& peer : bootstrap_.begin_confirmation(context_.boot)) out.emplace_back(Redial{std::move(peer)});
   if (const std::optional<Configuration> first = bootstrap_.try_bootstrap(context_.boot, random_))
     context_.raft.bootstrap(now, *first, out);
 }

@@ -389,6 +389,8 @@ void Driver::flush() {
   }
   Instant next = std::min({node_.deadline(), http_.deadline(), redis_.deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
+  // The node has asked for these during this flush.
+  if (!to_redial_.empty()) next = std::min(next, now_.mono);
   if (snapshot_ && !snapshot_->begun) next = std::min(next, snapshot_->deadline);
   if (writing_)
     next = std::min(next, std::max(writing_since_ + kLogWritePatience, now_.mono) + kLogWritePatience);

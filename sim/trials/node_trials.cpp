@@ -1,8 +1,6 @@
 // Trials about what one node makes of what it hears. It is alone, so every message can be told to it, in any
 // order and at any time, and what must follow is known exactly.
 #include <algorithm>
-#include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,7 +22,6 @@ class LonelyTrials final : public Trials {
   std::vector<Trial> all() override {
     return quick({{"a node alone tells the truth", true, 120, [this] {
                      for (int i = 0; i < 4; ++i) {
-                       a_node_founds_with_all();
                        a_follower_tells_what_it_is_told();
                        a_node_is_rebuilt_in_time();
                      }
@@ -36,27 +33,6 @@ class LonelyTrials final : public Trials {
   }
 
  private:
-  // What a node that may bootstrap a cluster knows about the others.
-  struct Gathering {
-    Member self;
-    size_t nodes = 0;
-    bool by_name = false;
-    bool lists_itself = false;
-    bool is_sought = false;  // the search for nodes goes on
-    std::map<NodeId, PeerIdentity> linked{};
-    std::set<NodeId> came{};
-
-    size_t needed() const { return nodes - (lists_itself ? 1 : 0); }
-    bool all_are_empty() const {
-      return std::all_of(linked.begin(), linked.end(),
-                         [](const auto& one) { return !one.second.cluster_id && !one.second.rebuilds; });
-    }
-    bool founds() const;
-  };
-  void a_node_founds_with_all();
-  void change(Gathering& known, NodeAlone& one, const std::vector<Member>& all);
-  bool expect_founded(const Gathering& known, const NodeAlone& one) const;
-
   void a_follower_tells_what_it_is_told();
   void expect_outlook(const Status& status, const std::vector<bool>& heard) const;
 
@@ -79,102 +55,6 @@ const ComponentView& part_of(const std::vector<ComponentView>& parts, std::strin
 }  // namespace
 
 std::unique_ptr<Trials> node_trials(Examination& shared) { return std::make_unique<LonelyTrials>(shared); }
-
-bool LonelyTrials::Gathering::founds() const {
-  const bool all_are_reached = !by_name || std::all_of(came.begin(), came.end(),
-                                                       [&](const NodeId& id) { return linked.contains(id); });
-  const bool is_first = linked.empty() || self.id < linked.begin()->first;
-  return linked.size() + 1 == needed() && !is_sought && all_are_reached && all_are_empty() && is_first;
-}
-
-void LonelyTrials::change(Gathering& known, NodeAlone& one, const std::vector<Member>& all) {
-  const Member& other = all[draw(all.size())];
-  if (other.id == known.self.id) return;
-  PeerIdentity who = NodeAlone::identity(other, {});
-  switch (draw(8)) {
-    case 0:
-    case 1:
-    case 2:
-      if (tape_.chance(100)) who.cluster_id = NodeAlone::kCluster;
-      if (tape_.chance(100)) who.rebuilds = true;
-      known.linked[other.id] = who;
-      return one.step(LinkUp{who});
-    case 3:
-    case 4:
-      if (known.linked.erase(other.id) > 0) one.step(LinkLost{other.id});
-      return;
-    case 5:
-      known.came.insert(other.id);
-      return one.step(JoiningNodeCame{who});
-    case 6:
-      if (known.came.erase(other.id) > 0) one.step(JoiningNodeLeft{other.id});
-      return;
-    default:
-      known.is_sought = tape_.chance(300);
-      known.lists_itself = tape_.chance(150);
-      return one.step(PeersSought{known.is_sought ? "somebody is missing" : "", known.lists_itself, ""});
-  }
-}
-
-// Returns true once there is a cluster.
-bool LonelyTrials::expect_founded(const Gathering& known, const NodeAlone& one) const {
-  const Status status = status_of(one.node(), one.now());
-  const bool is_founded = static_cast<bool>(status.cluster_id);
-  const std::string situation = known.self.id + " has links to " + number_text(known.linked.size()) +
-                                " nodes and needs " + number_text(known.needed()) + " with itself";
-  if (is_founded != known.founds())
-    fail(situation + (is_founded ? ", and founds a cluster" : ", and does not found a cluster; it says: ") +
-         status.waits_for);
-  if (!is_founded) {
-    const std::string present = " " + number_text(known.linked.size() + 1) + " present";
-    const bool lacks_some = known.all_are_empty() && known.linked.size() + 1 < known.needed();
-    if (status.waits_for.empty() || status.ready ||
-        (lacks_some && status.waits_for.find(present) == std::string::npos))
-      fail(situation + ", and says: " + status.waits_for);
-    return false;
-  }
-  std::vector<Member> members{known.self};
-  for (const auto& [id, who] : known.linked)
-    members.push_back({id, who.incarnation, who.peer_address, who.api_address, MemberState::kVoter});
-  if (one.node().raft().log().configuration().members != members || !status.waits_for.empty())
-    fail(situation + ", and founds a cluster of others");
-  return true;
-}
-
-// Nodes come and go. A cluster is bootstrapped at the moment when all are there, and not before.
-void LonelyTrials::a_node_founds_with_all() {
-  Gathering known;
-  known.nodes = 2 + draw(4);
-  const std::vector<Member> all = NodeAlone::voters(known.nodes + 1);
-  known.self = all[tape_.chance(250) ? 1 : 0];
-  known.by_name = known.is_sought = tape_.chance(400);
-  Boot boot = NodeAlone::empty_boot(known.self);
-  boot.founding_nodes = known.nodes;
-  boot.founding_by_name = known.by_name;
-  NodeAlone one(std::move(boot));
-  for (int i = 0; i < 25; ++i) {
-    change(known, one, all);
-    if (expect_founded(known, one)) return;
-  }
-  known.lists_itself = known.is_sought = false;
-  one.step(PeersSought{});
-  if (expect_founded(known, one)) return;
-  for (const Member& other : all) {
-    if (known.came.erase(other.id) > 0) one.step(JoiningNodeLeft{other.id});
-    if (expect_founded(known, one)) return;
-  }
-  for (const Member& other : all) {
-    if (other.id == known.self.id) continue;
-    if (other.id == all.back().id) {
-      if (known.linked.erase(other.id) > 0) one.step(LinkLost{other.id});
-    } else {
-      known.linked[other.id] = NodeAlone::identity(other, {});
-      one.step(LinkUp{known.linked[other.id]});
-    }
-    if (expect_founded(known, one)) return;
-  }
-  if (known.self.id == all.front().id) fail("all nodes are there, and no cluster is founded");
-}
 
 // What the cluster can lose, by what the status says of each node. `heard`: the node is there with its disk.
 void LonelyTrials::expect_outlook(const Status& status, const std::vector<bool>& heard) const {
@@ -360,6 +240,7 @@ void LonelyTrials::silence_has_its_steps() {
   constexpr Duration kTimeout = NodeAlone::kElectionTimeout;
   const std::vector<Member> members = NodeAlone::voters(3 + draw(3));
   NodeAlone one(members);
+  one.step(LinkUp{NodeAlone::identity(members[1])});
   if (one.node().expects_leader(one.now())) fail("a node that has heard nothing expects a leader");
   for (int round = 0; round < 2; ++round) {
     one.follow(members[1]);

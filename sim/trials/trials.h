@@ -245,6 +245,7 @@ std::unique_ptr<Trials> member_rule_trials(Examination& shared);
 std::unique_ptr<Trials> member_trials(Examination& shared);
 std::unique_ptr<Trials> message_trials(Examination& shared);
 std::unique_ptr<Trials> node_belonging_trials(Examination& shared);
+std::unique_ptr<Trials> node_founding_trials(Examination& shared);
 std::unique_ptr<Trials> node_part_trials(Examination& shared);
 std::unique_ptr<Trials> node_trials(Examination& shared);
 std::unique_ptr<Trials> operator_trials(Examination& shared);
@@ -335,6 +336,7 @@ inline constexpr MakeTrials kAllTrials[] = {account_rule_trials,
                                             member_trials,
                                             message_trials,
                                             node_belonging_trials,
+                                            node_founding_trials,
                                             node_part_trials,
                                             node_trials,
                                             operator_trials,

@@ -32,6 +32,7 @@ CAUGHT = [
     ("trust-old-disk", "scenario 49: a disk that went back in time votes and acknowledges"),
     ("forget-epochs", "scenario 49: who was restarted no longer knows that a disk went back"),
     ("bootstrap-with-majority", "scenario 48: wiped nodes found a second cluster"),
+    ("trust-old-hello", "scenario 48: a node that has joined a cluster since still counts as empty"),
     ("no-refresh-grace", "scenario 38: of two tabs that refresh at once one is logged out"),
     ("no-reuse-detection", "scenario 38: a stolen refresh token goes unnoticed"),
     ("vouch-for-ever", "scenario 39: a node that is cut off accepts what was revoked"),

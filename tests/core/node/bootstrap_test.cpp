@@ -4,6 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -32,7 +33,19 @@ Boot boot(const NodeId& id) {
   return self;
 }
 
-std::optional<Configuration> attempt(const Bootstrap& founding, const NodeId& self, uint64_t seed = 1) {
+// Remembers the hellos, so that a test can repeat them.
+struct Founding : Bootstrap {
+  using Bootstrap::Bootstrap;
+  void link_up(const PeerIdentity& hello) {
+    hellos[hello.id] = hello;
+    Bootstrap::link_up(hello);
+  }
+  std::map<NodeId, PeerIdentity> hellos;
+};
+
+// Nodes that are dialled again say the same as before.
+std::optional<Configuration> attempt(Founding founding, const NodeId& self, uint64_t seed = 1) {
+  for (const NodeId& id : founding.begin_confirmation(boot(self))) founding.link_up(founding.hellos.at(id));
   Random random(seed);
   return founding.try_bootstrap(boot(self), random);
 }
@@ -46,7 +59,7 @@ class BootstrapTest : public ::testing::Test {
 };
 
 TEST_F(BootstrapTest, ASingleNodeCreatesACluster) {
-  const auto founded = attempt(Bootstrap(1), "a");
+  const auto founded = attempt(Founding(1), "a");
   ASSERT_TRUE(founded);
   ASSERT_EQ(founded->members.size(), 1U);
   EXPECT_EQ(founded->members[0], (Member{"a", peer("a").incarnation, "a:1", "a:2", MemberState::kVoter}));
@@ -55,7 +68,7 @@ TEST_F(BootstrapTest, ASingleNodeCreatesACluster) {
 // Scenario 48 with damaged disks: a node that has lost its disk doesn't bootstrap, and doesn't count as
 // empty.
 TEST_F(BootstrapTest, ANodeThatLostItsDiskCreatesNoCluster) {
-  Bootstrap founding(2);
+  Founding founding(2);
   PeerIdentity lost = peer("b");
   lost.rebuilds = true;
   founding.link_up(lost);
@@ -71,7 +84,7 @@ TEST_F(BootstrapTest, ANodeThatLostItsDiskCreatesNoCluster) {
 }
 
 TEST_F(BootstrapTest, TheNodeWithTheLowestIdCreatesTheCluster) {
-  Bootstrap founding(3);
+  Founding founding(3);
   founding.link_up(peer("c"));
   EXPECT_FALSE(attempt(founding, "a")) << "one is missing";
   founding.link_up(peer("b"));
@@ -85,7 +98,7 @@ TEST_F(BootstrapTest, TheNodeWithTheLowestIdCreatesTheCluster) {
 }
 
 TEST_F(BootstrapTest, NoOtherNodeCreatesOne) {
-  Bootstrap founding(3);
+  Founding founding(3);
   founding.link_up(peer("a"));
   founding.link_up(peer("c"));
   EXPECT_FALSE(attempt(founding, "b"));
@@ -93,7 +106,7 @@ TEST_F(BootstrapTest, NoOtherNodeCreatesOne) {
 }
 
 TEST_F(BootstrapTest, ANodeWhoseLinkEndedIsNotPresent) {
-  Bootstrap founding(3);
+  Founding founding(3);
   founding.link_up(peer("b"));
   founding.link_up(peer("c"));
   founding.link_lost("b");
@@ -103,7 +116,7 @@ TEST_F(BootstrapTest, ANodeWhoseLinkEndedIsNotPresent) {
 
 // A node of a running cluster has lost its disk: the empty node must not bootstrap a second cluster.
 TEST_F(BootstrapTest, NoClusterIsCreatedWhileAMemberOfAnotherIsPresent) {
-  Bootstrap founding(3);
+  Founding founding(3);
   founding.link_up(peer("b"));
   founding.link_up(peer("c", {{7, 8}}));
   EXPECT_FALSE(attempt(founding, "a"));
@@ -113,7 +126,7 @@ TEST_F(BootstrapTest, NoClusterIsCreatedWhileAMemberOfAnotherIsPresent) {
 
 // More nodes than configured: one configuration is wrong, and it is unknown which.
 TEST_F(BootstrapTest, NoClusterIsCreatedWithTooManyNodes) {
-  Bootstrap founding(2);
+  Founding founding(2);
   founding.link_up(peer("b"));
   founding.link_up(peer("c"));
   EXPECT_FALSE(attempt(founding, "a"));
@@ -127,11 +140,11 @@ class FoundingByName : public BootstrapTest {
     founding.searches("");
     founding.link_up(peer("b"));
   }
-  Bootstrap founding{3, true};
+  Founding founding{3, true};
 };
 
 TEST_F(FoundingByName, AllAddressesMustBeKnownFirst) {
-  Bootstrap fresh(2, true);
+  Founding fresh(2, true);
   fresh.link_up(peer("b"));
   EXPECT_FALSE(attempt(fresh, "a")) << "nobody has looked yet";
   founding.searches("somebody has not answered");
@@ -169,7 +182,7 @@ TEST_F(FoundingByName, ANodeThatConnectedCountsBeforeItIsReached) {
 }
 
 TEST_F(BootstrapTest, AListNamesTheNodes) {
-  Bootstrap founding(2);
+  Founding founding(2);
   founding.link_up(peer("b"));
   founding.came("d");
   EXPECT_TRUE(attempt(founding, "a")) << "whoever knocks is none of them";
@@ -180,7 +193,7 @@ TEST_F(BootstrapTest, AListNamesTheNodes) {
 RC_GTEST_PROP(BootstrapProperty, TwoClustersAreNeverCreated, ()) {
   const auto nodes = *rc::gen::inRange<size_t>(2, 9);
   const auto wanted = *rc::gen::inRange<size_t>(2, nodes + 1);
-  std::vector<Bootstrap> all(nodes, Bootstrap(wanted, true));
+  std::vector<Founding> all(nodes, Founding(wanted, true));
   const auto name = [](size_t node) { return "n" + std::to_string(node); };
   std::vector<std::set<size_t>> reached(nodes);
   std::set<size_t> founded;  // nodes that are in a cluster
@@ -219,24 +232,63 @@ RC_GTEST_PROP(BootstrapProperty, TwoClustersAreNeverCreated, ()) {
 }
 
 TEST_F(BootstrapTest, TwoWipedNodesOfThreeCreateNoCluster) {
-  Bootstrap founding(3);
+  Founding founding(3);
   founding.link_up(peer("b"));
   EXPECT_FALSE(attempt(founding, "a"));
+}
+
+// "c" was empty when its link was opened. Then it joined the cluster, and the two others were wiped (seed
+// 39313).
+bool an_old_hello_creates_a_cluster() {
+  Founding founding(3);
+  founding.link_up(peer("c"));
+  founding.link_up(peer("b"));
+  founding.hellos["c"] = peer("c", {{7, 8}});
+  return attempt(founding, "a").has_value();
+}
+TEST_F(BootstrapTest, ANodeThatHasJoinedSinceItsHelloIsNotEmpty) {
+  EXPECT_FALSE(an_old_hello_creates_a_cluster());
+#ifdef PATRONUS_MUTANTS
+  active_mutant = Mutant::kTrustOldHello;
+  EXPECT_TRUE(an_old_hello_creates_a_cluster());
+#endif
+}
+
+// "c" may have joined a cluster after its second hello, and before "b" was wiped.
+TEST_F(BootstrapTest, AllAreAskedAgainIfOneHasAnotherDisk) {
+  const std::vector<NodeId> both{"b", "c"};
+  Random random(1);
+  Founding founding(3);
+  founding.link_up(peer("b"));
+  founding.link_up(peer("c"));
+  EXPECT_FALSE(founding.try_bootstrap(boot("a"), random));
+  EXPECT_EQ(founding.begin_confirmation(boot("a")), both);
+  EXPECT_FALSE(founding.try_bootstrap(boot("a"), random)) << "nobody has answered yet";
+  PeerIdentity wiped = peer("b");
+  wiped.incarnation = Incarnation{5};
+  founding.link_up(peer("c"));
+  founding.link_up(wiped);
+  EXPECT_FALSE(founding.try_bootstrap(boot("a"), random));
+  EXPECT_EQ(founding.begin_confirmation(boot("a")), both);
+  founding.link_up(peer("c"));
+  founding.link_up(wiped);
+  EXPECT_TRUE(founding.begin_confirmation(boot("a")).empty());
+  EXPECT_TRUE(founding.try_bootstrap(boot("a"), random));
 }
 
 #ifdef PATRONUS_MUTANTS
 // Without the protection, the same two wiped nodes bootstrap a second cluster.
 TEST_F(BootstrapTest, TheMutantCreatesAClusterWithAMajority) {
   active_mutant = Mutant::kBootstrapWithMajority;
-  Bootstrap founding(3);
+  Founding founding(3);
   founding.link_up(peer("b"));
   EXPECT_TRUE(attempt(founding, "a"));
 }
 #endif
 
 TEST_F(BootstrapTest, EveryClusterHasItsOwnId) {
-  const auto one = attempt(Bootstrap(1), "a", 1);
-  const auto other = attempt(Bootstrap(1), "a", 2);
+  const auto one = attempt(Founding(1), "a", 1);
+  const auto other = attempt(Founding(1), "a", 2);
   EXPECT_TRUE(one->cluster_id);
   EXPECT_NE(one->cluster_id, other->cluster_id);
 }
@@ -246,7 +298,7 @@ RC_GTEST_PROP(BootstrapProperty, ExactlyOneNodeCreatesTheCluster, ()) {
   const auto nodes = *rc::gen::inRange<size_t>(1, 8);
   size_t founders = 0;
   for (size_t self = 0; self < nodes; ++self) {
-    Bootstrap founding(nodes);
+    Founding founding(nodes);
     for (size_t other = 0; other < nodes; ++other) {
       if (other != self) founding.link_up(peer("n" + std::to_string(other)));
     }

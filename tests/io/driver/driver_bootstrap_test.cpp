@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,11 +49,11 @@ class Founder : private test::IdlePorts {
     run(0s);
   }
   // The node `id` answers the greeting that was sent to this address.
-  void answers(const std::string& address, const NodeId& id) {
+  void answers(const std::string& address, const NodeId& id, ClusterId cluster = {}) {
     const ConnId conn = dialled_.at(address);
     driver_->dialled(conn);
-    peer::Session other(peer::Side::kAcceptor, {id, Incarnation{7}, {}, address, id + ":8443", "0.1.0"}, "",
-                        now_.mono);
+    peer::Session other(peer::Side::kAcceptor, {id, Incarnation{7}, cluster, address, id + ":8443", "0.1.0"},
+                        "", now_.mono);
     other.feed(output_[conn]);
     driver_->received(conn, other.take_output());
     driver_->flush();
@@ -64,6 +65,12 @@ class Founder : private test::IdlePorts {
     keep_up();
   }
   bool founded() const { return driver_->node().raft().hard_state().cluster_id != ClusterId{}; }
+  // The node has closed a link, which it does as the first step of a bootstrap.
+  bool asks_again(const std::string& address) {
+    const ConnId conn = dialled_.at(address);
+    does_what_is_due();
+    return closed_.contains(conn);
+  }
   size_t members() const { return driver_->node().raft().log().configuration().members.size(); }
 
  private:
@@ -72,6 +79,10 @@ class Founder : private test::IdlePorts {
     driver_->wake();
     driver_->flush();
     keep_up();
+  }
+  // Wakes the driver as long as it asks to be woken at once.
+  void does_what_is_due() {
+    for (int i = 0; i < 10 && wake_at_ <= now_.mono; ++i) run(0s);
   }
   void keep_up() {
     while (std::exchange(writes_, false)) {
@@ -82,6 +93,8 @@ class Founder : private test::IdlePorts {
 
   Now now() override { return now_; }
   void dial(ConnId conn, const std::string& address, size_t) override { dialled_[address] = conn; }
+  void wake_at(Instant at) override { wake_at_ = at; }
+  void close(ConnId conn) override { closed_.insert(conn); }
   size_t write(ConnId conn, std::string&& bytes) override {
     output_[conn] += bytes;
     return bytes.size();
@@ -89,9 +102,11 @@ class Founder : private test::IdlePorts {
   void write_log(wal::Write&&) override { writes_ = true; }
 
   Now now_{Instant{1'000'000'000}, WallTime{1'700'000'000'000}};
+  Instant wake_at_;
   bool writes_ = false;
   std::map<std::string, ConnId> dialled_;  // the latest connection for each address
   std::map<ConnId, std::string> output_;
+  std::set<ConnId> closed_;
   std::unique_ptr<Driver> driver_;
 };
 
@@ -101,8 +116,25 @@ TEST(DriverBootstraps, WithTheNodesOfTheDnsName) {
   a.answers("10.0.0.2:7443", "b");
   EXPECT_FALSE(a.founded());
   a.answers("10.0.0.3:7443", "c");
+  EXPECT_FALSE(a.founded());
+  EXPECT_TRUE(a.asks_again("10.0.0.2:7443"));
+  a.answers("10.0.0.2:7443", "b");
+  EXPECT_FALSE(a.founded());
+  a.answers("10.0.0.3:7443", "c");
   ASSERT_TRUE(a.founded());
   EXPECT_EQ(a.members(), 3U);
+}
+
+// Scenario 48, seed 39313.
+TEST(DriverBootstraps, NothingIfANodeHasJoinedAClusterSinceItsHello) {
+  Founder a;
+  a.leads_to({"10.0.0.2:7443", "10.0.0.3:7443"});
+  a.answers("10.0.0.2:7443", "b");
+  a.answers("10.0.0.3:7443", "c");
+  ASSERT_TRUE(a.asks_again("10.0.0.2:7443"));
+  a.answers("10.0.0.3:7443", "c");
+  a.answers("10.0.0.2:7443", "b", ClusterId{{7, 8}});
+  EXPECT_FALSE(a.founded());
 }
 
 // The last address turns out to belong to a node that is one too many.
@@ -111,9 +143,10 @@ TEST(DriverBootstraps, NothingIfTheLastNodeToAnswerIsOneTooMany) {
   a.leads_to({"10.0.0.2:7443", "10.0.0.3:7443", "10.0.0.4:7443"});
   a.answers("10.0.0.2:7443", "b");
   a.answers("10.0.0.3:7443", "c");
-  EXPECT_FALSE(a.founded()) << "nobody has answered at the third address";
+  EXPECT_FALSE(a.founded() || a.asks_again("10.0.0.2:7443")) << "nobody has answered at the third address";
   a.answers("10.0.0.4:7443", "d");
-  EXPECT_FALSE(a.founded()) << "which three of the four are meant is not known";
+  EXPECT_FALSE(a.founded() || a.asks_again("10.0.0.2:7443"))
+      << "which three of the four are meant is not known";
 }
 
 TEST(DriverBootstraps, NothingIfOneNodeTooManyIsUnreachableForAMoment) {
@@ -123,7 +156,7 @@ TEST(DriverBootstraps, NothingIfOneNodeTooManyIsUnreachableForAMoment) {
   a.answers("10.0.0.3:7443", "c");
   a.answers("10.0.0.4:7443", "d");
   a.loses("10.0.0.4:7443");
-  EXPECT_FALSE(a.founded());
+  EXPECT_FALSE(a.founded() || a.asks_again("10.0.0.2:7443"));
 }
 
 }  // namespace
