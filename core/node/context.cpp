@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/raft/quorum.h"
 
 namespace patronus {
 
@@ -24,6 +25,12 @@ void NodeContext::send(const NodeId& to, MessageBody body, Effects& out) const {
 bool NodeContext::reaches(const NodeId& id, Incarnation incarnation) const {
   const auto link = links.find(id);
   return link != links.end() && link->second.incarnation == incarnation;
+}
+
+bool NodeContext::reaches_majority() const {
+  return quorum::has_majority(raft.log().configuration(), [this](const Member& member) {
+    return member.id == boot.id || reaches(member.id, member.incarnation);
+  });
 }
 
 // Versions of nodes that are neither members nor wanted nor linked are forgotten, so that the map stays

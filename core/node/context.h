@@ -26,6 +26,8 @@ struct NodeContext {
   void send(const NodeId& to, MessageBody body, Effects& out) const;
   // True if there is a link to the node with this data directory.
   bool reaches(const NodeId& id, Incarnation incarnation) const;
+  // True if this node and those that it has links to are a majority of the voters.
+  bool reaches_majority() const;
   void link_up(Now now, PeerIdentity&& peer);
 
   PeerIdentity identity() const;

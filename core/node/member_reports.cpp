@@ -107,7 +107,8 @@ Blob MemberReports::for_leader(const Raft& raft) const {
                                          std::numeric_limits<uint32_t>::max());
   const Member* leader = raft.log().configuration().find(raft.leader());
   const DiskEpoch known = leader == nullptr ? DiskEpoch{} : epochs_.kept(leader->incarnation);
-  return encode_report({priority_, static_cast<uint32_t>(us), epochs_.own(), known});
+  const uint8_t priority = reaches_majority_ ? priority_ : uint8_t{0};
+  return encode_report({priority, static_cast<uint32_t>(us), epochs_.own(), known});
 }
 
 }  // namespace patronus

@@ -90,6 +90,9 @@ class MemberReports final : public HeartbeatReports {
 
   // How long a write to this node's log takes at present; 0 if unknown.
   void set_write_pace(Duration pace) { write_pace_ = pace; }
+  // A node without links to a majority reports priority 0. If it were given leadership, it would lose the
+  // election, and the cluster would have no leader for an election timeout (seed 42004).
+  void set_reaches_majority(bool reaches) { reaches_majority_ = reaches; }
 
   Blob for_members(const Raft& raft, Now now) const override;
   Blob for_leader(const Raft& raft) const override;
@@ -97,6 +100,7 @@ class MemberReports final : public HeartbeatReports {
  private:
   uint8_t priority_;
   Duration write_pace_{};
+  bool reaches_majority_ = true;
   const EpochStore& epochs_;
 };
 

@@ -250,6 +250,8 @@ void Node::on_message(Now now, PeerMessage& event, Effects& out) {
   const bool is_heartbeat = std::holds_alternative<Heartbeat>(body);
   // The response must not overtake earlier writes, or they would count as lost (Requests::retry_lost).
   if (is_heartbeat) requests_.send_forwarded(out);
+  if (is_heartbeat && context_.boot.leader_priority > 0)
+    context_.reports.set_reaches_majority(context_.reaches_majority());
   auto* append = std::get_if<AppendRequest>(&body);
   if (append != nullptr && event.message.term >= raft().term()) undecodable_.leave_out(*append);
   if (const auto* response = std::get_if<HeartbeatResponse>(&body))

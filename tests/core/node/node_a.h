@@ -105,6 +105,7 @@ class NodeA {
     boot.election_timeout = kTimeout;
     boot.heartbeat_interval = 100ms;
     boot.founding_nodes = 3;
+    boot.leader_priority = 20;
     boot.seed = 5;
     if (!entries.empty()) {
       boot.hard.term = Term{1};
