@@ -10,8 +10,12 @@
 //
 // - An unknown sender is accepted if at least one node confirms it, and no more nodes deny than confirm it.
 // - A known sender is ignored if at least two nodes with a later configuration deny it, and fewer confirm it.
+// - A node without a leader doesn't follow a known sender that one member denies and nobody confirms.
+// - A node that has long been without a leader and reaches nobody ignores all requests. It can't ask who was
+//   removed meanwhile, and couldn't answer anyway.
 //
-// So a single node that lies changes nothing: it can't confirm itself, and it can't deny others alone.
+// So a single node that lies can't confirm itself. It can deny others alone only with the name of a member,
+// with which it could as well lead.
 //
 // Why that is safe: ignoring a message is the same as losing it.
 //
@@ -30,6 +34,15 @@
 #include "core/base/mutant.h"
 
 namespace patronus {
+namespace {
+
+// True if the candidate's log ends before the latest configuration of `log`, or in an earlier term.
+bool lacks_configuration(const PreVoteRequest& candidate, const Log& log) {
+  const Index index = log.configuration_index();
+  return candidate.last_index < index || candidate.last_term < log.term_at(index).value_or(Term{});
+}
+
+}  // namespace
 
 bool PeerFilter::accepts(Now now, const PeerMessage& event, Effects& out) {
   const MemberName sender{event.from, event.incarnation};
@@ -43,8 +56,15 @@ bool PeerFilter::accepts(Now now, const PeerMessage& event, Effects& out) {
   // The leader that this node follows counts as a member: the nodes that elected it may know a later
   // configuration.
   const bool is_followed = !raft_.is_leader() && sender.id == raft_.leader() && message.term == raft_.term();
-  if (is_followed || raft_.is_member(sender.id, sender.incarnation))
-    return is_of_the_node(message.body) || accepts_member(now, event, out);
+  if (is_followed || raft_.is_member(sender.id, sender.incarnation)) {
+    if (is_of_the_node(message.body)) return true;
+    // A joining node reads old configurations while it catches up, whose members may have been removed long
+    // ago. So they need a confirmation to replace its leader (seed 12551).
+    const bool may_be_former = !is_followed && !node_.is_member() && sender.id != raft_.leader() &&
+                               (is_request(message.body) || message.term > raft_.term()) &&
+                               !raft_.is_leader() && !node_.heard_leader(now).empty();
+    return may_be_former ? accepts_unknown(now, sender, out) : accepts_member(now, event, out);
+  }
   const bool was_removed = store_.members().was_removed(sender.incarnation);
   // A removed node still receives the log for a while (Departing in raft.h), and its responses count.
   if (!is_request(message.body))
@@ -69,7 +89,11 @@ bool PeerFilter::may_send_to(const PeerIdentity& peer, const Message& message) c
 // For a sender that is a member by this node's log, or that leads this node.
 bool PeerFilter::accepts_member(Now now, const PeerMessage& event, Effects& out) {
   const MemberName sender{event.from, event.incarnation};
+  if (node_.links.empty() && node_.has_no_leader(now) && is_request(event.message.body)) return false;
   if (now.mono < ask_until_) ask_for_members(now, false, out);
+  // A candidate that has missed a change of the configuration may else follow a node that was removed by it.
+  const auto* candidate = std::get_if<PreVoteRequest>(&event.message.body);
+  if (candidate != nullptr && lacks_configuration(*candidate, raft_.log())) on_members_request(event, out);
   const bool is_told_to_lead = std::holds_alternative<TimeoutNow>(event.message.body);
   // Return early if possible: this runs for every consensus message.
   if (!reports_.has_lists(now.mono) && !is_told_to_lead) return true;
@@ -84,10 +108,25 @@ bool PeerFilter::accepts_member(Now now, const PeerMessage& event, Effects& out)
                             now.mono + std::min(raft_.election_timeout(), limits::kTransferTimeout) / 2};
     return false;
   }
-  return said.against < 2 || said.against <= said.in_favour;
+  if (said.against <= said.in_favour) return true;
+  if (said.against < 2 && !one_denial_suffices(now, event, said.denier)) return true;
+  // The status names it from now on, and another node may yet confirm it.
+  (void)reports_.refused_since(sender.id, now.mono);
+  ask_for_members(now, true, out);
+  return false;
 }
 
-// For a sender that is not a member by this node's log.
+// Candidates are exempt: the denier's configuration may never have been committed, and only a new leader
+// replaces it. So is a leader that this node's log doesn't know yet, which may be as new to the denier.
+bool PeerFilter::one_denial_suffices(Now now, const PeerMessage& event, const NodeId& denier) const {
+  const MessageBody& body = event.message.body;
+  const bool leads = std::holds_alternative<AppendRequest>(body) || std::holds_alternative<Heartbeat>(body) ||
+                     std::holds_alternative<TimeoutNow>(body);
+  return leads && node_.heard_leader(now).empty() && raft_.is_member(event.from, event.incarnation) &&
+         raft_.log().configuration().find(denier) != nullptr;
+}
+
+// For a sender that this node's log doesn't show to be a member.
 bool PeerFilter::accepts_unknown(Now now, const MemberName& sender, Effects& out) {
   if (MUTANT(kHeedUnknown)) return true;
   const bool has_leader = !node_.heard_leader(now).empty();
@@ -175,7 +214,13 @@ std::optional<PeerMessage> PeerFilter::on_members_response(Now now, const PeerMe
                                                            MembersResponse&& list) {
   // This node asks only nodes that it has dialled.
   if (!node_.links.contains(event.from)) return std::nullopt;
-  reports_.lists({event.from, event.incarnation}, std::move(list), now.mono);
+  // Removed nodes that don't know it may outnumber the members, and a joining node's own log is too old to
+  // tell them apart. But they know neither that node nor the term in which it was led (seeds 24235 and
+  // 48520).
+  const MemberName self{boot_.id, boot_.incarnation};
+  const bool is_outdated = !node_.is_member() && event.message.term < raft_.term() &&
+                           std::find(list.members.begin(), list.members.end(), self) == list.members.end();
+  reports_.lists({event.from, event.incarnation}, std::move(list), now.mono, is_outdated);
   if (!unconfirmed_timeout_) return std::nullopt;
   PeerMessage& order = unconfirmed_timeout_->message;
   const bool is_confirmed =

@@ -42,6 +42,7 @@ class PeerFilter : public Duty {
 
  private:
   bool accepts_member(Now now, const PeerMessage& event, Effects& out);
+  bool one_denial_suffices(Now now, const PeerMessage& event, const NodeId& denier) const;
   bool accepts_unknown(Now now, const MemberName& sender, Effects& out);
   bool may_join(Now now, const NodeId& leader, Instant refused_since) const;
 

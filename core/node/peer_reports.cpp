@@ -26,9 +26,10 @@ PeerReports::Report& PeerReports::report_of(const NodeId& id, Instant now) {
   return report;
 }
 
-void PeerReports::lists(const MemberName& by, MembersResponse list, Instant now) {
+void PeerReports::lists(const MemberName& by, MembersResponse list, Instant now, bool is_outdated) {
   Report& report = report_of(by.id, now);
   report.listed_at = now;
+  report.is_outdated = is_outdated;
   listed_at_ = now;
   report.lists_itself = std::find(list.members.begin(), list.members.end(), by) != list.members.end();
   report.list = std::move(list);
@@ -46,8 +47,9 @@ PeerReports::Opinions PeerReports::on(const MemberName& who, std::optional<Index
     const std::vector<MemberName>& members = report.list.members;
     if (std::find(members.begin(), members.end(), who) != members.end()) {
       if (*report.listed_at >= confirmed_since) ++opinions.in_favour;
-    } else if (!later_than || report.list.configuration_index > *later_than) {
+    } else if (!report.is_outdated && (!later_than || report.list.configuration_index > *later_than)) {
       ++opinions.against;
+      opinions.denier = by;
     }
   }
   return opinions;
@@ -75,7 +77,8 @@ bool PeerReports::has_list_of(const NodeId& by, Instant now) const {
 
 bool PeerReports::has_list_of_member(const NodeId& but, Instant now) const {
   return std::any_of(reports_.begin(), reports_.end(), [&](const auto& one) {
-    return one.first != but && is_valid(one.second.listed_at, now) && one.second.lists_itself;
+    return one.first != but && is_valid(one.second.listed_at, now) && one.second.lists_itself &&
+           !one.second.is_outdated;
   });
 }
 

@@ -23,7 +23,8 @@ class PeerReports {
   enum class Claim : uint8_t { kRemoved, kDiskRolledBack };
   using Names = std::set<NodeId>;
 
-  void lists(const MemberName& by, MembersResponse list, Instant now);
+  // `is_outdated`: the list confirms its members, but denies nobody.
+  void lists(const MemberName& by, MembersResponse list, Instant now, bool is_outdated = false);
   void claims(const NodeId& by, Claim what, Instant now);
 
   // How many other nodes say that `who` is a member, and how many deny it. `who` itself doesn't count, so
@@ -34,6 +35,7 @@ class PeerReports {
   struct Opinions {
     size_t in_favour = 0;
     size_t against = 0;
+    NodeId denier;  // one of those that are against
   };
   [[nodiscard]] Opinions on(const MemberName& who, std::optional<Index> later_than, Instant now,
                             Instant confirmed_since = {}) const;
@@ -45,7 +47,7 @@ class PeerReports {
   [[nodiscard]] bool has_lists(Instant now) const;
   [[nodiscard]] bool has_list_of(const NodeId& by, Instant now) const;
   // True if any node except `but` has said who the members are, and counts itself among them. One that
-  // doesn't may be joining, like this node, with a state that is just as old.
+  // doesn't may be joining, like this node, with a state that is just as old. Outdated lists don't count.
   [[nodiscard]] bool has_list_of_member(const NodeId& but, Instant now) const;
   // Since when this node has been ignoring the requests of `id`. Call it whenever one is ignored.
   [[nodiscard]] Instant refused_since(const NodeId& id, Instant now);
@@ -69,6 +71,7 @@ class PeerReports {
     std::optional<Instant> listed_at;
     MembersResponse list;
     bool lists_itself = false;
+    bool is_outdated = false;
     std::array<std::optional<Instant>, 2> claimed_at;
     std::optional<Instant> refused_at;  // the last time
     Instant refused_since;

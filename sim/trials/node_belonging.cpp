@@ -69,6 +69,7 @@ std::unique_ptr<Trials> node_belonging_trials(Examination& shared) {
 void BelongingTrials::enough_nodes_are_believed() {
   const std::vector<Member> members = NodeAlone::voters(3 + draw(4));
   NodeAlone one(members);
+  one.step(LinkUp{NodeAlone::identity(members[1])});
   std::map<NodeId, Instant> claims;
   std::optional<Instant> heard;
   for (int i = 0; i < 25; ++i) {

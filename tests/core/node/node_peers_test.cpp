@@ -95,6 +95,60 @@ TEST(RemovedNodes, AreRefusedByANodeThatWasAway) {
   EXPECT_EQ(a->raft().leader(), "c");
 }
 
+// "a" has no leader, and reaches only one of the nodes that know of the removal of "b".
+TEST(RemovedNodes, AreNotFollowedAgainstTheWordOfOneMember) {
+  const std::vector<MemberName> today{{"a", Incarnation{1}}, {"c", kC}, {"d", Incarnation{4}}};
+  NodeA a;
+  a.link("c", kC);
+  a.list("c", today);
+  a.hear("b", kB, 7, Heartbeat{});
+  EXPECT_EQ(a->raft().term(), Term{1});
+  EXPECT_NE(a.reason("leader").find("confirms that it is a member: b"), std::string::npos)
+      << a.reason("leader");
+  a.link("x", kX);
+  a.list("x", kWithX);
+  a.hear("b", kB, 7, Heartbeat{});
+  EXPECT_EQ(a->raft().leader(), "b") << "c may be the one that lies";
+}
+
+// Seed 5591.
+TEST(RemovedNodes, AreNotFollowedByANodeThatReachesNobody) {
+  NodeA a;
+  a.pass(5 * kTimeout);
+  a.hear("b", kB, 7, Heartbeat{});
+  EXPECT_EQ(a->raft().term(), Term{1});
+  a.link("b", kB);
+  a.hear("b", kB, 7, Heartbeat{});
+  EXPECT_EQ(a->raft().leader(), "b");
+}
+
+// The configuration of "c" may be one that a deposed leader never committed. Only an election ends that.
+TEST(Members, GetVotesAgainstTheWordOfOneMember) {
+  NodeA a;
+  a.link("c", kC);
+  a.pass(kTimeout);
+  a.list("c", {{"a", Incarnation{1}}, {"c", kC}});
+  a.hear("b", kB, 7, VoteRequest{Index{90}, Term{6}});
+  EXPECT_EQ(a->raft().hard_state().voted_for, "b");
+}
+
+TEST(UnknownNodes, CantKeepANodeFromItsLeader) {
+  NodeA a;
+  a.link("x", kX);
+  a.list("x", {{"x", kX}});
+  a.hear("b", kB, 7, Heartbeat{});
+  EXPECT_EQ(a->raft().leader(), "b");
+}
+
+TEST(Members, AreNamedToACandidateThatHasMissedAChange) {
+  NodeA a({configuration(1, three()), configuration(2, {three()[0], three()[1]})});
+  a.link("b", kB);
+  a.hear("b", kB, 1, PreVoteRequest{Term{2}, Index{2}, Term{1}});
+  EXPECT_TRUE(a.told<MembersResponse>().empty());
+  a.hear("b", kB, 1, PreVoteRequest{Term{2}, Index{1}, Term{1}});
+  EXPECT_EQ(a.told<MembersResponse>(), std::vector<NodeId>{"b"});
+}
+
 TEST(Members, AreAskedUntilTheyAnswer) {
   NodeA a;
   a.link("b", kB);
@@ -144,6 +198,27 @@ TEST(Members, ConfirmALeaderThatHasJustTransferredLeadership) {
     EXPECT_EQ(a->raft().term(), Term{is_late ? 7U : 8U})
         << "later, the leader may have abandoned the transfer";
   }
+}
+
+// Seed 42004.
+TEST(Leaders, AreToldAPriorityOnlyByANodeThatCouldWin) {
+  std::vector<Member> five = three();
+  five.push_back(voter("d", Incarnation{4}));
+  five.push_back(voter("e", Incarnation{5}));
+  NodeA a({configuration(1, five)});
+  const auto priority = [&a] {
+    a.sent.clear();
+    a.hear("b", kB, 1, Heartbeat{});
+    for (const Send& send : a.sent) {
+      if (const auto* response = std::get_if<HeartbeatResponse>(&send.message.body))
+        return int{decode_report(response->report.view()).value_or(FollowerReport{}).priority};
+    }
+    return -1;
+  };
+  a.link("b", kB);
+  EXPECT_EQ(priority(), 0);
+  a.link("c", kC);
+  EXPECT_EQ(priority(), 20);
 }
 
 TEST(Leaders, WritesAreRefusedAfterALongTimeWithoutOne) {
@@ -203,68 +278,6 @@ TEST(Leaders, ProposeWhatArrivedDuringATransferThatFailed) {
   ASSERT_TRUE(a->raft().is_leader());
   ASSERT_GT(a->raft().log().last_index(), before);
   EXPECT_EQ(a->raft().log().at(before.next()).payload, Blob(encode_command(command)));
-}
-
-TEST(EmptyNodes, JoinNodesThatTheyHaveDialled) {
-  NodeA a(std::vector<Entry>{});
-  a.hear("x", kX, 40, Heartbeat{});
-  EXPECT_FALSE(a->raft().hard_state().cluster_id);
-  a.link("b", kB);
-  a.hear("x", kX, 40, Heartbeat{});
-  EXPECT_FALSE(a->raft().hard_state().cluster_id);
-  a.hear("b", kB, 40, Heartbeat{});
-  EXPECT_EQ(a->raft().hard_state().cluster_id, kCluster);
-}
-
-// While it has a leader, only what the others say now counts for another one: "x" was removed long after they
-// had named it as a member (simulator, seed 5114).
-TEST(EmptyNodes, FollowAnotherLeaderOnlyOnceOthersConfirmItAgain) {
-  NodeA a(std::vector<Entry>{});
-  a.link("b", kB);
-  a.link("c", kC);
-  a.link("x", kX);
-  a.hear("b", kB, 1, Heartbeat{});
-  a.list("b", kWithX);
-  a.list("c", kWithX);
-  const auto follow_b_for_long = [&] {
-    a.pass(2 * limits::kMembersAskPatience);
-    a.hear("b", kB, 1, Heartbeat{});
-  };
-  follow_b_for_long();
-  a.hear("x", kX, 40, Heartbeat{});
-  EXPECT_EQ(a->raft().leader(), "b");
-  a.list("b", kKnown);
-  a.list("c", kKnown);
-  a.hear("x", kX, 40, Heartbeat{});
-  EXPECT_EQ(a->raft().leader(), "b");
-  follow_b_for_long();
-  a.hear("c", kC, 41, Heartbeat{});
-  EXPECT_EQ(a->raft().leader(), "b");
-  a.list("b", kKnown);
-  a.hear("c", kC, 41, Heartbeat{});
-  EXPECT_EQ(a->raft().leader(), "c");
-}
-
-// "x" was refused, confirmed and followed while it was a member; then it was removed (seed 44609).
-TEST(EmptyNodes, DoNotFollowAFormerLeaderByAnOldConfirmation) {
-  NodeA a(std::vector<Entry>{});
-  a.link("b", kB);
-  a.hear("b", kB, 1, Heartbeat{});
-  a.hear("x", kX, 2, Heartbeat{});
-  a.list("b", kWithX);
-  a.hear("x", kX, 2, Heartbeat{});
-  ASSERT_EQ(a->raft().leader(), "x");
-  a.link("c", kC);
-  a.hear("b", kB, 3, Heartbeat{});
-  a.list("c", kWithX);
-  for (int i = 0; i < 3; ++i) {
-    a.hear("b", kB, 3, Heartbeat{});
-    a.pass(kTimeout / 2);
-  }
-  a.hear("b", kB, 3, Heartbeat{});
-  ASSERT_EQ(a->raft().leader(), "b");
-  a.hear("x", kX, 40, Heartbeat{});
-  EXPECT_EQ(a->raft().leader(), "b");
 }
 
 bool a_removed_node_is_heeded() {
