@@ -13,6 +13,8 @@
 // - A node without a leader doesn't follow a known sender that one member denies and nobody confirms.
 // - A node that has long been without a leader and reaches nobody ignores all requests. It can't ask who was
 //   removed meanwhile, and couldn't answer anyway.
+// - A joining node that hears a leader treats other known senders as unknown, since its log is history.
+// - A joining node doesn't count denials by nodes of an earlier term that don't list it.
 //
 // So a single node that lies can't confirm itself. It can deny others alone only with the name of a member,
 // with which it could as well lead.
