@@ -15,10 +15,9 @@ from case import Case, main
 from certificates import patronusctl
 from cluster import CLUSTER_SECRET, Node, binary, clean_environment
 from ports import Ports
-from waiting import PATIENCE, wait_for
+from waiting import DEADLINE_SECONDS, wait_for
 
 WRONG_SETTING = 2
-REFUSAL_SECONDS = 10.0
 
 
 @dataclass(frozen=True)
@@ -99,13 +98,13 @@ class ConfigurationCase(Case):
     def run_to_end(self, environment: Mapping[str, str], *arguments: str) -> subprocess.CompletedProcess[str]:
         try:
             return subprocess.run([str(binary()), *arguments], env=clean_environment(environment), capture_output=True,
-                                  text=True, stdin=subprocess.DEVNULL, timeout=REFUSAL_SECONDS * PATIENCE)
+                                  text=True, stdin=subprocess.DEVNULL, timeout=DEADLINE_SECONDS)
         except subprocess.TimeoutExpired as running:
             raise AssertionError(f"it runs: {(running.stderr or b'')[-500:]!r}") from None
 
     def validate(self, environment: Mapping[str, str], *arguments: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([str(patronusctl()), "config", "validate", *arguments], env=clean_environment(environment),
-                              capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=REFUSAL_SECONDS * PATIENCE,
+                              capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=DEADLINE_SECONDS,
                               check=False)
 
     def refused(self, environment: Mapping[str, str], *arguments: str, code: int = WRONG_SETTING) -> str:
@@ -130,7 +129,7 @@ class ConfigurationCase(Case):
             wait_for("the node to be ready", node.is_ready)
             yield str(node.ask("GET", "/health").json()["node"])
             process.terminate()
-            self.assertEqual(process.wait(REFUSAL_SECONDS * PATIENCE), 0)
+            self.assertEqual(process.wait(DEADLINE_SECONDS), 0)
         except BaseException:
             print(log.read_text()[-3000:])
             raise
