@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Three nodes and HAProxy in front of them on this machine, all under .run/: local.sh run|start NODE|restart NODE|stop
+# Three nodes and HAProxy in front of them on this machine, all under .run/: local.sh run|start [NODE]|restart NODE|stop
 #   DETACH=1  run returns once all nodes are ready        FRESH=1  run begins with empty data
 #   PLAIN=1   run also opens plain HTTP on 8081-8083      REDIS=1  run also serves Redis clients: 6380, and nodes on 6381-6383
 #   ADMIN_EMAIL, ADMIN_PASSWORD  run makes the first administrator
@@ -325,16 +325,60 @@ EOT
 EOT
 }
 
+# Ends the group of the worker (see run_in_foreground), and then the cluster. The lock keeps the worker from ending between
+# the start of a process and the note of its id.
+end_worker_and_cluster() {
+  trap '' INT TERM HUP
+  if [ -n "${!:-}" ]; then
+    under_lock kill -TERM -- "-$!" 2>/dev/null || true
+    wait "$!" 2>/dev/null || true
+  fi
+  stop_all
+}
+
 # The terminal may be gone already.
 end_run() {
   trap '' INT TERM HUP
   { echo && echo "Stopping; the data stays for the next run."; } 2>/dev/null || true
-  stop_all
+  end_worker_and_cluster
   exit 0
 }
 
+# Bash 5.2 can't parse a trap, whatever its text, if the signal arrives while it expands a command substitution; it exits with
+# a syntax error. So the shell with the trap only waits, and must have no $(...) until it ignores the signals. A worker
+# without traps does everything else. See test_ctrl_c_during_a_command_substitution in tests/e2e/test_local.py.
+run_in_foreground() {
+  local code=0
+  exec 9>.run/watch.lock
+  # One that has just been stopped takes a moment to notice.
+  flock -w 3 9 || fail "make run runs already in another terminal; make stop ends it, DETACH=1 starts what is down"
+  trap end_run INT TERM HUP
+  set -m # gives the worker a process group of its own, which the terminal's signals don't reach
+  (
+    trap '' TTOU # it writes to the terminal from the background
+    start_cluster "$@"
+    echo "  Ctrl-C ends the cluster; the data stays for the next run. What happens meanwhile:"
+    echo
+    # shellcheck source=deploy/watch.sh
+    . deploy/watch.sh
+    watch_cluster
+  ) </dev/null 9>&- &
+  set +m
+  wait "$!" || code=$?
+  end_worker_and_cluster
+  exit "$code"
+}
+
+check_all_ports() {
+  local node
+  # shellcheck disable=SC2046
+  check_ports haproxy 8440 8404 $([ -e .run/redis ] && echo 6380)
+  # shellcheck disable=SC2046 # the ports are words
+  for node in "${nodes[@]}"; do check_ports "$node" $(ports_of "$node"); done
+}
+
 run() {
-  local node began=$SECONDS had_data=
+  local node had_data=
   if [ -n "${FRESH:-}" ]; then
     stop_all
     # The authority stays: a browser may have been told to trust it.
@@ -345,17 +389,12 @@ run() {
   if [ -d .run/dashboard1/raft ]; then had_data=1; fi
   if [ -n "${PLAIN:-}" ]; then touch .run/plain; else rm -f .run/plain; fi
   if [ -n "${REDIS:-}" ]; then touch .run/redis; else rm -f .run/redis; fi
-  # shellcheck disable=SC2046
-  check_ports haproxy 8440 8404 $([ -e .run/redis ] && echo 6380)
-  # shellcheck disable=SC2046 # the ports are words
-  for node in "${nodes[@]}"; do check_ports "$node" $(ports_of "$node"); done
-  if [ -z "${DETACH:-}" ]; then
-    exec 9>.run/watch.lock
-    # One that has just been stopped takes a moment to notice.
-    flock -w 3 9 || fail "make run runs already in another terminal; make stop ends it, DETACH=1 starts what is down"
-    trap end_run INT TERM HUP
-    trap stop_all EXIT
-  fi
+  check_all_ports
+  if [ -n "${DETACH:-}" ]; then start_cluster "$had_data"; else run_in_foreground "$had_data"; fi
+}
+
+start_cluster() {
+  local had_data=$1 node began=$SECONDS
   make_certificates
   for node in "${nodes[@]}"; do start_one "$node"; done
   wait_ready "${nodes[@]}"
@@ -374,12 +413,21 @@ run() {
     rm -f .run/demo/responders
   fi
   show_cluster
-  [ -z "${DETACH:-}" ] || return 0
-  echo "  Ctrl-C ends the cluster; the data stays for the next run. What happens meanwhile:"
-  echo
-  # shellcheck source=deploy/watch.sh
-  . deploy/watch.sh
-  watch_cluster
+}
+
+# Starts whatever the last run had started and is down, with that run's options. All nodes start before the first is waited
+# for: a node is not ready without a majority.
+start_stopped() {
+  local name stopped=()
+  [ -e .run/tls/dashboard1.crt ] || fail "there is no cluster yet; begin with make run"
+  check_all_ports
+  for name in "${nodes[@]}" $(backups) haproxy $(demo_responders); do is_running "$name" || stopped+=("$name"); done
+  make_certificates
+  for name in "${nodes[@]}"; do start_one "$name"; done
+  wait_ready "${nodes[@]}"
+  for name in $(backups) haproxy $(demo_responders); do start_one "$name"; done
+  wait_balanced "${nodes[@]}"
+  if [ ${#stopped[@]} -eq 0 ]; then echo "everything runs already"; else echo "started ${stopped[*]}"; fi
 }
 
 one_node() {
@@ -413,7 +461,11 @@ back_in_service() {
 case "${1:-}" in
   run) run ;;
   start)
-    one_node "${2:-}" start
+    if [ -z "${2:-}" ]; then
+      start_stopped
+      exit
+    fi
+    one_node "$2" start
     # shellcheck disable=SC2046
     check_ports "$2" $(ports_of "$2")
     back_in_service "$2"
@@ -425,5 +477,5 @@ case "${1:-}" in
     back_in_service "$2"
     ;;
   stop) stop_all && echo "stopped" ;;
-  *) fail "usage: deploy/local.sh run|start NODE|restart NODE|stop" ;;
+  *) fail "usage: deploy/local.sh run|start [NODE]|restart NODE|stop" ;;
 esac

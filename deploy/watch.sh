@@ -85,7 +85,8 @@ look() {
 
 watch_cluster() {
   local name alive
-  while :; do
+  # $$ is the shell that waits for this one. If it is killed, nothing may restart processes any more.
+  while kill -0 $$ 2>/dev/null; do
     look
     alive=
     for name in "${nodes[@]}" haproxy $(backups) $(demo_responders); do

@@ -23,7 +23,7 @@ from client import Client, Unreachable
 from cluster import ROOT, binary, clean_environment
 from haproxy import FrontClient
 from offsite import litestream
-from waiting import PATIENCE, wait_for
+from waiting import DEADLINE_SECONDS, wait_for
 
 PORTS = [8440, 8404, 8443, 8444, 8445, 7443, 7444, 7445, 8081, 8082, 8083, 9191, 9192, 9193]
 FRONT = 8440
@@ -73,8 +73,8 @@ class Local(Case):
         with (self.directory / "answer").open("w+") as answer:
             # To a file: what it starts would keep a pipe open.
             done = subprocess.run([str(self.directory / "deploy" / "local.sh"), *arguments], stdout=answer,
-                                  stderr=answer, stdin=subprocess.DEVNULL, text=True, timeout=120 * PATIENCE,
-                                  env=self._environment(settings))
+                                  stderr=answer, stdin=subprocess.DEVNULL, text=True, timeout=120,
+                                  env=self._environment(settings), start_new_session=True)
             answer.seek(0)
             return subprocess.CompletedProcess(done.args, done.returncode, answer.read())
 
@@ -137,15 +137,16 @@ class Local(Case):
             self.assertEqual(output.read_text().count(" has died"), deaths)
             # One that is restarted on purpose has not died, and is told of even if nobody looked meanwhile.
             told = len(output.read_text())
-            os.kill(run.pid, signal.SIGSTOP)
+            watcher = int(subprocess.check_output(["pgrep", "-P", str(run.pid)]))
+            os.kill(watcher, signal.SIGSTOP)
             self.assertIn("dashboard3 is ready", self._do("restart", "dashboard3"))
-            os.kill(run.pid, signal.SIGCONT)
+            os.kill(watcher, signal.SIGCONT)
             wait_for("its restart to be told of", lambda: "dashboard3 is down" in output.read_text()[told:])
             wait_for("its return to be told of", lambda: "dashboard3 is ready" in output.read_text()[told:])
             self.assertNotIn("dashboard3 has died", output.read_text())
             self.assertNotIn("Killed", output.read_text())
             os.kill(run.pid, signal.SIGINT)
-            self.assertEqual(run.wait(30 * PATIENCE), 0, output.read_text())
+            self.assertEqual(run.wait(DEADLINE_SECONDS), 0, output.read_text())
             self._check_all_gone()
             self.assertIn("ready after", self._do("run", DETACH="1"))
             self.assertEqual(self.assert_status(self._logged_in().get("app", "key"), 200).body, b"value")
@@ -156,6 +157,20 @@ class Local(Case):
             if run.poll() is None:
                 run.kill()
         self.saw(f"killed {node} and HAProxy came back, Ctrl-C ended all, the data stayed")
+
+    def test_ctrl_c_during_a_command_substitution(self) -> None:
+        """The script reads .run/backup-targets and another file in one command. Here `cat` sends the signal in between."""
+        cat = self.directory / "programs" / "cat"
+        cat.parent.mkdir()
+        cat.write_text('#!/bin/sh\n[ "$1" != .run/backup-targets ] || kill -INT $(ps -o sid= -p $$)\n'
+                       f'exec {shutil.which("cat")} "$@"\n')
+        cat.chmod(0o755)
+        done = self._local("run", PATH=f"{cat.parent}:{os.environ['PATH']}")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn("Stopping; the data stays", done.stdout)
+        self.assertNotIn("unexpected EOF", done.stdout)
+        self._check_all_gone()
+        self.saw("it ended with 0, and left nothing running")
 
     def _start_itself_again(self, node: str) -> None:
         """By an operator's wish, to begin with nothing and be filled by the others; a leader refuses."""
@@ -177,7 +192,7 @@ class Local(Case):
         wait_for(f"{node} to be ready again", lambda: times("ready") > readies, START_SECONDS)
 
     def _is_served(self) -> bool:
-        return self._client().ask("GET", "/health/ready", timeout=2).status == 200
+        return self._client().ask("GET", "/health/ready").status == 200
 
     def _check_all_gone(self) -> None:
         for port in PORTS:
@@ -201,6 +216,16 @@ class Local(Case):
         self.assert_status(client.get("app", "key"), 200)
         # Each node's database is copied, by a Litestream of its own.
         wait_for("the copies", lambda: len(list((self.run_directory / "backup").glob("*/*/generations"))) == 3)
+        self.assertEqual(self._do("start"), "everything runs already\n")
+        for name in ("dashboard1", "dashboard3"):
+            os.kill(self._pid(name), signal.SIGKILL)
+        wait_for("the killed nodes to end", lambda: is_free(8443) and is_free(8445))
+        self.assertEqual(self._do("start"), "started dashboard1 dashboard3\n")
+        self._do("stop")
+        self.assertEqual(self._do("start"), "started dashboard1 dashboard2 dashboard3 dashboard1.backup dashboard2.backup "
+                                            "dashboard3.backup haproxy\n")
+        self.assert_status(client.get("app", "key"), 200)
+        wait_for("the backup processes to listen", lambda: not any(map(is_free, (9191, 9192, 9193))))
         self.assertIn("ready after", self._do("run", DETACH="1", FRESH="1", PATRONUS_BACKUP_TARGETS="off"))
         self.assertEqual(self._pid("dashboard1.backup"), 0)
         self.assert_status(self._client().post("/api/v1/auth/login", ADMIN), 401)
@@ -243,7 +268,7 @@ class Local(Case):
             self.assertIn("port 8440, which haproxy needs, is in use by another program", done.stdout)
         for arguments, reason in [(("start", "dashboard9"), "use dashboard1, dashboard2 or dashboard3"),
                                   (("restart",), "make restart NODE=dashboard2"), (("fly",), "usage:"),
-                                  (("start", "dashboard1"), "begin with make run")]:
+                                  (("start", "dashboard1"), "begin with make run"), (("start",), "begin with make run")]:
             done = self._local(*arguments)
             self.assertEqual(done.returncode, 1, done.stdout)
             self.assertIn(reason, done.stdout)
