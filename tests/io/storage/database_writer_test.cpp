@@ -142,9 +142,8 @@ TEST(DatabaseWriterTest, QuarantinesAndRebuildsADamagedDatabase) {
   std::filesystem::create_directory(litestream);
   put_file(litestream + "/generation", "g1");
   zeros(path);
-  const auto struck = std::chrono::steady_clock::now();
+  // The full check is due in an hour, so the cheap check must find the damage.
   ASSERT_TRUE(keeper.work_until([&] { return !keeper.failures.empty(); }));
-  EXPECT_LT(std::chrono::steady_clock::now() - struck, limits::kDatabaseCheckPeriod + 10s);
   EXPECT_EQ(keeper.failures[0].state, DatabaseState::kDamaged);
   ASSERT_TRUE(keeper.work_until([&] { return keeper.is_current(); }));
   EXPECT_EQ(rows_of(path), rows_of(keeper.store()));

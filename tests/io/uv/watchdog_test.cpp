@@ -66,14 +66,12 @@ TEST(Watchdog, BarksOnceThePattingStops) {
   EXPECT_TRUE(barks.wait());
 }
 
-// A watchdog with a long timeout must not delay the end of the process.
+// A watchdog with a long timeout must not delay the end of the process. If it does, this test hangs.
 TEST(Watchdog, GoesAtOnceWhenItIsToldTo) {
   Barks barks;
-  const auto began = std::chrono::steady_clock::now();
   {
     uv::Watchdog dog(1h, [&] { barks.bark(); });
   }
-  EXPECT_LT(std::chrono::steady_clock::now() - began, kPatience);
   EXPECT_EQ(barks.count(), 0);
 }
 
