@@ -17,9 +17,10 @@ import peer_frames as peer
 from attacks import TOKEN_SECONDS, connect
 from client import Answer, Unreachable
 from cluster import ADMIN, PASSWORD, Cluster, Node, end_with_parent
-from waiting import PATIENCE, wait_for
+from waiting import DEADLINE_SECONDS, wait_for
 
 FILES_MAX = 1_024  # that a node's process may open, as it is on many machines
+# `make attack` has the machine to itself, so it also checks these figures. The test suite doesn't.
 REQUEST_SECONDS = 5.0
 LOGIN_SECONDS = 10.0
 LOGIN_INTERVAL = 3.0
@@ -32,7 +33,7 @@ VALUE_BYTES = 1_000
 
 
 class Served:
-    """The administrator. Everything he asks for has to be answered, in time."""
+    """The administrator. Everything he asks for has to be answered while the attack goes on."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -42,7 +43,7 @@ class Served:
         self.longest_login = 0.0
         self.reasons: set[str] = set()
         self._next_login = 0.0
-        self._kept = [http.client.HTTPConnection("127.0.0.1", node.port, timeout=REQUEST_SECONDS * PATIENCE)
+        self._kept = [http.client.HTTPConnection("127.0.0.1", node.port, timeout=DEADLINE_SECONDS)
                       for node in cluster.nodes]
 
     def close(self) -> None:
@@ -75,8 +76,6 @@ class Served:
     def _note(self, seconds: float) -> None:
         self.requests += 1
         self.longest = max(self.longest, seconds)
-        if seconds > REQUEST_SECONDS * PATIENCE:
-            raise AssertionError(f"a request took {seconds:.1f} s")
 
     def _check_ready(self, node: Node) -> None:
         components = self._ask(node, "GET", "/health/ready?verbose", None, 200).json()["components"]
@@ -84,7 +83,7 @@ class Served:
 
     def _log_in(self, node: Node) -> None:
         answer = node.ask("POST", "/api/v1/auth/login", json.dumps({"email": ADMIN, "password": PASSWORD}).encode(),
-                          {"Content-Type": "application/json"}, LOGIN_SECONDS * PATIENCE)
+                          {"Content-Type": "application/json"}, DEADLINE_SECONDS)
         if answer.status != 200:
             raise AssertionError(f"login at {node}: {answer}")
         for other in self.cluster.nodes:
@@ -114,7 +113,7 @@ class Attackers:
         self._process.communicate()
 
     def finish(self) -> dict[str, dict[str, int]]:
-        output, _ = self._process.communicate(timeout=60 * PATIENCE)
+        output, _ = self._process.communicate(timeout=60)
         seen: dict[str, dict[str, int]] = json.loads(output)
         return seen
 
@@ -153,7 +152,7 @@ def audit(cluster: Cluster, action: str) -> list[Any]:
     return items
 
 
-def run(seconds: float) -> str:
+def run(seconds: float, checks_durations: bool = False) -> str:
     """Attacks for so long; returns what was seen, in a line. It is an error if the administrator was not served."""
     # Nothing here needs an election, so no noise of the machine shall cause one.
     cluster = Cluster(election_timeout="5s", heartbeat_interval="500ms", settings={"PATRONUS_TRUSTED_PROXIES": "127.0.0.9"})
@@ -171,6 +170,9 @@ def run(seconds: float) -> str:
             next_word = began + PROGRESS_SECONDS
             while time.monotonic() < began + seconds:
                 served.round(rounds)
+                if checks_durations:
+                    assert served.longest <= REQUEST_SECONDS, f"a request took {served.longest:.1f} s"
+                    assert served.longest_login <= LOGIN_SECONDS, f"a login took {served.longest_login:.1f} s"
                 if time.monotonic() > next_word:
                     next_word += PROGRESS_SECONDS
                     print(f"  {time.monotonic() - began:.0f} s: {served.requests} requests within {served.longest:.2f} s, "
@@ -208,7 +210,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=60.0)
     try:
-        print(run(parser.parse_args().seconds))
+        print(run(parser.parse_args().seconds, checks_durations=True))
     except Unreachable as error:
         sys.exit(f"an administrator was not served: {error}")
 

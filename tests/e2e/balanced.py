@@ -5,12 +5,11 @@ from __future__ import annotations
 import itertools
 import subprocess
 import threading
-import time
 from types import TracebackType
 from typing import Mapping, Optional, Sequence
 
 from client import Unreachable
-from cluster import Cluster, Node
+from cluster import ELECTION_TIMEOUT, Cluster, Node
 from haproxy import HAProxy
 
 WRITERS = 2
@@ -22,7 +21,7 @@ class BalancedCluster(Cluster):
 
     balancer: HAProxy
 
-    def __init__(self, election_timeout: str = "1s", heartbeat_interval: str = "100ms", drain_grace: str = "3s",
+    def __init__(self, election_timeout: str = ELECTION_TIMEOUT, heartbeat_interval: str = "100ms", drain_grace: str = "3s",
                  without: Sequence[str] = (), front: Optional[Mapping[str, str]] = None,
                  spares: int = 0) -> None:
         super().__init__(3, False, election_timeout, heartbeat_interval, {"PATRONUS_DRAIN_GRACE": drain_grace},
@@ -80,7 +79,6 @@ class Writers:
         self._stopping = threading.Event()
         self.written = 0
         self.acknowledged: list[str] = []
-        self.moments: list[float] = []  # when each was acknowledged, by time.monotonic()
         self.faults: list[str] = []
         self._threads = [threading.Thread(target=self._run, args=(number,), daemon=True) for number in range(WRITERS)]
 
@@ -94,11 +92,6 @@ class Writers:
         for thread in self._threads:
             thread.join(30)
 
-    def longest_pause(self, begin: float, end: float) -> float:
-        """The longest time in seconds without an acknowledgement that ended in this span of time.monotonic()."""
-        moments = sorted(self.moments)
-        return max(later - earlier for earlier, later in zip(moments, moments[1:]) if begin <= later <= end)
-
     def _run(self, thread: int) -> None:
         # The first of them sticks to a node, as browsers do; the other is a script without cookies.
         client = self._balancer.client(keeps_cookies=thread == 0)
@@ -111,7 +104,6 @@ class Writers:
                 if answer.status == 201:
                     self.written += 1
                     self.acknowledged.append(key)
-                    self.moments.append(time.monotonic())
                 else:
                     self.faults.append(f"{key}: {answer}")
             except Unreachable as error:

@@ -46,6 +46,7 @@ async function answer({ id, method, args }) {
   const { page, faults } = pages.get(id);
   if (method === "faults") return faults.splice(0);
   if (method === "longest_task") return longest_task(page, ...args);
+  if (method === "hold_requests_except") return page.route(url => !new RegExp(args[0]).test(url.pathname), () => {});
   if (method === "press") return page.keyboard.press(...args);
   if (method === "close") return page.context().close();
   return page[method](...args);

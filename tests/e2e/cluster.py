@@ -19,13 +19,21 @@ from certificates import Authority
 from client import Answer, Client
 from ports import Ports
 from proxy import Link, Mode, Proxies
-from waiting import DEADLINE_SECONDS, PATIENCE, wait_for
+from waiting import DEADLINE_SECONDS, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
 LOG_TAIL_LINES = 60
 ADMIN = "admin@example.org"
 PASSWORD = "a password for tests alone"
 CLUSTER_SECRET = "5f0d2c9a7be1438fa6c4d07e19b83265e4f7a1905cd82b36bd914e6f0a37c58d"
+# Long enough that a loaded machine causes no election. A leader that is killed is replaced without this timeout.
+ELECTION_TIMEOUT = "2s"
+# For tests that wait until the election timeout has passed, often several times.
+SHORT_TIMEOUT = "500ms"
+# For tests that show that something doesn't wait for the election timeout: their deadline comes first.
+ENDLESS_TIMEOUT = "60s"
+# The same for the request timeout.
+ENDLESS_REQUESTS = {"PATRONUS_REQUEST_TIMEOUT": "5m"}
 PR_SET_PDEATHSIG = 1
 _LIBC = ctypes.CDLL(None)  # Loaded before any fork: the child of a process with threads may not load anything.
 # What a sanitizer, an assertion or an uncaught exception leaves in a log.
@@ -107,7 +115,7 @@ class Node(Client):
     def wait_ended(self, seconds: float = DEADLINE_SECONDS) -> int:
         assert self.process is not None
         try:
-            return self.process.wait(seconds * PATIENCE)
+            return self.process.wait(seconds)
         except subprocess.TimeoutExpired:
             raise AssertionError(f"{self.name} has not ended within {seconds:.0f} s") from None
         finally:
@@ -146,23 +154,23 @@ class Node(Client):
             (line for line in self.log_lines() if all(word in line for word in words)), ""))
 
     def is_live(self) -> bool:
-        return self.ask("GET", "/health/live", timeout=2).status == 200
+        return self.ask("GET", "/health/live").status == 200
 
     def is_ready(self) -> bool:
-        return self.ask("GET", "/health/ready", timeout=2).status == 200
+        return self.ask("GET", "/health/ready").status == 200
 
     def is_leader(self) -> bool:
-        return self.ask("GET", "/health/leader", timeout=2).status == 200
+        return self.ask("GET", "/health/leader").status == 200
 
     def status(self) -> dict[str, Any]:
-        answer = self.ask("GET", "/api/v1/cluster/status", timeout=2)
+        answer = self.ask("GET", "/api/v1/cluster/status")
         assert answer.status == 200, f"cluster/status of {self.name}: {answer}"
         status: dict[str, Any] = answer.json()
         return status
 
     def applied_index(self) -> int:
         """What this node says of itself, not what the leader has heard of it."""
-        return int(self.ask("GET", "/health", timeout=2).headers["x-patronus-revision"])
+        return int(self.ask("GET", "/health").headers["x-patronus-revision"])
 
     def setup_token(self) -> Optional[str]:
         """As it stands in the log while there is no user."""
@@ -175,7 +183,7 @@ class Cluster:
     `proxied`, with HTTPS and mutual TLS between them instead of plain text if `tls`. As a context manager it ends
     everything, prints the logs if something went wrong, and fails if a node died by itself."""
 
-    def __init__(self, size: int = 3, proxied: bool = False, election_timeout: str = "500ms",
+    def __init__(self, size: int = 3, proxied: bool = False, election_timeout: str = ELECTION_TIMEOUT,
                  heartbeat_interval: str = "100ms", settings: Optional[Mapping[str, str]] = None,
                  tls: bool = False, prefix: str = "n") -> None:
         assert binary().exists(), f"{binary()} does not exist; build it or set PATRONUSD"
@@ -307,7 +315,7 @@ class Cluster:
         complaints = []
         for node in running:
             try:
-                code = node.wait_ended(10)
+                code = node.wait_ended()
                 if code != 0:
                     complaints.append(f"{node.name} answered SIGTERM with exit code {code}")
             except AssertionError as error:

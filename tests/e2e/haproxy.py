@@ -22,7 +22,7 @@ from certificates import Authority
 from client import TIMEOUT_SECONDS, Answer, Client
 from cluster import ROOT, end_with_parent
 from ports import Ports
-from waiting import DEADLINE_SECONDS, PATIENCE, wait_for
+from waiting import DEADLINE_SECONDS, wait_for
 
 CONFIGURATION = ROOT / "deploy" / "haproxy" / "haproxy.cfg"
 NODES_MIN, NODES_MAX = 3, 7
@@ -144,7 +144,7 @@ class HAProxy:
             return
         self.process.terminate()
         try:
-            self.process.wait(10 * PATIENCE)
+            self.process.wait(DEADLINE_SECONDS)
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
@@ -160,13 +160,18 @@ class HAProxy:
         return f"https://127.0.0.1:{self.port}"
 
     def _statistics(self, path: str) -> Answer:
-        return Client(self.stats_port).ask("GET", path, timeout=5)
+        return Client(self.stats_port).ask("GET", path)
 
     def states(self, backend: str = "patronus") -> dict[str, str]:
         """What HAProxy takes each server for: UP, DOWN, NOLB (drains), perhaps on its way to another (UP 1/2)."""
         rows = csv.DictReader(io.StringIO(self._statistics("/stats;csv").text().lstrip("# ")))
         return {row["svname"]: row["status"] for row in rows
                 if row["pxname"] == backend and row["svname"] not in ("FRONTEND", "BACKEND")}
+
+    def retries(self) -> int:
+        """How often HAProxy has tried the same server again instead of another server."""
+        rows = csv.DictReader(io.StringIO(self._statistics("/stats;csv").text().lstrip("# ")))
+        return sum(int(row["wretr"]) for row in rows if row["svname"] == "BACKEND")
 
     def command(self, text: str) -> list[str]:
         """What the worker answers to a command of HAProxy's runtime interface."""

@@ -48,7 +48,6 @@ class Line:
         self.forged = self.replayed = 0
         self._random = random.Random(1)
         self._owed = {True: 0.0, False: 0.0}  # losses, of each direction
-        self.kept: list[float] = []  # for how long datagrams really were on their way, in either direction
         self._near = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self._near.bind(("127.0.0.1", 0))
         self._near.settimeout(POLL_SECONDS)
@@ -134,10 +133,9 @@ class Line:
                 if wait > 0:
                     self._changed.wait(wait)
                     continue
-                _, _, came, by, datagram, to = heapq.heappop(self._queue)
+                _, _, _, by, datagram, to = heapq.heappop(self._queue)
             try:
                 by.sendto(datagram, to)
-                self.kept.append(time.monotonic() - came)
             except OSError:
                 pass  # nobody is there at the moment
 

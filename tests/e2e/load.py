@@ -10,7 +10,7 @@ from typing import Any, Iterable, Mapping, Optional
 
 from client import Answer, Unreachable, value_of
 from cluster import Cluster, Node
-from waiting import PATIENCE, wait_for
+from waiting import wait_for
 
 NAMESPACE = "load"
 BULK = "bulk"
@@ -59,10 +59,10 @@ class Writers:
 
     def finish(self) -> list[Acknowledged]:
         """Lets each thread get its last write acknowledged, and returns all."""
-        self._give_up_at = time.monotonic() + LAST_WRITE_SECONDS * PATIENCE
+        self._give_up_at = time.monotonic() + LAST_WRITE_SECONDS
         self._stopping.set()
         for thread in self._threads:
-            thread.join(LAST_WRITE_SECONDS * PATIENCE + 20)
+            thread.join(LAST_WRITE_SECONDS + 20)
         assert not self._faults, "; ".join(self._faults[:5])
         return self.acknowledged()
 

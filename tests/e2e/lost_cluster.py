@@ -19,8 +19,8 @@ from ports import Ports
 from waiting import wait_for
 
 WRITING_SECONDS = 30.0
-QUIET_SECONDS = 4.0  # around the point in time, so that what was there then is known for sure
-LOST_SECONDS = 2.0   # what was acknowledged earlier than this before the end must be there
+QUIET_SECONDS = 2.0  # after the point in time, so that what was there then is known for sure
+LAST_WRITES_SECONDS = 1.0  # the cluster is lost while it copies these
 
 
 class Rows:
@@ -99,6 +99,15 @@ class LostCluster(Case):
             target["lag_ms"] is not None and target["lag_ms"] < 20_000 and (target["state_revision"] or 0) >= revision
             for target in status["targets"])
 
+    def wait_copied(self, cluster: Cluster, sites: set[str]) -> None:
+        """Until the databases have these sites, and each node reports that its targets have copied them, unasked."""
+        cluster.wait_caught_up()
+        self.check_databases(cluster, sites)
+        written = time.monotonic()
+        for one in self.beside:
+            wait_for(f"the copies of {one.node} to catch up", lambda: 1000 * (time.monotonic() - written) > max(
+                target["lag_ms"] for target in one.status()["targets"]))
+
     def lose_everything(self, cluster: Cluster) -> None:
         for one in self.beside:
             one.kill_all()
@@ -159,12 +168,14 @@ class LostCluster(Case):
             self.wait_shipped()
             rows = Rows(cluster.nodes[1])
             rows.write_for(WRITING_SECONDS / 2)
-            time.sleep(QUIET_SECONDS / 2)
+            self.wait_copied(cluster, set(rows.sites))
             at = time.time()
             sites_then, users_then = set(rows.sites), set(rows.users)
-            time.sleep(QUIET_SECONDS / 2)
+            time.sleep(QUIET_SECONDS)
             rows.write_for(WRITING_SECONDS / 2)
-            end = time.time()
+            copied_sites, copied_users = set(rows.sites), set(rows.users)
+            self.wait_copied(cluster, copied_sites)
+            rows.write_for(LAST_WRITES_SECONDS)
             self.lose_everything(cluster)
 
             # The latest state, by hand, as in deploy/docs/backups.md.
@@ -175,10 +186,9 @@ class LostCluster(Case):
             first = self.lead_from(cluster)
             self.assertEqual(cluster_id(cluster), report["cluster_id"])
             sites, users = sites_of(first), users_of(first)
-            must = {name for name, when in rows.sites.items() if when < end - LOST_SECONDS}
-            self.assertEqual(must - sites, set(), "sites that were acknowledged in time are lost")
+            self.assertEqual(copied_sites - sites, set(), "sites that were reported as copied are lost")
             self.assertLessEqual(sites, set(rows.sites))
-            self.assertLessEqual({name for name, when in rows.users.items() if when < end - LOST_SECONDS}, users)
+            self.assertLessEqual(copied_users, users)
             user = first.post("/api/v1/auth/login", {"email": min(rows.users), "password": PASSWORD})
             self.assert_status(user, 200)
             self.assertEqual(set(first.list_all("demo")), keys)

@@ -12,7 +12,7 @@ from types import TracebackType
 from typing import Mapping, Optional, Sequence
 
 from cluster import clean_environment, end_with_parent
-from waiting import PATIENCE, wait_for
+from waiting import wait_for
 
 NETWORK = "10.77.0."
 COMMAND_SECONDS = 120.0
@@ -141,7 +141,7 @@ class Machine:
         """As root at this machine's shell."""
         settings = {"PATH": f"{self.directory / 'bin'}:{os.environ['PATH']}:/usr/sbin", "HOME": "/root", **(environment or {})}
         return subprocess.run(self.command(["bash", "-euo", "pipefail", "-c", f"cd\n{script}"]), capture_output=True, text=True,
-                              env=clean_environment(settings), cwd="/", stdin=subprocess.DEVNULL, timeout=seconds * PATIENCE)
+                              env=clean_environment(settings), cwd="/", stdin=subprocess.DEVNULL, timeout=seconds)
 
     def log(self, unit: str = "patronusd") -> str:
         path = self.directory / "log" / f"{unit}.log"

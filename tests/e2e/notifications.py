@@ -8,9 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable
 
-from waiting import PATIENCE
-
-PATIENCE_SECONDS = 30.0
+from waiting import DEADLINE_SECONDS
 
 
 @dataclass
@@ -26,7 +24,7 @@ class ServiceManager:
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
         self._socket.bind(str(self.path))
-        self._socket.settimeout(PATIENCE_SECONDS * PATIENCE)
+        self._socket.settimeout(DEADLINE_SECONDS)
 
     def close(self) -> None:
         self._socket.close()
@@ -61,4 +59,4 @@ class ServiceManager:
                 pass
         except BlockingIOError:
             pass
-        self._socket.settimeout(PATIENCE_SECONDS * PATIENCE)
+        self._socket.settimeout(DEADLINE_SECONDS)

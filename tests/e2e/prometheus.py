@@ -45,7 +45,7 @@ def parse(text: str) -> Metrics:
 
 
 def metrics_of(node: Node) -> Metrics:
-    answer = node.ask("GET", "/metrics", timeout=5)
+    answer = node.ask("GET", "/metrics")
     assert answer.status == 200, str(answer)
     return parse(answer.body.decode())
 

@@ -17,12 +17,11 @@ from case import Case, main
 from client import Unreachable
 from cluster import Node
 from haproxy import HAProxy
-from waiting import PATIENCE, slowness, wait_for
+from waiting import wait_for
 
 SITES = "/api/v1/sites"
 TABLES = ("state_rows", "sites", "endpoints", "policies", "paths", "audit")
 PAGE_BYTES = 4096
-FOUND_SECONDS = 2.0  # what a look at it each second finds
 CHECK_SECONDS = 3  # PATRONUS_DB_CHECK_INTERVAL here, for what only a whole check finds
 
 
@@ -73,10 +72,6 @@ def flipped(node: Node) -> None:
         file.write(bytes(byte ^ 0xFF for byte in page))
 
 
-DAMAGES: tuple[tuple[Callable[[Node], None], float], ...] = (
-    (zeros, FOUND_SECONDS), (truncated, FOUND_SECONDS), (deleted, FOUND_SECONDS), (flipped, CHECK_SECONDS + FOUND_SECONDS))
-
-
 class SiteMaker:
     """A client that makes sites through the balancer, one after the other, and repeats none itself."""
 
@@ -112,7 +107,7 @@ class SiteMaker:
 
 
 def component(node: Node) -> Optional[dict[str, Any]]:
-    answer = node.ask("GET", "/health/ready?verbose", timeout=2).json()
+    answer = node.ask("GET", "/health/ready?verbose").json()
     found = [one for one in answer["components"] if one["name"] == "database"]
     return found[0] if found else None
 
@@ -123,10 +118,10 @@ def rebuilt(node: Node) -> int:
 
 
 class Databases(Case):
-    def start(self) -> BalancedCluster:
+    def start(self, check_interval: str = f"{CHECK_SECONDS}s") -> BalancedCluster:
         cluster = BalancedCluster()
         for node in cluster.nodes:
-            node.environment["PATRONUS_DB_CHECK_INTERVAL"] = f"{CHECK_SECONDS}s"
+            node.environment["PATRONUS_DB_CHECK_INTERVAL"] = check_interval
         return cluster.start()
 
     def wait_equal(self, cluster: BalancedCluster, sites: int) -> dict[str, list[Any]]:
@@ -150,7 +145,7 @@ class Databases(Case):
             before = meta(node)
             self.assertEqual(before["node_id"], node.name)
             self.assertEqual(before["cluster_id"], node.status()["cluster_id"])
-            wait_for("a heartbeat of an idle database", lambda: meta(node)["heartbeat_at"] > before["heartbeat_at"], 15)
+            wait_for("a heartbeat of an idle database", lambda: meta(node)["heartbeat_at"] > before["heartbeat_at"])
             # A node that starts again compares, and writes nothing that is there.
             code = node.terminate()
             self.assertEqual(code, 0)
@@ -162,7 +157,7 @@ class Databases(Case):
             self.wait_equal(cluster, sites.made)
             self.saw(f"{sites.made} sites on all three; a restart wrote {grown} bytes")
 
-    def strike(self, node: Node, damage: Callable[[Node], None], found_within: float) -> str:
+    def strike(self, node: Node, damage: Callable[[Node], None]) -> str:
         """Damages it; what the times were until it was found and healed."""
         wait_for(f"{node} to have a sound database", lambda: (component(node) or {}).get("ok"))
         # What stands in the WAL alone can't be struck in the file.
@@ -177,7 +172,7 @@ class Databases(Case):
             nonlocal began
             if not (component(node) or {})["ok"]:
                 seen.append(time.monotonic() - began)
-            elif damage is flipped and not seen and rebuilt(node) == before and time.monotonic() - began > 2 * found_within:
+            elif damage is flipped and not seen and rebuilt(node) == before and time.monotonic() - began > 3 * CHECK_SECONDS:
                 # A page that the node had in its cache and wrote again meanwhile is sound.
                 began = time.monotonic()
                 damage(node)
@@ -185,29 +180,37 @@ class Databases(Case):
 
         wait_for(f"{node} to heal after {damage.__name__}", healed)
         self.assertTrue(seen, "it was never seen to be unready")
-        self.assertLess(seen[0], found_within * PATIENCE * slowness())
         return f"{damage.__name__} at {node}: unready after {seen[0]:.2f} s, ready after {time.monotonic() - began:.2f} s"
 
     def test_a_damaged_database_heals_under_load(self) -> None:
-        with self.start() as cluster:
+        """No whole check is due during this test, so the node must find the damage without it."""
+        self.heal_under_load("24h", [zeros, truncated, deleted], of_leader=zeros)
+
+    def test_the_whole_check_finds_a_damaged_page(self) -> None:
+        self.heal_under_load(f"{CHECK_SECONDS}s", [flipped])
+
+    def heal_under_load(self, check_interval: str, damages: list[Callable[[Node], None]],
+                        of_leader: Optional[Callable[[Node], None]] = None) -> None:
+        with self.start(check_interval) as cluster:
             times = []
             with Writers(cluster.balancer) as keyed, SiteMaker(cluster.balancer) as sites:
                 wait_for("the load to be on", lambda: keyed.written > 50 and sites.made > 50)
-                for number, (damage, found_within) in enumerate(DAMAGES):
+                for number, damage in enumerate(damages):
                     # One after the other; who is struck again so soon would take a pause.
-                    times.append(self.strike(cluster.followers()[number % 2], damage, found_within))
+                    times.append(self.strike(cluster.followers()[number % 2], damage))
                     made = sites.made
                     wait_for("more sites", lambda least=made: sites.made > least + 20)
-                leader = cluster.leader()
-                times.append("leader: " + self.strike(leader, zeros, FOUND_SECONDS))
-                wait_for("another node to lead", lambda: any(node.is_leader() for node in cluster.others(leader)))
+                if of_leader is not None:
+                    leader = cluster.leader()
+                    times.append("leader: " + self.strike(leader, of_leader))
+                    wait_for("another node to lead", lambda: any(node.is_leader() for node in cluster.others(leader)))
                 made = sites.made
                 wait_for("more sites", lambda: sites.made > made + 20)
             self.assertEqual(keyed.faults + sites.faults, [])
             cluster.wait_caught_up()
             self.wait_equal(cluster, sites.made)
             said = [line for node in cluster.nodes for line in node.log_lines() if "set aside as dashboard.db.damaged-" in line]
-            self.assertEqual(len(said), len(DAMAGES) + 1, said)
+            self.assertEqual(len(said), len(times), said)
             self.saw("; ".join(times) + f"; {keyed.written} keyed writes and {sites.made} sites, no failed request")
 
     def test_what_is_damaged_while_the_node_is_down_is_made_again(self) -> None:

@@ -5,15 +5,17 @@ from __future__ import annotations
 
 import json
 import shlex
-import time
 from typing import Any
 
 from case import main
 from certificates import patronusctl
-from cluster import ADMIN, PASSWORD, Cluster, Node
+from cluster import ADMIN, ENDLESS_REQUESTS, PASSWORD, SHORT_TIMEOUT, Cluster, Node
 from operators import DEGRADED, NO_QUORUM, NOT_ALLOWED, OK, Ctl, Operator
 from proxy import Mode
-from waiting import PATIENCE, wait_for
+from waiting import wait_for
+
+# For tests that wait until a request is refused.
+IMPATIENT = {"PATRONUS_REQUEST_TIMEOUT": "4s"}
 
 
 class Doctor(Ctl):
@@ -39,7 +41,7 @@ class Doctor(Ctl):
             self.saw("a follower shows another one's components")
 
     def test_the_doctor_names_what_is_wrong_and_what_mends_it(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             me = self.operator(cluster)
             logged_in = {"PATRONUS_TOKEN": str(cluster.nodes[0].token)}
             node = cluster.followers()[0]
@@ -79,29 +81,35 @@ class Doctor(Ctl):
     def expire(self, me: Operator) -> None:
         me.session.write_text(json.dumps({**json.loads(me.session.read_text()), "expires_at": 1}))
 
+    def lose_quorum_and_token(self, cluster: Cluster) -> Operator:
+        me = self.operator(cluster)
+        self.ok(me.run("login", "--email", ADMIN, *me.flags(), PATRONUS_PASSWORD=PASSWORD))
+        for node in cluster.nodes[:2]:
+            node.kill()
+        alone = cluster.nodes[2]
+        wait_for("the quorum to be missed", lambda: alone.status()["healthy"] is False)
+        self.expire(me)
+        return me
+
+    def test_status_waits_for_no_node_that_can_not_answer(self) -> None:
+        """With these timeouts, a command that waited would not end before the test's deadline."""
+        with Cluster(election_timeout=SHORT_TIMEOUT, settings=ENDLESS_REQUESTS).start() as cluster:
+            me = self.lose_quorum_and_token(cluster)
+            self.assertIn("nobody can write", self.ok(me.run("status", "--timeout", "10m"), NO_QUORUM))
+
     def test_an_outage_is_told_as_what_it_is(self) -> None:
         """Not as a token that has expired, and not after a minute."""
-        with Cluster().start() as cluster:
-            me = self.operator(cluster)
-            self.ok(me.run("login", "--email", ADMIN, *me.flags(), PATRONUS_PASSWORD=PASSWORD))
-            for node in cluster.nodes[:2]:
-                node.kill()
-            alone = cluster.nodes[2]
-            wait_for("the quorum to be missed", lambda: alone.status()["healthy"] is False)
-            self.expire(me)
-            began = time.monotonic()
-            told = self.ok(me.run("status"), NO_QUORUM)
-            took = time.monotonic() - began
-            self.assertIn("nobody can write", told)
-            self.assertLess(took, 3 * PATIENCE, "no node is waited for that can't answer")
+        with Cluster(election_timeout=SHORT_TIMEOUT, settings=IMPATIENT).start() as cluster:
+            me = self.lose_quorum_and_token(cluster)
+            self.assertIn("nobody can write", self.ok(me.run("status"), NO_QUORUM))
             self.assertIn("nobody can write", self.ok(me.run("doctor"), NO_QUORUM))
             done = me.run("state", "put", "ops", "k", "v")
             self.ok(done, NO_QUORUM)
             self.assertNotIn("token", done.stderr)
-            self.saw(f"status after {took:.1f} s; {done.stderr.strip()}")
+            self.saw(done.stderr.strip())
 
     def test_a_node_that_is_cut_off_does_not_speak_for_the_cluster(self) -> None:
-        with Cluster(proxied=True).start() as cluster:
+        with Cluster(proxied=True, election_timeout=SHORT_TIMEOUT, settings=IMPATIENT).start() as cluster:
             me = self.operator(cluster)
             lost = cluster.leader()
             self.ok(me.run("login", "--email", ADMIN, *me.flags([lost]), PATRONUS_PASSWORD=PASSWORD))

@@ -8,7 +8,7 @@ from typing import Any
 
 from case import Case, main
 from client import Unreachable
-from cluster import Cluster, Node
+from cluster import SHORT_TIMEOUT, Cluster, Node
 from load import Writers, check_stored
 from waiting import wait_for
 
@@ -108,7 +108,7 @@ class Failover(Case):
 
     def test_frozen_leader_wakes_up(self) -> None:
         """A leader that slept through its own replacement must not answer from what it last knew."""
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             old = cluster.leader()
             self.assert_status(old.put("app", "key", b"before"), 201)
             term = old.status()["term"]
@@ -154,7 +154,7 @@ class Failover(Case):
             self.saw(f"SIGTERM ended the leader with 0 in {took:.2f} s, the others went on")
 
     def test_history_of_leaders(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             first = cluster.leader()
             first.kill()
             second = cluster.leader()
@@ -162,6 +162,9 @@ class Failover(Case):
             cluster.wait_ready()
             # Nobody closes its connections, so the others wait for the election timeout.
             began = time.monotonic()
+            # The followers hear this write, so their time without a leader lies within the time that is measured here.
+            self.assert_status(second.put("app", "key", b"value"), 201)
+            cluster.wait_caught_up()
             second.pause()
             cluster.leader()
             took_ms = 1000 * (time.monotonic() - began)
@@ -171,7 +174,7 @@ class Failover(Case):
             histories = [history(node) for node in cluster.nodes]
             silence = next(one for one in histories[0]["changes"] if one["cause"] == "timeout")["leaderless_ms"]
             self.assertGreater(silence, 400)
-            self.assertLess(silence, took_ms + 200)
+            self.assertLessEqual(silence, took_ms + 1)
             changes = [one["changes"] for one in histories]
             self.assertEqual(changes[0], changes[1])
             self.assertEqual(changes[0], changes[2])

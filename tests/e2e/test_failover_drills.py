@@ -11,7 +11,7 @@ import time
 from balanced import BalancedCluster, Bench
 from case import Case, main
 from cluster import PASSWORD
-from waiting import PATIENCE, wait_for
+from waiting import wait_for
 
 ELECTION_TIMEOUT_SECONDS = 5.0
 SITES = "/api/v1/sites"
@@ -51,7 +51,10 @@ class Drills(Case):
         began = time.monotonic()
         new = wait_for("another leader", lambda: self.leader() not in ("", old.name) and self.leader())
         seconds = time.monotonic() - began
-        self.assertLess(seconds, ELECTION_TIMEOUT_SECONDS * PATIENCE)
+        history = self.cluster.node(new).ask("GET", "/api/v1/cluster/history?consistency=linearizable")
+        changes = self.assert_status(history, 200).json()["changes"]
+        after_old = changes[[change["leader"] for change in changes].index(old.name) - 1]
+        self.assertEqual(after_old["cause"], "crash", changes)
         during.finish()
         self.bench("/health", 1_000, 10).finish()
         old.start()

@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from typing import Any, Optional, Union
 
 from case import main
-from cluster import ADMIN, PASSWORD, ROOT, Cluster, Node, clean_environment
+from cluster import ADMIN, PASSWORD, ROOT, SHORT_TIMEOUT, Cluster, Node, clean_environment
 from full_disk import SmallDisk
 from load import BULK, BULK_BYTES
 from operators import CONFLICT, DEGRADED, NO_QUORUM, OK, Ctl, Operator
@@ -128,7 +128,7 @@ class Findings(Ctl):
             self.saw("drained, expiring, expected and lost nodes")
 
     def test_a_majority_is_lost(self) -> None:
-        with Cluster(tls=True).start() as cluster:
+        with Cluster(tls=True, election_timeout=SHORT_TIMEOUT).start() as cluster:
             seen = Examined(self, cluster)
             survivor, *lost = cluster.nodes
             for node in lost:
@@ -196,7 +196,7 @@ class Findings(Ctl):
 
     def test_nodes_outside(self) -> None:
         """Nodes that wait for others, lost their disk, or founded a cluster of their own."""
-        with Cluster(settings={"PATRONUS_AUTO_JOIN": "off"}).start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT, settings={"PATRONUS_AUTO_JOIN": "off"}).start() as cluster:
             seen = Examined(self, cluster)
             leader, first = cluster.leader(), cluster.followers()[0]
             first.kill()

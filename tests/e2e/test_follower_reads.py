@@ -4,6 +4,8 @@ names the revision; a stale read says how stale it may be; a follower that is cu
 
 from __future__ import annotations
 
+import time
+
 from case import Case, main
 from client import Answer, state_path
 from cluster import Cluster, Node
@@ -16,6 +18,16 @@ STALENESS = "x-patronus-staleness-ms"
 def history(node: Node, **parameters: object) -> Answer:
     query = "&".join(f"{name}={value}" for name, value in parameters.items())
     return node.ask("GET", "/api/v1/cluster/history" + (f"?{query}" if query else ""))
+
+
+def impatient_follower(cluster: Cluster, request_timeout: str) -> Node:
+    """Only this node gets the short timeout: on a loaded machine, logins and writes take longer."""
+    node = cluster.followers()[0]
+    node.kill()
+    node.environment["PATRONUS_REQUEST_TIMEOUT"] = request_timeout
+    node.start()
+    cluster.wait_ready([node])
+    return node
 
 
 class FollowerReads(Case):
@@ -42,13 +54,17 @@ class FollowerReads(Case):
                     self.assertEqual(listed["items"][0]["mod_revision"], revision)
                     self.assertGreaterEqual(listed["revision"], revision)
                     self.assertGreaterEqual(history(node, **stale).json()["revision"], revision)
-                    self.assertLess(int(got.headers[STALENESS]), 500)
+                    self.assertGreaterEqual(int(got.headers[STALENESS]), 0)
+            last_write = time.monotonic()
+            for node in followers:
+                wait_for(f"the staleness of {node} to count from after the last write", lambda one=node: (
+                    1000 * (time.monotonic() - last_write) > int(one.get("reads", "k", consistency="stale").headers[STALENESS])))
             self.saw("60 writes on the leader, each seen at once by followers")
 
     def test_a_revision_that_does_not_come(self) -> None:
-        with Cluster(settings={"PATRONUS_REQUEST_TIMEOUT": "300ms"}).start() as cluster:
-            node = cluster.followers()[0]
-            cluster.nodes[0].put("reads", "k", b"v")
+        with Cluster().start() as cluster:
+            node = impatient_follower(cluster, "300ms")
+            cluster.leader().put("reads", "k", b"v")
             far = node.applied_index() + 1000
             for consistency in ("stale", "linearizable"):
                 query = {"consistency": consistency, "min_revision": far}
@@ -61,10 +77,9 @@ class FollowerReads(Case):
             self.saw("gets, lists and history say revision_not_reached in time")
 
     def test_a_follower_that_is_cut_off(self) -> None:
-        with Cluster(proxied=True, election_timeout="1s", heartbeat_interval="100ms",
-                     settings={"PATRONUS_REQUEST_TIMEOUT": "500ms"}).start() as cluster:
+        with Cluster(proxied=True, election_timeout="1s").start() as cluster:
+            node = impatient_follower(cluster, "500ms")
             leader = cluster.leader()
-            node = cluster.others(leader)[0]
             leader.put("reads", "k", b"before")
             wait_for("the follower to have it", lambda: node.get("reads", "k").body == b"before")
             cluster.isolate(node, Mode.BLACKHOLE)

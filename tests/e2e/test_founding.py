@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 from case import Case, main
-from cluster import Cluster, Node
+from cluster import SHORT_TIMEOUT, Cluster, Node
 from load import Writers, check_stored
 from waiting import holds_for, wait_for
 
@@ -29,7 +29,7 @@ def stands_aside(node: Node) -> bool:
 
 class Founding(Case):
     def test_two_of_three_do_not_found(self) -> None:
-        with Cluster() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT) as cluster:
             two, third = cluster.nodes[:2], cluster.nodes[2]
             for node in two:
                 node.start()
@@ -71,7 +71,7 @@ class Founding(Case):
         self.saw("founded with one node, and with five")
 
     def test_two_wiped_nodes_found_nothing_beside_the_third(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             with Writers(cluster) as writers:
                 writers.wait_for_more(50)
                 writes = writers.finish()
@@ -104,7 +104,7 @@ class Founding(Case):
             self.saw(f"{looks} looks without a leader: {why}; with the old disks {len(writes)} writes are there")
 
     def test_two_nodes_wiped_while_the_third_lives(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             self.assert_status(cluster.nodes[0].put("app", "key", b"value"), 201)
             cluster.wait_caught_up()
             keeper = cluster.leader()
@@ -154,7 +154,7 @@ class Founding(Case):
 
     def test_two_nodes_with_the_same_id(self) -> None:
         """A machine that was cloned with its settings harms nobody, and is told of once."""
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             right, *others = cluster.nodes
             wrong = cluster.new_node("clone")
             wrong.environment["PATRONUS_NODE_ID"] = right.name
@@ -178,7 +178,7 @@ class Founding(Case):
 
     def test_strangers_are_shown(self) -> None:
         """An operator sees from any node which one has lost its disk, where it is not taken in by itself."""
-        with Cluster(settings={"PATRONUS_AUTO_JOIN": "off"}).start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT, settings={"PATRONUS_AUTO_JOIN": "off"}).start() as cluster:
             leader = cluster.leader()
             wiped = cluster.others(leader)[0]
             wiped.kill()

@@ -9,9 +9,9 @@ import signal
 from balanced import BalancedCluster
 from case import Case, main
 from client import state_path
-from cluster import ADMIN, PASSWORD, Node
+from cluster import ADMIN, ENDLESS_REQUESTS, ENDLESS_TIMEOUT, PASSWORD, Node
 from haproxy import FrontClient
-from waiting import PATIENCE, wait_for
+from waiting import wait_for
 
 NEED_NO_QUORUM = ["/health", "/api/v1/cluster/status", "/.well-known/jwks.json"]
 METRICS = ["/metrics", "/metrics?", "/metrics?node=dashboard2", "https://127.0.0.1/metrics"]
@@ -19,8 +19,6 @@ METRICS = ["/metrics", "/metrics?", "/metrics?node=dashboard2", "https://127.0.0
 NOT_METRICS = ["/%6detrics", "/%6D%65%74%72%69%63%73", "https://127.0.0.1/%6Detrics?x",
                "//metrics", "/./metrics", "/x/../metrics", "/%2e/metrics", "/metrics/", "/metrics/.", "/metrics;x", "/METRICS",
                "/metrics%3Fx", "/%2Fmetrics", "/metrics%2F", "/metrics%20", "/metrics+", "/%256detrics", "/metrics%00", "\\metrics"]
-# Far below the election timeout of five seconds that a real cluster has.
-AT_ONCE_SECONDS = 1.5 * PATIENCE
 
 
 class Balanced(Case):
@@ -41,7 +39,7 @@ class Balanced(Case):
             self.saw(f"{counts}; 20 requests with a cookie at {browser.server}")
 
     def test_node_of_the_cookie_is_killed(self) -> None:
-        with BalancedCluster().start() as cluster:
+        with BalancedCluster(election_timeout=ENDLESS_TIMEOUT).start() as cluster:
             took = [self._kill_the_node_of_the_cookie(cluster, method) for method in ("GET", "PUT")]
             self.saw(f"next answer after {' and '.join(f'{seconds * 1000:.0f} ms' for seconds in took)}")
 
@@ -55,14 +53,14 @@ class Balanced(Case):
         self.assert_status(answer, 200)
         self.assertNotEqual(answer.headers["x-patronus-node"], victim.name)
         self.assertEqual(browser.server, answer.headers["x-patronus-node"], "the cookie names the new node")
-        self.assertLess(answer.seconds, AT_ONCE_SECONDS)
+        self.assertEqual(cluster.balancer.retries(), 0, "HAProxy waited, and tried the same node again")
         victim.start()
         cluster.wait_ready([victim])
         cluster.balancer.wait_all_up()
         return answer.seconds
 
     def test_draining_node_keeps_its_clients_alone(self) -> None:
-        with BalancedCluster(drain_grace="5s").start() as cluster:
+        with BalancedCluster(drain_grace="5m").start() as cluster:
             browser, script = cluster.balancer.client(), cluster.balancer.client(keeps_cookies=False)
             browser.ask("GET", "/health")
             node = cluster.node(browser.server)
@@ -71,9 +69,9 @@ class Balanced(Case):
             self.assertEqual(answer.json()["status"], "draining")
             self.assertEqual(node.ask("HEAD", "/health/ready").status, 404)
             self.assertEqual(node.ask("GET", "/health/live").status, 200)
-            cluster.balancer.wait_states({node.name: "NOLB"}, seconds=5)
+            cluster.balancer.wait_states({node.name: "NOLB"})
             sticky = self._ask_while_draining(cluster, node, browser, script)
-            self.assertEqual(node.wait_ended(), 0)
+            self.assertEqual(node.terminate(), 0)  # The second signal ends the grace.
             self.assertEqual(self.assert_status(browser.ask("GET", "/health"), 200).headers["x-patronus-node"],
                              browser.server)
             self.assertNotEqual(browser.server, node.name)
@@ -103,7 +101,10 @@ class Balanced(Case):
         return sticky
 
     def test_no_node_ready(self) -> None:
-        with BalancedCluster(election_timeout="500ms").start() as cluster:
+        cluster = BalancedCluster(election_timeout="500ms")
+        for node in cluster.nodes:
+            node.environment |= ENDLESS_REQUESTS  # A write that waited for a leader would get no response of the node.
+        with cluster.start():
             client = cluster.balancer.client()
             self.assert_status(client.put("app", "key", b"value"), 201)
             cluster.wait_caught_up()
@@ -127,7 +128,6 @@ class Balanced(Case):
                 write = ask()
                 fields = self.assert_problem(write, 503)
                 self.assertEqual((fields["code"], fields["maybe_applied"]), ("cannot_vouch", False))
-                self.assertLess(write.seconds, AT_ONCE_SECONDS)
                 self.assertIn("retry-after", write.headers)
             for node in cluster.others(live):
                 node.start()
@@ -176,10 +176,10 @@ class Balanced(Case):
         return client
 
     def test_all_drain(self) -> None:
-        with BalancedCluster(drain_grace="10s").start() as cluster:
+        with BalancedCluster(drain_grace="5m").start() as cluster:
             for node in cluster.nodes:
                 node.signal(signal.SIGTERM)
-            cluster.balancer.wait_states({node.name: "NOLB" for node in cluster.nodes}, seconds=8)
+            cluster.balancer.wait_states({node.name: "NOLB" for node in cluster.nodes})
             # As long as one of them leads, it takes what the others would have taken.
             client = cluster.balancer.client()
             self.assert_status(client.put("app", "key", b"x"), 201)

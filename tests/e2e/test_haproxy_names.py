@@ -13,11 +13,10 @@ from fake_node import FakeNode
 from haproxy import HAProxy
 from name_server import NameServer
 from played import NAMES, PlayedCase
-from waiting import PATIENCE, holds_for, slowness, wait_for
+from waiting import holds_for, wait_for
 
 SERVICE = "patronus.test"
 FOURTH = "delta.patronus.test"
-MOVED_SECONDS = 10.0 * PATIENCE
 HOLD_SECONDS = 40.0  # HAProxy forgets an address that DNS has not confirmed for 30 s and three more tries, unless told otherwise
 
 
@@ -44,7 +43,6 @@ class NamesOfNodes(PlayedCase):
             names.lead(FOURTH, [])
             delta.close()
             front.wait_states({"delta": "DOWN"})
-        self.assertLess(max(seconds), MOVED_SECONDS * slowness())
         self.saw(f"silent while its name leads nowhere; used {' and '.join(f'{one:.1f} s' for one in seconds)} after it did")
 
 

@@ -11,11 +11,10 @@ from case import Case, main
 from cluster import Node
 from haproxy import HAProxy
 from name_server import NameServer
-from waiting import PATIENCE, slowness, wait_for
+from waiting import wait_for
 
 NODES = "/api/v1/cluster/nodes"
 SERVICE = "patronus.test"
-MOVED_SECONDS = 10.0 * PATIENCE
 
 
 def answering(balancer: HAProxy, method: str = "GET") -> set[str]:
@@ -88,7 +87,6 @@ class NameOfAll(Case):
             self._wait_answering(cluster)
             seconds = time.monotonic() - began
             bench.finish()
-            self.assertLess(seconds, MOVED_SECONDS * slowness())
             self._check_servers(cluster)
         self.assertEqual(keyed.faults + bare.faults, [])
         self.saw(f"{keyed.written} keyed and {bare.written} bare writes, no failed request; {moved} was used {seconds:.1f} s "

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Nodes restart and die, and HAProxy loads its configuration anew, while ApacheBench and writers ask without a pause. Nobody sees a
-failed request. The suite runs nothing else beside it: checks that wait for a processor count as failed."""
+failed request."""
 
 from __future__ import annotations
 

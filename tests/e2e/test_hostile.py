@@ -13,7 +13,7 @@ from typing import Callable
 from case import SharedClusterCase, main
 from cluster import Node
 from raw import Raw, take_answers
-from waiting import PATIENCE, wait_for
+from waiting import wait_for
 
 # Besides the server's limits: what a busy machine may add.
 SLACK_SECONDS = 15.0
@@ -273,7 +273,7 @@ class Time(HostileCase):
                     self.assert_status(self.node.ask("GET", "/health"), 200)
                 return all([raw.is_closed() for raw in slow + silent])
 
-            wait_for("slow and silent connections to be closed", all_closed, HEADER_SECONDS + SLACK_SECONDS)
+            wait_for("slow and silent connections to be closed", all_closed)
             took = time.monotonic() - began
             self.assertGreater(took, HEADER_SECONDS / 2, "an honest slow client is given its time")
             for raw in slow:
@@ -410,8 +410,7 @@ class Garbage(HostileCase):
             self.cluster.wait_ready([other])
             self.cluster.wait_caught_up()
             back = time.monotonic() - began
-            wait_for("silent peers to be closed", lambda: all([raw.is_closed() for raw in silent]),
-                     (HANDSHAKE_SECONDS + SLACK_SECONDS) * PATIENCE)
+            wait_for("silent peers to be closed", lambda: all([raw.is_closed() for raw in silent]))
         finally:
             for raw in silent:
                 raw.close()

@@ -8,7 +8,7 @@ from typing import Any, Optional
 
 from balanced import BalancedCluster
 from case import Case, main
-from cluster import Cluster, Node
+from cluster import SHORT_TIMEOUT, Cluster, Node
 from history import History
 from waiting import holds_for, wait_for
 
@@ -77,7 +77,7 @@ class Membership(Case):
         return node
 
     def test_a_node_waits_outside_until_it_is_expected(self) -> None:
-        with Cluster(settings={"PATRONUS_AUTO_JOIN": "off"}).start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT, settings={"PATRONUS_AUTO_JOIN": "off"}).start() as cluster:
             asked = cluster.nodes[0]
             spare = cluster.new_node("n4")
             spare.token = asked.token

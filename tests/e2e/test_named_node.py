@@ -8,11 +8,10 @@ from typing import Callable
 
 from case import Case, main
 from client import Answer
-from cluster import Cluster, Node
+from cluster import ENDLESS_REQUESTS, Cluster, Node
 from waiting import wait_for
 
 STATUS = "/api/v1/backup/status"
-SLOWEST_SECONDS = 8.0  # mostly one or two; without care for such nodes it would be the request timeout of ten seconds
 
 
 class NamedNode(Case):
@@ -33,7 +32,7 @@ class NamedNode(Case):
             self.saw(", ".join(paths))
 
     def test_while_the_node_dies(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(settings=ENDLESS_REQUESTS).start() as cluster:
             asked, named = cluster.followers()
             self.ask_until_unreachable(asked, named, named.kill)
             named.start()
@@ -41,7 +40,7 @@ class NamedNode(Case):
             wait_for("an answer after the restart", lambda: asked.ask("GET", f"{STATUS}?node={named.name}").status == 200)
 
     def test_while_the_node_hangs(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(settings=ENDLESS_REQUESTS).start() as cluster:
             asked = cluster.followers()[0]
             self.ask_until_unreachable(asked, cluster.followers()[1], cluster.followers()[1].pause)
             cluster.followers()[1].resume()
@@ -50,7 +49,7 @@ class NamedNode(Case):
             self.ask_until_unreachable(asked, leader, leader.pause)
 
     def ask_until_unreachable(self, asked: Node, named: Node, disturb: Callable[[], None]) -> None:
-        """Every request is answered soon: by the node, or with an error that names it."""
+        """Every request is answered without the request timeout: by the node, or with an error that names it."""
         answers: list[Answer] = []
 
         def ask() -> None:
@@ -66,7 +65,6 @@ class NamedNode(Case):
         self.assertEqual(problem["code"], "node_unreachable", problem)
         self.assertIn(named.name, problem["detail"])
         slowest = max(answer.seconds for answer in answers)
-        self.assertLess(slowest, SLOWEST_SECONDS)
         self.saw(f"{problem['detail']}, after {slowest:.2f} s")
 
 

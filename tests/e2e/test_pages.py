@@ -32,7 +32,6 @@ MARKUP = "<img src=x onerror=document.title='broken'>"
 LONG = "Regional distribution centre of the north-east, building 4, second floor, rack 17"
 HERE = Path(__file__).parent
 FRAME_MS_MAX = 50
-PAINT_MS_MAX = 1000  # under 100 ms on an idle machine, but tests run in parallel
 NO_WEBSOCKETS = "window.WebSocket = class { constructor() { throw new Error('blocked'); } }"
 # Another proxy in front, which serves the dashboard below a path.
 PATH_PROXY = """
@@ -305,14 +304,15 @@ class Pages(PagesCase):
         self.assert_no_faults(page)
 
     def test_first_paint(self) -> None:
-        page = self.open()
+        """It needs the document and its style sheet, and waits for no script, image or response of the API."""
+        page = self.browser.open(self.cluster.balancer.url + "/")
+        self.addCleanup(page.call, "close")
+        page.call("hold_requests_except", r"/$|/style\.css$")
+        page.call("reload", {"waitUntil": "commit"})
         paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? null"
-        times = []
-        for _ in range(3):
-            page.call("reload")
-            times.append(wait_for("the first paint", lambda: page.run(paint)))
-        self.assertLess(min(times), PAINT_MS_MAX)
-        self.saw(f"the first paint after {min(times):.0f} ms")
+        took_ms = wait_for("the first paint", lambda: page.run(paint))
+        self.assertIn("Asking the cluster", page.text())
+        self.saw(f"the first paint after {took_ms:.0f} ms")
 
     def test_two_tabs_and_logout(self) -> None:
         page = self.open_own()

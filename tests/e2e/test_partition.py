@@ -9,20 +9,18 @@ from typing import Callable
 
 from case import Case, main
 from client import Answer, Unreachable, state_path
-from cluster import Cluster, Node
+from cluster import SHORT_TIMEOUT, Cluster, Node
 from load import Writers, check_stored
 from proxy import Mode
 from waiting import holds_for, wait_for
 
-# The server's default request timeout and some tolerance.
-ANSWER_SECONDS = 12.0
 # For tests in which requests are refused one after the other.
 IMPATIENT = {"PATRONUS_REQUEST_TIMEOUT": "4s"}
 
 
 def unhurried_cluster() -> Cluster:
     """For tests that fail if there is an election: noise of the machine shall not cause one."""
-    return Cluster(proxied=True, election_timeout="1s", heartbeat_interval="200ms")
+    return Cluster(proxied=True, settings=IMPATIENT)
 
 
 class Asking(threading.Thread):
@@ -66,7 +64,6 @@ class Partition(Case):
         self.assertIs(fields["retryable"], True)
         self.assertIs(fields["maybe_applied"], False)
         self.assertIsNone(fields["leader"])
-        self.assertLess(answer.seconds, ANSWER_SECONDS)
 
     def test_follower_in_a_black_hole(self) -> None:
         with unhurried_cluster().start() as cluster:
@@ -99,7 +96,7 @@ class Partition(Case):
                      f"{write.seconds:.1f} s with {write.problem()['code']}; {len(writes)} writes meanwhile, caught up")
 
     def test_follower_reset_and_refused(self) -> None:
-        with Cluster(proxied=True).start() as cluster:
+        with Cluster(proxied=True, election_timeout=SHORT_TIMEOUT).start() as cluster:
             lost = cluster.followers()[0]
             rest = cluster.others(lost)
             with Writers(cluster, nodes=rest) as writers:
@@ -127,7 +124,7 @@ class Partition(Case):
         self._cut_leader_off(Mode.FREEZE)
 
     def _cut_leader_off(self, mode: Mode) -> None:
-        with Cluster(proxied=True, settings=IMPATIENT).start() as cluster:
+        with Cluster(proxied=True, election_timeout=SHORT_TIMEOUT, settings=IMPATIENT).start() as cluster:
             old = cluster.leader()
             rest = cluster.others(old)
             self.assert_status(old.put("app", "key", b"before"), 201)
@@ -182,7 +179,7 @@ class Partition(Case):
             self.saw(f"the leader stayed for {seen} looks in term {term}, {len(writes)} writes meanwhile")
 
     def test_all_apart_and_together_again(self) -> None:
-        with Cluster(proxied=True).start() as cluster:
+        with Cluster(proxied=True, election_timeout=SHORT_TIMEOUT).start() as cluster:
             with Writers(cluster) as writers:
                 writers.wait_for_more(50)
                 for node in cluster.nodes:
@@ -201,7 +198,7 @@ class Partition(Case):
 
     def test_client_of_a_cut_off_leader_that_hangs_up(self) -> None:
         """A write whose client is gone may come through later or not, but the same everywhere."""
-        with Cluster(proxied=True).start() as cluster:
+        with Cluster(proxied=True, election_timeout=SHORT_TIMEOUT).start() as cluster:
             old = cluster.leader()
             cluster.isolate(old, Mode.FREEZE)
             with self.assertRaises(Unreachable):

@@ -16,7 +16,7 @@ from typing import Any
 
 from case import main
 from certificates import patronusctl
-from cluster import ADMIN, PASSWORD, Cluster, Node, clean_environment
+from cluster import ADMIN, PASSWORD, SHORT_TIMEOUT, Cluster, Node, clean_environment
 from operators import CONFLICT, DEGRADED, ERROR, NO_QUORUM, NOT_ALLOWED, OK, USAGE, Ctl, Operator
 from waiting import wait_for
 
@@ -259,7 +259,7 @@ class Commands(Ctl):
         self.ok(elsewhere.run("node", "list", *me.flags(), PATRONUS_TOKEN=renewed["access_token"]))
 
     def test_endpoints_and_failures(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             me = self.operator(cluster)
             self.ok(me.run("login", "--email", ADMIN, *me.flags(), PATRONUS_PASSWORD=PASSWORD))
             # One node is down: the next endpoint is asked.

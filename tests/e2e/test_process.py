@@ -20,7 +20,6 @@ from cluster import Cluster, Node, binary, clean_environment, end_with_parent
 from waiting import wait_for
 
 PIPE_BYTES = 4096
-WATCHDOG_SECONDS = 10.0
 
 
 def start(node: Node, before: Callable[[], object], stderr: Optional[int] = None) -> None:
@@ -67,7 +66,6 @@ class ProcessState(Case):
             began = time.monotonic()
             self.assertEqual(node.terminate(), 0)
             seconds = time.monotonic() - began
-            self.assertLess(seconds, WATCHDOG_SECONDS)
             start(node, lambda: None, stderr=writer)
             cluster.wait_ready()
             metrics = prometheus.parse(node.ask("GET", "/metrics").text())

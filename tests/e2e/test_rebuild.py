@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Callable
 
 from case import Case, main
-from cluster import Cluster, Node
+from cluster import SHORT_TIMEOUT, Cluster, Node
 from load import Writers, check_bulk, check_stored, fill
 from waiting import holds_for, wait_for
 
@@ -203,7 +203,7 @@ class Rebuild(Case):
             self.assertEqual(aside, before)
 
     def test_where_all_disks_are_damaged_nobody_begins_anew(self) -> None:
-        with Cluster(settings=SETTINGS).start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT, settings=SETTINGS).start() as cluster:
             with Writers(cluster) as writers:
                 writers.wait_for_more(100)
                 writers.finish()
@@ -214,7 +214,7 @@ class Rebuild(Case):
                 node.start()
             for node in cluster.nodes:
                 wait_for(f"{node} to be live", node.is_live)
-            reasons = [node.ask("GET", "/health/ready?verbose", timeout=2).body.decode() for node in cluster.nodes]
+            reasons = [node.ask("GET", "/health/ready?verbose").body.decode() for node in cluster.nodes]
             self.assertTrue(all(WAITS in reason for reason in reasons), reasons)
             founded = lambda: sum('"event":"founded"' in line for node in cluster.nodes for line in node.log_lines())
             holds_for("nobody founds another cluster", lambda: founded() == 1, 3)

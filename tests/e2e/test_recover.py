@@ -13,7 +13,7 @@ from typing import Any
 
 from case import Case, main
 from certificates import patronusctl
-from cluster import CLUSTER_SECRET, Cluster, Node, clean_environment
+from cluster import CLUSTER_SECRET, SHORT_TIMEOUT, Cluster, Node, clean_environment
 from load import Writers, check_bulk, check_stored, fill
 from waiting import wait_for
 
@@ -56,7 +56,7 @@ class Recover(Case):
         return found
 
     def test_one_of_three_goes_on_and_the_others_do_not_come_back(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             written = fill(cluster.nodes[0], 0, 5)
             with Writers(cluster) as writers:
                 writers.wait_for_more(100)
@@ -117,7 +117,7 @@ class Recover(Case):
             self.saw(" ".join(said.split()))
 
     def test_the_one_that_holds_the_most_is_named(self) -> None:
-        with Cluster(size=5).start() as cluster:
+        with Cluster(size=5, election_timeout=SHORT_TIMEOUT).start() as cluster:
             leader = cluster.leader()
             behind, ahead, *rest = cluster.followers()
             behind.kill()

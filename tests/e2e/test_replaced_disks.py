@@ -9,7 +9,7 @@ import time
 
 from balanced import BalancedCluster, Writers
 from case import Case, main
-from cluster import Cluster, Node
+from cluster import SHORT_TIMEOUT, Cluster, Node
 from load import Writers as DirectWriters
 from load import check_stored
 from waiting import wait_for
@@ -51,7 +51,7 @@ class ReplacedDisks(Case):
                      f"{writers.written} writes, none failed, none lost")
 
     def test_one_of_two_voters_goes_on_when_the_other_has_lost_its_disk(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             first, second, third = cluster.nodes
             with DirectWriters(cluster) as writers:
                 writers.wait_for_more(50)
@@ -70,7 +70,7 @@ class ReplacedDisks(Case):
             first.wait_logged("goes on without the lost disk")
 
     def test_status_tells_what_the_next_failure_means(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             first, second, third = cluster.nodes
 
             def told(node: Node) -> tuple[object, ...]:

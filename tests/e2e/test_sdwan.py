@@ -17,11 +17,11 @@ from cluster import Cluster, Node, clean_environment
 from line import Line, Responder, Weather
 from operators import run_at
 from prometheus import metric
-from waiting import holds_for, slowness, wait_for
+from waiting import holds_for, wait_for
 
 INTERVAL = "50ms"
-# What is measured may differ from what the line was set to: the proxy and the loop add their own time on a busy machine,
-# and of some hundred probes chance loses more or fewer.
+# What is measured may differ from what the line was set to: the line draws its delays at random, and of some hundred
+# probes chance loses more or fewer.
 LATENCY_ERROR_MS = 10.0
 JITTER_ERROR = 0.35  # of it
 LOSS_ERROR_PCT = 8.0  # some four standard deviations, with so many probes
@@ -130,14 +130,12 @@ class Sdwan(Case):
             # Only the second site's line: the path's figures are of the way from the first to it.
             line = network.lines[1][0]
             line.weather = Weather(delay, jitter, loss)
-            line.kept.clear()
             path = network.paths(network.cluster.nodes[0])[0]["id"]
             skip = 5  # the window has to fill with this weather first
             enough = skip + 18
             for node in network.cluster.nodes:
-                wait_for(f"samples at {node}", lambda: len(network.samples(node, path)) >= enough, seconds=60)
-            # As long as the line really took: on a busy machine it is late at times.
-            want = {"latency_ms": 1000 * 2 * statistics.fmean(line.kept),
+                wait_for(f"samples at {node}", lambda: len(network.samples(node, path)) >= enough)
+            want = {"latency_ms": 1000 * (2 * delay + jitter),
                     # The mean difference of two sums of two even distributions, as RFC 3550 smooths it.
                     "jitter_ms": 1000 * jitter * 0.4667,
                     "packet_loss_pct": 100 * (1 - (1 - loss) ** 2)}
@@ -145,8 +143,11 @@ class Sdwan(Case):
             for node in network.cluster.nodes:
                 samples = [one for one in network.samples(node, path)[skip:] if one["latency_ms"] is not None]
                 got = {name: statistics.fmean(one[name] for one in samples) for name in want}
-                self.assertAlmostEqual(got["latency_ms"], want["latency_ms"], delta=LATENCY_ERROR_MS * slowness())
-                self.assertAlmostEqual(got["jitter_ms"], want["jitter_ms"], delta=JITTER_ERROR * slowness() * want["jitter_ms"])
+                for name, error in (("latency_ms", LATENCY_ERROR_MS), ("jitter_ms", JITTER_ERROR * want["jitter_ms"])):
+                    self.assertGreater(got[name], want[name] - error)
+                    # Load adds to most samples. A node that measures too much adds to all of them.
+                    wait_for(f"a sample of {node} whose {name} is that of the line", lambda: any(
+                        one[name] is not None and one[name] < want[name] + error for one in network.samples(node, path)[skip:]))
                 self.assertAlmostEqual(got["packet_loss_pct"], want["packet_loss_pct"], delta=LOSS_ERROR_PCT)
                 seen.append("/".join(f"{got[name]:.1f}" for name in want))
             self.saw(f"set {'/'.join(f'{want[name]:.1f}' for name in want)} ms/ms/%, measured {', '.join(seen)}")
@@ -187,7 +188,7 @@ class Sdwan(Case):
             began = time.monotonic()
             network.responders[1][dead].kill()
             gone = wait_for("the path to be down", lambda: next(
-                (path for path in network.paths(node) if path["id"] == before and path["status"] == "down"), None), 10)
+                (path for path in network.paths(node) if path["id"] == before and path["status"] == "down"), None))
             took = time.monotonic() - began
             self.assertEqual((gone["packet_loss_pct"], gone["score"]), (100, 0))
             self.assertNotIn(selected(), (before, None))

@@ -17,13 +17,13 @@ from unittest import mock
 
 from case import Case, main
 from certificates import patronusctl, run_ctl
-from cluster import PASSWORD, binary, clean_environment, end_with_parent
+from cluster import ELECTION_TIMEOUT, PASSWORD, binary, clean_environment, end_with_parent
 from ports import Ports
-from waiting import DEADLINE_SECONDS, PATIENCE, wait_for
+from waiting import DEADLINE_SECONDS, wait_for
 
 OK, ERROR, USAGE, DEGRADED, NOT_ALLOWED, CONFLICT = 0, 1, 2, 3, 5, 6
 # As fast as the other tests; everything else is as setup writes it.
-PACE = {"PATRONUS_ELECTION_TIMEOUT": "500ms", "PATRONUS_HEARTBEAT_INTERVAL": "100ms", "PATRONUS_DRAIN_GRACE": "0"}
+PACE = {"PATRONUS_ELECTION_TIMEOUT": ELECTION_TIMEOUT, "PATRONUS_HEARTBEAT_INTERVAL": "100ms", "PATRONUS_DRAIN_GRACE": "0"}
 
 
 class Machine:
@@ -55,7 +55,7 @@ class Machine:
     def stop(self) -> int:
         assert self.process is not None
         self.process.terminate()
-        return self.process.wait(DEADLINE_SECONDS * PATIENCE)
+        return self.process.wait(DEADLINE_SECONDS)
 
     def log(self) -> str:
         path = self.root / "log"

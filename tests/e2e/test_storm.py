@@ -12,7 +12,7 @@ from typing import Callable
 
 from case import Case, main
 from client import Unreachable
-from cluster import Cluster
+from cluster import SHORT_TIMEOUT, Cluster
 from load import Writers, check_stored
 from proxy import Mode
 
@@ -140,7 +140,7 @@ class StormTest(Case):
 
     def test_storm(self) -> None:
         seed = int(os.environ.get("PATRONUS_E2E_SEED") or random.SystemRandom().randrange(1_000_000))
-        with Cluster(proxied=True, settings=SETTINGS).start() as cluster:
+        with Cluster(proxied=True, election_timeout=SHORT_TIMEOUT, settings=SETTINGS).start() as cluster:
             storm = Storm(cluster, seed)
             try:
                 self._weather(cluster, storm)

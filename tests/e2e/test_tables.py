@@ -154,7 +154,7 @@ class Tables(SharedClusterCase):
 
 class AfterARestart(Case):
     def test_tables_are_there_again(self) -> None:
-        with Cluster(election_timeout="1s", heartbeat_interval="100ms").start() as cluster:
+        with Cluster().start() as cluster:
             node = cluster.followers()[0]
             body = {"name": "kept", "endpoints": [endpoint("192.0.2.1:1")]}
             made = self.assert_status(node.post(f"{API}/sites", body), 201).json()

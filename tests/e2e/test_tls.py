@@ -15,7 +15,7 @@ import prometheus
 from case import Case, SharedClusterCase, main
 from certificates import Authority
 from client import Answer, Client, Unreachable
-from cluster import ROOT, Cluster, Node
+from cluster import ROOT, SHORT_TIMEOUT, Cluster, Node
 from raw import Raw
 from waiting import wait_for
 
@@ -303,7 +303,7 @@ class WholeNodes(Case):
             self.saw("new connections see the new one, old ones go on, a bad one is not used")
 
     def test_a_revoked_certificate_is_shut_out(self) -> None:
-        with Cluster(tls=True).start() as cluster:
+        with Cluster(tls=True, election_timeout=SHORT_TIMEOUT).start() as cluster:
             assert cluster.authority is not None
             node = cluster.leader()
             rest = cluster.others(node)

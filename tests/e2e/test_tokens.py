@@ -66,8 +66,10 @@ class Tokens(SharedClusterCase):
         soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=2)
         token = self.create(expires_at=soon.isoformat())["token"]
         node = self.cluster.nodes[0]
-        self.assert_status(self.ask(node, token, "GET", "/api/v1/auth/me"), 200)
         wait_for("it to expire", lambda: self.ask(node, token, "GET", "/api/v1/auth/me").status == 401)
+        self.assertGreater(datetime.datetime.now(datetime.timezone.utc), soon - datetime.timedelta(seconds=1), "it expired early")
+        lasting = self.create(expires_at=(soon + datetime.timedelta(hours=1)).isoformat())["token"]
+        self.assert_status(self.ask(node, lasting, "GET", "/api/v1/auth/me"), 200)
 
     def test_what_is_refused(self) -> None:
         node = self.cluster.nodes[0]

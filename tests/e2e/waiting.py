@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import time
 from typing import Callable, Optional, TypeVar
 
@@ -11,14 +10,9 @@ from client import Unreachable
 T = TypeVar("T")
 
 POLL_SECONDS = 0.02
-# Sanitizer builds and loaded machines are slower by a factor, never by a fixed time.
-PATIENCE = float(os.environ.get("PATRONUS_E2E_PATIENCE", "1"))
-DEADLINE_SECONDS = 30.0
-
-
-def slowness() -> float:
-    """By which factor a process waits for a processor now, since others want one too."""
-    return max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1))
+# After this time a test takes it that something will never happen, also with a sanitizer or on a loaded machine. It is
+# shorter than the longest election timeout, so that a test can show that something doesn't wait for that timeout.
+DEADLINE_SECONDS = 50.0
 
 
 def wait_for(what: str, condition: Callable[[], Optional[T]], seconds: float = DEADLINE_SECONDS) -> T:
@@ -33,7 +27,7 @@ def wait_for(what: str, condition: Callable[[], Optional[T]], seconds: float = D
             last = seen
         except Unreachable as error:
             last = error
-        if time.monotonic() > began + seconds * PATIENCE * slowness():
+        if time.monotonic() > began + seconds:
             raise AssertionError(f"waited {time.monotonic() - began:.1f} s for {what}; last seen: {last!r}")
         time.sleep(POLL_SECONDS)
 
