@@ -5,13 +5,13 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from case import Case, main
 from certificates import patronusctl, run_ctl
+from programs import require_program
 
 # A line of help on a verb or option begins with its name, two columns in.
 OPTION = re.compile(r"^  (?:-\w,)?(--[a-z-]+)", re.MULTILINE)
@@ -86,11 +86,13 @@ class Completion(Case):
             self.assertEqual(ask("bash", "-c", BASH, "bash", "patronusctl", "node", "dr"), expected)
             self.assertEqual(ask("bash", "-c", BASH, "bash", "patronusctl", "node", "add", "x", "--dry"), {"--dry-run"})
             shells = ["bash"]
-            if shutil.which("zsh"):
+            with self.subTest(shell="zsh"):
+                require_program("zsh")
                 shells.append("zsh")
                 self.assertEqual(ask("zsh", "-f", "-c", ZSH, "zsh", "patronusctl", "node", "dr"), expected)
                 self.assertEqual(ask("zsh", "-f", "-c", ZSH, "zsh", "patronusctl", "node", ""), offered("node", ""))
-            if shutil.which("fish"):
+            with self.subTest(shell="fish"):
+                require_program("fish")
                 shells.append("fish")
                 fish = "patronusctl completion fish | source; complete -C "
                 self.assertEqual(ask("fish", "-N", "-c", fish + "'patronusctl node dr'"), expected)

@@ -22,7 +22,6 @@ import ssl
 import subprocess
 import tempfile
 import threading
-import unittest
 from pathlib import Path
 from typing import Any
 
@@ -34,6 +33,7 @@ from kubernetes import Kubernetes
 from manifests import SOURCE, Kustomization, check, find, secrets
 from offsite import litestream
 from pods import CLONE_NEWNET, Pod
+from programs import require_program
 from waiting import wait_for
 
 WRITERS = 3
@@ -43,11 +43,7 @@ _LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 def setUpModule() -> None:
-    if shutil.which("kubectl") is None:
-        # ctest looks for these words, and lists the test among those that did not run.
-        print("NOT RUN: kubectl is missing, which renders the manifests. Debian 12 has one that is too old; install 1.29 or later",
-              flush=True)
-        raise unittest.SkipTest("kubectl is missing")
+    require_program("kubectl", "it renders the manifests. Debian 12 has one that is too old; install 1.29 or later")
 
 
 class Balanced(Client):

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 import time
 from typing import Any
@@ -12,7 +11,8 @@ from typing import Any
 import prometheus
 from case import Case, SharedClusterCase, main
 from client import Answer
-from cluster import ADMIN, Cluster, Node
+from cluster import ADMIN, SHORT_TIMEOUT, Cluster, Node
+from programs import require_program
 from prometheus import metric, metrics_of
 from waiting import holds_for, wait_for
 
@@ -93,9 +93,7 @@ class Steady(SharedClusterCase):
         self.saw(f"{len(metrics.types)} families, {sum(map(len, metrics.samples.values()))} samples")
 
     def test_promtool_accepts_them(self) -> None:
-        promtool = shutil.which("promtool")
-        if promtool is None:
-            self.skipTest("there is no promtool here")
+        promtool = require_program("promtool")
         text = self.cluster.nodes[0].ask("GET", "/metrics").body
         checked = subprocess.run([promtool, "check", "metrics"], input=text, capture_output=True, timeout=30)
         complaints = (checked.stdout + checked.stderr).decode().splitlines()
@@ -222,7 +220,7 @@ class Failing(Case):
             def another_leads() -> bool:
                 nonlocal looks
                 for node in rest:
-                    answer = node.ask("GET", "/health/ready?verbose", timeout=5)
+                    answer = node.ask("GET", "/health/ready?verbose")
                     self.assertEqual(answer.status, 200, f"{node} after {time.monotonic() - killed:.2f} s: {answer}")
                 looks += 1
                 return any(node.is_leader() for node in rest)
@@ -243,7 +241,7 @@ class Failing(Case):
             self.saw(f"{sum('ready' in line for line in first.log_lines())} lines")
 
     def test_without_a_quorum(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             self.assert_status(cluster.nodes[0].put("app", "key", b"value"), 201)
             cluster.wait_caught_up()
             last = cluster.leader()
