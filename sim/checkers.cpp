@@ -341,7 +341,7 @@ void Checkers::note_applied(const Entry& entry) {
     ++one.times;
     one.revision = entry.index.value;
   };
-  if (applied.result.outcome != Outcome::kOk) return;
+  if (applied.result.outcome != patronus::Outcome::kOk) return;
   if (const auto* put = std::get_if<PutOp>(&command->op)) effect(put->value, applied.result.record);
   // With branches, results and steps don't correspond. The clients whose values are counted use none.
   if (const auto* batch = std::get_if<BatchOp>(&command->op); batch != nullptr && batch->branches.empty()) {

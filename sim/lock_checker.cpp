@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::string name_of(uint32_t client) { return "lock client " + std::to_string(client + 1); }
+std::string locker_name(uint32_t client) { return "lock client " + std::to_string(client + 1); }
 
 }  // namespace
 
@@ -22,13 +22,13 @@ void LockChecker::holds(const std::string& lock, uint32_t client, const Hold& ho
   if (hold.until > now) {
     for (const auto& [other, held] : one.holders) {
       if (other != client && held.until > now)
-        throw Violation("locks", name_of(client) + " gets " + lock + " with token " +
-                                     std::to_string(hold.token) + ", which " + name_of(other) +
+        throw Violation("locks", locker_name(client) + " gets " + lock + " with token " +
+                                     std::to_string(hold.token) + ", which " + locker_name(other) +
                                      " holds with token " + std::to_string(held.token));
     }
     const bool is_same = hold.token == one.newest.token && hold.lease == one.newest.lease;
     if (hold.token <= one.newest.token && !is_same)
-      throw Violation("locks", name_of(client) + " gets " + lock + " with token " +
+      throw Violation("locks", locker_name(client) + " gets " + lock + " with token " +
                                    std::to_string(hold.token) + ", after somebody had token " +
                                    std::to_string(one.newest.token));
   }
@@ -82,7 +82,7 @@ void LockChecker::after_step(const Host& host, Instant now) {
       waiting.first_since = now;
       ++handovers_;
     } else if (now - *waiting.first_since > handover_max()) {
-      throw Violation("locks", name_of(client) + " waits for " + waiting.lock +
+      throw Violation("locks", locker_name(client) + " waits for " + waiting.lock +
                                    " and isn't told that it is free since " +
                                    std::to_string((now - *waiting.first_since) / 1ms) + " ms");
     }

@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint32_t kWaitSecondsMax = 3;
 constexpr Duration kLockerPatience = 9s;  // longer than the longest wait and the time until a 503
-constexpr uint32_t kLocks = 2;
+constexpr uint32_t kLockerLocks = 2;
 constexpr Duration kRoundingTime = 2ms;  // lease time has milliseconds
 
 // The answer says nothing about the request's result, or only that it may be repeated.
@@ -74,7 +74,7 @@ void Locker::rest() {
 
 void Locker::begin() {
   is_busy_ = true;
-  lock_ = "job" + std::to_string(tape_.choose(4) == 3 ? kLocks : 1);
+  lock_ = "job" + std::to_string(tape_.choose(4) == 3 ? kLockerLocks : 1);
   ttl_s_ = 1 + tape_.choose(kLockerTtlMax / 1s);
   if (tape_.chance(200)) return ask();
   grant();

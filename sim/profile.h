@@ -11,6 +11,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
+#include "core/node/boot.h"
 #include "core/node/event.h"
 #include "sim/tape.h"
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "core/node/boot.h"
 #include "core/node/node.h"
 #include "sim/rare_turns.h"
 

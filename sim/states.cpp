@@ -9,8 +9,8 @@ namespace patronus::sim {
 namespace {
 
 enum RoleColumn : size_t { kFollower, kLearner, kPreCandidate, kCandidate, kLeader };
-constexpr std::array<std::string_view, 5> kRoleNames = {"follower", "learner", "pre-candidate", "candidate",
-                                                        "leader"};
+constexpr std::array<std::string_view, 5> kRaftRoleNames = {"follower", "learner", "pre-candidate",
+                                                            "candidate", "leader"};
 
 enum ConfigurationRow : size_t { kNone, kSettled, kWithLearners, kJoint, kNotYetIn, kRemoved };
 constexpr std::array<std::string_view, 6> kConfigurationNames = {
@@ -133,7 +133,7 @@ std::string StateCounts::table() const {
   constexpr size_t kNameWidth = 22;
   constexpr size_t kCountWidth = 15;
   std::string text = padded("configuration", kNameWidth) + padded("under way", kNameWidth);
-  for (const std::string_view name : kRoleNames) text += right_aligned(name, kCountWidth);
+  for (const std::string_view name : kRaftRoleNames) text += right_aligned(name, kCountWidth);
   text += "\n";
   for (size_t configuration = 0; configuration < kConfigurations; ++configuration) {
     for (size_t activity = 0; activity < kActivities; ++activity) {

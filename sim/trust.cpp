@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kLookInterval = 10ms;
+constexpr Duration kTrustInterval = 10ms;
 
 Status status_of(const Host& host) { return status_of(host.node(), host.clock()); }
 
@@ -32,7 +32,7 @@ void World::wait_until(const std::function<std::string()>& what, const std::func
   Instant at = events_.now();
   const Instant limit = at + 20 * profile_.election_timeout + 30s;
   while (!holds() && at < limit) {
-    at = at + kLookInterval;
+    at = at + kTrustInterval;
     run_until(at);
   }
   if (!holds()) throw Violation("trust", what() + ", after all is healed: " + describe_members());

@@ -1,6 +1,6 @@
 // The version of the messages between nodes and of the log's content. Nodes tell each other the highest
 // version that they speak, so they can be upgraded one after the other. Each operation of the log names the
-// version that introduced it (core/state/operations.h). It is written only once every member speaks that
+// version that introduced it (core/state/operation_table.h). It is written only once every member speaks that
 // version (NodeContext::cluster_protocol).
 #pragma once
 

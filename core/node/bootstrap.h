@@ -16,6 +16,7 @@
 
 #include "core/base/random.h"
 #include "core/base/types.h"
+#include "core/node/boot.h"
 #include "core/node/event.h"
 #include "core/raft/configuration.h"
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/time.h"
+#include "core/node/boot.h"
 #include "core/node/copy_pieces.h"
 #include "core/node/effect.h"
 #include "core/node/event.h"

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/base/mutant.h"
+#include "core/node/boot.h"
 #include "core/node/effect.h"
 #include "core/node/event.h"
 #include "core/node/member_reports.h"

@@ -130,7 +130,7 @@ class Effects final : public RaftOutput {
   void emplace_back(Parts&&... parts) {
     list_.emplace_back(std::forward<Parts>(parts)...);
   }
-  void push_back(Effect effect) { list_.push_back(std::move(effect)); }
+  void push_back(Effect effect);
   auto begin() { return list_.begin(); }
   auto end() { return list_.end(); }
   auto begin() const { return list_.begin(); }
@@ -139,12 +139,10 @@ class Effects final : public RaftOutput {
   bool empty() const { return list_.empty(); }
   size_t size() const { return list_.size(); }
   size_t capacity() const { return list_.capacity(); }
-  void clear() { list_.clear(); }
+  void clear();
 
-  void persist(Persist&& write) override { list_.emplace_back(std::move(write)); }
-  void send(const NodeId& to, RaftMessage&& message, PersistId after) override {
-    list_.emplace_back(Send{to, from_raft(std::move(message)), after});
-  }
+  void persist(Persist&& write) override;
+  void send(const NodeId& to, RaftMessage&& message, PersistId after) override;
   void notice(RaftNotice kind, std::string text) override;
 
  private:

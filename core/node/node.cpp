@@ -114,12 +114,6 @@ void Node::start(Now now, Effects& out) {
   do_duties(now, out);
 }
 
-void Effects::notice(RaftNotice kind, std::string text) {
-  static constexpr NoticeKind kKinds[] = {NoticeKind::kBootstrapped, NoticeKind::kTransferLeadership,
-                                          NoticeKind::kFaultyPeer};
-  list_.emplace_back(Notice{kKinds[static_cast<size_t>(kind)], std::move(text)});
-}
-
 void Node::step(Now now, Event&& event, Effects& out) {
   PATRONUS_ASSERT(requests_.is_started(), "a node is started before it is stepped");
   if (const auto* report = std::get_if<Report>(&event)) return note(now, *report);

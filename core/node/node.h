@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/node/admission.h"
+#include "core/node/boot.h"
 #include "core/node/bootstrap.h"
 #include "core/node/checkpointer.h"
 #include "core/node/context.h"

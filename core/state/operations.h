@@ -1,13 +1,9 @@
-// The operations of the log; io/api/operations.h has those of the HTTP API. Each has one row in kOperations,
-// lists its fields in serialize(), and is applied by one component.
+// The operations of the log; io/api/operations.h has those of the HTTP API. Each has one row in
+// operation_table.h, lists its fields in serialize(), and is applied by one component.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <tuple>
 #include <variant>
 
-#include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/kv/edit_ops.h"
@@ -31,126 +27,9 @@ struct UpgradeTestOp {
 using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
                              EditOp, UpgradeTestOp>;
 
-// What the audit log says about an operation. nullopt: nothing.
-struct AuditedAction {
-  std::string action;  // such as site.create
-  std::string object;
-  std::string detail;
-  std::string user;  // who did it, if Command::authority is empty
-};
-using Audited = std::optional<AuditedAction>;
-inline Audited audited(std::string action, std::string object, std::string detail = {},
-                       std::string user = {}) {
-  return AuditedAction{std::move(action), std::move(object), std::move(detail), std::move(user)};
-}
-Audited audit_creation(const CreateUserOp& op, const WriteResult& result);
-Audited audit_update(const UpdateUserOp& op, const WriteResult& result);
-Audited audit_end(const EndSessionsOp& op, const WriteResult& result);
-Audited audit_refresh(const RefreshSessionOp& op, const WriteResult& result);
-Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
-Audited audit_batch(const BatchOp& op, const WriteResult& result);
-
-template <typename Op>
-struct Operation {
-  UserRole role{};                                            // that a user needs; the system needs none
-  Audited (*audit)(const Op&, const WriteResult&) = nullptr;  // nullptr: never audited
-  size_t room = 0;                              // it is refused if fewer bytes are left of the state's quota
-  protocol::Version since = protocol::kOldest;  // the version that introduced it
-};
-
-inline constexpr std::tuple kOperations = [] {
-  using enum UserRole;
-  return std::tuple{
-      // Too frequent to audit.
-      Operation<PutOp>{kOperator},
-      Operation<DeleteOp>{kOperator},
-      Operation<BatchOp>{kOperator, audit_batch},
-
-      Operation<CreateUserOp>{kAdmin, audit_creation},
-      Operation<UpdateUserOp>{kAdmin, audit_update},
-      Operation<DeleteUserOp>{kAdmin, [](const auto& op, auto&) { return audited("user.delete", op.id); }},
-      Operation<SetPasswordOp>{
-          kViewer,
-          [](const auto& op, auto&) { return audited("user.password", op.user_id, "", op.user_id); }},
-      Operation<OpenSessionOp>{kViewer,
-                               [](const auto& op, auto&) {
-                                 return audited("session.open", op.id, "from " + op.address, op.user_id);
-                               }},
-      Operation<RefreshSessionOp>{kViewer, audit_refresh},
-      Operation<EndSessionsOp>{kViewer, audit_end},
-      Operation<TouchSessionsOp>{kAdmin},
-      Operation<ExpireSessionsOp>{kAdmin},
-      Operation<AddSigningKeyOp>{kAdmin, [](const auto& op, auto&) { return audited("key.rotate", op.id); }},
-      Operation<CorrectTimeOp>{kAdmin, audit_correction},
-
-      Operation<AdmitNodeOp>{kAdmin,
-                             [](const auto& op, auto&) {
-                               return audited("node.admit", op.id,
-                                              op.peer_address +
-                                                  (op.admitted_by.empty() ? "" : ", by " + op.admitted_by));
-                             }},
-      Operation<RemoveNodeOp>{
-          kAdmin,
-          [](const auto& op, auto&) { return audited("node.remove", op.id, op.force ? "by force" : ""); }},
-      Operation<ReinitNodeOp>{kAdmin, [](const auto& op, auto&) { return audited("node.reinit", op.id); }},
-
-      Operation<BeginRestoreOp>{kAdmin},
-      Operation<StageRowsOp>{kAdmin},
-      Operation<FinishRestoreOp>{kAdmin,
-                                 [](const auto& op, auto&) {
-                                   return audited("state.restore", op.id, std::to_string(op.rows) + " rows");
-                                 }},
-      Operation<DropStagedOp>{kAdmin},
-
-      Operation<PutSiteOp>{kOperator,
-                           [](const auto& op, auto& result) {
-                             return audited(result.created ? "site.create" : "site.update", op.id,
-                                            op.fields.name);
-                           },
-                           limits::kTableRowBytesMax},
-      Operation<DeleteSiteOp>{kOperator, [](const auto& op, auto&) { return audited("site.delete", op.id); }},
-      Operation<PutPolicyOp>{kOperator,
-                             [](const auto& op, auto& result) {
-                               return audited(result.created ? "policy.create" : "policy.update", op.id,
-                                              op.fields.name);
-                             },
-                             limits::kTableRowBytesMax},
-      Operation<DeletePolicyOp>{kOperator,
-                                [](const auto& op, auto&) { return audited("policy.delete", op.id); }},
-      Operation<VerdictsOp>{kAdmin},
-
-      // Too frequent to audit.
-      Operation<GrantLeaseOp>{kOperator},
-      Operation<RenewLeaseOp>{kOperator},
-      Operation<EndLeaseOp>{kOperator},
-      Operation<AcquireLockOp>{kOperator},
-      Operation<ReleaseLockOp>{kOperator},
-
-      Operation<EditOp>{kOperator},
-
-      Operation<UpgradeTestOp>{kAdmin, nullptr, 0, protocol::kNext},
-  };
-}();
-
-// Calls `visit` with the operation and its row.
-template <typename Op, typename Visit>
-decltype(auto) visit_operation(const Op& op, const Visit& visit) {
-  return visit(op, std::get<Operation<Op>>(kOperations));
-}
-template <typename... Ops, typename Visit>
-decltype(auto) visit_operation(const std::variant<Ops...>& op, const Visit& visit) {
-  return std::visit([&](const auto& one) { return visit_operation(one, visit); }, op);
-}
-
 // The version that every member must speak before the operation is written.
-[[nodiscard]] inline protocol::Version protocol_of(const WriteOp& op) {
-  return visit_operation(op, [](const auto&, const auto& row) { return row.since; });
-}
+[[nodiscard]] protocol::Version protocol_of(const WriteOp& op);
 // The role that a user needs for it. Only administrators may write the system's own keys.
-[[nodiscard]] inline UserRole role_for(const WriteOp& op) {
-  const auto* batch = std::get_if<BatchOp>(&op);
-  if (batch != nullptr && is_system_namespace(batch->ns)) return UserRole::kAdmin;
-  return visit_operation(op, [](const auto&, const auto& row) { return row.role; });
-}
+[[nodiscard]] UserRole role_for(const WriteOp& op);
 
 }  // namespace patronus

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/raft/configuration.h"
 #include "core/state/audit/audit.h"
+#include "core/state/operation_table.h"
 
 namespace patronus {
 namespace {

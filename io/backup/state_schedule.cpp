@@ -7,7 +7,7 @@
 namespace patronus::backup {
 namespace {
 
-constexpr int64_t kRetryMs = 60'000;  // after a copy failed
+constexpr int64_t kCopyRetryMs = 60'000;  // after a copy failed
 // A new node's checkpoint store is empty until its first checkpoint.
 constexpr int64_t kFirstStateMs = 2'000;
 
@@ -28,7 +28,7 @@ std::optional<StateCopy> StateSchedule::take(int64_t now_ms, uint64_t wanted) {
   copy_.from = wanted;
   copy_.known = is_hourly ? "" : wanted != 0 ? known_kept_ : known_;
   begun_ms_ = now_ms;
-  next_ms_ = now_ms + kRetryMs;
+  next_ms_ = now_ms + kCopyRetryMs;
   return copy_;
 }
 
@@ -36,7 +36,7 @@ void StateSchedule::ended(int64_t now_ms, const std::optional<StateOutcome>& out
   if (!outcome) {
     known_.clear();
     known_kept_.clear();
-    next_ms_ = now_ms + kRetryMs;
+    next_ms_ = now_ms + kCopyRetryMs;
     return;
   }
   if (outcome->kind == StateOutcome::Kind::kNoState) {

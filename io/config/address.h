@@ -5,6 +5,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "core/base/types.h"
 
 namespace patronus {
 
@@ -17,6 +20,17 @@ struct Address {
   bool is_loopback() const;
 
   friend bool operator==(const Address&, const Address&) = default;
+};
+
+struct PeerAddress {
+  NodeId id;  // empty if not known in advance
+  std::string address;
+};
+
+// The result of a DNS look-up.
+struct NameAnswer {
+  std::vector<std::string> addresses;  // "ip:port"
+  std::string failure;                 // why the look-up failed; empty if it succeeded
 };
 
 [[nodiscard]] std::optional<Address> parse_address(std::string_view text);

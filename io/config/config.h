@@ -15,7 +15,6 @@
 #include "io/auth/remote.h"
 #include "io/config/address.h"
 #include "io/config/limits.h"
-#include "io/peer/links.h"
 
 namespace patronus {
 

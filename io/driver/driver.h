@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/boot.h"
 #include "core/node/node.h"
 #include "core/wal/format.h"
 #include "core/wal/segment_index.h"

@@ -26,12 +26,6 @@ using ConnId = uint64_t;
 
 enum class ListenPort : uint8_t { kPeer, kHttp, kRedis };
 
-// The result of a DNS look-up.
-struct NameAnswer {
-  std::vector<std::string> addresses;  // "ip:port"
-  std::string failure;                 // why the look-up failed; empty if it succeeded
-};
-
 // The other end of an accepted stream.
 struct Remote {
   std::string ip;       // without a port; empty if there is no network

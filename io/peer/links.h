@@ -20,11 +20,6 @@
 
 namespace patronus {
 
-struct PeerAddress {
-  NodeId id;  // empty if not known in advance
-  std::string address;
-};
-
 class PeerLinks {
  public:
   // Receives what happens on the links.

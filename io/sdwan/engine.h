@@ -15,7 +15,7 @@
 #include "core/state/tables/tables.h"
 #include "io/auth/crypto.h"
 #include "io/auth/hmac.h"
-#include "io/driver/ports.h"
+#include "io/config/address.h"
 #include "io/sdwan/figures.h"
 #include "io/sdwan/limits.h"
 #include "io/sdwan/names.h"

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "core/base/time.h"
-#include "io/driver/ports.h"
+#include "io/config/address.h"
 #include "io/sdwan/limits.h"
 #include "io/sdwan/udp_address.h"
 

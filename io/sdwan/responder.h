@@ -14,7 +14,7 @@
 
 #include "core/base/time.h"
 #include "io/auth/hmac.h"
-#include "io/driver/ports.h"
+#include "io/config/address.h"
 #include "io/sdwan/names.h"
 #include "io/sdwan/probe.h"
 #include "io/sdwan/udp_address.h"

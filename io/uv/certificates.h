@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "io/api/joins.h"
+#include "io/api/join_settings.h"
 #include "io/config/config.h"
 #include "io/tls/revocation_watch.h"
 #include "io/tls/watch.h"

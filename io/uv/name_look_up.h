@@ -7,7 +7,7 @@
 #include <functional>
 #include <memory>
 
-#include "io/driver/ports.h"
+#include "io/config/address.h"
 #include "io/uv/loop.h"
 
 namespace patronus::uv {

@@ -127,8 +127,8 @@ void CopyRestoreRunTrials::the_log_forgets() {
     const bool is_the_users =
         std::holds_alternative<BeginRestoreOp>(write.op) || std::holds_alternative<FinishRestoreOp>(write.op);
     expect_that(write.for_user == is_the_users, "a restore writes with wrong rights");
-    static constexpr Outcome kForNow[] = {patronus::Outcome::kBusy, patronus::Outcome::kNoLeader,
-                                          patronus::Outcome::kFull};
+    static constexpr patronus::Outcome kForNow[] = {patronus::Outcome::kBusy, patronus::Outcome::kNoLeader,
+                                                    patronus::Outcome::kFull};
     WriteResult answer =
         tape_.chance(250) ? restore_refused_as(kForNow[tape_.choose(3)]) : log.take(write.op);
     if (tape_.chance(150)) answer = restore_refused_as(patronus::Outcome::kMaybeApplied);

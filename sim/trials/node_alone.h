@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/node/boot.h"
 #include "core/node/node.h"
 #include "io/api/node_status.h"
 

@@ -1,6 +1,7 @@
 #include "core/state/audit/audit.h"
 
 #include "core/state/accounts/api_token.h"
+#include "core/state/operation_table.h"
 
 namespace patronus {
 namespace {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/node/boot.h"
 #include "core/node/node.h"
 
 namespace patronus::test {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/boot.h"
 #include "core/node/node.h"
 #include "io/api/node_status.h"
 

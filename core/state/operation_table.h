@@ -1,0 +1,129 @@
+// A row for each operation of the log: its role, its audit record, its need of quota and its version. The
+// table is slow to compile, so only source files include it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <variant>
+
+#include "core/base/limits.h"
+#include "core/base/protocol.h"
+#include "core/state/operations.h"
+#include "core/state/result.h"
+
+namespace patronus {
+
+// What the audit log says about an operation. nullopt: nothing.
+struct AuditedAction {
+  std::string action;  // such as site.create
+  std::string object;
+  std::string detail;
+  std::string user;  // who did it, if Command::authority is empty
+};
+using Audited = std::optional<AuditedAction>;
+inline Audited audited(std::string action, std::string object, std::string detail = {},
+                       std::string user = {}) {
+  return AuditedAction{std::move(action), std::move(object), std::move(detail), std::move(user)};
+}
+Audited audit_creation(const CreateUserOp& op, const WriteResult& result);
+Audited audit_update(const UpdateUserOp& op, const WriteResult& result);
+Audited audit_end(const EndSessionsOp& op, const WriteResult& result);
+Audited audit_refresh(const RefreshSessionOp& op, const WriteResult& result);
+Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
+Audited audit_batch(const BatchOp& op, const WriteResult& result);
+
+template <typename Op>
+struct Operation {
+  UserRole role{};                                            // that a user needs; the system needs none
+  Audited (*audit)(const Op&, const WriteResult&) = nullptr;  // nullptr: never audited
+  size_t room = 0;                              // it is refused if fewer bytes are left of the state's quota
+  protocol::Version since = protocol::kOldest;  // the version that introduced it
+};
+
+inline constexpr std::tuple kOperations = [] {
+  using enum UserRole;
+  return std::tuple{
+      // Too frequent to audit.
+      Operation<PutOp>{kOperator},
+      Operation<DeleteOp>{kOperator},
+      Operation<BatchOp>{kOperator, audit_batch},
+
+      Operation<CreateUserOp>{kAdmin, audit_creation},
+      Operation<UpdateUserOp>{kAdmin, audit_update},
+      Operation<DeleteUserOp>{kAdmin, [](const auto& op, auto&) { return audited("user.delete", op.id); }},
+      Operation<SetPasswordOp>{
+          kViewer,
+          [](const auto& op, auto&) { return audited("user.password", op.user_id, "", op.user_id); }},
+      Operation<OpenSessionOp>{kViewer,
+                               [](const auto& op, auto&) {
+                                 return audited("session.open", op.id, "from " + op.address, op.user_id);
+                               }},
+      Operation<RefreshSessionOp>{kViewer, audit_refresh},
+      Operation<EndSessionsOp>{kViewer, audit_end},
+      Operation<TouchSessionsOp>{kAdmin},
+      Operation<ExpireSessionsOp>{kAdmin},
+      Operation<AddSigningKeyOp>{kAdmin, [](const auto& op, auto&) { return audited("key.rotate", op.id); }},
+      Operation<CorrectTimeOp>{kAdmin, audit_correction},
+
+      Operation<AdmitNodeOp>{kAdmin,
+                             [](const auto& op, auto&) {
+                               return audited("node.admit", op.id,
+                                              op.peer_address +
+                                                  (op.admitted_by.empty() ? "" : ", by " + op.admitted_by));
+                             }},
+      Operation<RemoveNodeOp>{
+          kAdmin,
+          [](const auto& op, auto&) { return audited("node.remove", op.id, op.force ? "by force" : ""); }},
+      Operation<ReinitNodeOp>{kAdmin, [](const auto& op, auto&) { return audited("node.reinit", op.id); }},
+
+      Operation<BeginRestoreOp>{kAdmin},
+      Operation<StageRowsOp>{kAdmin},
+      Operation<FinishRestoreOp>{kAdmin,
+                                 [](const auto& op, auto&) {
+                                   return audited("state.restore", op.id, std::to_string(op.rows) + " rows");
+                                 }},
+      Operation<DropStagedOp>{kAdmin},
+
+      Operation<PutSiteOp>{kOperator,
+                           [](const auto& op, auto& result) {
+                             return audited(result.created ? "site.create" : "site.update", op.id,
+                                            op.fields.name);
+                           },
+                           limits::kTableRowBytesMax},
+      Operation<DeleteSiteOp>{kOperator, [](const auto& op, auto&) { return audited("site.delete", op.id); }},
+      Operation<PutPolicyOp>{kOperator,
+                             [](const auto& op, auto& result) {
+                               return audited(result.created ? "policy.create" : "policy.update", op.id,
+                                              op.fields.name);
+                             },
+                             limits::kTableRowBytesMax},
+      Operation<DeletePolicyOp>{kOperator,
+                                [](const auto& op, auto&) { return audited("policy.delete", op.id); }},
+      Operation<VerdictsOp>{kAdmin},
+
+      // Too frequent to audit.
+      Operation<GrantLeaseOp>{kOperator},
+      Operation<RenewLeaseOp>{kOperator},
+      Operation<EndLeaseOp>{kOperator},
+      Operation<AcquireLockOp>{kOperator},
+      Operation<ReleaseLockOp>{kOperator},
+
+      Operation<EditOp>{kOperator},
+
+      Operation<UpgradeTestOp>{kAdmin, nullptr, 0, protocol::kNext},
+  };
+}();
+
+// Calls `visit` with the operation and its row.
+template <typename Op, typename Visit>
+decltype(auto) visit_operation(const Op& op, const Visit& visit) {
+  return visit(op, std::get<Operation<Op>>(kOperations));
+}
+template <typename... Ops, typename Visit>
+decltype(auto) visit_operation(const std::variant<Ops...>& op, const Visit& visit) {
+  return std::visit([&](const auto& one) { return visit_operation(one, visit); }, op);
+}
+
+}  // namespace patronus
