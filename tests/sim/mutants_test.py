@@ -2,13 +2,17 @@
 """Takes one protection after the other out and asks the simulator to notice: mutants_test.py SIM [EVERY], of which only each
 EVERYth is tried, as a sample.
 
-Mutants that only make a cluster slow or stuck in shapes the world always heals are shown by unit tests instead
-(tests/core/raft/raft_scenarios_test.cpp, raft_failover_test, raft_membership_test, accounts_test, leader_clock_test, log_test, progress_test, staging_test, wal_test); the list says which.
+Mutants that only make a cluster slow or stuck in shapes the world always heals are shown by unit tests instead. A mutant that is in
+neither place fails this test.
 """
 
+import re
 import statistics
 import subprocess
 import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
 
 # Within how many seeds the simulator must see each; most fall within the first fifty. Any change of a protocol deals other
 # worlds to the seeds, so a bound near a mutant's usual number would fail by chance.
@@ -141,7 +145,17 @@ def first_seed(sim: str, mutant: str) -> tuple[int, str] | None:
     return int(seed), what.strip()
 
 
+def untested() -> list[str]:
+    """Mutants that are neither in the list nor in a unit test."""
+    in_tests = {name for path in (ROOT / "tests").rglob("*_test.cpp") for name in re.findall(r"Mutant::(k\w+)", path.read_text())}
+    in_list = {"k" + mutant.title().replace("-", "") for mutant, _ in CAUGHT}
+    declared = re.findall(r"^  (k\w+),", (ROOT / "core/base/mutant.h").read_text(), re.MULTILINE)
+    return [name for name in declared if name not in in_tests | in_list | {"kNone"}]
+
+
 def main() -> int:
+    if untested():
+        sys.exit(f"no test has the mutants {', '.join(untested())}")
     sim = sys.argv[1]
     tried = CAUGHT[::int(sys.argv[2]) if len(sys.argv) > 2 else 1]
     missed = 0

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/core/node/node_a.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::flush_test {
 namespace {
@@ -106,6 +107,15 @@ TEST_F(FlushTest, WritesThatWaitGoOnceToANewLeader) {
   a_.step(Flush{});
   EXPECT_TRUE(forwarded_to("b").empty());
   EXPECT_EQ(forwarded_to("c"), std::vector<size_t>{2});
+}
+
+TEST_F(FlushTest, TheMutantSendsANewLeaderNoWrites) {
+  const test::MutantGuard mutant(Mutant::kForgetPendingWrites);
+  follow("b", kB, 2);
+  write(2);
+  a_.hear("c", kC, 3, AppendRequest{Index{1}, Term{1}, Index{1}, {}});
+  a_.step(Flush{});
+  EXPECT_TRUE(forwarded_to("c").empty());
 }
 
 TEST_F(FlushTest, TheResponseToAHeartbeatDoesNotOvertakeWrites) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "tests/io/api/api_node.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::api::locks_test {
 namespace {
@@ -23,6 +24,22 @@ TEST(LockRequests, ARepeatedRequestGetsTheLockAlthoughTheFirstOneTookItsPlaceAwa
   api.disconnect(given_up);
   ASSERT_EQ(api.ask("DELETE " + lock + "?fencing_token=" + held.text("fencing_token")).status, 204);
   EXPECT_EQ(api.answer(repeated).status, 200);
+}
+
+// The status for a third client, after the holder has released the lock and the only waiting client has left.
+int status_after_the_waiter_has_left() {
+  test::ApiNode api;
+  const std::string lock = "/api/v1/locks/jobs/nightly";
+  const test::ApiAnswer held = api.ask("POST " + lock, R"({"ttl_seconds":60})");
+  api.disconnect(api.send("POST " + lock, R"({"ttl_seconds":60,"wait_seconds":5})"));
+  EXPECT_EQ(api.ask("DELETE " + lock + "?fencing_token=" + held.text("fencing_token")).status, 204);
+  return api.ask("POST " + lock, R"({"ttl_seconds":60})").status;
+}
+
+TEST(LockRequests, AClientThatHasDisconnectedDoesNotGetTheLock) {
+  EXPECT_EQ(status_after_the_waiter_has_left(), 200);
+  const test::MutantGuard mutant(Mutant::kLockForTheGone);
+  EXPECT_EQ(status_after_the_waiter_has_left(), 409);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "core/state/kv/key_rows.h"
 #include "io/http/connection.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::api::watch_test {
 namespace {
@@ -45,6 +46,8 @@ TEST(Watch, IsRefusedIfChangesWereCompacted) {
   log.forget(Index{5});
   EXPECT_EQ(std::get<Problem>(understand_watch(request({}, "4"), log, Index{9})).status, 410);
   EXPECT_TRUE(std::holds_alternative<WatchList>(understand_watch(request({}, "5"), log, Index{9})));
+  const test::MutantGuard mutant(Mutant::kIgnoreCompaction);
+  EXPECT_TRUE(std::holds_alternative<WatchList>(understand_watch(request({}, "4"), log, Index{9})));
 }
 
 // After `patronusctl node recover` or a restore of a lost cluster, revisions are used again.
