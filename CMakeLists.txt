@@ -15,26 +15,41 @@ set(PATRONUS_SANITIZE "" CACHE STRING "Sanitizers to build with, for example add
 option(PATRONUS_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 option(PATRONUS_BENCH "Build the benchmarks" OFF)
 option(PATRONUS_TESTS "Build the unit tests" OFF)
-option(PATRONUS_PCH "Precompile the standard library's headers; the Release build does without, which keeps includes precise" OFF)
-option(PATRONUS_UNITY "Compile ten files of a library at a time, which is three times faster when all must be compiled" OFF)
+option(PATRONUS_WERROR "Treat warnings as errors, for development" OFF)
+option(PATRONUS_PCH "Precompile headers; the Release build does without, which keeps includes precise" OFF)
+option(PATRONUS_UNITY "Compile several files of a library at a time, which is three times faster when all must be compiled" ON)
+set(PATRONUS_UNITY_FILES 10 CACHE STRING "How many files PATRONUS_UNITY compiles at a time")
+option(PATRONUS_FAST_LINKER "Link with mold or lld, if there is one" OFF)
+set(PATRONUS_ARCHIVES "" CACHE PATH "Static libraries that the system lacks; adds the programs of make dist")
 option(PATRONUS_MUTANTS "Let protections be taken out at run time, to test the simulator; never for production" OFF)
 
 find_program(CCACHE ccache)
 if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  # The sloppiness is what ccache's manual asks for with precompiled headers. In depend mode, a miss costs no run of the preprocessor.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
   if(PATRONUS_PCH)
-    # What ccache's manual asks for with precompiled headers.
-    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
-    add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fpch-preprocess>)
+    add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fpch-preprocess>
+      "$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>")
   endif()
 endif()
 
-# Warnings are errors in our own code; headers of libraries are included as SYSTEM.
+if(PATRONUS_FAST_LINKER)
+  include(CheckLinkerFlag)
+  foreach(LINKER mold lld)
+    check_linker_flag(CXX -fuse-ld=${LINKER} HAS_LINKER_${LINKER})
+    if(HAS_LINKER_${LINKER})
+      add_link_options(-fuse-ld=${LINKER})
+      break()
+    endif()
+  endforeach()
+endif()
+
+# Warnings are for our own code; headers of libraries are included as SYSTEM.
 add_library(patronus_options INTERFACE)
 target_compile_options(patronus_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor
-  -Woverloaded-virtual -Werror -fno-strict-aliasing)
+  -Woverloaded-virtual -fno-strict-aliasing $<$<BOOL:${PATRONUS_WERROR}>:-Werror>)
 target_include_directories(patronus_options INTERFACE ${CMAKE_SOURCE_DIR})
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports false positives inside the standard library's own string and variant code when it inlines.
@@ -48,11 +63,6 @@ endif()
 if(PATRONUS_SANITIZE)
   add_compile_options(-fsanitize=${PATRONUS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all -g1)
   add_link_options(-fsanitize=${PATRONUS_SANITIZE})
-  # With the sanitizers programs are large: binutils' other linker takes two thirds of the time.
-  find_program(GOLD ld.gold)
-  if(GOLD)
-    add_link_options(-fuse-ld=gold)
-  endif()
 endif()
 if(PATRONUS_MUTANTS)
   add_compile_definitions(PATRONUS_MUTANTS)
@@ -61,32 +71,53 @@ if(PATRONUS_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 
-# patronus_precompile(targets...): they share one precompiled header.
-function(patronus_precompile)
+# patronus_header_set(name headers... [LIBRARIES libraries...]): headers that are compiled once, for patronus_precompile().
+function(patronus_header_set NAME)
   if(NOT PATRONUS_PCH)
     return()
   endif()
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" LIBRARIES)
+  list(TRANSFORM ARG_UNPARSED_ARGUMENTS PREPEND ${CMAKE_SOURCE_DIR}/ REGEX "^[^<]")
+  file(CONFIGURE OUTPUT ${NAME}.cpp CONTENT "")
+  add_library(${NAME} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${NAME}.cpp)
+  target_link_libraries(${NAME} PRIVATE patronus_options ${ARG_LIBRARIES})
+  target_precompile_headers(${NAME} PRIVATE ${ARG_UNPARSED_ARGUMENTS})
+  set_target_properties(${NAME} PROPERTIES UNITY_BUILD OFF)
+endfunction()
+
+# patronus_precompile(header-set targets...). g++ instantiates a precompiled header's templates again for each file, so that
+# only the standard library's headers save time there.
+function(patronus_precompile SET)
+  if(NOT PATRONUS_PCH)
+    return()
+  endif()
+  if(NOT CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND SET MATCHES "^(node|driver|ctl|simulation)_")
+    set(SET standard_headers)
+  endif()
   foreach(TARGET ${ARGN})
-    target_precompile_headers(${TARGET} REUSE_FROM patronus_base)
+    target_precompile_headers(${TARGET} REUSE_FROM ${SET})
   endforeach()
 endfunction()
 
-find_package(Threads REQUIRED)
-find_package(PkgConfig REQUIRED)
+set(STANDARD_HEADERS <algorithm> <array> <charconv> <chrono> <cstdint> <deque> <filesystem> <functional> <map> <memory> <optional> <set>
+  <span> <string> <string_view> <utility> <variant> <vector>)
+patronus_header_set(standard_headers ${STANDARD_HEADERS})
+
+# An installed program finds libraries of another prefix where the build has found them.
+set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
+include(io/libraries.cmake)
 
 # Names in unnamed namespaces are therefore unique within a library.
-if(PATRONUS_UNITY)
-  set(CMAKE_UNITY_BUILD ON)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 10)
-endif()
+set(CMAKE_UNITY_BUILD ${PATRONUS_UNITY})
+set(CMAKE_UNITY_BUILD_BATCH_SIZE ${PATRONUS_UNITY_FILES})
 add_subdirectory(core)
 add_subdirectory(io)
-add_subdirectory(sim)
-set(CMAKE_UNITY_BUILD OFF)
+add_subdirectory(sim EXCLUDE_FROM_ALL)
 if(PATRONUS_TESTS)
-  enable_testing()
   add_subdirectory(tests)
 endif()
+set(CMAKE_UNITY_BUILD OFF)
+add_subdirectory(deploy)
 if(PATRONUS_FUZZ)
   add_subdirectory(fuzz)
 endif()

@@ -1,28 +1,37 @@
-# Each target works as the first command on a fresh Debian 12: it installs what is missing (deploy/deps.sh) and builds what is
+# Each target works as the first command on a fresh Debian: it installs what is missing (deploy/deps.sh) and builds what is
 # not built. `make help` prints the text after "##" of each target.
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
-JOBS ?= $(shell nproc)
+# The builds are parallel themselves, and the order of the steps matters.
+.NOTPARALLEL:
+export JOBS ?= $(shell nproc)
 SEEDS ?= 1..5000
 
-# Compiles ten files at a time, which is three times faster in all. If you change one file again and again, use UNITY=OFF.
-UNITY ?= ON
-# $(CONFIGURE) NAME: a variant of CMakePresets.json, in build-NAME; release is in build.
-CONFIGURE := cmake -DPATRONUS_UNITY=$(UNITY) --preset
+# Compiles several files at a time, which is three times faster in all. If you change one file again and again, use UNITY=OFF.
+export UNITY ?= ON
+# $(BUILD) NAME TARGETS: a variant of CMakePresets.json, in build-NAME.
+BUILD := deploy/build.sh
+RELEASE := build-release
 UNIT := build-asan
 MUTANTS := build-mutants
-TSAN := build-tsan
 FASTEST := build-optimised
+NODES := patronusd patronusctl
+
+# $(call link,NAME,PROGRAMS): build/ has links to the programs that were built last, unless it is a CMake build of the user's.
+link = [ -e build/CMakeCache.txt ] || { mkdir -p build && ln -sf $(addprefix ../build-$(1)/,$(2)) build; }
+# $(call provide,NAME,PROGRAMS,WHAT): brings build/PROGRAMS up to date, and says what they are.
+provide = if [ -e build/CMakeCache.txt ]; then \
+	  cmake --build build -j $(JOBS) --target $(2) && echo "build/ is a CMake build of your own, with its own optimisation."; \
+	else $(BUILD) $(1) $(2) && { $(call link,$(1),$(2)); } && echo "$(3)"; fi
 
 # With OPTIMISED=1, the package, the end-to-end tests and the benchmarks take the node of `make build-optimised`.
-PROGRAMS := build
 ifeq ($(OPTIMISED),1)
-PROGRAMS := $(FASTEST)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
-package bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
+OTHER_NODE := $(FASTEST)/patronusd
+package test test-full bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-asan build-mutants build-tsan build-tsan-node image test test-full bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint clean help
+.PHONY: attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint lint-latest clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -32,53 +41,48 @@ deps:
 	@deploy/deps.sh build
 
 build: deps ## build everything for production
-	@$(CONFIGURE) release > build.log 2>&1 || { cat build.log; rm -f build.log; exit 1; }
-	@rm -f build.log
-	@cmake --build build -j $(JOBS)
+	@$(call provide,release,$(NODES) patronus-sim,build/ has the programs with full optimisation.)
 
-# What end-to-end tests run. The simulator that they leave out is built once more, with the mutants, and the swarm takes that.
 build-nodes: deps
-	@$(CONFIGURE) release > build.log 2>&1 || { cat build.log; rm -f build.log; exit 1; }
-	@rm -f build.log
-	@cmake --build build -j $(JOBS) --target patronusd patronusctl
+	@$(BUILD) release $(NODES) manuals
+	@$(call link,release,$(NODES))
+
+build-quick: deps
+	@$(BUILD) quick $(NODES) manuals
+	@$(call link,quick,$(NODES))
 
 # The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
 # fetches that code again. patronusctl is the usual one.
 NODE_TRAINING := build-node-training
 build-optimised: build-nodes ## build a patronusd that is a fifth faster, in 12 minutes more; OPTIMISED=1 uses it
 	@deploy/deps.sh asan swarm bench
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronus-load
-	@$(CONFIGURE) node-training > /dev/null
-	@cmake --build $(NODE_TRAINING) -j $(JOBS) --target patronusd
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
+	@$(BUILD) node-training patronusd
 	@[ $(NODE_TRAINING)/node.profdata -nt $(NODE_TRAINING)/patronusd ] || \
 	  { rm -rf $(FASTEST) && bench/train.py $(NODE_TRAINING)/patronusd $(NODE_TRAINING)/node.profdata; }
-	@$(CONFIGURE) optimised > /dev/null
-	@cmake --build $(FASTEST) -j $(JOBS) --target patronusd
-	@ln -sf ../build/patronusctl $(FASTEST)/patronusctl
+	@$(BUILD) optimised patronusd
+	@ln -sf ../$(RELEASE)/patronusctl $(FASTEST)/patronusctl
 
 # Unit tests run with the sanitizers, and with protections that can be taken out. Not optimised: to compile takes far longer
 # than to run.
 build-asan: deps
-	@deploy/deps.sh test asan
-	@$(CONFIGURE) asan > /dev/null
-	@cmake --build $(UNIT) -j $(JOBS) --target raft_tests unit_tests patronus-sim
+	@deploy/deps.sh unit
+	@$(BUILD) asan unit_tests
 
-# The simulator, and those of the tests that let a world's time pass for long: with the sanitizers that takes minutes.
+# The simulator and its own unit tests. test-full runs both with the sanitizers too.
 build-mutants: deps
-	@deploy/deps.sh test asan
-	@$(CONFIGURE) mutants > /dev/null
-	@cmake --build $(MUTANTS) -j $(JOBS) --target patronus-sim transfer_world_test election_trial_test
+	@deploy/deps.sh unit
+	@$(BUILD) mutants patronus-sim sim_tests
 
-# What has threads, under the thread sanitizer: the log writer, the checkpoint and the database writer, the snapshot worker, the
-# password workers; and for test-full the whole node.
+# The whole node, and the unit tests of what has threads, under the thread sanitizer.
 build-tsan: deps
-	@deploy/deps.sh test
-	@$(CONFIGURE) tsan > /dev/null
-	@cmake --build $(TSAN) -j $(JOBS) --target log_writer_test checkpoint_writer_test database_writer_test transfer_files_test password_workers_test
+	@deploy/deps.sh unit
+	@$(BUILD) tsan patronusd io_storage_tests io_auth_tests
 
-build-tsan-node: build-tsan
-	@cmake --build $(TSAN) -j $(JOBS) --target patronusd
+unit: deps ## build and run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects some
+	@[ -n "$(FOLDER)" ] || { echo "Say which folder, for example: make unit FOLDER=core/raft" >&2; exit 2; }
+	@deploy/deps.sh unit
+	@tests/unit.sh '$(FOLDER)' '$(FILTER)'
 
 # The container image, built with docker or podman, whichever is there. IMAGE_OPTIONS are for its build command.
 IMAGE ?= localhost/patronus/dashboard
@@ -88,23 +92,28 @@ image: ## build the container image
 	  { echo "Neither a Docker daemon nor podman is here to build the image; install one of them" >&2; exit 1; }; \
 	BUILDAH_FORMAT=docker $$engine build $(IMAGE_OPTIONS) -f deploy/container/Containerfile --target patronus -t $(IMAGE) -t $(IMAGE):$(VERSION) .
 
-# The reasons once more at the end, where they are found.
-FAILURES := { ../../tests/failures.py Testing/Temporary/LastTest.log; exit 1; }
+# The programs of end-to-end tests are in $(1); $(2) is for tests/suite/run.sh.
+run_suite = deploy/package/build.sh $(1) $(1) $(OTHER_NODE) > /dev/null && tests/suite/run.sh $(1) $(2)
 
-# End-to-end tests mostly wait, so that two more than there are processors run at a time.
-test: build-nodes build-asan build-mutants build-tsan package ## build and run all tests: 40 to 60 minutes at first
-	@cmake -G Ninja -S tests/suite -B build/suite -DPROGRAMS=$(PROGRAMS) > /dev/null
-	@cd build/suite && ctest -j $$(($(JOBS) + 2)) -LE full --output-on-failure --timeout 600 || $(FAILURES)
+test: lint-latest build-quick build-asan build-mutants ## check new code, build, and run the tests that every change must pass
+	@deploy/deps.sh test package
+	@$(call run_suite,build-quick)
 
-test-full: build-nodes build-asan build-mutants build-swarm build-tsan-node package ## also the tests that take hours, or need containers and systemd
-	@deploy/deps.sh package-test containers
-	@cmake -G Ninja -S tests/suite -B build/suite -DPROGRAMS=$(PROGRAMS) > /dev/null
-	@cd build/suite && ctest -j $(JOBS) --output-on-failure --timeout 3600 || $(FAILURES)
+test-full: lint build-nodes dist package build-asan build-mutants build-tsan ## all tests, with the programs for production; needs root
+	@deploy/deps.sh test package-test containers
+	@$(BUILD) asan patronus-sim sim_tests
+	@$(call run_suite,$(RELEASE),full)
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
 package: build-nodes ## build the Debian package
 	@deploy/deps.sh package
-	@deploy/package/build.sh $(PROGRAMS)
+	@deploy/package/build.sh $(RELEASE) build $(OTHER_NODE)
+
+dist: deps ## build a tarball whose programs need only the C and C++ runtime and OpenSSL
+	@deploy/deps.sh dist
+	@deploy/package/static_libraries.sh $(RELEASE)/archives
+	@$(BUILD) release -DPATRONUS_ARCHIVES=$(CURDIR)/$(RELEASE)/archives manuals patronusd-static patronusctl-static
+	@deploy/package/dist.sh $(RELEASE)
 
 # Goes on where it was broken off; what fails is kept in build/failures.
 run_seeds = mkdir -p build/failures && \
@@ -121,8 +130,7 @@ sim-profile: build-mutants ## where the simulator spends its time
 COVERED := build-coverage
 build-coverage: deps
 	@deploy/deps.sh asan swarm
-	@$(CONFIGURE) coverage > /dev/null
-	@cmake --build $(COVERED) -j $(JOBS) --target patronus-sim
+	@$(BUILD) coverage patronus-sim
 
 sim-coverage: build-coverage ## which lines of core/ and io/ the simulator reaches
 	@bench/sim_coverage.py $(COVERED) $(COVERAGE)
@@ -133,15 +141,13 @@ TRAINING := build-training
 SWARM := build-swarm
 $(TRAINING)/swarm.profdata: | deps
 	@deploy/deps.sh asan swarm
-	@$(CONFIGURE) training > /dev/null
-	@cmake --build $(TRAINING) -j $(JOBS) --target patronus-sim
+	@$(BUILD) training patronus-sim
 	@sim/optimise.sh profile $(TRAINING)/patronus-sim $@
 	@rm -rf $(SWARM)
 
 build-swarm: deps $(TRAINING)/swarm.profdata
 	@deploy/deps.sh asan swarm
-	@$(CONFIGURE) swarm > /dev/null
-	@cmake --build $(SWARM) -j $(JOBS) --target patronus-sim
+	@$(BUILD) swarm patronus-sim
 	@sim/optimise.sh layout $(SWARM)/patronus-sim $(SWARM)/bolt/patronus-sim
 
 swarm: build-swarm ## like sim, for tens of thousands of seeds: builds longer, runs faster
@@ -153,77 +159,72 @@ mutants: build-mutants ## take out each protection in turn; the simulator must n
 
 bench: ## measure beside etcd and Redis, in the same run; BENCH=--help
 	@deploy/deps.sh build bench
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronusd patronus-load patronus-disk patronus-floor core-bench
-	@build/core-bench --benchmark_min_time=0.2
-	@bench/cluster.py $(if $(filter 1,$(OPTIMISED)),--usual build/patronusd) $(BENCH)
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk patronus-floor core-bench
+	@$(RELEASE)/core-bench --benchmark_min_time=0.2
+	@bench/cluster.py $(if $(filter 1,$(OPTIMISED)),--usual $(RELEASE)/patronusd) $(BENCH)
 
 # Patronus, etcd, Redis, ZooKeeper and NATS in one run; options in PEERS, such as PEERS='--systems patronus,nats'.
 bench-peers: ## writes and reads beside etcd, Redis, ZooKeeper and NATS; PEERS=--help
 	@deploy/deps.sh build bench peers
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronusd patronus-load patronus-disk
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk
 	@bench/peers.py $(PEERS)
 
 # Writes of 64 clients with a million keys, with up to seven nodes, with a slow network, and during checkpoints; options in
 # SCALING, such as SCALING='--cases base,seven'.
 bench-scaling: ## writes with many keys, more nodes, a slow network; SCALING=--help
 	@deploy/deps.sh build bench scaling
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronusd patronus-load patronus-disk patronus-delay
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk patronus-delay
 	@bench/scaling.py $(SCALING)
 
 # One write step by step, then where the CPU time of a write and a read goes; options of the latter in PROFILE, such as
 # PROFILE='--clients 1'.
 bench-profile: ## timeline of a write, CPU time by purpose; PROFILE=--help
 	@deploy/deps.sh build bench profile
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronusd patronusctl patronus-load patronus-disk
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-load patronus-disk
 	@bench/timeline.py
 	@bench/request_profile.py $(PROFILE)
 
 # How long nobody can write when the leader is killed, leaves or vanishes; exit code 3 if an aim is missed. Options
 # (bench/failover.py --help) come in FAILOVER, such as FAILOVER='--kills 50 -o json'.
-bench-failover: build ## how long writes stop when the leader fails; FAILOVER=--help
+bench-failover: build-nodes ## how long writes stop when the leader fails; FAILOVER=--help
 	@deploy/deps.sh failover
 	@bench/failover.py $(FAILOVER)
 
 # Checks of tokens per second beside nginx; options in TOKENS.
-bench-tokens: build ## token checks per second beside nginx; TOKENS=--help
+bench-tokens: build-nodes ## token checks per second beside nginx; TOKENS=--help
 	@deploy/deps.sh tokens
 	@bench/tokens.py $(TOKENS)
 
 # What probing 1,000 endpoints a second costs a node; options in PROBES.
-bench-probes: build ## what probing 1,000 endpoints costs; PROBES=--help
+bench-probes: build-nodes ## what probing 1,000 endpoints costs; PROBES=--help
 	@bench/probes.py $(PROBES)
 
 # Sites made, read and listed in pages, 10,000 of them; options in SITES.
-bench-sites: build ## make, read and list 10,000 sites; SITES=--help
+bench-sites: build-nodes ## make, read and list 10,000 sites; SITES=--help
 	@deploy/deps.sh tokens
 	@bench/sites.py $(SITES)
 
 # Thousands of watches and WebSockets while nodes are killed; options in STREAMS.
-bench-streams: build ## watches and WebSockets while nodes are killed; STREAMS=--help
+bench-streams: build-nodes ## watches and WebSockets while nodes are killed; STREAMS=--help
 	@bench/streams.py $(STREAMS)
 
 # How a node that was away comes back by the whole state, and what clients notice; options in RETURN.
 bench-return: ## how a node that was away catches up; RETURN=--help
 	@deploy/deps.sh build bench
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronusd patronus-load
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load
 	@bench/return.py $(RETURN)
 
 # Figure 16 of the Raft paper, in the simulator: the time without a leader after a crash. Options in FIGURE16, such as
 # FIGURE16='--trials 100'; the drawing is build/figure16.svg.
 bench-figure16: ## figure 16 of the Raft paper, in the simulator; FIGURE16=--help
 	@deploy/deps.sh build bench
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronus-figure16
-	@build/patronus-figure16 --jobs $(JOBS) --svg build/figure16.svg $(FIGURE16)
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-figure16
+	@mkdir -p build
+	@$(RELEASE)/patronus-figure16 --jobs $(JOBS) --svg build/figure16.svg $(FIGURE16)
 
 # What testssl.sh finds at a node and at HAProxy, of the cluster that runs or of one started for it; exit code 1 if
 # anything is above LOW. Takes a few minutes.
-testssl: build ## run testssl.sh against a node and HAProxy
+testssl: build-nodes ## run testssl.sh against a node and HAProxy
 	@deploy/deps.sh run testssl
 	@tests/deploy/testssl.sh
 
@@ -236,17 +237,15 @@ attack: build-nodes ## hostile clients against three nodes for SECONDS=60
 # all at once, and a restore of all keys into the running state; exit code 3 if a target is missed.
 bench-image: ## memory, checkpoints, start, expiry and restore with a million keys or sessions
 	@deploy/deps.sh build bench
-	@$(CONFIGURE) release -DPATRONUS_BENCH=ON > /dev/null
-	@cmake --build build -j $(JOBS) --target patronus-image patronus-restore
-	@build/patronus-image
-	@build/patronus-restore
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-image patronus-restore
+	@$(RELEASE)/patronus-image
+	@$(RELEASE)/patronus-restore
 
 # Each target for FUZZ_SECONDS, with the sanitizers; a finding ends it.
 FUZZ_SECONDS ?= 60
 fuzz: ## run each fuzz target for FUZZ_SECONDS=60
 	@deploy/deps.sh build fuzz
-	@$(CONFIGURE) fuzz > /dev/null
-	@cmake --build build-fuzz -j $(JOBS) --target codec_fuzz wal_fuzz peer_fuzz http_fuzz json_fuzz jwt_fuzz cookies_fuzz snapshot_fuzz probe_fuzz frames_fuzz redis_fuzz
+	@$(BUILD) fuzz codec_fuzz wal_fuzz peer_fuzz http_fuzz json_fuzz jwt_fuzz cookies_fuzz snapshot_fuzz probe_fuzz frames_fuzz redis_fuzz
 	@set -e; for target in codec wal peer http json jwt cookies snapshot probe frames redis; do mkdir -p build-fuzz/corpus/$$target; \
 	  echo "== $$target, $(FUZZ_SECONDS) s"; \
 	  build-fuzz/$${target}_fuzz -max_total_time=$(FUZZ_SECONDS) -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
@@ -257,11 +256,11 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS=60
 # random seeds in the same time. Options (fuzz/tapes.py --help) come in TAPES, such as TAPES='--seconds 60'.
 fuzz-tapes: build-mutants ## let libFuzzer drive whole simulated clusters; TAPES=--help
 	@deploy/deps.sh build fuzz
-	@$(CONFIGURE) fuzz-tapes > /dev/null
-	@cmake --build build-fuzz-tapes -j $(JOBS) --target tape_fuzz
+	@$(BUILD) fuzz-tapes tape_fuzz
 	@fuzz/tapes.py build-fuzz-tapes/tape_fuzz $(MUTANTS)/patronus-sim $(TAPES)
 
-run: build-nodes ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, DEMO=1
+run: deps ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, DEMO=1
+	@$(call provide,quick,$(NODES),build/ has the programs with light optimisation. For production use make package or make dist.)
 	@deploy/deps.sh run
 	@deploy/local.sh run
 
@@ -281,16 +280,15 @@ format: ## format the C++ code
 	@deploy/deps.sh lint
 	@git ls-files '*.h' '*.cpp' | xargs clang-format-19 -i
 
-# clang-tidy is told how clang would compile, by a build directory of its own that is only configured: what g++ needs
-# besides, clang does not know.
-LINT := build-lint
-lint: ## run clang-format, clang-tidy and shellcheck
-	@deploy/deps.sh build lint
-	@cmake --preset lint > /dev/null
-	@git ls-files '*.h' '*.cpp' | xargs clang-format-19 --dry-run --Werror
-	@find $(LINT) -name 'unity_*.cxx' | xargs -P $(JOBS) -n 1 clang-tidy-19 -p $(LINT) --quiet
-	@shellcheck deploy/*.sh deploy/*/*.sh sim/*.sh tests/*/*.sh .ci/run
+# clang-tidy is told how clang would compile, by a build directory of its own that is only configured. It takes seconds for
+# each file, so `make test` gives it only the files that changed last.
+lint-latest: LINT_OPTIONS := --tidy-max 12
+lint lint-latest: deps
+	@deploy/deps.sh unit lint
+	@UNITY=OFF $(BUILD) lint
+	@tests/lint/lint.py $(LINT_OPTIONS)
+lint: ## check the format, lint findings and types of all new code
 
 clean: ## stop the local cluster and delete all builds
 	@deploy/local.sh stop > /dev/null 2>&1 || true
-	@rm -rf build build-asan build-mutants build-tsan build-fuzz build-fuzz-tapes $(COVERED) $(TRAINING) $(SWARM) $(NODE_TRAINING) $(FASTEST) $(LINT) .run
+	@rm -rf build build-*/ .run

@@ -1,4 +1,5 @@
 # Built only with -DPATRONUS_BENCH=ON; `make bench` does that and runs bench/cluster.py.
+find_package(PkgConfig REQUIRED)
 
 add_executable(patronus-load client.cpp http1.cpp load.cpp nats.cpp options.cpp protocol.cpp redis.cpp runner.cpp
                sources.cpp value.cpp zookeeper.cpp)
@@ -38,13 +39,11 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/core_bench.cpp)
   target_link_libraries(core-bench PRIVATE patronus_options benchmark::benchmark patronus_core)
 endif()
 
-find_package(CLI11 CONFIG REQUIRED)
-
 # Three nodes that only send and sync.
 pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing)
 add_executable(patronus-floor floor/log.cpp floor/main.cpp floor/node.cpp floor/requests.cpp)
-target_link_libraries(patronus-floor PRIVATE patronus_options patronus_storage CLI11::CLI11 PkgConfig::URING)
+target_link_libraries(patronus-floor PRIVATE patronus_options patronus_storage lib::cli11 PkgConfig::URING)
 
 # Figure 16 of the Raft paper, in the simulator.
 add_executable(patronus-figure16 figure16.cpp cdf_plot.cpp)
-target_link_libraries(patronus-figure16 PRIVATE patronus_options CLI11::CLI11 patronus_simulation Threads::Threads)
+target_link_libraries(patronus-figure16 PRIVATE patronus_options lib::cli11 patronus_simulation Threads::Threads)

@@ -37,7 +37,7 @@ INSERTING_CLIENTS = 64
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build-dir", type=Path, default=ROOT / "build", help="where the binaries are (build)")
+    parser.add_argument("--build-dir", type=Path, default=ROOT / "build-release", help="where the binaries are (build-release)")
     parser.add_argument("--patronusd", default=os.environ.get("PATRONUSD"), help="another binary than BUILD/patronusd (PATRONUSD)")
     parser.add_argument("--before", metavar="BINARY", help="an earlier patronusd, to compare with in the same run")
     parser.add_argument("--usual", metavar="BINARY", help="the usual build, to compare an optimised one with in the same run")

@@ -25,8 +25,8 @@ PASSWORD_SECONDS = 30  # to hash one takes long on purpose, and far longer while
 
 
 def find_binary(name: str, variable: str, remedy: str = "run `make`") -> str:
-    """The program that the environment variable names, or build/NAME."""
-    path = os.environ.get(variable) or str(ROOT / "build" / name)
+    """The program that the environment variable names, or build-release/NAME."""
+    path = os.environ.get(variable) or str(ROOT / "build-release" / name)
     found = shutil.which(path)
     if not found:
         raise BenchError(f"{path} is missing: {remedy}, or name another one in {variable}")

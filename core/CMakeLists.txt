@@ -14,8 +14,7 @@ foreach(TARGET patronus_base patronus_raft patronus_core)
   target_link_libraries(${TARGET} PRIVATE patronus_options)
   target_include_directories(${TARGET} PUBLIC ${CMAKE_SOURCE_DIR})
 endforeach()
-if(PATRONUS_PCH)
-  target_precompile_headers(patronus_base PRIVATE <algorithm> <array> <charconv> <chrono> <cstdint> <deque> <functional>
-    <map> <memory> <optional> <set> <span> <string> <string_view> <utility> <variant> <vector>)
-endif()
-patronus_precompile(patronus_raft patronus_core)
+
+patronus_header_set(node_headers ${STANDARD_HEADERS} core/node/node.h)
+patronus_precompile(standard_headers patronus_base patronus_raft)
+patronus_precompile(node_headers patronus_core)

@@ -13,7 +13,7 @@ foreach(FUZZ_SOURCE ${FUZZ_SOURCES})
 endforeach()
 
 target_link_libraries(json_fuzz PRIVATE patronus_json)
-target_link_libraries(http_fuzz PRIVATE patronus_http patronus_json llhttp)
+target_link_libraries(http_fuzz PRIVATE patronus_http patronus_json lib::llhttp)
 target_link_libraries(peer_fuzz PRIVATE patronus_simulation)
 target_link_libraries(probe_fuzz PRIVATE patronus_sdwan patronus_simulation)
 target_link_libraries(snapshot_fuzz PRIVATE patronus_snapshot)

@@ -1,20 +1,25 @@
 # The simulated world around the production driver. In a build with PATRONUS_MUTANTS, one protection can be switched
 # off at run time. Other builds contain no code for that.
-find_package(CLI11 CONFIG REQUIRED)
+
+# Cryptography that depends only on a seed. Unit tests use it too.
+add_library(patronus_sim_crypto STATIC sim_crypto.cpp)
+target_link_libraries(patronus_sim_crypto PRIVATE patronus_options PUBLIC patronus_auth)
+
 # Embeds the HTML page that shows a run.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page/page.html)
 file(READ page/page.html PAGE)
 configure_file(page_text.inc.in ${CMAKE_CURRENT_BINARY_DIR}/page_text.inc @ONLY)
 file(GLOB SIM_SOURCES CONFIGURE_DEPENDS *.cpp trials/*.cpp files/*.cpp)
-list(FILTER SIM_SOURCES EXCLUDE REGEX "main\\.cpp$")
+list(FILTER SIM_SOURCES EXCLUDE REGEX "/(main|sim_crypto)\\.cpp$")
 add_library(patronus_simulation STATIC ${SIM_SOURCES})
 target_include_directories(patronus_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_auth)
+target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_sim_crypto)
 add_executable(patronus-sim main.cpp)
-target_link_libraries(patronus-sim PRIVATE patronus_options CLI11::CLI11 patronus_simulation Threads::Threads)
+target_link_libraries(patronus-sim PRIVATE patronus_options lib::cli11 patronus_simulation Threads::Threads)
 # The simulator allocates much and often: with this allocator it is a quarter faster.
-find_library(JEMALLOC jemalloc)
-if(JEMALLOC AND NOT PATRONUS_SANITIZE)
-  target_link_libraries(patronus-sim PRIVATE ${JEMALLOC})
+if(NOT PATRONUS_SANITIZE)
+  target_link_libraries(patronus-sim PRIVATE lib::jemalloc)
 endif()
-patronus_precompile(patronus_simulation patronus-sim)
+patronus_header_set(simulation_headers ${STANDARD_HEADERS} sim/world.h sim/trials/trials.h LIBRARIES lib::picojson)
+patronus_precompile(standard_headers patronus_sim_crypto)
+patronus_precompile(simulation_headers patronus_simulation patronus-sim)

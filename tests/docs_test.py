@@ -58,7 +58,7 @@ def link_faults(page: Path, text: str) -> Iterator[str]:
 
 
 def is_packaged(page: Path) -> bool:
-    """As deploy/package/build.sh copies them."""
+    """As deploy/CMakeLists.txt installs them."""
     return page in (ROOT / "deploy/README.md", ROOT / "deploy/kubernetes/README.md") or page.parent == ROOT / "deploy/docs"
 
 

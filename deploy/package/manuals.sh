@@ -1,43 +1,54 @@
 #!/usr/bin/env bash
-# Makes the manual pages out of what --help says: manuals.sh PROGRAMS DIRECTORY writes patronusd.8 and patronusctl.1.
+# manuals.sh PROGRAMS DIRECTORY writes the manual pages patronusd.8 and patronusctl.1, out of what --help says, and the
+# completions patronusctl.bash, .zsh and .fish.
 set -euo pipefail
 
-programs=$(realpath "$1")
-directory=$(realpath "$2")
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+programs=$1
+directory=$2
+version=$("$programs/patronusd" --version | cut -d ' ' -f 2)
+day=$(date -u -d "@${SOURCE_DATE_EPOCH:-$(date +%s)}" +%F)
 
-# help2man takes an option's description for a part of its name where only one blank is between them. Verbs have a section
-# of their own.
-cat >"$work/as-help2man-reads" <<EOT
-#!/bin/sh
-"$programs/\$(basename "\$0")" "\$@" | sed -e 's/^\(  -.*(Env:[A-Z_]*)\) /\1  /' -e '/^Subcommands:/,\$d'
-EOT
-chmod +x "$work/as-help2man-reads"
-ln -s as-help2man-reads "$work/patronusd"
-ln -s as-help2man-reads "$work/patronusctl"
+# Neither a backslash nor a dot at the beginning of a line is for the formatter.
+escaped() { sed -e 's/\\/\\e/g; s/-/\\-/g' -e "s/^[.']/\\\\\&&/"; }
+
+# page NAME SECTION SUMMARY ARGUMENTS. An option's description begins in column 31, in its line or below it.
+page() {
+  printf '.TH %s %s %s "Patronus %s"\n.SH NAME\n%s \\- %s\n' "${1^^}" "$2" "$day" "$version" "$1" "$3"
+  printf '.SH SYNOPSIS\n.B %s\n%s\n.SH DESCRIPTION\n' "$1" "$4"
+  "$programs/$1" --help | awk '
+    tolower($0) == "subcommands:" { ended = 1 }
+    ended || /^Usage:/ || /^ *$/ { next }
+    tolower($0) == "options:" { print "@SH OPTIONS"; in_options = 1; next }
+    in_options && substr($0, 1, 12) ~ /^ +-/ {
+      name = substr($0, 30, 1) == " " ? substr($0, 1, 30) : $0
+      $0 = substr($0, length(name) + 1)
+      gsub(/^ +| +$/, "", name)
+      print "@TP\n@B " name
+    }
+    { sub(/^ +/, ""); if ($0 != "") print }' | escaped | sed 's/^@/./'
+}
 
 # The help of every verb, those of a group after it.
 describe_verbs() {
   local verb
   while read -r verb; do
     printf '.SS "patronusctl %s"\n.nf\n' "$* $verb" | sed 's/ctl  /ctl /'
-    # Neither a backslash nor a dot at the beginning of a line is for the formatter.
-    "$programs/patronusctl" "$@" "$verb" --help | sed -e 's/\\/\\e/g; s/-/\\-/g' -e "s/^[.']/\\\\\&&/"
+    "$programs/patronusctl" "$@" "$verb" --help | escaped
     printf '.fi\n'
     describe_verbs "$@" "$verb"
   done < <("$programs/patronusctl" __complete "$@" '' | cut -f 1)
 }
 
 {
-  echo '[VERBS]'
+  page patronusd 8 'node of a highly available dashboard' '[OPTIONS]'
+  printf '.SH FILES\n.TP\n%s\nsettings of the service\n.TP\n%s\ncertificates, keys and the cluster secret\n.TP\n%s\ndata\n' \
+    /etc/patronus/patronusd.conf /etc/patronus/tls /var/lib/patronus
+  printf '.SH "SEE ALSO"\n.BR patronusctl (1)\n'
+} >"$directory/patronusd.8"
+{
+  page patronusctl 1 'operates a Patronus cluster' '[OPTIONS] VERB'
+  echo '.SH VERBS'
   describe_verbs
-  printf '[SEE ALSO]\n.BR patronusd (8)\n'
-} >"$work/verbs"
-printf '[FILES]\n.TP\n%s\nsettings of the service\n.TP\n%s\ncertificates, keys and the cluster secret\n.TP\n%s\ndata\n[SEE ALSO]\n.BR patronusctl (1)\n' \
-  /etc/patronus/patronusd.conf /etc/patronus/tls /var/lib/patronus >"$work/files"
-
-help2man --no-info --section=8 --name='node of a highly available dashboard' --include="$work/files" \
-  --output="$directory/patronusd.8" "$work/patronusd"
-help2man --no-info --section=1 --name='operates a Patronus cluster' --include="$work/verbs" \
-  --output="$directory/patronusctl.1" "$work/patronusctl"
+  printf '.SH "SEE ALSO"\n.BR patronusd (8)\n'
+} >"$directory/patronusctl.1"
+for shell in bash zsh fish; do "$programs/patronusctl" completion "$shell" >"$directory/patronusctl.$shell"; done

@@ -7,7 +7,10 @@
 
 #include "io/http/syntax.h"
 
+// From version 9 on, llhttp is always strict.
+#if LLHTTP_VERSION_MAJOR < 9
 static_assert(LLHTTP_STRICT_MODE == 1, "llhttp and its users must be compiled in strict mode");
+#endif
 
 namespace patronus::http {
 namespace {

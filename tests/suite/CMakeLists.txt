@@ -1,21 +1,35 @@
-# The whole suite as one ctest run over the builds that `make test` makes: unit tests with sanitizers, the
-# simulator, its mutants, and end to end with the Release binary.
+# The whole suite over the builds of `make test` and `make test-full`; run.sh runs it. Each test has the label `computes` or
+# `waits`, which is its phase, and the label `full` if `make test` leaves it out.
 cmake_minimum_required(VERSION 3.25)
 project(patronus_suite LANGUAGES NONE)
 enable_testing()
 get_filename_component(ROOT ${CMAKE_CURRENT_SOURCE_DIR}/../.. ABSOLUTE)
-set(PROGRAMS build CACHE STRING "The directory with the patronusd of end-to-end tests")
+set(PROGRAMS build-quick CACHE STRING "The directory with the programs of end-to-end tests")
+set(NODE "" CACHE STRING "Another patronusd than the one there")
+if(NOT NODE)
+  set(NODE ${ROOT}/${PROGRAMS}/patronusd)
+endif()
+find_program(PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
-# A test of the suite for each file of unit tests: those of its test suites.
-file(GLOB_RECURSE FILES CONFIGURE_DEPENDS ${ROOT}/tests/*_test.cpp)
+# suite_test(phase name command...)
+function(suite_test PHASE NAME)
+  add_test(NAME ${NAME} COMMAND ${ARGN})
+  set_tests_properties(${NAME} PROPERTIES LABELS ${PHASE} ENVIRONMENT "PATRONUSD=${NODE};PATRONUSCTL=${ROOT}/${PROGRAMS}/patronusctl")
+  if(NAME MATCHES "^unit/")
+    # A filter that matches no test must not pass.
+    set_tests_properties(${NAME} PROPERTIES FAIL_REGULAR_EXPRESSION "0 tests from 0 test suites ran")
+  endif()
+endfunction()
+
+function(only_in_full)
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS full)
+endfunction()
+
+# Unit tests: a test of the suite for each file, with the test suites of that file. run.sh configures anew each time.
+file(GLOB_RECURSE FILES CONFIGURE_DEPENDS RELATIVE ${ROOT}/tests ${ROOT}/tests/*_test.cpp)
 foreach(FILE ${FILES})
   get_filename_component(NAME ${FILE} NAME_WE)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${FILE})
-  if(NAME MATCHES "^(transfer_world|election_trial)_test$")
-    add_test(NAME unit/${NAME} COMMAND ${ROOT}/build-mutants/${NAME})
-    continue()
-  endif()
-  file(STRINGS ${FILE} DECLARED REGEX "^(TEST|TEST_F|TEST_P|RC_GTEST_PROP|INSTANTIATE_TEST_SUITE_P)\\([A-Za-z0-9]+,")
+  file(STRINGS ${ROOT}/tests/${FILE} DECLARED REGEX "^(TEST|TEST_F|TEST_P|RC_GTEST_PROP|INSTANTIATE_TEST_SUITE_P)\\([A-Za-z0-9]+,")
   set(FILTER "")
   foreach(TEST ${DECLARED})
     string(REGEX REPLACE "^INSTANTIATE_TEST_SUITE_P\\(([A-Za-z0-9]+),.*" "\\1/*" PATTERN ${TEST})
@@ -27,92 +41,80 @@ foreach(FILE ${FILES})
   if(FILTER STREQUAL "")
     message(FATAL_ERROR "no test was found in ${FILE}")
   endif()
-  set(PROGRAM unit_tests)
-  if(FILE MATCHES "/tests/core/(base|raft)/")
-    set(PROGRAM raft_tests)
+  if(FILE MATCHES "^sim/")
+    suite_test(computes unit/${NAME} ${ROOT}/build-mutants/sim_tests --gtest_filter=${FILTER})
+    # These two let whole worlds run for long, which takes minutes with the sanitizers.
+    if(NOT NAME MATCHES "^(transfer_world|election_trial)_test$")
+      suite_test(computes unit/asan_${NAME} ${ROOT}/build-asan/sim_tests --gtest_filter=${FILTER})
+      only_in_full(unit/asan_${NAME})
+    endif()
+  else()
+    string(REGEX REPLACE "^([a-z]+)/([a-z]+)/.*" "\\1_\\2_tests" PROGRAM ${FILE})
+    suite_test(computes unit/${NAME} ${ROOT}/build-asan/${PROGRAM} --gtest_filter=${FILTER})
   endif()
-  add_test(NAME unit/${NAME} COMMAND ${ROOT}/build-asan/${PROGRAM} --gtest_filter=${FILTER})
 endforeach()
 # Opening a checkpoint store forks a process that checks it, since a damaged one may crash its reader. With the address sanitizer a fork takes
 # longest of all; so many fewer cases here, and all of them in the full suite.
-set_tests_properties(unit/checkpoint_store_test PROPERTIES ENVIRONMENT "RC_PARAMS=max_success=25" COST 60)
-add_test(NAME unit/full_checkpoint_store_test COMMAND ${ROOT}/build-asan/unit_tests --gtest_filter=CheckpointProperty.*)
-set_tests_properties(unit/full_checkpoint_store_test PROPERTIES LABELS full)
-add_test(NAME unit/tsan_database_writer_test COMMAND ${ROOT}/build-tsan/database_writer_test)
-add_test(NAME unit/tsan_log_writer_test COMMAND ${ROOT}/build-tsan/log_writer_test --gtest_filter=-*AFailedSync*)
-add_test(NAME unit/tsan_checkpoint_writer_test COMMAND ${ROOT}/build-tsan/checkpoint_writer_test)
-add_test(NAME unit/tsan_transfer_files_test COMMAND ${ROOT}/build-tsan/transfer_files_test --gtest_filter=*Worker*)
-add_test(NAME unit/tsan_password_workers_test COMMAND ${ROOT}/build-tsan/password_workers_test)
+set_property(TEST unit/checkpoint_store_test APPEND PROPERTY ENVIRONMENT "RC_PARAMS=max_success=25")
+suite_test(computes unit/full_checkpoint_store_test ${ROOT}/build-asan/io_storage_tests --gtest_filter=CheckpointProperty.*)
+suite_test(computes unit/tsan_storage ${ROOT}/build-tsan/io_storage_tests
+  --gtest_filter=DatabaseLockTest.*:DatabaseWriterTest.*:LogWriterTest.*:CheckpointWriter.*:*Worker*-*AFailedSync*)
+suite_test(computes unit/tsan_password_workers ${ROOT}/build-tsan/io_auth_tests --gtest_filter=PasswordWorkers.*)
+only_in_full(unit/full_checkpoint_store_test unit/tsan_storage unit/tsan_password_workers)
 
-# A filter that matches no test must not pass.
-get_property(UNIT DIRECTORY PROPERTY TESTS)
-set_tests_properties(${UNIT} PROPERTIES FAIL_REGULAR_EXPRESSION "0 tests from 0 test suites ran")
-
-find_program(PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
-add_test(NAME core/purity COMMAND ${PYTHON} ${ROOT}/tests/core/purity_test.py)
-add_test(NAME promises COMMAND ${PYTHON} ${ROOT}/tests/promises_test.py)
-add_test(NAME docs COMMAND ${PYTHON} ${ROOT}/tests/docs_test.py)
+# Checks of texts, sources and packages.
+suite_test(computes core/purity ${PYTHON} ${ROOT}/tests/core/purity_test.py)
+suite_test(computes core/stripped ${PYTHON} ${ROOT}/tests/core/stripped_test.py ${ROOT}/build-mutants/patronus-sim ${NODE})
+suite_test(computes promises ${PYTHON} ${ROOT}/tests/promises_test.py)
+suite_test(computes docs ${PYTHON} ${ROOT}/tests/docs_test.py)
+suite_test(computes lint ${PYTHON} ${ROOT}/tests/lint/lint_test.py)
 # An unknown name in a script would only be noticed once its line runs.
 find_program(PYFLAKES pyflakes3 REQUIRED)
-add_test(NAME scripts COMMAND ${PYFLAKES} ${ROOT}/tests ${ROOT}/bench ${ROOT}/deploy)
-add_test(NAME core/stripped COMMAND ${PYTHON} ${ROOT}/tests/core/stripped_test.py ${ROOT}/build-mutants/patronus-sim ${ROOT}/build/patronusd)
+suite_test(computes scripts ${PYFLAKES} ${ROOT}/tests ${ROOT}/bench ${ROOT}/deploy)
+suite_test(computes deploy/units ${ROOT}/tests/deploy/units_test.sh)
+suite_test(computes deploy/build ${PYTHON} ${ROOT}/tests/deploy/build_test.py)
 
-add_test(NAME deploy/units COMMAND ${ROOT}/tests/deploy/units_test.sh)
-add_test(NAME deploy/full_package COMMAND ${ROOT}/tests/deploy/package_test.sh)
-set_tests_properties(deploy/full_package PROPERTIES LABELS full)
+# The simulator. `make swarm` is the soak.
+set(SIM ${ROOT}/build-mutants/patronus-sim)
+suite_test(computes sim/swarm ${SIM} --seeds 1..300 --jobs 1)
+suite_test(computes sim/long ${SIM} --long --seeds 1..8 --jobs 1)
+suite_test(computes sim/minimise ${PYTHON} ${ROOT}/tests/sim/minimise_test.py ${SIM})
+suite_test(computes sim/mutants_sample ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SIM} 16)
+suite_test(computes sim/mutants ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SIM})
+suite_test(computes sim/asan ${ROOT}/build-asan/patronus-sim --seeds 100001..100004 --jobs 1)
+suite_test(computes sim/full_swarm ${SIM} --seeds 301..2000 --jobs 2)
+only_in_full(sim/long sim/minimise sim/mutants sim/asan sim/full_swarm)
+set_tests_properties(sim/mutants sim/mutants_sample sim/full_swarm PROPERTIES PROCESSORS 2)
 
-add_test(NAME sim/swarm COMMAND ${ROOT}/build-mutants/patronus-sim --seeds 1..300 --jobs 1)
-add_test(NAME sim/long COMMAND ${ROOT}/build-mutants/patronus-sim --long --seeds 1..8 --jobs 1)
-add_test(NAME sim/asan COMMAND ${ROOT}/build-asan/patronus-sim --seeds 100001..100004 --jobs 1)
-add_test(NAME sim/mutants COMMAND ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${ROOT}/build-mutants/patronus-sim 3)
-
-add_test(NAME sim/minimise COMMAND ${PYTHON} ${ROOT}/tests/sim/minimise_test.py ${ROOT}/build-mutants/patronus-sim)
-# Their work is bounded, but they only compute: on a busy machine that takes long.
-set_tests_properties(sim/swarm sim/asan sim/minimise PROPERTIES TIMEOUT 1500)
-
-# End to end: real processes and sockets. They do not share ports, but time with each other.
-file(GLOB E2E RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/test_*.py)
-foreach(FILE ${E2E})
-  string(REGEX REPLACE "^test_(.*)\\.py$" "\\1" NAME ${FILE})
-  # All of a lost cluster twice, with most of the time spent on waiting: in pieces, below.
-  if(NAME STREQUAL litestream)
-    continue()
-  endif()
-  add_test(NAME e2e/${NAME} COMMAND ${PYTHON} ${ROOT}/tests/e2e/${FILE})
-  set_tests_properties(e2e/${NAME} PROPERTIES ENVIRONMENT "PATRONUSD=${ROOT}/${PROGRAMS}/patronusd")
+# What compiles the programs once more.
+foreach(WAY plain_cmake newer_debian)
+  suite_test(computes install/${WAY} ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k ${WAY})
 endforeach()
-# A browser needs much processor time.
-set_tests_properties(e2e/pages e2e/pages_forms e2e/pages_keyboard PROPERTIES TIMEOUT 1500)
-# Those that take longest begin first, or the others would have ended long before them.
-set_tests_properties(e2e/haproxy PROPERTIES COST 150)
-set_tests_properties(e2e/kubernetes PROPERTIES COST 200 TIMEOUT 1500 SKIP_REGULAR_EXPRESSION "NOT RUN: ")
-set_tests_properties(e2e/rebuild e2e/sdwan e2e/database e2e/state_transfer e2e/haproxy_names e2e/alerts e2e/pages
-  PROPERTIES COST 90)
-# It compares times that two programs have measured.
-set_tests_properties(e2e/pages_drill PROPERTIES RUN_SERIAL TRUE)
-# A node that stops first checks the passwords of the attackers' last logins. Beside other tests that can take ten seconds.
-set_tests_properties(e2e/attack PROPERTIES RUN_SERIAL TRUE)
-# They keep both processors busy by themselves, and no request may fail: they run alone.
-set_tests_properties(e2e/failover_drills e2e/haproxy_under_load e2e/haproxy_names_under_load PROPERTIES RUN_SERIAL TRUE COST 250 TIMEOUT 1200)
-foreach(PIECE from_files from_s3 told pace)
-  add_test(NAME e2e/litestream_${PIECE} COMMAND ${PYTHON} ${ROOT}/tests/e2e/test_litestream.py -k ${PIECE})
-  set_tests_properties(e2e/litestream_${PIECE} PROPERTIES ENVIRONMENT "PATRONUSD=${ROOT}/${PROGRAMS}/patronusd" COST 100)
+suite_test(computes e2e/full_containers ${PYTHON} ${ROOT}/tests/e2e/full_containers.py)
+only_in_full(install/plain_cmake install/newer_debian e2e/full_containers)
+set_tests_properties(install/plain_cmake install/newer_debian e2e/full_containers PROPERTIES PROCESSORS 2)
+
+# End to end: real processes and sockets. They do not share ports.
+file(GLOB E2E CONFIGURE_DEPENDS RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/test_*.py)
+# All of a lost cluster twice, with most of the time spent on waiting: in pieces, below.
+list(REMOVE_ITEM E2E test_litestream.py)
+foreach(FILE ${E2E} full_azure.py full_patroni.py)
+  string(REGEX REPLACE "^test_|\\.py$" "" NAME ${FILE})
+  suite_test(waits e2e/${NAME} ${PYTHON} ${ROOT}/tests/e2e/${FILE})
 endforeach()
-set_tests_properties(e2e/litestream_told PROPERTIES LABELS full)
-add_test(NAME e2e/litestream_for_compose COMMAND ${PYTHON} ${ROOT}/tests/e2e/test_litestream.py -k for_compose)
-set_tests_properties(e2e/litestream_for_compose PROPERTIES ENVIRONMENT "PATRONUSD=${ROOT}/${PROGRAMS}/patronusd")
-add_test(NAME e2e/tsan_failover COMMAND ${PYTHON} ${ROOT}/tests/e2e/test_failover.py)
-set_tests_properties(e2e/tsan_failover PROPERTIES
-  ENVIRONMENT "PATRONUSD=${ROOT}/build-tsan/patronusd;PATRONUS_E2E_PATIENCE=5;TSAN_OPTIONS=halt_on_error=1" LABELS full)
-add_test(NAME e2e/tsan_tls COMMAND ${PYTHON} ${ROOT}/tests/e2e/test_tls.py)
-set_tests_properties(e2e/tsan_tls PROPERTIES
-  ENVIRONMENT "PATRONUSD=${ROOT}/build-tsan/patronusd;PATRONUSCTL=${ROOT}/build/patronusctl;PATRONUS_E2E_PATIENCE=5;TSAN_OPTIONS=halt_on_error=1" LABELS full)
-add_test(NAME e2e/full_azure COMMAND ${PYTHON} ${ROOT}/tests/e2e/full_azure.py)
-set_tests_properties(e2e/full_azure PROPERTIES LABELS full ENVIRONMENT "PATRONUSD=${ROOT}/${PROGRAMS}/patronusd")
-add_test(NAME e2e/full_patroni COMMAND ${PYTHON} ${ROOT}/tests/e2e/full_patroni.py)
-set_tests_properties(e2e/full_patroni PROPERTIES LABELS full ENVIRONMENT "PATRONUSD=${ROOT}/${PROGRAMS}/patronusd")
-# Builds the image, and so compiles everything once more.
-add_test(NAME e2e/full_containers COMMAND ${PYTHON} ${ROOT}/tests/e2e/full_containers.py)
-set_tests_properties(e2e/full_containers PROPERTIES LABELS full ENVIRONMENT "PATRONUSD=${ROOT}/${PROGRAMS}/patronusd")
-add_test(NAME sim/full_swarm COMMAND ${ROOT}/build-swarm/bolt/patronus-sim --seeds 1..50000 --jobs 2)
-set_tests_properties(sim/full_swarm PROPERTIES LABELS full)
+foreach(PIECE from_files from_s3 told pace for_compose)
+  suite_test(waits e2e/litestream_${PIECE} ${PYTHON} ${ROOT}/tests/e2e/test_litestream.py -k ${PIECE})
+endforeach()
+foreach(NAME failover tls)
+  suite_test(waits e2e/tsan_${NAME} ${PYTHON} ${ROOT}/tests/e2e/test_${NAME}.py)
+  set_property(TEST e2e/tsan_${NAME} APPEND PROPERTY ENVIRONMENT PATRONUSD=${ROOT}/build-tsan/patronusd TSAN_OPTIONS=halt_on_error=1)
+endforeach()
+foreach(WAY tarball debian_package)
+  suite_test(waits install/${WAY} ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k ${WAY})
+endforeach()
+suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh)
+only_in_full(e2e/full_azure e2e/full_patroni e2e/litestream_told e2e/tsan_failover e2e/tsan_tls install/tarball install/debian_package
+  deploy/full_package)
+set_tests_properties(e2e/kubernetes PROPERTIES SKIP_REGULAR_EXPRESSION "NOT RUN: kubectl")
+# Development nodes take the first free ports, and the local cluster has fixed ones among them.
+set_tests_properties(e2e/dev e2e/local install/tarball install/debian_package PROPERTIES RESOURCE_LOCK default_ports)

@@ -1,0 +1,35 @@
+# What `cmake --install` installs. The Debian package and the tarball are made from it.
+include(GNUInstallDirs)
+
+# Manual pages and completions, from the programs themselves.
+set(MANUALS ${CMAKE_CURRENT_BINARY_DIR})
+add_custom_command(OUTPUT patronusd.8 patronusctl.1 patronusctl.bash patronusctl.zsh patronusctl.fish
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/manuals.sh ${CMAKE_BINARY_DIR} ${MANUALS}
+  DEPENDS patronusd patronusctl package/manuals.sh
+  COMMENT "Writing manual pages and completions" VERBATIM)
+add_custom_target(manuals ALL DEPENDS patronusd.8)
+
+install(TARGETS patronusd patronusctl)
+install(FILES ${MANUALS}/patronusd.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+install(FILES ${MANUALS}/patronusctl.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+install(FILES ${MANUALS}/patronusctl.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME patronusctl)
+install(FILES ${MANUALS}/patronusctl.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _patronusctl)
+install(FILES ${MANUALS}/patronusctl.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
+
+set(SHARED ${CMAKE_INSTALL_DATADIR}/patronus)
+install(FILES haproxy/haproxy.cfg haproxy/login.lua DESTINATION ${SHARED}/haproxy)
+install(FILES prometheus/alerts.yml prometheus/recording.yml DESTINATION ${SHARED}/prometheus)
+install(DIRECTORY grafana DESTINATION ${SHARED})
+
+# The operator's pages keep their places, since they link to one another.
+install(FILES README.md TYPE DOC)
+install(DIRECTORY docs TYPE DOC)
+install(FILES kubernetes/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/kubernetes)
+install(FILES package/patronusd.conf package/backup.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY nginx caddy DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+
+# The units name the programs by their paths, and `cmake --install --prefix` decides those.
+install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME patronus.conf)
+file(GLOB UNITS CONFIGURE_DEPENDS systemd/*.service systemd/*.timer)
+install(CODE "set(UNITS \"${UNITS}\")\nset(BINDIR \"${CMAKE_INSTALL_BINDIR}\")\nset(DOCDIR \"${CMAKE_INSTALL_DOCDIR}\")")
+install(SCRIPT package/install_units.cmake)

@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# build.sh PRESET [-DOPTION=VALUE ...] [TARGET ...] configures a preset of CMakePresets.json in build-PRESET, and builds the targets.
+#   JOBS       how many compilers run at a time; by default one for each processor
+#   UNITY=OFF  compiles each file by itself
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+preset=$1
+shift
+options=("-DPATRONUS_UNITY=${UNITY:-ON}")
+while [[ ${1:-} == -D* ]]; do
+  options+=("$1")
+  shift
+done
+command -v cmake >/dev/null || { echo "cmake is missing; install version 3.25 or later" >&2; exit 1; }
+if [ ! -e "build-$preset/build.ninja" ] && { [ -e "build-$preset/Makefile" ] || ! command -v ninja >/dev/null; }; then
+  options+=(-G "Unix Makefiles")
+fi
+
+# Errors and warnings go to standard error.
+cmake --preset "$preset" "${options[@]}" >/dev/null
+if [ $# -gt 0 ]; then cmake --build "build-$preset" -j "${JOBS:-$(nproc)}" --target "$@"; fi

@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# dist.sh BUILD makes build/patronus-VERSION-ARCH.tar.gz: what `cmake --install` installs, with the programs in BUILD/static.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+umask 022
+
+programs=$1/static
+name=patronus-$("$programs/patronusd" --version | cut -d ' ' -f 2)-$(uname -m)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+tree=$work/$name
+
+# The units of systemd then fit a tarball that is unpacked to /usr/local.
+DESTDIR=$work/staged cmake --install "$1" --prefix /usr/local >/dev/null
+mv "$work/staged/usr/local" "$tree"
+install --strip -t "$tree/bin" "$programs/patronusd" "$programs/patronusctl"
+
+# The licences of the libraries that the programs contain.
+install -m 644 LICENSE "$tree"
+for package in libargon2-dev libcli11-dev libcurl4-openssl-dev libjemalloc-dev libllhttp-dev liblmdb-dev libsqlite3-dev libuv1-dev \
+  libwslay-dev node-llhttp picojson-dev prometheus-cpp-dev; do
+  licence=/usr/share/doc/$package/copyright
+  # A system has one of the two packages of llhttp.
+  if [[ $package == *llhttp* && ! -e $licence ]]; then continue; fi
+  install -D -m 644 "$licence" "$tree/share/doc/patronus/licences/${package%-dev}"
+done
+
+mkdir -p build
+tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner -czf "build/$name.tar.gz" "$name"
+echo "build/$name.tar.gz"

@@ -1,0 +1,10 @@
+import js from '@eslint/js';
+import globals from 'globals';
+
+export default [
+  js.configs.recommended,
+  { files: ['io/web/**'], languageOptions: { globals: globals.browser } },
+  { ignores: ['io/web/**'], languageOptions: { globals: globals.node } },
+  // Tests have functions that they send to a browser.
+  { files: ['tests/**'], languageOptions: { globals: globals.browser } },
+];

@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""Checks the files that were added after a commit: formatter and linters for all, type checkers for all but tests. Files that
+existed at that commit are exempt, also when they are moved. Exit code 1 if there is a finding."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from new_files import has_commit, new_files
+from tidy import check_with_tidy
+
+HERE = Path(__file__).resolve().parent
+PROJECT = HERE.parents[1]
+NODE_TOOLS = PROJECT / "build" / "lint"
+BASE = "20a673b"
+LANGUAGES = {".h": "C++", ".cpp": "C++", ".py": "Python", ".sh": "shell", ".js": "JavaScript", ".mjs": "JavaScript",
+             ".cjs": "JavaScript"}
+INTERPRETERS = {"sh": "shell", "bash": "shell", "python3": "Python", "node": "JavaScript"}
+
+
+def language_of(path: Path) -> str:
+    if path.suffix:
+        return LANGUAGES.get(path.suffix, "")
+    with path.open("rb") as file:
+        interpreter = re.match(rb"#!.*?(\w+)\s*$", file.readline(200))
+    return INTERPRETERS.get(interpreter[1].decode(), "") if interpreter else ""
+
+
+def sources(names: list[str]) -> list[str]:
+    return [name for name in names if not name.startswith("tests/")]
+
+
+def passes(root: Path, command: list[str], names: list[str]) -> bool:
+    if not names:
+        return True
+    print(f"{Path(command[0]).name}: {len(names)} to check", flush=True)
+    return subprocess.run([*command, *names], cwd=root, check=False).returncode == 0
+
+
+def install_node_tools() -> None:
+    """ESLint finds its plugins beside its configuration, so that is copied too."""
+    wanted = (HERE / "package.json").read_text()
+    installed = NODE_TOOLS / "installed.json"
+    NODE_TOOLS.mkdir(parents=True, exist_ok=True)
+    shutil.copy(HERE / "eslint.config.mjs", NODE_TOOLS)
+    if not installed.exists() or installed.read_text() != wanted:
+        shutil.copy(HERE / "package.json", NODE_TOOLS)
+        subprocess.run(["npm", "install", "--silent", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=NODE_TOOLS, check=True)
+        installed.write_text(wanted)
+
+
+def has_correct_types(root: Path, names: list[str]) -> bool:
+    """tsc also checks the files that these import. Its findings there are left out."""
+    if not names:
+        return True
+    print(f"tsc: {len(names)} to check", flush=True)
+    done = subprocess.run([str(NODE_TOOLS / "node_modules/.bin/tsc"), "--allowJs", "--checkJs", "--noEmit", "--strict",
+                           "--skipLibCheck", "--pretty", "false", "--target", "es2022", "--module", "preserve", "--types", "node",
+                           "--typeRoots", str(NODE_TOOLS / "node_modules/@types"), *names],
+                          cwd=root, stdout=subprocess.PIPE, text=True, check=False)
+    findings = re.findall(r"^\S.*\n(?: .*\n)*", done.stdout, re.MULTILINE)
+    ours = [one for one in findings if one.startswith("error") or one.split("(")[0] in names]
+    print("".join(ours), end="", flush=True)
+    return not ours and (done.returncode == 0 or bool(findings))
+
+
+def failed_checks(root: Path, names: list[str], arguments: argparse.Namespace) -> list[str]:
+    cpp, python, shell, javascript = ([name for name in names if language_of(root / name) == language]
+                                      for language in ("C++", "Python", "shell", "JavaScript"))
+    if javascript:
+        install_node_tools()
+    eslint = [str(NODE_TOOLS / "node_modules/.bin/eslint"), "--config", str(NODE_TOOLS / "eslint.config.mjs")]
+    mypy = ["mypy", "--strict", "--follow-imports=silent", "--no-error-summary", "--cache-dir", str(root / "build/lint/mypy")]
+    # Scripts import the modules beside them, and two folders may have modules of the same name.
+    folders = sorted({Path(name).parent for name in sources(python)})
+    results = {
+        "clang-format": passes(root, ["clang-format-19", "--dry-run", "--Werror"], cpp),
+        "shellcheck": passes(root, ["shellcheck", "--external-sources"], shell),
+        "flake8": passes(root, ["flake8", "--isolated", "--max-line-length=140"], python),
+        "mypy": all([passes(root, mypy, [name for name in python if Path(name).parent == folder]) for folder in folders]),
+        "eslint": passes(root, eslint, javascript),
+        "tsc": has_correct_types(root, sources(javascript)),
+    }
+    # The slowest check waits until the others pass.
+    if all(results.values()):
+        results["clang-tidy"] = check_with_tidy(root, cpp, arguments.compile_commands.resolve(), arguments.tidy_max)
+    return [check for check, passed in results.items() if not passed]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--root", type=Path, default=PROJECT, help="the checkout (this one)")
+    parser.add_argument("--base", default=BASE, help=f"the commit whose files are exempt ({BASE})")
+    parser.add_argument("--compile-commands", type=Path, default=PROJECT / "build-lint", help="the preset lint's directory")
+    parser.add_argument("--tidy-max", type=int, help="give clang-tidy at most so many files, those that changed last (all)")
+    arguments = parser.parse_args()
+    root = arguments.root.resolve()
+    if not has_commit(root, arguments.base):
+        print(f"NOT RUN: the checks of new code need the history back to commit {arguments.base}; use git fetch --unshallow")
+        return 1 if os.environ.get("CI") == "true" else 0
+    try:
+        failed = failed_checks(root, new_files(root, arguments.base), arguments)
+    except FileNotFoundError as missing:
+        print(f"{missing.filename} is missing; deploy/deps.sh lint installs it", file=sys.stderr)
+        return 1
+    if failed:
+        print(f"New code has findings of {', '.join(failed)}" + ("; make format formats C++" if "clang-format" in failed else ""))
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""lint.py finds faults in new files of each language, and leaves old files alone."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+# A file that only this check objects to.
+FAULTY = {
+    "clang-format": ("core/a.cpp", "int  spaced ;\n"),
+    "clang-tidy": ("core/b.cpp", "int* pointer = 0;\n"),
+    "shellcheck": ("deploy/a.sh", "#!/bin/sh\nrm $1\n"),
+    "flake8": ("bench/a.py", "import os\n"),
+    "mypy": ("bench/b.py", "count: int = 'one'\n"),
+    "eslint": ("io/web/a.js", "const unused = 1;\n"),
+    "tsc": ("io/web/b.js", "/** @type {number} */\nexport const count = 'one';\n"),
+}
+
+
+class Lint(unittest.TestCase):
+    def setUp(self):
+        directory = tempfile.TemporaryDirectory(prefix="patronus-lint-")
+        self.addCleanup(directory.cleanup)
+        self.root = Path(directory.name)
+        self.git("init", "-q")
+        for settings in (".clang-format", ".clang-tidy", ".gitignore"):
+            shutil.copy(HERE.parents[1] / settings, self.root)
+        self.write("build/compile_commands.json",
+                   json.dumps([{"directory": str(self.root), "file": "core/b.cpp", "command": "c++ -std=c++20 -I. -c core/b.cpp"}]))
+        self.base = self.commit()
+
+    def git(self, *arguments):
+        return subprocess.run(["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", *arguments], cwd=self.root,
+                              check=True, capture_output=True, text=True).stdout.strip()
+
+    def write(self, name, text):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(text)
+
+    def commit(self):
+        self.git("add", "-A")
+        self.git("commit", "-q", "-m", "Change")
+        return self.git("rev-parse", "HEAD")
+
+    def lint(self, *options, ci=""):
+        done = subprocess.run([sys.executable, str(HERE / "lint.py"), "--root", str(self.root), "--base", self.base,
+                               "--compile-commands", str(self.root / "build"), *options], capture_output=True, text=True,
+                              env={**os.environ, "XDG_CACHE_HOME": str(self.root / "build"), "CI": ci}, check=False)
+        return done.returncode, done.stdout + done.stderr
+
+    def assert_clean(self, *options):
+        code, output = self.lint(*options)
+        self.assertEqual(code, 0, output)
+        return output
+
+    def assert_findings(self, checks):
+        code, output = self.lint()
+        self.assertEqual(code, 1, output)
+        self.assertRegex(output, f"New code has findings of {checks}(;|\n)")
+
+    def test_each_check_fails_a_new_file(self):
+        for name, text in FAULTY.values():
+            self.write(name, text)
+        self.assert_findings("clang-format, shellcheck, flake8, mypy, eslint, tsc")
+        for check, (name, _) in FAULTY.items():
+            if check != "clang-tidy":
+                (self.root / name).unlink()
+        self.commit()
+        self.assert_findings("clang-tidy")
+
+    def test_tests_are_linted_but_need_no_types(self):
+        for check in ("mypy", "tsc"):
+            self.write("tests/" + FAULTY[check][0], FAULTY[check][1])
+        self.assert_clean()
+        self.write("tests/a.py", FAULTY["flake8"][1])
+        self.assert_findings("flake8")
+
+    def test_old_files_are_exempt_when_moved_rewritten_or_imported(self):
+        for name, text in (*FAULTY.values(), ("core/old.h", "inline int* pointer = 0;\n")):
+            self.write(name, text)
+        self.base = self.commit()
+        self.git("mv", "bench/a.py", "bench/moved.py")
+        self.commit()
+        self.write("bench/moved.py", "import sys, json\n")
+        self.git("mv", "deploy/a.sh", "deploy/moved.sh")
+        self.write("bench/new.py", "import b\n\nprint(b.count)\n")
+        self.write("io/web/new.js", "import { count } from './b.js';\nconsole.log(count);\n")
+        self.write("core/new.cpp", '#include "core/old.h"\n')
+        self.assertIn("clang-tidy: 1 to check", self.assert_clean())
+
+    def test_a_clean_result_lasts_until_an_included_header_changes(self):
+        self.write("core/old.h", "using Value = int;\n")
+        self.base = self.commit()
+        self.write("core/b.cpp", '#include "core/old.h"\nValue value = 0;\n')
+        self.assert_clean()
+        self.assertIn("clang-tidy: 0 to check, 1 known to be clean", self.assert_clean())
+        self.write("core/old.h", "using Value = int*;\n")
+        self.assert_findings("clang-tidy")
+
+    def test_a_limit_takes_the_files_that_changed_last(self):
+        self.write(*FAULTY["clang-tidy"])
+        self.commit()
+        self.write("core/z.cpp", "int number = 0;\n")
+        self.assertIn("1 left to make lint", self.assert_clean("--tidy-max", "1"))
+        self.assert_findings("clang-tidy")
+
+    def test_a_missing_history_fails_in_ci_only(self):
+        self.base = "0123456789"
+        self.assertIn("NOT RUN: ", self.assert_clean())
+        self.assertEqual(self.lint(ci="true")[0], 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
