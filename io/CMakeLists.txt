@@ -123,13 +123,19 @@ add_library(patronus_backup STATIC ${BACKUP_SOURCES})
 target_link_libraries(patronus_backup PRIVATE patronus_options lib::curl OpenSSL::Crypto
   PUBLIC lib::sqlite patronus_offsite patronus_config patronus_storage patronus_peer patronus_tls)
 
+# patronusd --dev, and the list in which patronusctl finds such nodes.
+file(GLOB DEV_SOURCES CONFIGURE_DEPENDS dev/*.cpp)
+add_library(patronus_dev STATIC ${DEV_SOURCES})
+target_link_libraries(patronus_dev PRIVATE patronus_options patronus_node_settings patronus_offsite patronus_secrets
+  PUBLIC patronus_config patronus_storage)
+
 # patronusctl without its main(), so that tests can use it.
 file(GLOB CTL_SOURCES CONFIGURE_DEPENDS patronusctl/*.cpp patronusctl/certificates/*.cpp)
 list(FILTER CTL_SOURCES EXCLUDE REGEX "patronusctl/main\\.cpp$")
 add_library(patronus_ctl STATIC ${CTL_SOURCES})
 target_link_libraries(patronus_ctl PRIVATE patronus_options lib::curl
   PUBLIC lib::cli11 patronus_tls patronus_json patronus_findings patronus_config patronus_secrets patronus_storage patronus_loop patronus_node_settings
-  patronus_sdwan patronus_backup)
+  patronus_sdwan patronus_backup patronus_dev)
 
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
 function(patronus_program NAME MAIN)
@@ -144,13 +150,13 @@ function(patronus_program NAME MAIN)
     set_target_properties(${NAME}-static PROPERTIES PATRONUS_STATIC ON OUTPUT_NAME ${NAME} RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/static)
   endif()
 endfunction()
-patronus_program(patronusd patronusd.cpp patronus_heap patronus_uv)
+patronus_program(patronusd patronusd.cpp patronus_heap patronus_uv patronus_dev)
 patronus_program(patronusctl patronusctl/main.cpp patronus_ctl)
 
 patronus_header_set(driver_headers ${STANDARD_HEADERS} io/driver/driver.h io/api/body.h io/api/call.h io/json/writer.h LIBRARIES lib::picojson)
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} io/patronusctl/commands.h io/patronusctl/verbs.h LIBRARIES lib::picojson lib::cli11)
 patronus_precompile(standard_headers patronus_io_base patronus_http patronus_redis patronus_websocket patronus_json patronus_findings
-  patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_config patronus_node_settings patronus_offsite)
+  patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_config patronus_node_settings patronus_offsite patronus_dev)
 patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
 patronus_precompile(driver_headers patronus_driver patronus_uv)
 patronus_precompile(ctl_headers patronus_ctl)

@@ -15,6 +15,8 @@
 #include "io/backup/restore_at_start.h"
 #include "io/base/random_word.h"
 #include "io/config/config.h"
+#include "io/dev/dev_node.h"
+#include "io/exit_codes.h"
 #include "io/process_state.h"
 #include "io/storage/address_space.h"
 #include "io/storage/data_directory.h"
@@ -28,9 +30,6 @@
 
 namespace patronus {
 namespace {
-
-constexpr int kExitError = 1;
-constexpr int kExitUsage = 2;
 
 void on_broken_assertion(const char* expression, const char* reason, const char* file, int line) {
   log_plain("patronusd: " + std::string(file) + ":" + std::to_string(line) + ": broken assertion: " + reason +
@@ -145,7 +144,13 @@ int run(int argc, char** argv) {
       "patronusd");
   app.set_version_flag("--version", std::string("patronusd ") + PATRONUS_VERSION);
   std::string config_file;
-  app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
+  CLI::Option* config = app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
+  bool is_dev = false;
+  app.add_flag(
+         "--dev", is_dev,
+         "one node for this machine alone, with an administrator and a token; needs no setting and is not "
+         "for production. Its data is temporary unless --data-dir is given")
+      ->excludes(config);
   std::map<std::string, std::string> flags;
   add_flags(app, flags);
   try {
@@ -166,6 +171,7 @@ int run(int argc, char** argv) {
     const std::string name(setting.name);
     if (app.count(setting.flag()) > 0) sources.flags.emplace(name, flags[name]);
   }
+  if (is_dev) return dev::run_dev_node(std::move(sources.flags));
   sources.environment = environ;
   sources.file = config_file;
   uv::NodeSettings loaded = uv::read_node_settings(sources);

@@ -12,6 +12,7 @@
 #include "io/json/json.h"
 #include "io/limits.h"
 #include "io/patronusctl/certificates/revoked_nodes.h"
+#include "io/patronusctl/development_node.h"
 #include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/files.h"
 
@@ -56,6 +57,14 @@ Cluster::Cluster(const Connection& connection)
       format_(connection.format),
       yes_(connection.yes),
       session_(load_session()) {
+  // An authority without an endpoint means a node with TLS.
+  const auto development =
+      endpoints_.empty() && !ca_.empty() ? std::nullopt : find_development_node(endpoints_, session_);
+  if (development) {
+    endpoints_ = {development->endpoint};
+    if (session_ && !is_session_of(*development, *session_)) session_.reset();
+    if (token_.empty() && !session_) token_ = development->token;
+  }
   if (endpoints_.empty() && session_) endpoints_ = session_->endpoints;
   if (endpoints_.empty()) endpoints_.emplace_back(kDefaultEndpoint);
   for (std::string& endpoint : endpoints_) {

@@ -16,7 +16,7 @@ namespace patronus::ctl {
 
 // Options for all verbs, from the command line or the environment.
 struct Connection {
-  std::vector<std::string> endpoints;  // empty: from the session, else https://127.0.0.1:8443
+  std::vector<std::string> endpoints;  // empty: a development node, the session's, or https://127.0.0.1:8443
   std::string ca;                      // empty: from the session, else the system's
   std::string crl;                     // empty: the ca.crl beside `ca`, if it exists
   std::string token;                   // empty: from the session

@@ -26,7 +26,8 @@ void add_connection_options(CLI::App& app, Connection& connection) {
   app.add_option(
          "--endpoint", connection.endpoints,
          "where a node or the balancer is reached, https://host:port; may be repeated, and the next one is "
-         "tried when one does not answer [the session's, else https://127.0.0.1:8443]")
+         "tried when one does not answer [a running patronusd --dev, else the session's, else "
+         "https://127.0.0.1:8443]")
       ->expected(1)
       ->delimiter(',')
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)

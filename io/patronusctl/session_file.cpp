@@ -2,31 +2,20 @@
 
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 
+#include "io/base/state_directory.h"
 #include "io/json/fields.h"
 #include "io/json/json.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/files.h"
 
 namespace patronus::ctl {
-namespace {
-
-std::string state_home() {
-  const char* state = std::getenv("XDG_STATE_HOME");
-  if (state != nullptr && *state != '\0') return state;
-  const char* home = std::getenv("HOME");
-  if (home == nullptr || *home == '\0') return {};
-  return std::string(home) + "/.local/state";
-}
-
-}  // namespace
 
 std::string session_path() {
-  const std::string home = state_home();
-  return home.empty() ? std::string() : home + "/patronusctl/session.json";
+  const std::string directory = state_directory();
+  return directory.empty() ? directory : directory + "/session.json";
 }
 
 std::optional<StoredSession> load_session() {

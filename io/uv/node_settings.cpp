@@ -14,6 +14,12 @@ NodeSettings read_node_settings(const SettingSources& from) {
   std::vector<std::string> unknown;
   read_environment(from.environment, sources, read.errors, unknown);
   if (!from.file.empty()) read_config_file(from.file, sources, read.errors);
+  if (from.file.empty() && sources.flags.empty() && sources.environment.empty() && read.errors.empty()) {
+    read.errors.emplace_back(
+        "there is no setting. To try Patronus on this machine, run patronusd --dev. For a node of a cluster, "
+        "patronusctl setup writes a file for --config");
+    return read;
+  }
   sources.host_name = host_name();
   sources.own_addresses = own_addresses();
   LoadedConfig loaded = make_config(sources);
