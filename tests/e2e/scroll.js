@@ -8,5 +8,6 @@ async () => {
   for (let step = 0; step < steps || !is_loaded; ++step) {
     scrollTo(0, ((step % steps) / steps) * document.documentElement.scrollHeight);
     await new Promise(requestAnimationFrame);
+    window.most_rows = Math.max(window.most_rows ?? 0, document.querySelectorAll("tbody tr").length);
   }
 }
