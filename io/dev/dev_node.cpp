@@ -76,6 +76,7 @@ std::optional<std::string> add_defaults(Flags& flags, const Directory& directory
                 {"NODE_ID", "dev"},
                 {"AUTO_JOIN", "off"},
                 {"DRAIN_GRACE", "0"},
+                {"PROBE_INTERVAL", "0"},  // probes need a socket on all addresses
                 {"LOG_LEVEL", "error"}});
   for (const auto& [setting, first] : kDefaultPorts) {
     if (flags.contains(setting)) continue;

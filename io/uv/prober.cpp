@@ -14,6 +14,7 @@ Prober::Prober(uv_loop_t* loop, Duration interval, std::string_view cluster_secr
     engine_->received(datagram);
   };
   for (auto& [slot, host] : {std::pair(&v4_, "0.0.0.0"), std::pair(&v6_, "::")}) {
+    if (interval == Duration{0}) break;  // a node that doesn't probe has no port open for it
     auto socket = std::make_unique<UdpSocket>(loop, received);
     if (const std::optional<std::string> failed = socket->open({host, 0})) {
       log_line(LogLevel::kInfo, "probes", "no probes are sent from " + *failed);
