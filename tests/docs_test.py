@@ -59,7 +59,7 @@ def link_faults(page: Path, text: str) -> Iterator[str]:
 
 def is_packaged(page: Path) -> bool:
     """As deploy/CMakeLists.txt installs them."""
-    return page in (ROOT / "deploy/README.md", ROOT / "deploy/kubernetes/README.md") or page.parent == ROOT / "deploy/docs"
+    return page in (ROOT / "deploy/README.md", ROOT / "deploy/kubernetes/README.md") or page.is_relative_to(ROOT / "deploy/docs")
 
 
 def name_faults(page: Path, text: str) -> Iterator[str]:
