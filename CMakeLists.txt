@@ -20,7 +20,7 @@ option(PATRONUS_PCH "Precompile headers; the Release build does without, which k
 option(PATRONUS_UNITY "Compile several files of a library at a time, which is three times faster when all must be compiled" ON)
 set(PATRONUS_UNITY_FILES 10 CACHE STRING "How many files PATRONUS_UNITY compiles at a time")
 option(PATRONUS_FAST_LINKER "Link with mold or lld, if there is one" OFF)
-set(PATRONUS_ARCHIVES "" CACHE PATH "Static libraries that the system lacks; adds the programs of make dist")
+set(PATRONUS_ARCHIVES "" CACHE PATH "The prefix of static libraries that the system lacks; adds the programs of make dist")
 option(PATRONUS_MUTANTS "Let protections be taken out at run time, to test the simulator; never for production" OFF)
 
 find_program(CCACHE ccache)
