@@ -100,7 +100,7 @@ class Install(Case):
         root = ROOT / "build" / f"debian-{NEWER_DEBIAN}"
         if not (root / "complete").exists():
             shutil.rmtree(root, ignore_errors=True)
-            run("debootstrap", "--variant=minbase", "--include=make,python3,procps", NEWER_DEBIAN, root,
+            run("debootstrap", "--variant=minbase", "--include=make,openssl,procps,python3", NEWER_DEBIAN, root,
                 *os.environ.get("DEBIAN_MIRROR", "").split())
             (root / "complete").touch()
         source = self.clone(self.home / "source")
