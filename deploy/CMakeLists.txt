@@ -26,7 +26,7 @@ install(FILES README.md TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
 install(FILES kubernetes/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/kubernetes)
 install(FILES package/patronusd.conf package/backup.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-install(DIRECTORY nginx caddy DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY nginx caddy traefik DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 # The units name the programs by their paths, and `cmake --install --prefix` decides those.
 install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME patronus.conf)

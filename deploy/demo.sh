@@ -31,8 +31,9 @@ EOT
 
 # patronusctl as the demo's administrator, so that the user's own session stays as it is.
 demo_ctl() (
-  unset PATRONUS_CRL
-  export XDG_STATE_HOME="$PWD/.run/demo" PATRONUS_CA=.run/tls/ca.crt PATRONUS_TOKEN="${demo_token:-}" PATRONUS_ENDPOINTS="$front"
+  unset PATRONUS_CRL PATRONUS_TOKEN
+  export XDG_STATE_HOME="$PWD/.run/demo" PATRONUS_CA=.run/tls/ca.crt PATRONUS_ENDPOINTS="$front"
+  if [ -n "${demo_token:-}" ]; then export PATRONUS_TOKEN=$demo_token; fi
   exec build/patronusctl "$@" </dev/null
 )
 

@@ -8,7 +8,7 @@ llhttp=libllhttp-dev
 if grep -qs '^VERSION_CODENAME=bookworm$' /etc/os-release; then llhttp=node-llhttp; fi
 
 declare -A groups=(
-  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libjemalloc-dev"
+  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libjemalloc-dev libutf8proc-dev"
   [image]="tini ca-certificates"
   [run]="curl haproxy"
   [unit]="clang-19 libclang-rt-19-dev llvm-19 libgtest-dev librapidcheck-dev"

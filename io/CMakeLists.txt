@@ -1,7 +1,7 @@
-# What several folders use: encodings, small files, threads with a queue.
+# What several folders use: encodings, Unicode, small files, threads with a queue.
 file(GLOB IO_BASE_SOURCES CONFIGURE_DEPENDS base/*.cpp)
 add_library(patronus_io_base STATIC ${IO_BASE_SOURCES})
-target_link_libraries(patronus_io_base PRIVATE patronus_options PUBLIC patronus_base Threads::Threads)
+target_link_libraries(patronus_io_base PRIVATE patronus_options lib::utf8proc PUBLIC patronus_base Threads::Threads)
 
 # HTTP/1.1 connections: takes bytes, uses no sockets.
 file(GLOB HTTP_SOURCES CONFIGURE_DEPENDS http/*.cpp)
@@ -35,7 +35,8 @@ add_library(patronus_websocket STATIC ${WEBSOCKET_SOURCES})
 target_link_libraries(patronus_websocket PRIVATE patronus_options OpenSSL::Crypto PUBLIC patronus_http lib::wslay)
 
 # What is wrong with a cluster, and what helps.
-add_library(patronus_findings STATIC findings/findings.cpp)
+file(GLOB FINDINGS_SOURCES CONFIGURE_DEPENDS findings/*.cpp)
+add_library(patronus_findings STATIC ${FINDINGS_SOURCES})
 target_link_libraries(patronus_findings PRIVATE patronus_options PUBLIC patronus_json)
 
 # Frames between nodes: takes bytes, uses no sockets.
@@ -110,7 +111,7 @@ file(GLOB UV_SOURCES CONFIGURE_DEPENDS uv/*.cpp)
 list(FILTER UV_SOURCES EXCLUDE REGEX
   "uv/(certificates|line_writer|loop|name_look_up|node_settings|own_addresses|tls_node_issuer|udp|watchdog)\\.cpp$")
 add_library(patronus_uv STATIC ${UV_SOURCES})
-target_link_libraries(patronus_uv PRIVATE patronus_options
+target_link_libraries(patronus_uv PRIVATE patronus_options patronus_process
   PUBLIC patronus_loop patronus_node_settings patronus_secrets patronus_driver patronus_storage patronus_config patronus_tls)
 
 # Off-site backup: the protocol between node and backup process; then the backup process and restore.
@@ -133,7 +134,7 @@ target_link_libraries(patronus_dev PRIVATE patronus_options patronus_node_settin
 file(GLOB CTL_SOURCES CONFIGURE_DEPENDS patronusctl/*.cpp patronusctl/certificates/*.cpp)
 list(FILTER CTL_SOURCES EXCLUDE REGEX "patronusctl/main\\.cpp$")
 add_library(patronus_ctl STATIC ${CTL_SOURCES})
-target_link_libraries(patronus_ctl PRIVATE patronus_options lib::curl
+target_link_libraries(patronus_ctl PRIVATE patronus_options patronus_process lib::curl
   PUBLIC lib::cli11 patronus_tls patronus_json patronus_findings patronus_config patronus_secrets patronus_storage patronus_loop patronus_node_settings
   patronus_sdwan patronus_backup patronus_dev)
 

@@ -42,6 +42,7 @@ patronus_library(curl HEADER curl/curl.h LIBRARY curl ARCHIVES libcurl.a PACKAGE
 patronus_library(jemalloc HEADER jemalloc/jemalloc.h LIBRARY jemalloc ARCHIVES libjemalloc_pic.a PACKAGE libjemalloc-dev)
 patronus_library(prometheus-cpp HEADER prometheus/text_serializer.h LIBRARY prometheus-cpp-core
   ARCHIVES libprometheus-cpp-core.a PACKAGE prometheus-cpp-dev)
+patronus_library(utf8proc HEADER utf8proc.h LIBRARY utf8proc ARCHIVES libutf8proc.a PACKAGE libutf8proc-dev)
 patronus_library(picojson HEADER picojson.h PACKAGE picojson-dev)
 patronus_library(cli11 HEADER CLI/CLI.hpp PACKAGE libcli11-dev)
 

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <iostream>
 
 #include "core/base/assert.h"
@@ -17,6 +18,7 @@
 #include "io/config/config.h"
 #include "io/dev/dev_node.h"
 #include "io/exit_codes.h"
+#include "io/findings/file_system.h"
 #include "io/process_state.h"
 #include "io/storage/address_space.h"
 #include "io/storage/data_directory.h"
@@ -24,6 +26,7 @@
 #include "io/storage/skip_revisions.h"
 #include "io/uv/log.h"
 #include "io/uv/node_settings.h"
+#include "io/uv/process.h"
 #include "io/uv/process_limits.h"
 #include "io/uv/server.h"
 #include "io/uv/service_notifier.h"
@@ -71,17 +74,29 @@ int fail(const std::string& why) {
   return kExitError;
 }
 
-// Ends the process without the server's destructor, which would wait for DNS. The kernel closes its files and
-// releases its locks.
+// Ends the process without the server's destructor, which may wait for a disk. The kernel closes its files
+// and releases its locks.
 [[noreturn]] void leave(int exit_code) {
   flush_log();
   std::_Exit(exit_code);
+}
+
+// Before anything is opened there, since that may be what ends the process.
+void warn_of_file_system(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::path nearest = std::filesystem::absolute(directory, error);
+  while (nearest.has_relative_path() && !std::filesystem::exists(nearest, error))
+    nearest = nearest.parent_path();
+  if (const auto risk = findings::risk_of_file_system(uv::file_system_of(nearest.string())))
+    log_line(LogLevel::kWarn, "configuration",
+             "the data directory " + directory + " " + risk->text + "; " + risk->remedy);
 }
 
 // Opens the data and runs the node. `argv` is for starting the program again.
 int serve(uv::NodeSettings&& loaded, char** argv) {
   set_up_log(loaded.config.node_id, loaded.config.log_level);
   for (const std::string& warning : loaded.warnings) log_line(LogLevel::kWarn, "configuration", warning);
+  warn_of_file_system(loaded.config.data_dir);
   uv::ServiceNotifier service;
   service.status("starting");
   const std::optional<std::string> unrestored =
@@ -187,8 +202,9 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   patronus::reset_process_state("patronusd");
   patronus::let_writes_fail();
-  // A reload before the server runs has nothing to do. The server installs its own handler.
+  // A reload before the server runs has nothing to do. The server installs its own handlers.
   std::signal(SIGHUP, SIG_IGN);
+  patronus::ignore_stray_signals();
   (void)patronus::uv::raise_descriptor_limit();
   patronus::set_assertion_handler(patronus::on_broken_assertion);
   const int exit_code = patronus::run(argc, argv);

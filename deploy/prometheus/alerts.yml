@@ -176,6 +176,27 @@ groups:
             Make room on the disk of the data directory, or enlarge it, before the node can't take writes. Directories named
             aside-1 and so on hold old data that may be removed. `patronusctl status` shows full disks.
 
+      # Redis clients leave the last 32nd to others.
+      - alert: QuotaFull
+        expr: max(cluster_state_size_bytes / patronus_state_quota_bytes) > 31 / 32
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The state has used up its quota, so writes that need more room are refused
+          description: >-
+            Delete keys that aren't needed, or give them a time to live. `patronusctl api GET /api/v1/state` lists the namespaces.
+
+      - alert: QuotaNearlyFull
+        expr: max(cluster_state_size_bytes / patronus_state_quota_bytes) > 0.9 <= 31 / 32
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The state takes {{ $value | humanizePercentage }} of its quota
+          description: >-
+            Delete keys that aren't needed, or give them a time to live. `patronusctl api GET /api/v1/state` lists the namespaces.
+
       - alert: LogLinesDropped
         expr: increase(patronus_log_lines_dropped_total[15m]) > 0
         labels:

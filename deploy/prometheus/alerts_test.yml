@@ -233,6 +233,22 @@ tests:
           - {labels: 'ALERTS{alertname="DiskFull",alertstate="firing",severity="warning",instance="full"}', value: 1}
           - {labels: 'ALERTS{alertname="DiskNearlyFull",alertstate="firing",severity="warning",instance="small"}', value: 1}
 
+  - name: the quota fills up
+    interval: 1m
+    input_series:
+      - {series: 'patronus_state_quota_bytes{instance="a"}', values: 1000x39}
+      - {series: 'cluster_state_size_bytes{instance="a"}', values: 890x14 910x14 980x9}
+    promql_expr_test:
+      - {eval_time: 14m, expr: 'ALERTS{alertname=~"Quota.+"}'}
+      - eval_time: 28m
+        expr: ALERTS{alertname=~"Quota.+"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuotaNearlyFull",alertstate="firing",severity="warning"}', value: 1}
+      - eval_time: 33m
+        expr: ALERTS{alertname=~"Quota.+"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="QuotaFull",alertstate="firing",severity="critical"}', value: 1}
+
   - name: lines of a log are dropped, and the alert ends when none is any more
     interval: 1m
     input_series:

@@ -28,7 +28,8 @@ tests:
       - {series: 'patronus_http_request_duration_seconds_count{route="/health/ready",code="503"}', values: 0+10x20}
     promql_expr_test:
       - eval_time: 10m
-        expr: route:patronus_http_errors:ratio_rate5m
+        # Rounded: the last digit depends on the version of Prometheus.
+        expr: round(route:patronus_http_errors:ratio_rate5m, 0.001)
         exp_samples:
-          - {labels: 'route:patronus_http_errors:ratio_rate5m{route="/a"}', value: 0.1}
-          - {labels: 'route:patronus_http_errors:ratio_rate5m{route="/b"}', value: 0}
+          - {labels: '{route="/a"}', value: 0.1}
+          - {labels: '{route="/b"}', value: 0}

@@ -9,6 +9,9 @@
 #include "io/auth/application_login.h"
 #include "io/auth/bearer.h"
 #include "io/auth/jwt.h"
+#include "io/auth/recovery_token.h"
+#include "io/auth/refresh_token.h"
+#include "io/auth/secret.h"
 #include "io/auth/session_cookie.h"
 
 namespace patronus::api {
@@ -147,6 +150,31 @@ std::variant<Nobody, Caller, NotYet, Problem> Access::identify_at_application(co
   if (auth::has_own_token(request)) return identify_bearer(request, now, stale_will_do);
   if (host.empty()) return Nobody{};
   return identify_session(auth::application_sessions_of(request, host, crypto_), now, stale_will_do);
+}
+
+std::optional<std::variant<Nobody, Caller, NotYet, Problem>> Access::identify_in_outage(
+    const http::Request& request, Now now) {
+  const std::string* header = request.header("authorization");
+  if (header == nullptr) return std::nullopt;
+  if (const auto given = auth::credentials_of(*header, "recovery")) {
+    const ClusterId& cluster = node_.raft().hard_state().cluster_id;
+    if (!cluster) return cannot_vouch();
+    if (!auth::equal_secret(*given, auth::recovery_token(cluster.hex(), crypto_)))
+      return unauthorized("this was not made with the cluster's secret");
+    return Caller{"cluster-secret", "", UserRole::kViewer};
+  }
+  const auto given = auth::credentials_of(*header, "session");
+  if (!given) return std::nullopt;
+  const std::optional<auth::RefreshToken> token = auth::read_refresh_token(*given, crypto_);
+  if (!token) return unauthorized("this is no refresh token of this cluster; log in");
+  const Accounts& accounts = node_.store().accounts();
+  const std::optional<SessionView> session = accounts.session_view(token->sid);
+  const User* user = session ? accounts.user(session->user_id) : nullptr;
+  // The response to the last refresh may have been lost with the leader.
+  if (user == nullptr || user->disabled || is_over(*session, node_.cluster_stamp(now)) ||
+      token->generation + 1 < session->generation)
+    return unknown("the session has ended; log in again", now);
+  return Caller{user->id, token->sid, UserRole::kViewer};
 }
 
 std::variant<Nobody, Caller, NotYet, Problem> Access::identify_session(const std::vector<std::string>& ids,

@@ -48,6 +48,11 @@ class Access {
   // token of this program. An empty host has no cookies.
   [[nodiscard]] std::variant<Nobody, Caller, NotYet, Problem> identify_at_application(
       const http::Request& request, std::string_view host, Now now, bool stale_will_do);
+  // Without a leader nobody can log in or renew a token. To find out why there is none, a session's refresh
+  // token ("Session …") or the cluster secret's recovery_token() ("Recovery …") makes the caller a viewer.
+  // Nullopt if the request has neither.
+  [[nodiscard]] std::optional<std::variant<Nobody, Caller, NotYet, Problem>> identify_in_outage(
+      const http::Request& request, Now now);
   // Why the caller may not use the route; nullopt if it may. `caller` is null if no token was sent.
   [[nodiscard]] static std::optional<Problem> obstacle(Need need, const Caller* caller);
   // Why a program's token doesn't permit this request, whatever its role; nullopt if it does.

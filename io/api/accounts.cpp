@@ -7,7 +7,9 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "io/api/responses.h"
+#include "io/base/text.h"
 #include "io/base/time_text.h"
+#include "io/base/unicode.h"
 
 namespace patronus::api {
 namespace {
@@ -124,28 +126,37 @@ Problem account_problem(const WriteResult& result) {
   }
 }
 
-std::string lower_case(std::string email) {
-  for (char& c : email) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+const User* user_with_email(const Accounts& accounts, std::string_view typed) {
+  if (const User* exact = accounts.user_by_email(ascii_lower(trimmed(typed)))) return exact;
+  if (is_ascii(typed)) return nullptr;
+  const std::string normal = normal_email(typed);
+  if (const User* same = accounts.user_by_email(normal)) return same;
+  for (const User* user : accounts.users_after("", accounts.user_count())) {
+    if (!is_ascii(user->email) && normal_email(user->email) == normal) return user;
   }
-  return email;
+  return nullptr;
+}
+
+std::string email_to_store(const Accounts& accounts, std::string_view typed) {
+  const User* user = user_with_email(accounts, typed);
+  return user == nullptr ? normal_email(typed) : user->email;
 }
 
 void check_email(json::Fields& in, const std::string& email) {
-  if (email.empty()) return;
   const size_t at = email.find('@');
   const bool printable = std::none_of(
       email.begin(), email.end(), [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; });
   if (at == std::string::npos || at == 0 || at + 1 == email.size() ||
-      email.find('@', at + 1) != std::string::npos || !printable) {
+      email.find('@', at + 1) != std::string::npos || !printable || email.size() > limits::kEmailBytesMax) {
     in.error("email", "is not an email address; use for example admin@example.org");
   }
 }
 
-std::string required_email(json::Fields& in) {
-  std::string email =
-      lower_case(in.required_string("email", {.bytes_min = 1, .bytes_max = limits::kEmailBytesMax}));
-  check_email(in, email);
+std::string required_email(json::Fields& in, const Accounts& accounts) {
+  const std::string typed =
+      in.required_string("email", {.bytes_min = 1, .bytes_max = limits::kEmailBytesMax});
+  std::string email = email_to_store(accounts, typed);
+  if (!typed.empty()) check_email(in, email);
   return email;
 }
 
@@ -162,7 +173,7 @@ UserRole role_in(json::Fields& in, const std::string& text) {
 std::string new_password(json::Fields& in, std::string_view field, const auth::PasswordOwner& owner) {
   std::string password = in.required_string(field, {.bytes_max = limits::kAccountBodyBytesMax});
   if (in.has(field)) {
-    if (const auto fault = auth::password_fault(password, owner)) in.error(field, *fault);
+    if (const auto fault = auth::password_fault(composed(password), owner)) in.error(field, *fault);
   }
   return password;
 }

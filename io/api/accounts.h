@@ -53,10 +53,15 @@ void put_session(json::Writer& out, const Session& session, std::string_view own
 // The error response for a failed write to accounts.
 [[nodiscard]] Problem account_problem(const WriteResult& result);
 
-// Email addresses are stored in lower case (ASCII only), so that no two users differ only in case.
-[[nodiscard]] std::string lower_case(std::string email);
+// The user with this address, in any case and normalization form; null if there is none. Stored addresses may
+// be in any form, and several may be equal but for that. Then the exact spelling wins.
+[[nodiscard]] const User* user_with_email(const Accounts& accounts, std::string_view typed);
+// The spelling to write. If a user has this address, it is that user's spelling, so that the log, which
+// compares bytes, finds the conflict.
+[[nodiscard]] std::string email_to_store(const Accounts& accounts, std::string_view typed);
 void check_email(json::Fields& in, const std::string& email);
-[[nodiscard]] std::string required_email(json::Fields& in);
+// Returns email_to_store().
+[[nodiscard]] std::string required_email(json::Fields& in, const Accounts& accounts);
 [[nodiscard]] std::string required_name(json::Fields& in);
 [[nodiscard]] UserRole role_in(json::Fields& in, const std::string& text);
 // The owner is given since a new password must not contain the owner's name or address.

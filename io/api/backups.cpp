@@ -212,6 +212,7 @@ const Operation kBackupOperations[] = {
      .summary = "The off-site copies of this node's database",
      .description = "Reported by `patronusctl backup run` beside this node. Each node has copies of its own.",
      .need = Need::kViewer,
+     .is_diagnostic = true,
      .query = {kAboutNode},
      .results = {{200, "Their state.", object(kBackupStatus)}},
      .handler = get_backup_status},

@@ -41,8 +41,9 @@ Blob read_value(json::Fields& in, std::string& content_type) {
   const std::optional<std::string> coded =
       in.optional_string("value_base64", {.bytes_max = limits::kValueBytesMax * 4 / 3 + 4});
   if (text && coded) in.error("value_base64", "give value or value_base64, not both");
-  if (!in.has("value") && !in.has("value_base64"))
-    in.error("value", "is missing", json::FieldFault::kMissing);
+  if (in.optional_value("value") == nullptr && in.optional_value("value_base64") == nullptr)
+    in.error("value", in.has("value") ? R"(is null; an empty value is "")" : "is missing",
+             json::FieldFault::kMissing);
   content_type = text ? "text/plain; charset=utf-8" : "application/octet-stream";
   if (const auto type =
           in.optional_string("content_type", {.bytes_min = 1, .bytes_max = limits::kContentTypeBytesMax})) {
@@ -185,7 +186,7 @@ std::optional<std::string> content_type_fault(std::string_view content_type) {
 
 std::variant<BatchOp, Problem> read_batch(const std::string& ns, std::string_view body,
                                           std::vector<std::string>& compares) {
-  std::variant<picojson::value, json::Error> parsed = json::parse(body);
+  std::variant<picojson::value, json::Error> parsed = json::parse(json::without_mark(body));
   if (const auto* error = std::get_if<json::Error>(&parsed)) {
     return Problem::bad_request("malformed_json",
                                 error->reason + " at byte " + std::to_string(error->offset));

@@ -28,8 +28,8 @@ template <typename Body, typename Read>
 [[nodiscard]] std::variant<Body, Problem> read_body(const http::Request& request, size_t bytes_max,
                                                     const Read& read, size_t members_max = 64) {
   if (!is_sent_as_json(request)) return not_json();
-  const std::variant<picojson::value, json::Error> parsed =
-      json::parse(request.body, {.bytes_max = bytes_max, .depth_max = 4, .members_max = members_max});
+  const std::variant<picojson::value, json::Error> parsed = json::parse(
+      json::without_mark(request.body), {.bytes_max = bytes_max, .depth_max = 4, .members_max = members_max});
   if (const auto* error = std::get_if<json::Error>(&parsed)) {
     return Problem::bad_request("malformed_json",
                                 error->reason + " at byte " + std::to_string(error->offset));

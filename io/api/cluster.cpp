@@ -1,5 +1,6 @@
 #include "io/api/cluster.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "io/api/call.h"
@@ -28,7 +29,11 @@ std::string own_report(const Services& node, Now now) {
   const ProcessFigures figures = node.control.process_figures();
   OwnHealth health{components_of(node.node, now), {}, figures.revocations_end};
   for (const auto& [name, end] : figures.certificates_end) health.certificate_ends.push_back(end);
-  if (figures.disk) health.disk = findings::DiskRoom{figures.disk->free_bytes, figures.disk->size_bytes};
+  if (figures.disk) {
+    health.disk = findings::DiskRoom{figures.disk->free_bytes, figures.disk->size_bytes};
+    health.file_system = figures.disk->file_system;
+  }
+  health.has_backups = node.backup.report.has_value();
   // A cluster without off-site copies may want none.
   if (node.backup.report) health.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
   return node_report(health);
@@ -41,6 +46,8 @@ const Object kClusterStatus{
     {{"cluster_id", or_null(kText)},
      {"leader", or_null(kText)},
      {"healthy", kBoolean, "The cluster accepts writes."},
+     {"degraded", kBoolean,
+      "A node is down, drains, has a full disk or no vote yet, none may fail, or the quota is full."},
      {"writes", one_of("served no_leader no_quorum disks_full"), "Why it doesn't, if so."},
      {"term", kInteger},
      {"waits_for", optional(kText)},
@@ -53,21 +60,34 @@ const Object kClusterStatus{
      {"failure_tolerance", optional(kInteger), "How many more healthy voters can be lost now."},
      {"commit_index", optional(kInteger)},
      {"applied_index", optional(kInteger)},
+     {"state_bytes", optional(kInteger)},
+     {"state_quota_bytes", optional(kInteger)},
      {"keyed_writes_refused_to", optional(kText),
       "The id of a user who writes more with an Idempotency-Key than can be remembered for ten minutes. "
       "Missing "
       "if nobody was refused within the last minute."},
      {"nodes", optional(list_of(kNode))}}};
 
-// Everybody may know the cluster's id, its leader and whether it accepts writes. The list of nodes needs a
-// login.
+bool is_degraded(const Status& status) {
+  const auto is_unwell = [](const NodeView& node) {
+    return !node.healthy || node.draining || node.room <= LogSpace::kLow || node.state == "learner" ||
+           node.state == "joining";
+  };
+  const bool has_no_spare =
+      status.failure_tolerance == 0 && std::ranges::count(status.nodes, true, &NodeView::voter) > 1;
+  return status.writes != WriteService::kServed || std::ranges::any_of(status.nodes, is_unwell) ||
+         has_no_spare || findings::is_quota_full(status.state_bytes, status.state_quota_bytes);
+}
+
+// Everybody may know the cluster's id, its leader, whether it accepts writes and whether all is well. The
+// list of nodes needs a login.
 std::string cluster_json(const Status& status, bool in_full) {
   std::string body;
   json::Writer out(body);
   out.begin_object();
   text_or_null(out, "cluster_id", status.cluster_id ? status.cluster_id.hex() : std::string());
   text_or_null(out, "leader", status.leader);
-  out.field("healthy", status.writes == WriteService::kServed);
+  out.field("healthy", status.writes == WriteService::kServed).field("degraded", is_degraded(status));
   out.field("writes", write_service_name(status.writes)).field("term", status.term.value);
   if (!status.waits_for.empty()) out.field("waits_for", status.waits_for);
   if (status.needs_admin) out.field("needs_admin", true);
@@ -80,6 +100,7 @@ std::string cluster_json(const Status& status, bool in_full) {
   out.field("quorum", status.quorum);
   out.field("failure_tolerance", status.failure_tolerance);
   out.field("commit_index", status.commit.value).field("applied_index", status.applied.value);
+  out.field("state_bytes", uint64_t{status.state_bytes}).field("state_quota_bytes", status.state_quota_bytes);
   if (!status.responses_refused_to.empty()) out.field("keyed_writes_refused_to", status.responses_refused_to);
   out.begin_array("nodes");
   for (const NodeView& node : status.nodes) {
@@ -96,24 +117,37 @@ Step get_status(Services& node, Call& call, Now) {
   return json_response(200, cluster_json(node.control.node_status(), call.caller.has_value()));
 }
 
-const Object kLeaderChange{"",
-                           {{"index", kInteger},
-                            {"term", kInteger},
-                            {"leader", kText},
-                            {"cause", one_of("start timeout crash transfer drain forced")},
-                            {"time", kTime},
-                            {"leaderless_ms", or_null(kInteger),
-                             "How long there was no leader before. null: unknown, because all nodes had been "
-                             "started."}}};
+const Object kLeaderChange{
+    "",
+    {{"index", kInteger},
+     {"term", kInteger},
+     {"leader", kText},
+     {"cause", one_of("start timeout crash transfer drain forced")},
+     {"time", kTime},
+     {"leaderless_ms", or_null(kInteger),
+      "How long there was no leader before. null: unknown, as for the first."},
+     {"estimated", optional(kBoolean),
+      "The new leader had just been started, so leaderless_ms is the time since the last entry "
+      "of its log. Missing otherwise."}}};
 const Object kLeaderHistory{
     "", {{"changes", list_of(kLeaderChange)}, {"total", kInteger}, {"revision", kInteger}}};
+
+// A node that has just been started has not seen its predecessor. But lease time stands still while a node
+// is off, and wall time doesn't.
+uint64_t time_off(const LeaderChange& before, const LeaderChange& change) {
+  const int64_t wall = change.stamp.wall_ms - before.stamp.wall_ms;
+  const int64_t lease = change.stamp.lease_ms - before.stamp.lease_ms;
+  return static_cast<uint64_t>(std::max<int64_t>(wall - lease, 0));
+}
 
 Step get_history(Services&, Call& call, Now) {
   return read_for(call.request, HistoryQuery{}, Consistency::kStale, [](const ReadResult& read, Now) {
     std::string body;
     json::Writer out(body);
     out.begin_object().begin_array("changes");
-    for (const LeaderChange& change : read.history.changes) {
+    const std::vector<LeaderChange>& changes = read.history.changes;
+    for (size_t i = 0; i < changes.size(); ++i) {
+      const LeaderChange& change = changes[i];
       out.begin_object()
           .field("index", change.index.value)
           .field("term", change.term.value)
@@ -123,6 +157,8 @@ Step get_history(Services&, Call& call, Now) {
           .key("leaderless_ms");
       if (change.leaderless_ms)
         out.value(*change.leaderless_ms);
+      else if (change.cause == LeaderCause::kStart && i + 1 < changes.size())
+        out.value(time_off(changes[i + 1], change)).field("estimated", true);
       else
         out.null();
       out.end();
@@ -157,6 +193,7 @@ const Operation kClusterOperations[] = {
      .summary = "The cluster's status; with a viewer's token all details",
      .need = Need::kAnybody,
      .freshness = Freshness::kOwn,
+     .is_diagnostic = true,
      .results = {{200, "As this node sees it, with or without a leader.", object(kClusterStatus)}},
      .errors = {401},
      .handler = get_status},
@@ -166,6 +203,7 @@ const Operation kClusterOperations[] = {
      .description = "By default from this node's own state, so it also works without a leader.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
+     .is_diagnostic = true,
      .query = {kConsistency, kMinRevision},
      .results = {{200, "The changes.", object(kLeaderHistory), "application/json", {kStaleness}}},
      .handler = get_history},
@@ -178,6 +216,7 @@ const Operation kClusterOperations[] = {
          "that nobody can reach.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
+     .is_diagnostic = true,
      .results = {{200, "The findings.", object(kFindings)}},
      .handler = get_findings},
 };

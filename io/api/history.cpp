@@ -143,6 +143,7 @@ const Operation kHistoryOperations[] = {
                     "for the time in which the node did not run.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
+     .is_diagnostic = true,
      .query = {kHistoryFrom, kHistoryTo, kHistoryPoints, kAboutNode},
      .results = {{200, "Samples, the oldest first.", object(kTimeseries)}},
      .handler = get_timeseries},

@@ -173,7 +173,9 @@ std::variant<http::Response, Problem> issue(const Services& node, auth::NodeIssu
   }
   asked.authority = authority->certificate;
   asked.key = std::move(*key);
-  asked.now = node.node.cluster_stamp(now).wall_ms / 1000;
+  // After a restart, the cluster's time stands where the log ends until there is a leader.
+  const int64_t wall_ms = node.node.cluster_stamp(now).wall_ms;
+  asked.now = (node.node.vouches(now) ? wall_ms : std::max(wall_ms, now.wall.unix_ms)) / 1000;
   const auto issued = settings.issuer->issue(asked);
   auth::wipe(asked.key);
   if (const auto* why = std::get_if<std::string>(&issued))
@@ -218,6 +220,19 @@ Step renew_node(const Services& node, const http::Request& request, std::string_
     return Problem::unauthenticated("invalid_renewal",
                                     "node " + wanted.id + " does not belong to the cluster");
   return issued_or_problem(issue(node, {{}, {}, wanted.request, wanted.id, wanted.names, 0}, false, now));
+}
+
+// For its own certificate a node needs no leader: there is none while all certificates are expired. It can
+// sign only what its machine could sign anyway, with the secret and the data directory.
+Step renew_own(Services& node, Call& call, Now now) {
+  const std::string* header = call.request.header("authorization");
+  const auto token = header == nullptr ? std::nullopt : auth::credentials_of(*header, "renewal");
+  const std::variant<JoinBody, Problem> body = read_join(call.request);
+  if (const auto* problem = std::get_if<Problem>(&body)) return *problem;
+  if (!token || std::get<JoinBody>(body).id != node.self)
+    return Problem::unauthenticated("invalid_renewal",
+                                    "this is for patronusctl node renew on this node's machine");
+  return renew_node(node, call.request, *token, now);
 }
 
 // A load balancer proves that it has the key of its present certificate.
@@ -324,6 +339,17 @@ const Operation kJoinOperations[] = {
      .results = {{200, "Certificates in PEM, and the nodes.", object(kJoined)}},
      .errors = {401, 403, 409},
      .handler = join},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/cluster/renewal",
+     .id = "renewOwnCertificate",
+     .summary = "Signs the next certificate of this node, also without a leader",
+     .description =
+         "With Authorization: Renewal TOKEN, which `patronusctl node renew` makes of the cluster secret.",
+     .freshness = Freshness::kOwn,
+     .body = {object(kJoinRequest)},
+     .results = {{200, "Certificates in PEM, and the nodes.", object(kJoined)}},
+     .errors = {401, 409},
+     .handler = renew_own},
 };
 
 }  // namespace

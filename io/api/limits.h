@@ -45,12 +45,13 @@ inline constexpr Duration kSocketTicketRemembered = 5min;  // after its use
 inline constexpr Duration kLoginCodeLife = 60s;          // from the dashboard back to the application
 inline constexpr Duration kLoginCodeRemembered = 10min;  // after its use
 inline constexpr Duration kLoginAttemptLife = 24h;  // until a browser that was sent to the dashboard returns
-inline constexpr size_t kReturnPathBytesMax = 2'000;  // longer ones lead to the application's first page
+inline constexpr size_t kReturnPathBytesMax =
+    7'680;  // encoded; longer ones lead to the application's first page
 
 // A code is still remembered when a delayed request brings it again.
 static_assert(kLoginCodeRemembered >= 5 * kLoginCodeLife);
 static_assert(kSocketTicketRemembered >= 5 * kSocketTicketLife);
-static_assert(3 * kReturnPathBytesMax + kKiB < kHttpTargetBytesMax, "an encoded path fits into a request");
+static_assert(kReturnPathBytesMax + kKiB / 2 <= kHttpTargetBytesMax, "an encoded path fits into a request");
 static_assert(kEntryBytesMax >= kBatchBytesMax + kBatchOpsMax * (kKeyBytesMax + 64),
               "any batch fits an entry");
 static_assert(kHttpBodyBytesMax >= kBatchBytesMax);

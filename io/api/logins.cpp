@@ -16,6 +16,7 @@
 #include "io/auth/refresh_token.h"
 #include "io/auth/session_cookie.h"
 #include "io/auth/setup_token.h"
+#include "io/base/unicode.h"
 
 namespace patronus::api {
 namespace {
@@ -215,7 +216,7 @@ Step log_in(Services& node, Call& call, Now now) {
   std::variant<LoginBody, Problem> read =
       read_body<LoginBody>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, LoginBody& body) {
         // No format checks at login: the answer must not reveal what valid addresses or passwords look like.
-        body.email = lower_case(in.required_string("email", {.bytes_max = limits::kEmailBytesMax}));
+        body.email = in.required_string("email", {.bytes_max = limits::kEmailBytesMax});
         body.password = in.required_string("password", {.bytes_max = limits::kAccountBodyBytesMax});
       });
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
@@ -229,11 +230,16 @@ Step log_in(Services& node, Call& call, Now now) {
   }
   if (node.logins.signer() == nullptr) return no_signing_key();
   const auth::Client client = node.logins.client_of(call.request, call.remote);
-  Login login{{email, client.limit_key}, {}, 0, client.address, {}, call.origin.request_id,
+  Login login{{normal_email(email), client.limit_key},
+              {},
+              0,
+              client.address,
+              {},
+              call.origin.request_id,
               call.remote.secure};
   login.agent = tame(call.request.header("user-agent"), limits::kSessionAgentBytesMax);
   if (auto problem = node.logins.begin_guess(login.guess, now)) return std::move(*problem);
-  const User* user = accounts.user_by_email(email);
+  const User* user = user_with_email(accounts, email);
   if (user != nullptr) {
     login.user_id = user->id;
     login.password_version = user->password_version;

@@ -37,6 +37,8 @@ const Object kNodeReport{"",
                            "When its list of revoked certificates expires, in Unix seconds."},
                           {"disk_free_bytes", optional(kNumber), "Of the disk with the data directory."},
                           {"disk_size_bytes", optional(kNumber)},
+                          {"file_system", optional(kText), "Of that disk, such as ext4."},
+                          {"has_backups", optional(kBoolean)},
                           {"backup_problem", or_null(kText)}}};
 const Object kNodeWithReport{"", {{"report", or_null(object(kNodeReport))}}, &kNode};
 
@@ -162,6 +164,7 @@ const Operation kMemberOperations[] = {
      .summary = "The nodes of the cluster",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
+     .is_diagnostic = true,
      .results = {{200, "The nodes.", object(kNodes)}},
      .handler = list_nodes},
     {.method = http::Method::kPost,
@@ -185,6 +188,7 @@ const Operation kMemberOperations[] = {
      .summary = "A node",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
+     .is_diagnostic = true,
      .results = {{200,
                   "The node. `report` is what it last said about its own health; null if it hasn't for ten "
                   "seconds.",

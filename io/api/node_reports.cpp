@@ -45,6 +45,8 @@ findings::Examined examined(const NodeId& id, const picojson::value& report, int
   if (!free.empty() && !size.empty()) one.disk = findings::DiskRoom{free.front(), size.front()};
   if (const std::string problem = json::text_of(report, "backup_problem"); problem != "-")
     one.backup_problem = problem;
+  if (report.contains("has_backups")) one.has_backups = json::is_true(report, "has_backups");
+  one.file_system = json::text_of(report, "file_system");
   return one;
 }
 
@@ -75,6 +77,8 @@ std::string node_report(const OwnHealth& health) {
   if (health.disk)
     out.field("disk_free_bytes", health.disk->free_bytes).field("disk_size_bytes", health.disk->size_bytes);
   text_or_null(out, "backup_problem", health.backup_problem);
+  out.field("has_backups", health.has_backups);
+  if (!health.file_system.empty()) out.field("file_system", health.file_system);
   out.finish();
   return text;
 }

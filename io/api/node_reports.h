@@ -35,6 +35,8 @@ struct OwnHealth {
   std::optional<double> revocations_end{};  // when its list of revoked certificates expires
   std::optional<findings::DiskRoom> disk{};
   std::string backup_problem{};
+  bool has_backups = false;
+  std::string file_system{};  // of the data directory
 };
 [[nodiscard]] std::string node_report(const OwnHealth& health);
 

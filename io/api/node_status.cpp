@@ -236,6 +236,7 @@ Status status_of(const Node& node, Now now) {
                              [](const ComponentView& component) { return component.allows_ready(); });
   if (!status.cluster_id) status.waits_for = node.bootstrap().waits_for(node.context().boot);
   status.state_bytes = store.bytes();
+  status.state_quota_bytes = store.bytes() + store.room();
   status.state_keys = store.keys();
   status.responses = store.responses().count();
   status.responses_bytes = store.responses().bytes();

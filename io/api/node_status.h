@@ -61,6 +61,7 @@ struct Status {
   std::vector<ComponentView> components;
   std::string waits_for;  // why a node that belongs to no cluster still waits
   size_t state_bytes = 0;
+  uint64_t state_quota_bytes = 0;
   size_t state_keys = 0;
   size_t responses = 0;  // stored responses to keyed writes
   size_t responses_bytes = 0;

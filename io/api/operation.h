@@ -79,6 +79,7 @@ struct Operation {
   bool writes = false;         // to the log; such requests count for the user's share of pending writes
   bool is_exact = false;       // other spellings and methods lead to the next template that matches
   bool ignores_query = false;  // unknown parameters are not refused
+  bool is_diagnostic = false;  // also takes the credentials of Access::identify_in_outage()
   bool has_head = true;        // for GET
   std::initializer_list<Parameter> query = {};
   std::initializer_list<Parameter> headers = {};

@@ -115,13 +115,35 @@ std::vector<Endpoint> make_endpoints() {
   return all;
 }
 
-bool leads_to(const Endpoint& endpoint, const http::Request& request) {
+using Segments = std::span<const std::string>;
+
+bool fits_template(std::span<const std::string_view> wanted, Segments segments) {
   // From the end, since most paths begin alike.
-  return endpoint.segments.size() == request.segments.size() &&
-         std::equal(endpoint.segments.rbegin(), endpoint.segments.rend(), request.segments.rbegin(),
-                    [](std::string_view wanted, const std::string& segment) {
-                      return segment == wanted || wanted.starts_with('{');
+  return wanted.size() == segments.size() &&
+         std::equal(wanted.rbegin(), wanted.rend(), segments.rbegin(),
+                    [](std::string_view word, const std::string& segment) {
+                      return segment == word || word.starts_with('{');
                     });
+}
+
+// A slash at the end is ignored, unless it may belong to a name, or stand before an empty one: with an unset
+// variable, DELETE /api/v1/auth/sessions/$ID must not end all sessions.
+bool may_end_with_slash(const Endpoint& endpoint, Segments segments) {
+  if (endpoint.path.find('{') != std::string_view::npos) return false;
+  return std::none_of(endpoints().begin(), endpoints().end(), [&](const Endpoint& longer) {
+    return longer.path.ends_with('}') &&
+           fits_template(std::span(longer.segments).first(longer.segments.size() - 1), segments);
+  });
+}
+
+// The usual segments of a path that has another name; empty for all others.
+std::vector<std::string> segments_of_alias(Segments segments) {
+  std::vector<std::string> usual;
+  if (segments.empty()) return usual;
+  if (segments.front() == "ws") usual = {"api", "v1", "ws"};
+  if (segments.front() == "v3beta") usual = {"v3"};
+  if (!usual.empty()) usual.insert(usual.end(), segments.begin() + 1, segments.end());
+  return usual;
 }
 
 // True if the words of the path are written as in the template, without escapes.
@@ -153,9 +175,12 @@ const std::vector<Endpoint>& endpoints() {
 }
 
 Target find(const http::Request& request) {
+  const std::vector<std::string> usual = segments_of_alias(request.segments);
+  const Segments segments = usual.empty() ? request.segments : usual;
   Target refused;
   for (const Endpoint& endpoint : endpoints()) {
-    if (!leads_to(endpoint, request)) continue;
+    if (!fits_template(endpoint.segments, segments)) continue;
+    if (request.ends_with_slash && !may_end_with_slash(endpoint, segments)) continue;
     const bool is_exact = endpoint.operations.front()->is_exact;
     if (is_exact && !is_spelt_out(endpoint, request)) continue;
     const Operation* operation = operation_of(endpoint, request.method);
@@ -165,8 +190,22 @@ Target find(const http::Request& request) {
   return refused;
 }
 
-std::optional<http::Response> refuse(const Target& target, const http::Request& request,
+std::optional<http::Response> refuse(const Target& target, const http::Request& request, bool lacks_tls,
                                      const Origin& origin) {
+  // Probes of Kubernetes use plain HTTP unless they are told otherwise.
+  if (lacks_tls && !target.path().starts_with("/health")) {
+    http::Response response = problem_response(
+        Problem::bad_request("https_required", "this port speaks HTTPS; begin the address with https://"),
+        origin);
+    response.close = true;
+    return response;
+  }
+  if (target.endpoint == nullptr && request.ends_with_slash) {
+    return problem_response(
+        Problem::bad_request("bad_target",
+                             "the path ends with a slash; add the name that is missing, or remove it"),
+        origin);
+  }
   if (target.endpoint == nullptr)
     return problem_response(Problem::not_found("no_such_path", "there is nothing at this path"), origin);
   if (target.operation != nullptr) return refuse_headers(*target.operation, request, origin);

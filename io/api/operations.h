@@ -39,13 +39,13 @@ struct Target {
       operation->translate(response);
   }
 };
-// A key may contain escaped slashes: it is one segment.
+// A key may contain escaped slashes: it is one segment. /ws is also /api/v1/ws, and /v3beta is /v3.
 [[nodiscard]] Target find(const http::Request& request);
 
 // Refuses an unknown path, or a method or header that the path doesn't take. nullopt if the target has an
-// operation that the request may call.
+// operation that the request may call. `lacks_tls`: as in Remote.
 [[nodiscard]] std::optional<http::Response> refuse(const Target& target, const http::Request& request,
-                                                   const Origin& origin);
+                                                   bool lacks_tls, const Origin& origin);
 // Returns an error if a query parameter is unknown or given twice. The handler checks their values.
 [[nodiscard]] std::optional<Problem> parameter_fault(const Operation& operation,
                                                      const http::Request& request);

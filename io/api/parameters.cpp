@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/operations.h"
+#include "io/config/switch.h"
 #include "io/http/syntax.h"
 
 namespace patronus::api {
@@ -38,8 +39,9 @@ bool read_conditions(const http::Request& request, ClientRead& read, Problem& pr
 
 std::optional<bool> flag(const http::Request& request, std::string_view name, Problem& problem) {
   const std::string* text = request.param(name);
-  if (text == nullptr || *text == "0" || *text == "false") return false;
-  if (*text == "1" || *text == "true" || text->empty()) return true;
+  if (text == nullptr) return false;
+  if (text->empty()) return true;
+  if (const std::optional<bool> is_on = parse_switch(*text)) return is_on;
   problem = bad_parameter(std::string(name) + " is 1 or 0, not '" + *text + "'");
   return std::nullopt;
 }

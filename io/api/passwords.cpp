@@ -13,6 +13,7 @@
 #include "io/auth/recovery_token.h"
 #include "io/auth/refresh_token.h"
 #include "io/auth/secret.h"
+#include "io/base/unicode.h"
 
 namespace patronus::api {
 namespace {
@@ -46,8 +47,8 @@ const Object kFirstAdmin{"", {{"email", kText}, {"name", kText}, {"password", kT
 
 Step init_admin(Services& node, Call& call, Now now) {
   std::variant<InitAdminBody, Problem> read = read_body<InitAdminBody>(
-      call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, InitAdminBody& body) {
-        body.email = required_email(in);
+      call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, InitAdminBody& body) {
+        body.email = required_email(in, node.node.store().accounts());
         body.name = required_name(in);
         body.password = new_password(in, "password", {body.email, body.name});
       });
@@ -88,7 +89,7 @@ const Object kLostPassword{
 std::variant<RecoverUserBody, Problem> read_recover_user(const http::Request& request) {
   return read_body<RecoverUserBody>(
       request, limits::kAccountBodyBytesMax, [](json::Fields& in, RecoverUserBody& body) {
-        body.email = lower_case(in.required_string("email", {.bytes_max = limits::kEmailBytesMax}));
+        body.email = in.required_string("email", {.bytes_max = limits::kEmailBytesMax});
         body.password = in.optional_string("password", {.bytes_max = limits::kAccountBodyBytesMax});
         body.mod_revision = in.optional_int("mod_revision", 1);
         if (in.errors().empty() && body.password.has_value() != body.mod_revision.has_value()) {
@@ -108,7 +109,8 @@ std::optional<Problem> refuse_recovered(const User& user, const RecoverUserBody&
     changed.outcome = Outcome::kPreconditionFailed;
     return account_problem(changed);
   }
-  const std::optional<std::string> fault = auth::password_fault(*wanted.password, {user.email, user.name});
+  const std::optional<std::string> fault =
+      auth::password_fault(composed(*wanted.password), {user.email, user.name});
   if (!fault) return std::nullopt;
   return Problem::invalid("invalid_fields", "the body has fields that won't do")
       .with_errors({{"password", *fault, json::FieldFault::kInvalid}});
@@ -125,12 +127,12 @@ Step recover_user(Services& node, Call& call, Now now) {
   const bool is_right =
       token && auth::equal_secret(*token, auth::user_recovery_token(cluster, call.request.body, node.crypto));
   if (!is_right && !MUTANT(kRecoverWithoutSecret)) {
-    return refuse_token(node, call, wanted.email, "recovery token",
+    return refuse_token(node, call, normal_email(wanted.email), "recovery token",
                         "this needs a token for exactly this request, which patronusctl user recover derives "
                         "from the cluster secret: Authorization: Recovery <token>",
                         now);
   }
-  const User* user = node.node.store().accounts().user_by_email(wanted.email);
+  const User* user = user_with_email(node.node.store().accounts(), wanted.email);
   if (user == nullptr) return Problem::not_found("not_found", "there is no such user");
   if (!wanted.password) return user_response(200, *user);
   if (auto problem = refuse_recovered(*user, wanted)) return std::move(*problem);
@@ -140,7 +142,7 @@ Step recover_user(Services& node, Call& call, Now now) {
   const auth::Client client = node.logins.client_of(call.request, call.remote);
   const Notice notice{
       NoticeKind::kOperator,
-      "the password of " + wanted.email + " was replaced with the cluster secret, from " + client.address,
+      "the password of " + user->email + " was replaced with the cluster secret, from " + client.address,
       call.origin.request_id};
   const auto changed = [&node, notice](const WriteResult& result, Now) {
     if (result.outcome == Outcome::kOk) node.ports.log(notice);
@@ -211,7 +213,7 @@ Step change_password(Services& node, Call& call, Now now) {
   }
   const auth::Client client = node.logins.client_of(call.request, call.remote);
   PasswordChange change{
-      {user->email, client.limit_key},
+      {normal_email(user->email), client.limit_key},
       std::get<AccountWriter>(std::move(writer)),
       {user->id, {}, user->password_version, call.caller->session},
       std::move(body.new_password),

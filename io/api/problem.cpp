@@ -8,6 +8,7 @@ http::Response problem_response(const Problem& problem, const Origin& origin) {
   http::Response response;
   response.status = problem.status;
   response.problem = problem.code;
+  response.is_retryable = problem.retryable;
   response.headers.push_back({"Content-Type", "application/problem+json"});
   if (problem.status == 401) response.headers.push_back({"WWW-Authenticate", "Bearer"});
   if (problem.retry_after_seconds || problem.status == 429 || (problem.status == 503 && problem.retryable)) {

@@ -57,6 +57,13 @@ std::string_view text_of(RestoreStage stage) {
 
 std::string name_of(const BeginRestoreOp& begun) { return snapshot_id({begun.snapshot, begun.hash, 0}); }
 
+void put_left_out(json::Writer& out, const KeysLeftOut& left_out) {
+  out.field("keys_left_out", left_out.all()).begin_array("left_out");
+  for (const auto& [ns, keys] : left_out.namespaces)
+    out.begin_object().field("namespace", ns).field("keys", keys).end();
+  out.end();
+}
+
 }  // namespace
 
 std::optional<http::Response> RestoreHandler::begin(RequestId request, const http::Request& body,
@@ -188,6 +195,7 @@ http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) 
   out.field("cluster_id", content.cluster.hex()).field("same_cluster", is_own(content.cluster));
   out.field("revision", content.snapshot.index.value).field("keys", content.keys);
   out.field("sites", content.sites).field("policies", content.policies);
+  put_left_out(out, content.left_out);
   out.field("taken_at", rfc3339(content.wall_ms));
   out.field("age_ms", std::max<int64_t>(0, node_.cluster_stamp(now).wall_ms - content.wall_ms));
   out.field("keys_now", uint64_t{node_.store().keys()});
@@ -208,7 +216,8 @@ void RestoreHandler::start(const SnapshotContent& content, Now now) {
   notice_ = "restores snapshot " + asked_->snapshot + " into the cluster, " + std::to_string(content.keys) +
             " keys, " + std::to_string(content.sites) + " sites and " + std::to_string(content.policies) +
             " policies, as user " + asked_->caller.user + " wishes";
-  told_ = Told{id, asked_->snapshot, asked_->caller.user, "", 0, content.rows, "", {}};
+  told_ = Told{id, asked_->snapshot, asked_->caller.user, "", 0, content.rows, "", {}, content.left_out};
+  if (content.left_out.all() > 0) *notice_ += "; " + content.left_out.text();
   tell(now);
   std::string body;
   json::Writer out(body);
@@ -302,6 +311,7 @@ http::Response RestoreHandler::show() const {
   out.field("by", is_told_here ? told_->by : of_log->by).field("driven_here", is_told_here);
   out.field("rows_done", of_log != nullptr ? of_log->rows : told_->rows_done);
   out.field("rows_total", of_log != nullptr ? of_log->begun.rows : told_->rows_total);
+  if (is_told_here) put_left_out(out, told_->left_out);
   if (of_log != nullptr) out.field("began_at", rfc3339(of_log->began_wall_ms));
   if (is_done) {
     out.field("ended_at", rfc3339(of_log->ended_wall_ms)).field("revision", of_log->revision.value);
@@ -321,6 +331,9 @@ http::Response RestoreHandler::show() const {
 
 namespace {
 
+const Object kLeftOut{"LeftOut", {{"namespace", kText}, {"keys", kInteger}}};
+constexpr std::string_view kAboutLeftOut =
+    "Keys of the snapshot that are not restored: those with a time to live or a lease.";
 const Object kRestore{"Restore",
                       {{"state", one_of("none checking beginning staging finishing discarding done failed")},
                        {"id", optional(kText), "The snapshot."},
@@ -334,6 +347,8 @@ const Object kRestore{"Restore",
                        {"keys_put", optional(kInteger), "Keys, sites and policies, as in the next two."},
                        {"keys_deleted", optional(kInteger)},
                        {"keys_unchanged", optional(kInteger)},
+                       {"keys_left_out", optional(kInteger), kAboutLeftOut},
+                       {"left_out", optional(list_of(kLeftOut)), "Their first 32 namespaces."},
                        {"sessions_ended", optional(kInteger)},
                        {"error", optional(kText)}}};
 const Object kRestoreRequest{"",
@@ -350,6 +365,8 @@ const Object kRestorePlan{"",
                            {"keys", kInteger},
                            {"sites", kInteger},
                            {"policies", kInteger},
+                           {"keys_left_out", kInteger, kAboutLeftOut},
+                           {"left_out", list_of(kLeftOut), "Their first 32 namespaces."},
                            {"taken_at", kTime},
                            {"age_ms", kInteger},
                            {"keys_now", kInteger},

@@ -67,6 +67,7 @@ class RestoreHandler {
     uint64_t rows_total = 0;
     std::string error;
     Index as_of;  // what this node had applied when this was last updated
+    KeysLeftOut left_out;
   };
 
   std::optional<Problem> obstacle(Now now) const;

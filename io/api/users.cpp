@@ -38,8 +38,8 @@ const Object kNewUser{"", {{"email", kText}, {"name", kText}, {"role", kRole}, {
 
 Step create_user(Services& node, Call& call, Now) {
   std::variant<NewUserBody, Problem> read = read_body<NewUserBody>(
-      call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, NewUserBody& body) {
-        body.email = required_email(in);
+      call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, NewUserBody& body) {
+        body.email = required_email(in, node.node.store().accounts());
         body.name = required_name(in);
         body.role = role_in(in, in.required_string("role", {.bytes_min = 1, .bytes_max = 16}));
         body.password = new_password(in, "password", {body.email, body.name});
@@ -78,12 +78,13 @@ const Object kUserChanges{"",
                            {"disabled", optional(kBoolean)},
                            {"password", optional(kText)}}};
 
-std::variant<UserChangesBody, Problem> read_user_changes(const http::Request& request, const User& user) {
+std::variant<UserChangesBody, Problem> read_user_changes(const http::Request& request, const User& user,
+                                                         const Accounts& accounts) {
   return read_body<UserChangesBody>(
       request, limits::kAccountBodyBytesMax, [&](json::Fields& in, UserChangesBody& body) {
         body.email = in.optional_string("email", {.bytes_min = 1, .bytes_max = limits::kEmailBytesMax});
         if (body.email) {
-          body.email = lower_case(*body.email);
+          body.email = email_to_store(accounts, *body.email);
           check_email(in, *body.email);
         }
         body.name = in.optional_string("name", {.bytes_min = 1, .bytes_max = limits::kUserNameBytesMax});
@@ -107,7 +108,8 @@ Step change_user(Services& node, Call& call, Now) {
   if (!write_conditions(call.request, expected, problem)) return problem;
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  std::variant<UserChangesBody, Problem> read = read_user_changes(call.request, *user);
+  std::variant<UserChangesBody, Problem> read =
+      read_user_changes(call.request, *user, node.node.store().accounts());
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& changes = std::get<UserChangesBody>(read);
   UpdateUserOp op{id,           std::move(changes.email), std::move(changes.name),

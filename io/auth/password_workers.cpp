@@ -1,5 +1,7 @@
 #include "io/auth/password_workers.h"
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -7,15 +9,35 @@
 #include "io/auth/limits.h"
 #include "io/auth/password.h"
 #include "io/auth/secret.h"
+#include "io/base/unicode.h"
 
 namespace patronus::auth {
 namespace {
 
+// Keyboards produce accents composed or decomposed, and a stored hash may be of either form. The number of
+// attempts depends only on what was typed, so the time tells nothing about the user.
+PasswordOutcome verify_any_form(const PasswordJob& job) {
+  std::array forms{composed(job.password), job.password, decomposed(job.password)};
+  PasswordOutcome outcome = PasswordOutcome::kDiffers;
+  for (auto form = forms.begin(); form != forms.end() && outcome == PasswordOutcome::kDiffers; ++form) {
+    if (std::find(forms.begin(), form, *form) == form) outcome = verify_password(*form, job.stored);
+  }
+  for (std::string& form : forms) wipe(form);
+  return outcome;
+}
+
+std::optional<std::string> hash_composed(const std::string& password) {
+  std::string form = composed(password);
+  std::optional<std::string> hash = hash_password(form);
+  wipe(form);
+  return hash;
+}
+
 PasswordDone execute(const PasswordJob& job) {
   PasswordDone done{job.id, PasswordOutcome::kFailed, {}};
   if (job.task == PasswordTask::kVerify) {
-    done.outcome = verify_password(job.password, job.stored);
-  } else if (std::optional<std::string> hash = hash_password(job.password)) {
+    done.outcome = verify_any_form(job);
+  } else if (std::optional<std::string> hash = hash_composed(job.password)) {
     done.outcome = PasswordOutcome::kDone;
     done.hash = *std::move(hash);
   }

@@ -8,6 +8,7 @@
 
 #include "core/base/mutant.h"
 #include "io/auth/limits.h"
+#include "io/base/text.h"
 #include "io/http/syntax.h"
 
 namespace patronus::auth {
@@ -152,19 +153,16 @@ std::variant<TrustedProxies::Block, std::string> TrustedProxies::parse_block(std
 std::variant<TrustedProxies, std::string> TrustedProxies::parse(std::string_view text) {
   TrustedProxies proxies;
   proxies.blocks_.clear();
-  if (http::trim(text).empty()) return proxies;
-  while (true) {
+  for (const std::string& item : list_items(text)) {
     if (proxies.blocks_.size() >= limits::kTrustedProxiesMax) {
       return "more than " + std::to_string(limits::kTrustedProxiesMax) +
              " addresses; write blocks such as 10.0.0.0/8 instead";
     }
-    const size_t comma = std::min(text.find(','), text.size());
-    auto block = parse_block(http::trim(text.substr(0, comma)));
+    auto block = parse_block(item);
     if (auto* error = std::get_if<std::string>(&block)) return std::move(*error);
     proxies.blocks_.push_back(std::get<Block>(block));
-    if (comma == text.size()) return proxies;
-    text.remove_prefix(comma + 1);
   }
+  return proxies;
 }
 
 bool TrustedProxies::contains(const IpAddress& address) const {

@@ -7,6 +7,8 @@
 #include <array>
 #include <cerrno>
 
+#include "io/base/text.h"
+
 namespace patronus {
 
 std::variant<std::string, int> read_small_file(const std::string& path, size_t bytes_max) {
@@ -31,6 +33,12 @@ std::variant<std::string, int> read_small_file(const std::string& path, size_t b
   close(fd);
   if (error != 0) return error;
   return content;
+}
+
+std::variant<std::string, int> read_text_file(const std::string& path, size_t bytes_max) {
+  std::variant<std::string, int> read = read_small_file(path, bytes_max);
+  if (auto* content = std::get_if<std::string>(&read)) *content = plain_text(*content);
+  return read;
 }
 
 }  // namespace patronus

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <ctime>
 
+#include "io/base/text.h"
+
 namespace patronus {
 namespace {
 
@@ -38,19 +40,25 @@ bool take_fraction(std::string_view& text, int& ms) {
 
 bool take_offset(std::string_view& text, int& minutes) {
   minutes = 0;
-  if (take(text, 'Z')) return true;
+  take(text, ' ');
+  if (text == "z" || text == "utc") {
+    text = {};
+    return true;
+  }
   const int sign = take(text, '+') ? 1 : take(text, '-') ? -1 : 0;
   int hours = 0;
   int rest = 0;
-  if (sign == 0 || !take_number(text, 2, hours) || !take(text, ':') || !take_number(text, 2, rest))
-    return false;
+  if (sign == 0 || !take_number(text, 2, hours)) return false;
+  if ((take(text, ':') || !text.empty()) && !take_number(text, 2, rest)) return false;
   minutes = sign * (hours * 60 + rest);
   return hours <= 23 && rest <= 59;
 }
 
 }  // namespace
 
-std::optional<int64_t> parse_time(std::string_view text) {
+std::optional<int64_t> parse_time(std::string_view typed) {
+  const std::string lower = ascii_lower(trimmed(typed));
+  std::string_view text = lower;
   int year = 0;
   int month = 0;
   int day = 0;
@@ -59,11 +67,15 @@ std::optional<int64_t> parse_time(std::string_view text) {
   int second = 0;
   int ms = 0;
   int offset = 0;
+  const auto take_time_of_day = [&] {
+    return (take(text, 't') || take(text, ' ')) && take_number(text, 2, hour) && take(text, ':') &&
+           take_number(text, 2, minute) &&
+           (!take(text, ':') || (take_number(text, 2, second) && take_fraction(text, ms))) &&
+           take_offset(text, offset);
+  };
   const bool is_read = take_number(text, 4, year) && take(text, '-') && take_number(text, 2, month) &&
-                       take(text, '-') && take_number(text, 2, day) && take(text, 'T') &&
-                       take_number(text, 2, hour) && take(text, ':') && take_number(text, 2, minute) &&
-                       take(text, ':') && take_number(text, 2, second) && take_fraction(text, ms) &&
-                       take_offset(text, offset) && text.empty();
+                       take(text, '-') && take_number(text, 2, day) && (text.empty() || take_time_of_day()) &&
+                       text.empty();
   const std::chrono::year_month_day date(std::chrono::year(year),
                                          std::chrono::month(static_cast<unsigned>(month)),
                                          std::chrono::day(static_cast<unsigned>(day)));

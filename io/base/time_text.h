@@ -8,9 +8,9 @@
 
 namespace patronus {
 
-// Parses "2026-03-01T12:00:00Z" into Unix milliseconds. Allows up to nine digits after the seconds, and an
-// offset instead of Z. One of the two is required, since the time would be ambiguous without it.
-[[nodiscard]] std::optional<int64_t> parse_time(std::string_view text);
+// Parses "2026-03-01T12:00:00Z", "2026-03-01 13:00 +0100" and the like into Unix milliseconds. A time of day
+// needs Z, UTC or an offset, since it would be ambiguous without. A date alone means 00:00 UTC.
+[[nodiscard]] std::optional<int64_t> parse_time(std::string_view typed);
 // In UTC, with milliseconds: "2026-03-01T12:00:00.000Z".
 [[nodiscard]] std::string rfc3339(int64_t unix_ms);
 // In UTC, in whole seconds: "2026-03-01T12:00:00Z".

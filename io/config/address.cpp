@@ -46,4 +46,10 @@ std::optional<Address> parse_address(std::string_view text) {
   return Address{std::string(host), static_cast<uint16_t>(number)};
 }
 
+std::optional<Address> parse_address(std::string_view text, std::string_view usual_host) {
+  const std::string_view port = text.substr(text.starts_with(':') ? 1 : 0);
+  if (port.find_first_not_of("0123456789") != std::string_view::npos) return parse_address(text);
+  return parse_address(std::string(usual_host) + ":" + std::string(port));
+}
+
 }  // namespace patronus

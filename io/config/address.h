@@ -30,9 +30,11 @@ struct PeerAddress {
 // The result of a DNS look-up.
 struct NameAnswer {
   std::vector<std::string> addresses;  // "ip:port"
-  std::string failure;                 // why the look-up failed; empty if it succeeded
+  std::string failure;                 // why the look-up failed; then the addresses are remembered ones
 };
 
 [[nodiscard]] std::optional<Address> parse_address(std::string_view text);
+// The same, but ":8443" and "8443" are that port of `usual_host`.
+[[nodiscard]] std::optional<Address> parse_address(std::string_view text, std::string_view usual_host);
 
 }  // namespace patronus

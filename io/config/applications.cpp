@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "io/base/text.h"
 #include "io/config/limits.h"
 #include "io/config/reading.h"
 #include "io/http/syntax.h"
@@ -45,10 +46,11 @@ void read_applications(Reading& in, Config& config) {
   config.public_url = checked.value_or("");
   const std::string text = in.text("APP_HOSTS", "");
   if (text.empty()) return;
-  http::for_each_element(text, [&](std::string_view one) {
+  const std::vector<std::string> items = list_items(text);
+  for (const std::string& one : items) {
     if (const std::optional<std::string> host = host_in_url(one)) config.application_hosts.push_back(*host);
-  });
-  const auto listed = static_cast<size_t>(std::count(text.begin(), text.end(), ',')) + 1;
+  }
+  const size_t listed = items.size();
   if (config.application_hosts.size() != listed || listed > limits::kApplicationHostsMax) {
     in.wrong("APP_HOSTS", text,
              "is not a list of hosts; use up to " + std::to_string(limits::kApplicationHostsMax) +

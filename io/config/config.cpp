@@ -5,11 +5,14 @@
 #include <set>
 
 #include "core/base/limits.h"
+#include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/config/duration.h"
 #include "io/config/limits.h"
+#include "io/config/path.h"
 #include "io/config/reading.h"
 #include "io/config/size.h"
+#include "io/config/switch.h"
 
 namespace patronus {
 namespace {
@@ -22,13 +25,14 @@ void read_identity(Reading& in, const Sources& sources, Config& config) {
              "is not a node id; use 1 to " + std::to_string(limits::kNodeIdBytesMax) +
                  " letters, digits, '.', '-' or '_', for example dashboard1");
   }
-  config.data_dir = in.text("DATA_DIR", "/data/raft");
+  config.data_dir = in.path("DATA_DIR", "/data/raft");
   if (config.data_dir.empty()) in.wrong("DATA_DIR", "", "names no directory; use for example /data/raft");
-  config.log_level = in.text("LOG_LEVEL", "info");
-  config.web_directory = in.text("WEB_DIR", "");
+  config.log_level = ascii_lower(in.text("LOG_LEVEL", "info"));
+  if (config.log_level == "warning") config.log_level = "warn";
+  config.web_directory = in.path("WEB_DIR", "");
   static const std::set<std::string> kLevels{"debug", "info", "warn", "error"};
   if (!kLevels.contains(config.log_level)) {
-    in.wrong("LOG_LEVEL", config.log_level, "is not a level; use debug, info, warn or error");
+    in.wrong("LOG_LEVEL", in.text("LOG_LEVEL", ""), "is not a level; use debug, info, warn or error");
   }
 }
 
@@ -46,14 +50,15 @@ void read_leader_priority(Reading& in, Config& config) {
 
 void read_auto_join(Reading& in, Config& config) {
   const std::string text = in.text("AUTO_JOIN", "on");
-  if (text != "on" && text != "off") in.wrong("AUTO_JOIN", text, "is neither; use on or off");
-  config.auto_join = text != "off";
+  const std::optional<bool> is_on = parse_switch(text);
+  if (!is_on) in.wrong("AUTO_JOIN", text, "is neither; use on or off");
+  config.auto_join = is_on.value_or(true);
 }
 
 std::optional<Duration> read_duration(Reading& in, std::string_view name, std::string_view otherwise) {
   const std::string text = in.text(name, otherwise);
   const std::optional<Duration> duration = parse_duration(text);
-  if (!duration) in.wrong(name, text, "is not a duration; use for example 5, 5s or 500ms");
+  if (!duration) in.wrong(name, text, "is not a duration; use for example 5, 5s, 500ms, 1h30m or 7d");
   return duration;
 }
 
@@ -250,8 +255,9 @@ void read_probes(Reading& in, Config& config) {
 // If several nodes have the same settings, only one may restore, or each would bootstrap a cluster. The
 // default is the node with the lowest id, which also bootstraps new clusters.
 void read_restore(Reading& in, Config& config) {
-  const std::string at = in.text("RESTORE", "");
-  if (at.empty()) return;
+  if (in.is_off("RESTORE")) return;
+  std::string at = in.text("RESTORE", "");
+  if (ascii_lower(at) == "latest") at = "latest";
   RestoreSetting restore{at, in.text("RESTORE_FROM", ""), in.text("RESTORE_NODE", "")};
   if (at != "latest" && !parse_time(at))
     in.wrong("RESTORE", at, "is no time; use latest, or RFC 3339 such as 2026-03-01T12:00:00Z");
@@ -280,9 +286,16 @@ void read_restore(Reading& in, Config& config) {
 void read_database(Reading& in, Config& config) {
   // If DATA_DIR is set, the database goes there too by default.
   const bool has_place = in.given("DATA_DIR").has_value();
-  const std::string text =
-      in.text("DB_PATH", has_place ? config.data_dir + "/dashboard.db" : "/data/dashboard.db");
-  if (text != "off" && !text.empty()) config.database_path = text;
+  const std::string usual = has_place ? config.data_dir + "/dashboard.db" : "/data/dashboard.db";
+  std::string text = in.path("DB_PATH", usual);
+  if (const std::optional<bool> is_on = parse_switch(text); is_on && text != "off" && holds_data(text)) {
+    in.warn(
+        "DB_PATH", text,
+        "is taken as a file's name, because this file exists; write ./" + text + " to keep it, or delete it");
+  } else if (is_on) {
+    text = *is_on ? usual : "";
+  }
+  config.database_path = text;
   if (!text.empty() && text.back() == '/')
     in.wrong("DB_PATH", text,
              "is a directory; name a file in it, such as " + text + "dashboard.db, or use off");
@@ -317,7 +330,7 @@ bool has_quoted_values(Reading& in) {
 
 LoadedConfig make_config(const Sources& sources) {
   LoadedConfig loaded;
-  Reading in(sources, loaded.errors);
+  Reading in(sources, loaded);
   if (has_quoted_values(in)) return loaded;
   read_identity(in, sources, loaded.config);
   read_listen_ports(in, loaded.config);

@@ -103,6 +103,7 @@ struct Sources {
   std::map<std::string, std::string, std::less<>> flags;
   std::map<std::string, std::string, std::less<>> environment;  // includes values from _FILE variables
   std::map<std::string, std::string, std::less<>> file;
+  std::map<std::string, std::string, std::less<>> file_lines;  // where each of these stands: "path:line"
   std::string host_name;
   // Addresses of this machine's interfaces that other machines can reach.
   std::vector<std::string> own_addresses;
@@ -111,6 +112,7 @@ struct Sources {
 struct LoadedConfig {
   Config config;
   std::vector<std::string> errors;  // one line each; empty if the configuration is valid
+  std::vector<std::string> warnings;
 };
 [[nodiscard]] LoadedConfig make_config(const Sources& sources);
 
@@ -125,8 +127,8 @@ struct LoadedConfig {
 void read_environment(const char* const* environment, Sources& sources, std::vector<std::string>& errors,
                       std::vector<std::string>& unknown);
 
-// Reads lines PATRONUS_X=value, with or without quotes. Skips blank lines and lines that begin with #.
-// Unknown names are errors.
+// Reads lines PATRONUS_X=value, with or without quotes and "export". Skips blank lines and lines that begin
+// with #. Unknown names are errors.
 void read_config_file(const std::string& path, Sources& sources, std::vector<std::string>& errors);
 
 }  // namespace patronus

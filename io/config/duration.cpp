@@ -1,29 +1,50 @@
 #include "io/config/duration.h"
 
-#include <charconv>
+#include <array>
+
+#include "io/base/text.h"
+#include "io/config/quantity.h"
 
 namespace patronus {
+namespace {
+
+constexpr uint64_t kSecondMs = 1'000;
+constexpr uint64_t kDayMs = 86'400 * kSecondMs;
+// The largest first. The first name of each is the short one.
+constexpr std::array<Unit, 6> kTimeUnits{{{"w week weeks", 7 * kDayMs},
+                                          {"d day days", kDayMs},
+                                          {"h hr hour hours", 3'600 * kSecondMs},
+                                          {"m min minute minutes", 60 * kSecondMs},
+                                          {"s sec second seconds", kSecondMs},
+                                          {"ms", 1}}};
+
+}  // namespace
 
 std::optional<Duration> parse_duration(std::string_view text) {
-  int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || number < 0 || text.empty()) return std::nullopt;
-  const std::string_view unit = text.substr(static_cast<size_t>(end - text.data()));
-  int64_t unit_ms = 0;
-  if (unit == "ms") {
-    unit_ms = 1;
-  } else if (unit.empty() || unit == "s") {
-    unit_ms = 1'000;
-  } else if (unit == "m") {
-    unit_ms = 60'000;
-  } else if (unit == "h") {
-    unit_ms = 3'600'000;
-  } else {
-    return std::nullopt;
+  text = trimmed(text);
+  // For systemd and others, "6M" is six months.
+  if (text.ends_with('M')) return std::nullopt;
+  uint64_t ms = 0;
+  size_t parts = 0;
+  do {
+    const std::optional<Quantity> part = take_quantity(text, kTimeUnits, kSecondMs, (366 * kDayMs) - ms);
+    // "1h30" may mean minutes or seconds.
+    if (!part || !part->is_exact || (!part->has_unit && (parts > 0 || !text.empty()))) return std::nullopt;
+    ms += part->amount;
+    ++parts;
+  } while (!text.empty());
+  return std::chrono::milliseconds(ms);
+}
+
+std::string spell_duration(Duration duration) {
+  auto ms = static_cast<uint64_t>(in_ms(duration));
+  std::string text;
+  for (const Unit& unit : std::span(kTimeUnits).subspan(1)) {
+    if (ms < unit.factor) continue;
+    text += std::to_string(ms / unit.factor) + std::string(unit.names.substr(0, unit.names.find(' ')));
+    ms %= unit.factor;
   }
-  constexpr int64_t kMsMax = int64_t{366} * 24 * 3'600'000;
-  if (number > kMsMax / unit_ms) return std::nullopt;
-  return std::chrono::milliseconds(number * unit_ms);
+  return text.empty() ? "0s" : text;
 }
 
 std::string format_duration(Duration duration) {

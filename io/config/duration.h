@@ -1,4 +1,4 @@
-// Durations in settings: 5, 5s, 500ms, 2m.
+// Durations in settings and flags: 5, 5s, 500ms, 1.5h, 1h30m, 7d.
 #pragma once
 
 #include <optional>
@@ -9,9 +9,12 @@
 
 namespace patronus {
 
-// Parses a whole number of ms, s, m or h; without a unit it means seconds. Nullopt if the text is invalid or
-// the duration longer than 366 days.
+// Parses numbers of ms, s, m, h, d or w; a number alone means seconds. Nullopt if the text is invalid or
+// ambiguous, or the duration is longer than 366 days or no whole number of milliseconds.
 [[nodiscard]] std::optional<Duration> parse_duration(std::string_view text);
+// In seconds or milliseconds, which other programs read too.
 [[nodiscard]] std::string format_duration(Duration duration);
+// For people: 1h30m.
+[[nodiscard]] std::string spell_duration(Duration duration);
 
 }  // namespace patronus

@@ -2,6 +2,7 @@
 // also need an authority. Without TLS only loopback addresses are allowed.
 #include <utility>
 
+#include "io/base/text.h"
 #include "io/config/reading.h"
 
 namespace patronus {
@@ -22,8 +23,8 @@ bool is_path(Reading& in, std::string_view name) {
   return false;
 }
 
-PathSetting path_of(const Reading& in, std::string_view name) {
-  return {"PATRONUS_" + std::string(name), in.text(name, "")};
+PathSetting path_of(Reading& in, std::string_view name) {
+  return {"PATRONUS_" + std::string(name), in.path(name, "")};
 }
 
 // True if both are set. Adds an error if one is missing.
@@ -37,9 +38,12 @@ bool has_pair(Reading& in, std::string_view certificate, std::string_view key, s
   return false;
 }
 
+// A port alone has the host of `otherwise`.
 std::optional<Address> read_address(Reading& in, std::string_view name, std::string_view otherwise) {
   const std::string text = in.text(name, otherwise);
-  std::optional<Address> address = parse_address(text);
+  std::optional<Address> address = parse_address(text, otherwise.substr(0, otherwise.find(':')));
+  if (address && address->is_loopback() && !parse_address(text))
+    in.warn(name, text, "is taken as " + address->text() + ", because without TLS only loopback is served");
   if (!address) {
     in.wrong(name, text, "is not an address; use host:port, for example " + std::string(otherwise));
   }
@@ -66,7 +70,7 @@ void read_https(Reading& in, Config& config) {
 void read_plain(Reading& in, Config& config) {
   const std::string text = in.text("LISTEN_PLAIN", "");
   const bool has_https = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
-  if (text.empty() || text == "off") {
+  if (in.is_off("LISTEN_PLAIN")) {
     if (has_https || in.given("NODE_ADDR")) return;
     in.wrong("LISTEN_PLAIN", text,
              std::string("is not set, nor is PATRONUS_TLS_CERT for HTTPS; set PATRONUS_TLS_CERT and "
@@ -86,15 +90,16 @@ void read_plain(Reading& in, Config& config) {
 }
 
 void read_redis(Reading& in, Config& config) {
-  const std::string reads = in.text("REDIS_READS", "linearizable");
+  const std::string reads = ascii_lower(in.text("REDIS_READS", "linearizable"));
   if (reads != "linearizable" && reads != "stale")
     in.wrong("REDIS_READS", reads, "is neither; use linearizable or stale");
   config.redis_reads_stale = reads == "stale";
   const std::string text = in.text("REDIS_ADDR", "off");
-  if (text.empty() || text == "off") return;
-  const std::optional<Address> address = read_address(in, "REDIS_ADDR", "0.0.0.0:6379");
-  if (!address) return;
+  if (in.is_off("REDIS_ADDR")) return;
   const bool has_certificate = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
+  const std::optional<Address> address =
+      read_address(in, "REDIS_ADDR", has_certificate ? "0.0.0.0:6379" : "127.0.0.1:6379");
+  if (!address) return;
   if (!address->is_loopback() && !has_certificate) {
     in.wrong("REDIS_ADDR", text,
              std::string("is not a loopback address, so clients need TLS; set PATRONUS_TLS_CERT and "

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/base/limits.h"
+#include "io/base/text.h"
 #include "io/config/reading.h"
 
 namespace patronus {
@@ -27,21 +28,15 @@ std::optional<Ip> parse_ip(const std::string& host) {
   return ip;
 }
 
-std::string lower(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
-}
-
 // Whether an entry without an id is this node's own address. Doesn't resolve names.
 bool is_own_address(const Reading& in, const Config& config, const Address& address) {
   if (address.port != config.peer_address.port) return false;
   const std::string& listens = config.peer_address.host;
-  if (lower(address.host) == lower(listens)) return true;
+  if (ascii_lower(address.host) == ascii_lower(listens)) return true;
   const std::optional<Ip> ip = parse_ip(address.host);
   if (ip && ip == parse_ip(listens)) return true;
-  if (lower(address.host) == "localhost") return is_wildcard(listens) || config.peer_address.is_loopback();
+  if (ascii_lower(address.host) == "localhost")
+    return is_wildcard(listens) || config.peer_address.is_loopback();
   if (!is_wildcard(listens)) return false;
   if (address.is_loopback()) return true;
   return ip && std::any_of(in.own_addresses().begin(), in.own_addresses().end(),
@@ -52,8 +47,8 @@ enum class NameMatch : uint8_t { kNone, kPartial, kExact };
 
 // Compares an entry with this host's name. kPartial: one is the short form of the other.
 NameMatch match_own_name(const Reading& in, const Config& config, const Address& address) {
-  const std::string listed = lower(address.host);
-  const std::string own = lower(in.host_name());
+  const std::string listed = ascii_lower(address.host);
+  const std::string own = ascii_lower(in.host_name());
   if (own.empty() || address.port != config.peer_address.port) return NameMatch::kNone;
   if (listed == own) return NameMatch::kExact;
   const bool partial = listed.starts_with(own + ".") || own.starts_with(listed + ".");
@@ -95,8 +90,10 @@ std::optional<std::string> only_address(const std::vector<std::string>& all) {
 
 // Parses dns:name:port. No other entries are allowed beside it, since they could be the same nodes.
 void read_peers_name(Reading& in, Config& config, const std::string& text) {
-  const std::optional<Address> name = parse_address(text.substr(kByName.size()));
-  if (text.find(',') != std::string::npos) {
+  const std::vector<std::string> items = list_items(text);
+  const std::optional<Address> name =
+      items.size() > 1 ? std::nullopt : parse_address(items.front().substr(kByName.size()));
+  if (items.size() > 1) {
     in.wrong("PEERS", text,
              "has a name beside other peers; use either one dns:name:port, which leads to all nodes, or a "
              "list of id=host:port");
@@ -122,10 +119,7 @@ struct Listed {
 std::optional<std::vector<Listed>> parse_list(Reading& in, const std::string& text) {
   std::vector<Listed> all;
   std::set<std::string> seen;
-  for (size_t begin = 0; begin < text.size();) {
-    const size_t comma = std::min(text.find(',', begin), text.size());
-    const std::string item = text.substr(begin, comma - begin);
-    begin = comma + 1;
+  for (const std::string& item : list_items(text)) {
     const size_t equals = item.find('=');
     PeerAddress peer{equals == std::string::npos ? "" : item.substr(0, equals),
                      equals == std::string::npos ? item : item.substr(equals + 1)};
@@ -137,7 +131,7 @@ std::optional<std::vector<Listed>> parse_list(Reading& in, const std::string& te
                    "dns:name:port");
       return std::nullopt;
     }
-    if (!seen.insert(peer.id.empty() ? lower(peer.address) : peer.id).second) {
+    if (!seen.insert(peer.id.empty() ? ascii_lower(peer.address) : peer.id).second) {
       in.wrong("PEERS", text, "lists '" + item + "' twice; list each node once");
       return std::nullopt;
     }
@@ -190,7 +184,8 @@ void read_founding_nodes_of_list(Reading& in, Config& config, size_t listed) {
 
 void read_peers(Reading& in, Config& config) {
   const std::string text = in.text("PEERS", "");
-  if (text.starts_with(kByName) || text.find("," + std::string(kByName)) != std::string::npos) {
+  const auto is_name = [](const std::string& item) { return item.starts_with(kByName); };
+  if (std::ranges::any_of(list_items(text), is_name)) {
     read_peers_name(in, config, text);
     return;
   }

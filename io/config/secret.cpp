@@ -3,6 +3,7 @@
 #include <set>
 
 #include "io/auth/limits.h"
+#include "io/base/text.h"
 #include "io/config/reading.h"
 #include "io/json/base64.h"
 
@@ -40,6 +41,7 @@ std::optional<std::string> from_base64url(std::string_view text) {
 }  // namespace
 
 std::optional<std::string> parse_cluster_secret(std::string_view text) {
+  text = trimmed(text);
   std::optional<std::string> bytes = from_hex(text);
   // Hex text is valid base64url too, so try hex first.
   if (!bytes) bytes = from_base64url(text);

@@ -8,8 +8,8 @@
 
 namespace patronus {
 
-// Parses a whole number of KiB, MiB or GiB into bytes. Nullopt if the text is invalid or the size above 1
-// PiB.
+// Parses a number with a unit into bytes. kB, MB and GB are powers of 1,000; KiB, MiB and GiB, also as Mi or
+// M, are powers of 1,024. Nullopt if the text is invalid or the size above 1 PiB.
 [[nodiscard]] std::optional<uint64_t> parse_size(std::string_view text);
 // Uses the largest unit that gives a whole number.
 [[nodiscard]] std::string format_size(uint64_t bytes);

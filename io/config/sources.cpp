@@ -4,7 +4,9 @@
 #include <variant>
 
 #include "io/base/small_file.h"
+#include "io/base/text.h"
 #include "io/config/config.h"
+#include "io/config/path.h"
 
 namespace patronus {
 namespace {
@@ -20,7 +22,7 @@ bool is_setting(std::string_view name) {
 
 // Variables of patronusctl, which often runs in the same environment as a node.
 bool is_of_patronusctl(std::string_view name) {
-  static constexpr std::string_view kNames[] = {"LITESTREAM", "ENDPOINTS", "CA", "TOKEN", "PASSWORD"};
+  static constexpr std::string_view kNames[] = {"LITESTREAM", "ENDPOINTS", "CA", "CRL", "TOKEN", "PASSWORD"};
   return name.starts_with("BACKUP_") ||
          std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
 }
@@ -35,18 +37,17 @@ std::optional<std::string_view> setting_in_file(std::string_view name) {
 // Reads a value from a file and removes line ends at its end, which editors add. Nullopt if the file can't be
 // read.
 std::optional<std::string> value_in(const std::string& path) {
-  std::variant<std::string, int> read = read_small_file(path, kFileBytesMax);
+  std::variant<std::string, int> read = read_text_file(parse_path(path).path, kFileBytesMax);
   auto* content = std::get_if<std::string>(&read);
   if (content == nullptr) return std::nullopt;
   while (content->ends_with('\n') || content->ends_with('\r')) content->pop_back();
   return std::move(*content);
 }
 
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t' || text.back() == '\r'))
-    text.remove_suffix(1);
-  return text;
+std::string_view without_export(std::string_view line) {
+  constexpr std::string_view kExport = "export";
+  const std::string_view rest = line.substr(std::min(kExport.size(), line.size()));
+  return line.starts_with(kExport) && trimmed(rest) != rest ? trimmed(rest) : line;
 }
 
 // Removes quotes like a shell and systemd do: single quotes keep everything, in double quotes a backslash
@@ -108,7 +109,7 @@ void read_environment(const char* const* environment, Sources& sources, std::vec
 }
 
 void read_config_file(const std::string& path, Sources& sources, std::vector<std::string>& errors) {
-  const std::variant<std::string, int> read = read_small_file(path, kFileBytesMax);
+  const std::variant<std::string, int> read = read_text_file(parse_path(path).path, kFileBytesMax);
   const auto* content = std::get_if<std::string>(&read);
   if (content == nullptr) {
     errors.push_back(
@@ -119,15 +120,16 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
   size_t number = 0;
   for (size_t begin = 0; begin < content->size();) {
     const size_t end = std::min(content->find('\n', begin), content->size());
-    const std::string_view line = trim(std::string_view(*content).substr(begin, end - begin));
+    const std::string_view line =
+        without_export(trimmed(std::string_view(*content).substr(begin, end - begin)));
     begin = end + 1;
     ++number;
     if (line.empty() || line.front() == '#') continue;
     const size_t equals = line.find('=');
-    const std::string_view name = trim(line.substr(0, equals));
+    const std::string_view name = trimmed(line.substr(0, equals));
     const bool is_secret = name.find("SECRET") != std::string_view::npos;
-    const std::string where =
-        path + ":" + std::to_string(number) + ": '" + std::string(is_secret ? name : line) + "' ";
+    const std::string place = path + ":" + std::to_string(number);
+    const std::string where = place + ": '" + std::string(is_secret ? name : line) + "' ";
     const std::string_view given = name.starts_with(kPrefix) ? name.substr(kPrefix.size()) : "";
     const std::optional<std::string_view> in_file = setting_in_file(given);
     if (equals != std::string_view::npos && is_of_patronusctl(given)) continue;
@@ -136,7 +138,7 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
                        "is not a setting of this version; use lines such as PATRONUS_NODE_ID=dashboard1");
       continue;
     }
-    std::optional<std::string> value = unquote(trim(line.substr(equals + 1)));
+    std::optional<std::string> value = unquote(trimmed(line.substr(equals + 1)));
     if (!value) {
       errors.push_back(
           where + "has no clear value; use VALUE, \"VALUE\" or 'VALUE', and a line of its own for a comment");
@@ -151,6 +153,7 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
         continue;
       }
     }
+    sources.file_lines.emplace(in_file.value_or(given), place);
     if (!sources.file.emplace(in_file.value_or(given), std::move(*value)).second) {
       errors.push_back(where + "is there twice; give each setting once");
     }

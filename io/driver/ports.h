@@ -28,8 +28,9 @@ enum class ListenPort : uint8_t { kPeer, kHttp, kRedis };
 
 // The other end of an accepted stream.
 struct Remote {
-  std::string ip;       // without a port; empty if there is no network
-  bool secure = false;  // the stream is encrypted
+  std::string ip;          // without a port; empty if there is no network
+  bool secure = false;     // the stream is encrypted
+  bool lacks_tls = false;  // it isn't, although it came to the port for HTTPS
 };
 
 class Ports {

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "io/findings/resources.h"
 #include "io/json/members.h"
 
 namespace patronus::findings {
@@ -18,12 +19,6 @@ using json::text_of;
 
 // As in the alerts of deploy/prometheus/alerts.yml.
 constexpr int64_t kExpiryDays = 21;
-constexpr double kLowShare = 0.1;
-constexpr double kLowBytes = 10.0 * (1 << 30);
-
-constexpr const char* kMakeRoom =
-    "free some space there, or enlarge the disk; the node notices it by itself. Directories named aside-1 "
-    "and so on, in its data directory, hold old data and may be deleted";
 
 uint64_t number(const picojson::value& object, const std::string& member) {
   return std::strtoull(text_of(object, member).c_str(), nullptr, 10);
@@ -68,18 +63,17 @@ class Diagnosis {
         expired_.insert(one.node.empty() ? one.member : one.node);
       look_at_components(one);
       look_at_certificates(one);
-      look_at_disk(one);
-      if (!one.backup_problem.empty())
-        add(Severity::kWarning, "backup", one.node,
-            "the off-site backups of node " + one.node + " don't work: " + one.backup_problem,
-            {"solve this on its machine. `patronusctl backup status` then shows whether each target is up to "
-             "date"});
+      const picojson::value* member = listed(one.node);
+      look_at_disk(one, member != nullptr && has_full_disk(*member), findings_);
     }
     look_at_revocations();
     if (status_ != nullptr) {
       look_at_members();
       look_at_outlook();
+      look_at_quota(*status_, findings_);
     }
+    if (status_ == nullptr && has_leader_) look_at_public_status();
+    look_at_backups(examined_, findings_);
     std::stable_sort(findings_.begin(), findings_.end(),
                      [](const Finding& a, const Finding& b) { return a.severity > b.severity; });
     return std::move(findings_);
@@ -107,7 +101,7 @@ class Diagnosis {
     for (const Examined& one : examined_) {
       if (one.certificate_expired) {
         const std::string whose = one.member.empty() ? one.place : "node " + one.member;
-        add(Severity::kWarning, "certificate_expired", one.member,
+        add(nobody_answers ? Severity::kCritical : Severity::kWarning, "certificate_expired", one.member,
             "the certificate of " + whose + " has expired, so nobody can connect to it",
             renewal_of(one.member, true));
         continue;
@@ -126,6 +120,8 @@ class Diagnosis {
     return one.status.is<picojson::object>() && text_of(one.status, "cluster_id") != "-";
   }
 
+  static bool has_other_disk(const picojson::value& node) { return text_of(node, "role") == "nonmember"; }
+
   // If one name leads to nodes of several clusters, clients see different states.
   void look_at_clusters() {
     std::map<std::string, std::string> clusters;
@@ -136,6 +132,8 @@ class Diagnosis {
     }
     for (const Examined& one : examined_) {
       if (!one.status.is<picojson::object>() || has_cluster(one)) continue;
+      if (const picojson::value* member = listed(one.node); member != nullptr && has_other_disk(*member))
+        continue;
       const std::string waits = text_of(one.status, "waits_for");
       add(clusters.empty() ? Severity::kCritical : Severity::kWarning, "no_cluster", one.node,
           "node " + one.node + " belongs to no cluster yet" + (waits == "-" ? "" : ": " + waits),
@@ -170,14 +168,26 @@ class Diagnosis {
       return;
     }
     uint64_t quorum = 0;
+    uint64_t with_disks = 0;  // voters that have theirs, as far as anybody knows
     if (status_ != nullptr) {
       quorum = number(*status_, "quorum");
-      const picojson::array& nodes = array_of(*status_, "nodes");
-      answering = std::max<uint64_t>(
-          answering,
-          static_cast<uint64_t>(std::count_if(nodes.begin(), nodes.end(), [](const picojson::value& node) {
-            return is_true(node, "healthy") && is_true(node, "voter");
-          })));
+      uint64_t heard = 0;
+      for (const picojson::value& node : array_of(*status_, "nodes")) {
+        if (!is_true(node, "voter") || has_other_disk(node)) continue;
+        ++with_disks;
+        if (is_true(node, "healthy")) ++heard;
+      }
+      answering = std::max(answering, heard);
+    }
+    if (with_disks < quorum) {
+      add(Severity::kCritical, "no_quorum", "",
+          "nobody can write, and no leader can be elected: that takes " + plural(quorum, "node") +
+              " with their data, and only " + std::to_string(with_disks) + " can still have it",
+          {"give them their data directories back. If those are lost for good, let one node go on alone; "
+           "this "
+           "shows first what would be lost",
+           "patronusctl node recover", true});
+      return;
     }
     const std::string text = "nobody can write, because there is no leader: " + plural(answering, "node") +
                              (answering == 1 ? " answers" : " answer");
@@ -192,6 +202,15 @@ class Diagnosis {
         {"start the nodes that are down. Only if their disks are lost for good, let one node go on alone; "
          "this shows first what would be lost",
          "patronusctl node recover", true});
+  }
+
+  void look_at_public_status() {
+    const auto says_degraded = [](const Examined& one) {
+      return is_true(one.status, "healthy") && is_true(one.status, "degraded");
+    };
+    if (std::any_of(examined_.begin(), examined_.end(), says_degraded))
+      add(Severity::kWarning, "degraded", "", "writes are served, but not all is well: a node may be down",
+          {"the nodes say more after `patronusctl login`"});
   }
 
   void look_at_components(const Examined& one) {
@@ -239,16 +258,6 @@ class Diagnosis {
         renewal_of(one.node, has_expired));
   }
 
-  void look_at_disk(const Examined& one) {
-    if (!one.disk || one.disk->free_bytes >= std::min(kLowShare * one.disk->size_bytes, kLowBytes)) return;
-    if (const picojson::value* member = listed(one.node); member != nullptr && has_full_disk(*member)) return;
-    constexpr double kMib = 1 << 20;
-    add(Severity::kWarning, "disk_fills", one.node,
-        "the disk of node " + one.node + " is nearly full: " +
-            std::to_string(static_cast<int64_t>(one.disk->free_bytes / kMib)) + " MiB are left",
-        {kMakeRoom});
-  }
-
   // The nodes have copies of one list.
   void look_at_revocations() {
     std::string nodes;
@@ -293,12 +302,15 @@ class Diagnosis {
            "patronusctl node remove " + id});
       return;
     }
-    if (text_of(node, "role") == "nonmember")
+    if (has_other_disk(node))
       add(Severity::kWarning, "other_disk", id,
           "node " + id + " has another data directory than the one that the cluster knows",
-          {"it joins by itself if PATRONUS_AUTO_JOIN is on. Else give it its own disk back. Only if that is "
-           "lost, remove it, and then add it again with `patronusctl node add`",
-           "patronusctl node remove " + id, true});
+          has_leader_
+              ? Help{"it joins by itself if PATRONUS_AUTO_JOIN is on. Else give it its own disk back. Only "
+                     "if "
+                     "that is lost, remove it, and then add it again with `patronusctl node add`",
+                     "patronusctl node remove " + id, true}
+              : Help{"give it its own disk back; with an empty one it can join only once there is a leader"});
     // For an expired certificate there is a finding already.
     else if (!is_true(node, "healthy") && !expired_.contains(id))
       add(Severity::kWarning, "silent", id, "node " + id + " is down, or the other nodes can't reach it",
@@ -364,11 +376,16 @@ class Diagnosis {
   }
 
   Help renewal_of(const std::string& node, bool has_expired) const {
-    if (node.empty()) return {"renew it: `patronusctl tls renew --help`"};
+    if (node.empty() || status_ == nullptr) {
+      return {
+          "if the authority's directory made it, renew it there with `patronusctl tls renew --node ID`. If "
+          "`patronusctl setup` did, run this on its machine, where patronusd must be running",
+          "patronusctl node renew --now"};
+    }
     if (!signs_certificates())
       return {"renew it where the authority's directory is. Copy the new files to the node if it has copies",
               "patronusctl tls renew --node " + node};
-    // Nobody connects to a node with an expired certificate, not even itself.
+    // Nobody connects to a node with an expired certificate.
     std::string other;
     for (const picojson::value& one : array_of(*status_, "nodes")) {
       const std::string address = text_of(one, "address");

@@ -31,8 +31,10 @@ struct Examined {
   std::optional<int64_t> certificate_days;
   // Days until its list of revoked certificates expires; nullopt if it has none.
   std::optional<int64_t> revocations_days;
-  std::optional<DiskRoom> disk;  // with the data directory
-  std::string backup_problem;    // of its off-site copies; empty if there is none
+  std::optional<DiskRoom> disk;     // with the data directory
+  std::string backup_problem;       // of its off-site copies; empty if there is none
+  std::optional<bool> has_backups;  // nullopt if unknown
+  std::string file_system;          // of the data directory
 };
 
 // kOk: advice, nothing is wrong. kWarning: something is, and the cluster works. kCritical: it doesn't.
@@ -52,6 +54,9 @@ struct Finding {
 
 // The most serious first; empty if all is well.
 [[nodiscard]] std::vector<Finding> find(const std::vector<Examined>& examined);
+
+// Redis clients can't write any more, and others only a little.
+[[nodiscard]] bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes);
 
 // Whole days from `now_s` until the first of these times, in Unix seconds. nullopt if there is none.
 [[nodiscard]] std::optional<int64_t> days_until_first(const std::vector<double>& ends, int64_t now_s);

@@ -63,6 +63,7 @@ class Connection {
   // The next complete request, in the order of arrival; nullopt if there is none. Each must be answered with
   // respond().
   [[nodiscard]] std::optional<Incoming> next_request();
+  [[nodiscard]] bool has_request() const { return ready_at_ != ready_.size(); }
 
   // Answers a request, in any order; responses are sent in the order of the requests. Ignores a second
   // response to the same request, and responses to requests that the connection has dropped.

@@ -29,6 +29,7 @@ struct Request {
   std::string method_name;
   std::string target;  // in origin form: path and query
   std::vector<std::string> segments;
+  bool ends_with_slash = false;  // a slash follows the last segment
   std::vector<QueryParam> query;
   std::vector<Header> headers;
   std::string body;
@@ -54,6 +55,7 @@ struct Response {
   // protocol, which the header Upgrade names (RFC 9110 section 7.8).
   bool streams = false;
   std::string_view problem = {};  // an error's code, in static storage; for logs
+  bool is_retryable = false;      // the error will pass
 };
 
 [[nodiscard]] Method method_of(std::string_view name);

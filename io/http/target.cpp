@@ -33,10 +33,9 @@ std::optional<Refusal> decode(std::string_view text, Part part, std::string& out
 }
 
 std::optional<Refusal> parse_path(std::string_view path, std::vector<std::string>& segments) {
-  if (path == "/") return std::nullopt;
   segments.reserve(static_cast<size_t>(std::count(path.begin(), path.end(), '/')));
   size_t begin = 1;
-  while (begin <= path.size()) {
+  while (begin < path.size()) {
     const size_t end = std::min(path.find('/', begin), path.size());
     if (end == begin) return bad_target("an empty segment in the path");
     std::string& segment = segments.emplace_back();
@@ -96,7 +95,9 @@ std::optional<Refusal> parse_target(Request& request) {
   const std::string_view target = request.target;
   if (target.find('#') != std::string_view::npos) return bad_target("a fragment in the request target");
   const size_t question = target.find('?');
-  if (auto refusal = parse_path(target.substr(0, question), request.segments)) return refusal;
+  const std::string_view path = target.substr(0, question);
+  if (auto refusal = parse_path(path, request.segments)) return refusal;
+  request.ends_with_slash = path.size() > 1 && path.ends_with('/');
   if (question == std::string_view::npos) return std::nullopt;
   return parse_query(target.substr(question + 1), request.query);
 }

@@ -44,7 +44,9 @@ std::string encode(std::string_view bytes, std::string_view alphabet) {
   return out;
 }
 
-std::optional<std::string> decode(std::string_view digits, const Reverse& reverse) {
+enum class UnusedBits : uint8_t { kZero, kAny };
+
+std::optional<std::string> decode(std::string_view digits, const Reverse& reverse, UnusedBits unused) {
   if (digits.size() % 4 == 1) return std::nullopt;
   std::string out;
   out.reserve(digits.size() / 4 * 3 + 2);
@@ -61,8 +63,19 @@ std::optional<std::string> decode(std::string_view digits, const Reverse& revers
     }
   }
   // Unused bits must be zero, or one value would have several spellings.
-  if ((group & ((1U << bits) - 1U)) != 0) return std::nullopt;
+  if (unused == UnusedBits::kZero && (group & ((1U << bits) - 1U)) != 0) return std::nullopt;
   return out;
+}
+
+std::optional<std::string> decode_padded(std::string_view text, UnusedBits unused) {
+  if (text.size() % 4 != 0) return std::nullopt;
+  size_t padding = 0;
+  if (text.ends_with("==")) {
+    padding = 2;
+  } else if (text.ends_with('=')) {
+    padding = 1;
+  }
+  return decode(text.substr(0, text.size() - padding), kStandardReverse, unused);
 }
 
 }  // namespace
@@ -74,18 +87,18 @@ std::string base64_encode(std::string_view bytes) {
 }
 
 std::optional<std::string> base64_decode(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  size_t padding = 0;
-  if (text.ends_with("==")) {
-    padding = 2;
-  } else if (text.ends_with('=')) {
-    padding = 1;
-  }
-  return decode(text.substr(0, text.size() - padding), kStandardReverse);
+  return decode_padded(text, UnusedBits::kZero);
+}
+
+std::optional<std::string> base64_decode_lines(std::string text) {
+  std::erase_if(text, [](char c) { return c == '\r' || c == '\n'; });
+  return decode_padded(text, UnusedBits::kAny);
 }
 
 std::string base64url_encode(std::string_view bytes) { return encode(bytes, kUrl); }
 
-std::optional<std::string> base64url_decode(std::string_view text) { return decode(text, kUrlReverse); }
+std::optional<std::string> base64url_decode(std::string_view text) {
+  return decode(text, kUrlReverse, UnusedBits::kZero);
+}
 
 }  // namespace patronus::json

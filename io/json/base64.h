@@ -13,6 +13,8 @@ namespace patronus::json {
 // The decoded bytes; nullopt if `text` isn't canonical: its length is not a multiple of four, padding is
 // missing or misplaced, it has an invalid character (also white space), or unused bits are set.
 [[nodiscard]] std::optional<std::string> base64_decode(std::string_view text);
+// The same, but line ends and unused bits are ignored. The program base64 breaks its lines.
+[[nodiscard]] std::optional<std::string> base64_decode_lines(std::string text);
 
 [[nodiscard]] std::string base64url_encode(std::string_view bytes);
 

@@ -33,4 +33,13 @@ inline constexpr size_t kDepthCeiling = 64;
 [[nodiscard]] std::variant<picojson::value, Error> parse(std::string_view text,
                                                          const ParseLimits& limits = {});
 
+// Parses the first of several values, and removes it and the white space after it from the text. For
+// protocols that are more tolerant than parse(): of two equal keys the last counts, and an integer outside
+// int64 becomes a double.
+[[nodiscard]] std::variant<picojson::value, Error> take_value(std::string_view& text);
+
+// Removes a byte order mark, which parse() refuses. For texts that a person may have saved (RFC 8259 section
+// 8.1).
+[[nodiscard]] std::string_view without_mark(std::string_view text);
+
 }  // namespace patronus::json

@@ -24,8 +24,13 @@ struct Container {
 
 class Validator {
  public:
-  Validator(std::string_view text, const ParseLimits& limits)
-      : text_(text), limits_(limits), depth_max_(std::min(limits.depth_max, kDepthCeiling)) {}
+  enum class Rules : uint8_t { kStrict, kTolerant };
+
+  Validator(std::string_view text, const ParseLimits& limits, Rules rules)
+      : text_(text),
+        limits_(limits),
+        is_strict_(rules == Rules::kStrict),
+        depth_max_(std::min(limits.depth_max, kDepthCeiling)) {}
 
   std::optional<Error> run() {
     if (text_.size() > limits_.bytes_max) fail("the text is too long", limits_.bytes_max);
@@ -33,10 +38,11 @@ class Validator {
     while (!error_ && !done_) step();
     if (!error_) {
       skip_space();
-      if (at_ < text_.size()) fail("text after the end of the value", at_);
+      if (is_strict_ && at_ < text_.size()) fail("text after the end of the value", at_);
     }
     return std::move(error_);
   }
+  size_t bytes_read() const { return at_; }
 
  private:
   // Reads one value, with its key if it is in an object.
@@ -131,7 +137,8 @@ class Validator {
     });
     const auto twin =
         std::adjacent_find(begin, keys_.end(), [](const Key& a, const Key& b) { return a.text == b.text; });
-    if (twin != keys_.end()) return refuse("the same key twice in one object", std::next(twin)->offset);
+    if (is_strict_ && twin != keys_.end())
+      return refuse("the same key twice in one object", std::next(twin)->offset);
     keys_.resize(first);
     if (keys_.empty()) unescaped_.clear();
     return true;
@@ -252,7 +259,7 @@ class Validator {
   bool check_range(size_t begin, bool is_integer) {
     const char* const first = text_.data() + begin;
     const char* const last = text_.data() + at_;
-    if (is_integer) {
+    if (is_integer && is_strict_) {
       int64_t value = 0;
       const auto [end, ec] = std::from_chars(first, last, value);
       return (ec == std::errc() && end == last) || refuse("an integer outside the 64-bit range", begin);
@@ -286,6 +293,7 @@ class Validator {
 
   std::string_view text_;
   const ParseLimits& limits_;
+  bool is_strict_;
   size_t depth_max_;
   size_t at_ = 0;
   size_t members_ = 0;
@@ -299,7 +307,13 @@ class Validator {
 }  // namespace
 
 std::optional<Error> validate(std::string_view text, const ParseLimits& limits) {
-  return Validator(text, limits).run();
+  return Validator(text, limits, Validator::Rules::kStrict).run();
+}
+
+std::variant<size_t, Error> validate_first(std::string_view text, const ParseLimits& limits) {
+  Validator validator(text, limits, Validator::Rules::kTolerant);
+  if (std::optional<Error> error = validator.run()) return *std::move(error);
+  return validator.bytes_read();
 }
 
 }  // namespace patronus::json

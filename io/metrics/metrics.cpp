@@ -60,6 +60,8 @@ void cluster_families(Families& all, const Status& status) {
   gauge(all, "cluster_current_term", "Raft term", static_cast<double>(status.term.value));
   gauge(all, "cluster_state_size_bytes", "Size of the replicated state",
         static_cast<double>(status.state_bytes));
+  gauge(all, "patronus_state_quota_bytes", "Size of the replicated state at which writes are refused",
+        static_cast<double>(status.state_quota_bytes));
   counter(all, "cluster_elections_total", "Elections won since the cluster was founded",
           static_cast<double>(status.elections_total));
   counter(all, "cluster_heartbeats_sent_total", "Heartbeats this node sent as leader",

@@ -80,6 +80,7 @@ struct ProcessFigures {
   struct Disk {
     double free_bytes = 0;  // available to this process
     double size_bytes = 0;
+    std::string file_system = {};
   };
   std::optional<Disk> disk;  // the disk with the data directory
 };

@@ -30,7 +30,7 @@ int ask(Cluster& cluster, const ApiGiven& given) {
   question.content_type = given.content_type;
   const HttpReply reply = cluster.ask(question);
   if (reply.status < 200 || reply.status >= 300) return explain(reply);
-  print_bytes(reply.body);
+  print_data(reply.body);
   if (!reply.body.empty() && !reply.body.ends_with('\n')) print_line("");
   return kOk;
 }

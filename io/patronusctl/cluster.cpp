@@ -1,6 +1,7 @@
 #include "io/patronusctl/cluster.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <ctime>
 #include <filesystem>
 #include <set>
@@ -27,6 +28,7 @@ constexpr const char* kNodeAuthorities = "/etc/patronus/tls/ca.crt";  // patronu
 
 std::optional<std::string> endpoint_fault(std::string& endpoint) {
   while (endpoint.ends_with('/')) endpoint.pop_back();
+  if (endpoint.starts_with(':')) endpoint = "127.0.0.1" + endpoint;
   if (endpoint.find("://") == std::string::npos) endpoint = "https://" + endpoint;
   const bool plain = endpoint.starts_with("http://");
   const std::string rest = endpoint.substr(endpoint.find("://") + 3);
@@ -77,6 +79,10 @@ Cluster::Cluster(const Connection& connection)
   std::error_code ignored;
   if (!ca_.empty()) ca_ = std::filesystem::absolute(ca_, ignored).string();
   if (session_ && !is_of(*session_)) session_.reset();
+  // CLI11 takes an empty variable for one that isn't set.
+  if (const char* set = std::getenv("PATRONUS_TOKEN");
+      set != nullptr && token_.empty() && session_ && !fault_)
+    fault_ = "PATRONUS_TOKEN is empty; give it a token, or unset it to act as " + session_->email;
   if (token_.empty() && session_) token_ = session_->access_token;
   const std::optional<Duration> timeout = parse_duration(connection.timeout);
   const bool in_range =
@@ -140,6 +146,11 @@ HttpReply Cluster::ask_in_turn(const Question& question) {
       continue;
     }
     HttpReply reply = ask_at(*endpoint++, question);
+    if (reply.was_streamed) {
+      // Only the caller knows where the stream must go on. This node may hang, so look around again.
+      outlook_.reset();
+      return reply;
+    }
     if (reply.status == 0) {
       errors += (errors.empty() ? "" : "; ") + reply.error;
       const bool may_have_been_done = reply.was_sent && !repeats;
@@ -198,10 +209,12 @@ HttpReply Cluster::ask_node(const std::string& address, const Question& question
 
 HttpReply Cluster::ask_about(const std::string& node, const std::string& address, Question question) {
   const std::string path = question.path;
-  question.path += "?node=" + percent_encoded(node);
+  question.path += (path.find('?') == std::string::npos ? "?node=" : "&node=") + percent_encoded(node);
   HttpReply reply = ask(question);
   // The nodes may be cut off from each other, or of a version that doesn't know the parameter.
-  if (reply.status != 400 && reply.status != 503) return reply;
+  if (reply.status != 400 && reply.status != 502 && reply.status != 503) return reply;
+  const bool repeats = question.method == "GET" || question.is_safe_to_repeat;
+  if (!repeats && is_true(json_of(reply), "maybe_applied")) return reply;
   question.path = path;
   HttpReply direct = ask_node(address, question);
   return direct.status == 0 ? reply : direct;

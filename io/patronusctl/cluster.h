@@ -53,8 +53,14 @@ class Cluster {
   // be reached, or answers 503 and did nothing. Renews an expired access token first.
   [[nodiscard]] HttpReply ask(const Question& question);
   // The cluster's status from the endpoint that knows most. Asks all at once. If none has a leader, it also
-  // asks the nodes that they name. Without a valid session this is the public status.
+  // asks the nodes that they name. Without a valid access token it shows the session or the cluster secret;
+  // without those this is the public status.
   [[nodiscard]] HttpReply ask_status();
+  // A GET that helps in an outage, with the credentials that ask_status() finds.
+  [[nodiscard]] HttpReply ask_diagnostic(const std::string& path);
+  // Adds these credentials to a request, after ask_status().
+  [[nodiscard]] Question diagnostic(const std::string& path) const;
+  void use_cluster_secret(std::string secret) { cluster_secret_ = std::move(secret); }
   // Asks exactly one node, by its address; a drain, for example, is only for that node.
   [[nodiscard]] HttpReply ask_node(const std::string& address, const Question& question);
 
@@ -105,6 +111,8 @@ class Cluster {
   Format format_;
   bool yes_ = false;
   bool is_refused_ = false;
+  std::string cluster_secret_;  // may be empty
+  std::string proof_;           // the Authorization of diagnostic requests, if it isn't the access token
   std::optional<StoredSession> session_;
   std::optional<HttpClient> http_;
   std::optional<Outlook> outlook_;

@@ -4,13 +4,16 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <thread>
 #include <utility>
 
 #include "io/base/percent.h"
+#include "io/findings/findings.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/leader_history.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {
@@ -38,12 +41,13 @@ void print_nodes(const picojson::value& status) {
   Table rows;
   for (const picojson::value& node : array_of(status, "nodes")) {
     const bool is_expected = text_of(node, "standing") == "expected";
-    const std::string state = is_expected                 ? "to join"
-                              : is_true(node, "draining") ? "draining"
-                              : !is_true(node, "healthy") ? "not heard"
-                              : has_full_disk(node)       ? "disk full"
-                              : awaits_vote(node)         ? "catching up"
-                                                          : "healthy";
+    const std::string state = is_expected                            ? "to join"
+                              : text_of(node, "role") == "nonmember" ? "other disk"
+                              : is_true(node, "draining")            ? "draining"
+                              : !is_true(node, "healthy")            ? "not heard"
+                              : has_full_disk(node)                  ? "disk full"
+                              : awaits_vote(node)                    ? "catching up"
+                                                                     : "healthy";
     rows.push_back({text_of(node, "id"), text_of(node, "role"), text_of(node, "standing"), state,
                     text_of(node, "lag_entries"), is_expected ? "-" : if_lost(node), text_of(node, "address"),
                     text_of(node, "version")});
@@ -62,8 +66,14 @@ std::string verdict(const picojson::value& status, int code) {
   if (text_of(status, "writes") == "disks_full")
     return "every write is refused: the disks of a majority of the nodes are full; make room there";
   if (code == kNoQuorum) return "nobody can write: there is no leader that a quorum follows";
+  const auto number = [&](const char* name) {
+    return std::strtoull(text_of(status, name).c_str(), nullptr, 10);
+  };
+  if (findings::is_quota_full(number("state_bytes"), number("state_quota_bytes")))
+    return "the quota of the state is full, so writes that need more room are refused; see patronusctl "
+           "doctor";
   const std::string spare = text_of(status, "failure_tolerance");
-  if (spare == "-") return "writes are served";
+  if (spare == "-") return code == kDegraded ? "writes are served, but not all is well" : "writes are served";
   if (count_voters(status) == 1) return "writes are served by one node; if it fails, nobody can write";
   if (spare == "0") return "writes are served, but the next failure stops them";
   return "writes are served, and " + spare + " more " + (spare == "1" ? "node" : "nodes") + " may fail" +
@@ -72,6 +82,8 @@ std::string verdict(const picojson::value& status, int code) {
 
 int code_of(const picojson::value& status) {
   if (!is_true(status, "healthy")) return kNoQuorum;
+  if (status.contains("degraded")) return is_true(status, "degraded") ? kDegraded : kOk;
+  // Nodes of an earlier version don't say it.
   for (const picojson::value& node : array_of(status, "nodes")) {
     if (!is_true(node, "healthy") || is_true(node, "draining") || has_full_disk(node) || awaits_vote(node))
       return kDegraded;
@@ -79,9 +91,11 @@ int code_of(const picojson::value& status) {
   return count_voters(status) > 1 && text_of(status, "failure_tolerance") == "0" ? kDegraded : kOk;
 }
 
-int explain_refusal() {
+int explain_unknown(const Cluster& cluster) {
   print_error(
-      "the token or session was refused, so the nodes are not shown; log in again, or replace the token");
+      cluster.is_refused()
+          ? "the token or session was refused, so the nodes are not shown; log in again, or replace the token"
+          : "these nodes say only after a login whether all are well: patronusctl login");
   return kNotAllowed;
 }
 
@@ -91,18 +105,20 @@ int show_status(Cluster& cluster) {
   const picojson::value status = json_of(reply);
   const int code = code_of(status);
   // Then nobody knows whether all nodes are well.
-  const bool is_unknown = code == kOk && cluster.is_refused() && !status.contains("nodes");
+  const bool is_unknown =
+      code == kOk && !status.contains("nodes") && (cluster.is_refused() || !status.contains("degraded"));
   if (cluster.format() == Format::kJson) {
     print_json(reply);
-    return is_unknown ? explain_refusal() : code;
+    return is_unknown ? explain_unknown(cluster) : code;
   }
   Rows rows{{"cluster", text_of(status, "cluster_id")},
             {"leader", text_of(status, "leader")},
             {"term", text_of(status, "term")}};
   if (!status.contains("nodes")) {
     print_rows(rows);
-    print_line(code == kOk ? "writes are served; log in to see the nodes" : verdict(status, code));
-    return is_unknown ? explain_refusal() : code;
+    print_line(verdict(status, code) + (code == kNoQuorum ? "\nto see the nodes: " + how_to_see_more(false)
+                                                          : "; log in to see the nodes"));
+    return is_unknown ? explain_unknown(cluster) : code;
   }
   rows.insert(rows.end(), {{"quorum", text_of(status, "quorum")},
                            {"tolerance", text_of(status, "failure_tolerance")},
@@ -124,33 +140,9 @@ int watch_status(Cluster& cluster) {
   }
 }
 
-// How long there was no leader before this change.
-std::string pause_before(const picojson::value& change) {
-  const std::string ms = text_of(change, "leaderless_ms");
-  if (ms == "-") return ms;
-  return ms.size() <= 4 ? ms + " ms" : ms.substr(0, ms.size() - 3) + " s";
-}
-
-int show_history(Cluster& cluster) {
-  const HttpReply reply = cluster.ask(get("/api/v1/cluster/history"));
-  if (reply.status != 200) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
-  const picojson::value history = json_of(reply);
-  Table rows;
-  for (const picojson::value& change : array_of(history, "changes")) {
-    rows.push_back({text_of(change, "time"), text_of(change, "term"), text_of(change, "leader"),
-                    text_of(change, "cause"), pause_before(change)});
-  }
-  print_table({"TIME", "TERM", "LEADER", "CAUSE", "NO LEADER BEFORE"}, rows);
-  return kOk;
-}
-
 int list_nodes(Cluster& cluster) {
-  const HttpReply reply = cluster.ask(get("/api/v1/cluster/nodes"));
-  if (reply.status != 200) return explain(reply);
+  const HttpReply reply = cluster.ask_diagnostic("/api/v1/cluster/nodes");
+  if (reply.status != 200) return explain_diagnostic(cluster, reply);
   if (cluster.format() == Format::kJson) {
     print_json(reply);
   } else {
@@ -343,18 +335,18 @@ void add_cluster_commands(CLI::App& app, const Connection& connection, std::func
       "status",
       "Who leads, and how the nodes are. Exit code 3 if a node is not well, 4 if nobody can write.");
   verb->add_flag("--watch", given->watch, "again each second, until it is interrupted");
-  does(verb, [](Cluster& cluster, const ClusterGiven& g) {
-    return g.watch ? watch_status(cluster) : show_status(cluster);
+  let_diagnose(verb, connection, run, [given](Cluster& cluster) {
+    return given->watch ? watch_status(cluster) : show_status(cluster);
   });
-  does(app.add_subcommand(
-           "history",
-           "Changes of leader, the latest first, with the cause of each and how long there was no leader."),
-       [](Cluster& cluster, const ClusterGiven&) { return show_history(cluster); });
+  let_diagnose(
+      app.add_subcommand(
+          "history",
+          "Changes of leader, the latest first, with the cause of each and how long there was no leader."),
+      connection, run, show_history);
 
   CLI::App* node = app.add_subcommand("node", "The nodes of the cluster.");
   node->require_subcommand(1);
-  does(node->add_subcommand("list", "All nodes."),
-       [](Cluster& cluster, const ClusterGiven&) { return list_nodes(cluster); });
+  let_diagnose(node->add_subcommand("list", "All nodes."), connection, run, list_nodes);
   verb = node->add_subcommand("add", "Expects a node: it is taken in when it comes with an empty disk.");
   verb->add_option("NODE", given->node, "its id")->required();
   verb->add_option("--address", given->address, "host:port where its peers reach it")->required();

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "io/config/understood.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/exit_codes.h"
 #include "io/uv/node_settings.h"
@@ -26,18 +27,23 @@ int validate_settings(const std::string& file, Format format) {
   if (file.empty()) sources.environment = environ;
   const uv::NodeSettings read = uv::read_node_settings(sources);
   const bool is_valid = read.errors.empty();
+  Rows values = is_valid ? understood_settings(read.config) : Rows();
+  std::erase_if(values, [](const auto& one) { return one.second.empty(); });
   if (format == Format::kJson) {
     std::string text;
     json::Writer out(text);
     out.begin_object().field("valid", is_valid);
     put_lines(out, "errors", read.errors);
     put_lines(out, "warnings", read.warnings);
+    out.begin_object("settings");
+    for (const auto& [variable, value] : values) out.field(variable, value);
     out.finish();
     print_line(text);
     return is_valid ? kOk : kError;
   }
   for (const std::string& error : read.errors) print_error(error);
   for (const std::string& warning : read.warnings) print_warning(warning);
+  print_rows(values);
   if (is_valid) print_line("the settings of node " + read.config.node_id + " are valid");
   return is_valid ? kOk : kError;
 }
@@ -51,7 +57,8 @@ void add_config_commands(CLI::App& app, const Format& format, std::function<int(
   CLI::App* verb = config->add_subcommand(
       "validate",
       "Checks settings as patronusd does when it starts, with the certificates and secrets that they name. "
-      "Starts nothing. Run it as the node's user, who must be able to read those files. "
+      "Prints them as they are understood, and starts nothing. Run it as the node's user, who must be able "
+      "to read those files. "
       "Exit code 1 if a node would not start.");
   verb->add_option("FILE", *file,
                    "of lines PATRONUS_X=value, such as /etc/patronus/patronusd.conf [the environment]");

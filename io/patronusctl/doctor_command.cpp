@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "io/base/percent.h"
 #include "io/findings/findings.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/exit_codes.h"
@@ -49,19 +50,19 @@ void add_figures(const std::string& metrics, Examined& one) {
   if (!free.empty() && !size.empty()) one.disk = findings::DiskRoom{free.front(), size.front()};
 }
 
-// Asks a single endpoint.
-Examined examine(const std::string& endpoint, const Connection& connection) {
+// Asks a single endpoint, with the credentials that `cluster` has found.
+Examined examine(const std::string& endpoint, const Connection& connection, const Cluster& cluster) {
   Examined one;
   one.place = endpoint;
   Cluster there(connection);
   const std::string address = endpoint.substr(endpoint.find("://") + 3);
-  const auto ask = [&](const Question& question) { return there.ask_node(address, question); };
-  HttpReply status = ask(get("/api/v1/cluster/status"));
+  const auto ask = [&](const std::string& path) { return there.ask_node(address, cluster.diagnostic(path)); };
+  HttpReply status = ask("/api/v1/cluster/status");
   // If the token is refused or can't be checked, get the public status.
   if (status.status != 0 && status.status != 200) {
     Question question = get("/api/v1/cluster/status");
     question.with_token = false;
-    status = ask(question);
+    status = there.ask_node(address, question);
   }
   one.node = std::string(status.header("x-patronus-node"));
   if (status.status == 0 || one.node.empty()) {
@@ -74,10 +75,14 @@ Examined examine(const std::string& endpoint, const Connection& connection) {
     return one;
   }
   one.status = json_of(status);
-  one.ready = json_of(ask(get("/health/ready?verbose")));
-  add_figures(ask(get("/metrics")).body, one);
-  const picojson::value backup = json_of(ask(get("/api/v1/backup/status")));
-  if (text_of(backup, "reported_at") != "-") {
+  one.ready = json_of(ask("/health/ready?verbose"));
+  add_figures(ask("/metrics").body, one);
+  const picojson::value own = json_of(ask("/api/v1/cluster/nodes/" + percent_encoded(one.node)));
+  if (own.contains("report") && own.get("report").is<picojson::object>())
+    one.file_system = text_of(own.get("report"), "file_system");
+  const picojson::value backup = json_of(ask("/api/v1/backup/status"));
+  if (backup.contains("reported_at")) one.has_backups = text_of(backup, "reported_at") != "-";
+  if (one.has_backups == true) {
     for (const char* member : {"warning", "problem"})
       if (text_of(backup, member) != "-") one.backup_problem = text_of(backup, member);
   }
@@ -85,14 +90,14 @@ Examined examine(const std::string& endpoint, const Connection& connection) {
 }
 
 // Asks all at once, so that several silent nodes take no longer than one.
-std::vector<Examined> examine_at_once(const std::vector<std::string>& endpoints,
-                                      const Connection& connection) {
+std::vector<Examined> examine_at_once(const std::vector<std::string>& endpoints, const Connection& connection,
+                                      const Cluster& cluster) {
   std::vector<std::future<Examined>> under_way;
   for (const std::string& endpoint : endpoints) {
     Connection alone = connection;
     alone.endpoints = {endpoint};
-    under_way.push_back(
-        std::async(std::launch::async, [endpoint, alone] { return examine(endpoint, alone); }));
+    under_way.push_back(std::async(
+        std::launch::async, [endpoint, alone, &cluster] { return examine(endpoint, alone, cluster); }));
   }
   std::vector<Examined> all;
   for (std::future<Examined>& one : under_way) all.push_back(one.get());
@@ -101,13 +106,13 @@ std::vector<Examined> examine_at_once(const std::vector<std::string>& endpoints,
 
 // Asks the configured endpoints, and then the other nodes that these name.
 std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
-  (void)cluster.ask_status();  // renews the session if necessary
+  (void)cluster.ask_status();  // finds credentials, and renews the session if necessary
   Connection connection = given;
   connection.ca = cluster.ca();
   connection.token = cluster.token();
   std::vector<Examined> all;
   std::set<std::string> seen;
-  for (Examined& one : examine_at_once(cluster.endpoints(), connection)) {
+  for (Examined& one : examine_at_once(cluster.endpoints(), connection, cluster)) {
     if (one.node.empty() || seen.insert(one.node).second) all.push_back(std::move(one));
   }
   const std::string scheme =
@@ -125,7 +130,7 @@ std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
         std::any_of(all.begin(), all.end(), [&](const Examined& one) { return one.place == endpoint; });
     if (!was_asked && !seen.contains(id)) others.push_back(endpoint);
   }
-  for (Examined& one : examine_at_once(others, connection)) {
+  for (Examined& one : examine_at_once(others, connection, cluster)) {
     // Skip silent members here, since the leader's status reports them.
     if (!one.node.empty() || one.certificate_expired) all.push_back(std::move(one));
   }
@@ -211,19 +216,23 @@ int doctor(Cluster& cluster, const Connection& connection) {
       }
     }
     if (!in_full && answers)
-      print_line("not logged in, so the nodes tell little: patronusctl login");
-    else if (found.empty())
-      print_line("all is well");
+      print_line("not logged in, so the nodes tell little: " + how_to_see_more(worst != Severity::kCritical));
+    else if (worst == Severity::kOk)
+      print_line(found.empty() ? "all is well" : "nothing is wrong");
   }
-  // A script that logs in must not take silence for health once its login has ended.
-  if (worst == Severity::kOk && !in_full && answers && !cluster.token().empty()) return kNotAllowed;
+  // A script must not take silence for health: once its login has ended, or from nodes of an earlier version.
+  const bool says_if_well = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
+    return one.status.is<picojson::object>() && one.status.contains("degraded");
+  });
+  if (worst == Severity::kOk && !in_full && answers && (!cluster.token().empty() || !says_if_well))
+    return kNotAllowed;
   return worst == Severity::kCritical ? kNoQuorum : worst == Severity::kWarning ? kDegraded : kOk;
 }
 
 }  // namespace
 
 void add_doctor_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
-  let_do(
+  let_diagnose(
       app.add_subcommand("doctor",
                          "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
                          "something is wrong, 4 if nobody can write."),

@@ -25,8 +25,6 @@ class EventStream {
   void restart();
   // The last complete revision; 0 before the first. Repeated revisions are ignored.
   uint64_t last() const { return last_; }
-  // Bytes that are not a complete event. If the request was refused, this is the problem.
-  const std::string& rest() const { return input_; }
 
  private:
   void take_event(std::string_view text);

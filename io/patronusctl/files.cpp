@@ -68,7 +68,7 @@ std::optional<std::string> write_file(const std::string& path, std::string_view 
 }
 
 ReadFile read_small_file(const std::string& path) {
-  std::variant<std::string, int> read = patronus::read_small_file(path, limits::kTlsFileBytesMax);
+  std::variant<std::string, int> read = read_text_file(path, limits::kTlsFileBytesMax);
   if (auto* content = std::get_if<std::string>(&read)) return {std::move(*content), ""};
   const int error = std::get<int>(read);
   if (error == EISDIR || error == EINVAL) return {"", "'" + path + "' is no file"};

@@ -21,7 +21,7 @@ struct ReadFile {
   std::string content;
   std::string error;  // empty on success
 };
-// Reads at most kTlsFileBytesMax bytes.
+// Reads a text of at most kTlsFileBytesMax bytes, as plain_text() returns it.
 [[nodiscard]] ReadFile read_small_file(const std::string& path);
 
 // Creates the directory if it doesn't exist, by default with access for its owner only. Returns the error, or

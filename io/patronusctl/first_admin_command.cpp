@@ -59,7 +59,6 @@ std::variant<std::string, Fault> token_of(Cluster& cluster, const FirstAdmin& ad
             "with --setup-token",
         kUsage};
   }
-  while (file.content.ends_with('\n') || file.content.ends_with('\r')) file.content.pop_back();
   const std::optional<std::string> secret = parse_cluster_secret(file.content);
   if (!secret) return Fault{"'" + admin.secret_file + "' holds no cluster secret", kUsage};
   const HttpReply reply = founded(cluster);

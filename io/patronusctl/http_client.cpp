@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <optional>
 
 #include "io/limits.h"
 #include "io/patronusctl/certificates/revoked_nodes.h"
@@ -13,15 +14,13 @@
 namespace patronus::ctl {
 namespace {
 
+// Counted from when the name is resolved. That takes five seconds if the first name server is silent.
+constexpr std::chrono::seconds kConnectPatience{3};
+
 size_t take_body(const char* bytes, size_t size, size_t count, void* to) {
   auto& body = *static_cast<std::string*>(to);
   if (body.size() + size * count > limits::kCtlAnswerBytesMax) return 0;  // aborts the transfer
   body.append(bytes, size * count);
-  return size * count;
-}
-
-size_t take_part(const char* bytes, size_t size, size_t count, void* to) {
-  (*static_cast<const std::function<void(std::string_view)>*>(to))({bytes, size * count});
   return size * count;
 }
 
@@ -85,6 +84,12 @@ class HttpClient::Transfer {
   const HttpReply& reply() const { return reply_; }
 
  private:
+  static size_t take_part(const char* bytes, size_t size, size_t count, void* transfer);
+  static int note_dial(void* transfer, curl_socket_t, curlsocktype);
+  // Returns 1, which ends the transfer, if it has no connection after kConnectPatience.
+  static int check_dial(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
+
+  std::optional<std::chrono::steady_clock::time_point> dialed_;
   CURL* curl_ = curl_easy_init();
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers_{nullptr, &curl_slist_free_all};
   std::array<char, CURL_ERROR_SIZE> why_{};
@@ -114,7 +119,12 @@ HttpClient::Transfer::Transfer(const HttpRequest& request, const std::string& ca
   curl_easy_setopt(curl_, CURLOPT_PROXY, "");
   curl_easy_setopt(curl_, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, ms);
-  curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT_MS, std::min(ms, 3'000L));
+  curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT_MS, ms);
+  curl_easy_setopt(curl_, CURLOPT_SOCKOPTFUNCTION, note_dial);
+  curl_easy_setopt(curl_, CURLOPT_SOCKOPTDATA, this);
+  curl_easy_setopt(curl_, CURLOPT_XFERINFOFUNCTION, check_dial);
+  curl_easy_setopt(curl_, CURLOPT_XFERINFODATA, this);
+  curl_easy_setopt(curl_, CURLOPT_NOPROGRESS, 0L);
   // A cancelled request doesn't wait until its name look-up has ended.
   curl_easy_setopt(curl_, CURLOPT_QUICK_EXIT, 1L);
   if (!request.is_safe_to_repeat && request.method != "GET")
@@ -127,7 +137,7 @@ HttpClient::Transfer::Transfer(const HttpRequest& request, const std::string& ca
   if (request.on_part) {
     on_part_ = request.on_part;
     curl_easy_setopt(curl_, CURLOPT_WRITEFUNCTION, take_part);
-    curl_easy_setopt(curl_, CURLOPT_WRITEDATA, &on_part_);
+    curl_easy_setopt(curl_, CURLOPT_WRITEDATA, this);
     curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, 0L);
     curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, std::max(ms / 1'000, 1L));
@@ -144,6 +154,8 @@ HttpClient::Transfer::Transfer(const HttpRequest& request, const std::string& ca
     curl_easy_setopt(curl_, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(curl_, CURLOPT_SSL_VERIFYHOST, 0L);
   }
+  if (!request.pinned_key.empty())
+    curl_easy_setopt(curl_, CURLOPT_PINNEDPUBLICKEY, request.pinned_key.c_str());
   if (revoked != nullptr) {
     curl_easy_setopt(curl_, CURLOPT_SSL_CTX_FUNCTION, set_up_context);
     curl_easy_setopt(curl_, CURLOPT_SSL_CTX_DATA, const_cast<tls::RevocationLists*>(revoked));
@@ -152,6 +164,29 @@ HttpClient::Transfer::Transfer(const HttpRequest& request, const std::string& ca
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, request.body.data());
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
   }
+}
+
+size_t HttpClient::Transfer::take_part(const char* bytes, size_t size, size_t count, void* transfer) {
+  auto& self = *static_cast<Transfer*>(transfer);
+  long status = 0;
+  curl_easy_getinfo(self.curl_, CURLINFO_RESPONSE_CODE, &status);
+  if (status != 200) return take_body(bytes, size, count, &self.reply_.body);
+  self.reply_.was_streamed = true;
+  self.on_part_({bytes, size * count});
+  return size * count;
+}
+
+int HttpClient::Transfer::note_dial(void* transfer, curl_socket_t, curlsocktype) {
+  static_cast<Transfer*>(transfer)->dialed_ = std::chrono::steady_clock::now();
+  return CURL_SOCKOPT_OK;
+}
+
+int HttpClient::Transfer::check_dial(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  const auto& self = *static_cast<Transfer*>(transfer);
+  curl_off_t connected_us = 0;
+  curl_easy_getinfo(self.curl_, CURLINFO_PRETRANSFER_TIME_T, &connected_us);
+  const bool is_late = self.dialed_ && std::chrono::steady_clock::now() - *self.dialed_ >= kConnectPatience;
+  return is_late && connected_us == 0 ? 1 : 0;
 }
 
 void HttpClient::Transfer::end(CURLcode code) {
@@ -168,6 +203,8 @@ void HttpClient::Transfer::end(CURLcode code) {
   reply_.error = why_[0] != '\0' ? why_.data() : curl_easy_strerror(code);
   reply_.was_sent = !never_left(code) && connected_us > 0;
   if (code == CURLE_WRITE_ERROR) reply_.error = "the answer is too long";
+  if (code == CURLE_ABORTED_BY_CALLBACK)
+    reply_.error = "the connection timed out after " + std::to_string(kConnectPatience.count()) + " s";
   const bool is_revoked = reply_.error.find("revoked") != std::string::npos;
   if (code != CURLE_PEER_FAILED_VERIFICATION || is_revoked) return;
   long verified = 0;

@@ -22,8 +22,8 @@ struct HttpRequest {
   std::vector<std::string> headers;  // "Name: value"
   std::string body;
   bool has_body = false;
-  // Set for a response without an end: called with each part of the body as it arrives, instead of
-  // HttpReply::body. The timeout then applies to silence, not to the whole request.
+  // Set for a response without an end: if its status is 200, called with each part of the body as it
+  // arrives, instead of HttpReply::body. The timeout then applies to silence, not to the whole request.
   std::function<void(std::string_view part)> on_part = nullptr;
   // The response may take this long, if that is longer than the client's timeout.
   Duration patience{};
@@ -32,6 +32,8 @@ struct HttpRequest {
   bool is_safe_to_repeat = false;
   // Don't verify the server's certificate. The caller must verify the response in another way.
   bool trusts_anyone = false;
+  // If set, the server must have this key (CURLOPT_PINNEDPUBLICKEY), also if its certificate isn't verified.
+  std::string pinned_key;
 };
 
 struct HttpReply {
@@ -39,6 +41,7 @@ struct HttpReply {
   int status = 0;
   std::string error;
   bool was_sent = false;             // without a response: the node may have received the request
+  bool was_streamed = false;         // HttpRequest::on_part was called
   bool certificate_expired = false;  // whether that is why there was no response
   std::vector<std::pair<std::string, std::string>> headers;  // names in lower case
   std::string body;

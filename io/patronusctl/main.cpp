@@ -1,6 +1,5 @@
 // patronusctl: the operator's command line.
 #include <CLI/CLI.hpp>
-#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -10,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/patronusctl/arguments.h"
 #include "io/patronusctl/backup_local.h"
 #include "io/patronusctl/commands.h"
 #include "io/patronusctl/completion.h"
@@ -48,15 +48,6 @@ void add_connection_options(CLI::App& app, Connection& connection) {
   app.add_option("--timeout", connection.timeout, "how long one request may take: 10, 10s, 500ms")
       ->capture_default_str();
   app.add_flag("--yes", connection.yes, "do it without asking, where a verb would ask");
-}
-
-// CLI11 lets an option that may be repeated take all words up to the next option. Those would be the
-// arguments of the verb, and "--" with the command after it.
-void take_one_value_each(CLI::App& app) {
-  for (CLI::Option* option : app.get_options()) {
-    if (!option->get_positional()) option->allow_extra_args(false);
-  }
-  for (CLI::App* verb : app.get_subcommands([](CLI::App*) { return true; })) take_one_value_each(*verb);
 }
 
 // The connection options as the user typed them, for commands in messages. Without the token, since it is
@@ -137,12 +128,11 @@ int run(int argc, char** argv) {
     return finish_output(kOk);
   }
   fit_help(app);
-  take_one_value_each(app);
+  add_value_rules(app);
   connection.program = shell_quoted(argv[0]);
   connection.flags = typed_flags(arguments);
   try {
-    std::reverse(arguments.begin(), arguments.end());  // CLI11 expects this order
-    app.parse(std::move(arguments));
+    app.parse(for_parser(arguments));
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return finish_output(app.exit(error));
     print_error(usage_fault(app, error));

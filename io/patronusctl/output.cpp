@@ -8,8 +8,20 @@
 #include <limits>
 #include <numeric>
 
+#include "io/base/unicode.h"
+
 namespace patronus::ctl {
 namespace {
+
+constexpr std::string_view kLayout = "\n\t";
+
+// Appends the text as one line, and blanks up to this width.
+void append_cell(std::string& line, std::string_view text, size_t width) {
+  const std::string shown = for_terminal(text);
+  line.append(shown).append(width - std::min(width, terminal_width(shown)), ' ');
+}
+
+size_t cell_width(std::string_view text) { return terminal_width(for_terminal(text)); }
 
 // Unlimited if the output isn't a terminal.
 size_t terminal_columns() {
@@ -21,7 +33,7 @@ size_t terminal_columns() {
 }  // namespace
 
 void print_line(std::string_view text) {
-  std::fwrite(text.data(), 1, text.size(), stdout);
+  print_bytes(for_terminal(text, kLayout));
   std::fputc('\n', stdout);
 }
 
@@ -29,19 +41,20 @@ void flush_output() { std::fflush(stdout); }
 
 void print_rows(const Rows& rows) {
   size_t width = 0;
-  for (const auto& [name, value] : rows) width = std::max(width, name.size());
+  for (const auto& [name, value] : rows) width = std::max(width, cell_width(name));
   for (const auto& [name, value] : rows) {
-    std::string line = name;
-    line.append(width - name.size() + 2, ' ').append(value);
+    std::string line;
+    append_cell(line, name, width + 2);
+    append_cell(line, value, 0);
     print_line(line);
   }
 }
 
 void print_table(const std::vector<std::string>& names, const Table& rows) {
   std::vector<size_t> widths;
-  for (const std::string& name : names) widths.push_back(name.size());
+  for (const std::string& name : names) widths.push_back(cell_width(name));
   for (const std::vector<std::string>& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], cell_width(row[i]));
   }
   // If the table is too wide for the terminal, print each row as a list of names and values.
   const size_t needed = std::accumulate(widths.begin(), widths.end(), 2 * (widths.size() - 1));
@@ -56,10 +69,7 @@ void print_table(const std::vector<std::string>& names, const Table& rows) {
   }
   const auto print = [&](const std::vector<std::string>& row) {
     std::string line;
-    for (size_t i = 0; i < row.size(); ++i) {
-      line += row[i];
-      if (i + 1 < row.size()) line.append(widths[i] - row[i].size() + 2, ' ');
-    }
+    for (size_t i = 0; i < row.size(); ++i) append_cell(line, row[i], i + 1 < row.size() ? widths[i] + 2 : 0);
     print_line(line);
   };
   print(names);
@@ -77,8 +87,13 @@ std::string shell_quoted(const std::string& text) {
 
 void print_bytes(std::string_view bytes) { std::fwrite(bytes.data(), 1, bytes.size(), stdout); }
 
+void print_data(std::string_view bytes) {
+  if (isatty(STDOUT_FILENO) == 1) return print_bytes(for_terminal(bytes, kLayout));
+  print_bytes(bytes);
+}
+
 void print_error(std::string_view text) {
-  std::fprintf(stderr, "patronusctl: %.*s\n", static_cast<int>(text.size()), text.data());
+  std::fprintf(stderr, "patronusctl: %s\n", for_terminal(text, kLayout).c_str());
 }
 
 void print_warning(std::string_view text) { print_error("warning: " + std::string(text)); }

@@ -1,4 +1,5 @@
-// Prints results for people (aligned text) or programs (JSON), and errors to standard error.
+// Prints results for people (aligned text) or programs (JSON), and errors to standard error. Control
+// characters in users' text are shown as \uXXXX.
 #pragma once
 
 #include <string>
@@ -22,6 +23,8 @@ void print_table(const std::vector<std::string>& names, const Table& rows);
 [[nodiscard]] std::string shell_quoted(const std::string& text);
 // Prints the bytes unchanged, without a line end.
 void print_bytes(std::string_view bytes);
+// A value: unchanged for the program that reads it, but as text on a terminal.
+void print_data(std::string_view bytes);
 void print_line(std::string_view text);
 // Call this before exec.
 void flush_output();

@@ -188,7 +188,7 @@ std::optional<LineFaults> line_faults(const ProbeResponder& given) {
 }  // namespace
 
 int run_probe_responder(const ProbeResponder& given, Format format) {
-  const std::optional<Address> where = parse_address(given.listen);
+  const std::optional<Address> where = parse_address(given.listen, "0.0.0.0");
   if (!where) {
     print_error("--listen '" + given.listen + "' is no address; use for example 0.0.0.0:7700");
     return kUsage;

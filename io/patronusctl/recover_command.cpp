@@ -44,9 +44,9 @@ Question question_of(const std::string& cluster_id, auth::Crypto& crypto) {
   return question;
 }
 
-// Asks a single endpoint. Prints an error if it doesn't answer.
+// Asks a single endpoint. Prints an error if it doesn't answer. Counts it in `empty` if it has no data.
 std::optional<Survivor> look_at(const Connection& connection, const std::string& endpoint,
-                                auth::Crypto& crypto, int& code) {
+                                auth::Crypto& crypto, int& code, size_t& empty) {
   Connection alone = connection;
   alone.endpoints = {endpoint};
   Cluster node(alone);
@@ -55,6 +55,11 @@ std::optional<Survivor> look_at(const Connection& connection, const std::string&
   const HttpReply known = node.ask(status);
   if (known.status != 200) {
     print_error(endpoint + " does not answer" + (known.status == 0 ? "" : " as a node does"));
+    return std::nullopt;
+  }
+  if (text_of(json_of(known), "cluster_id") == "-") {
+    print_warning(endpoint + " has an empty data directory; it joins once there is a leader");
+    ++empty;
     return std::nullopt;
   }
   const HttpReply reply = node.ask(question_of(text_of(json_of(known), "cluster_id"), crypto));
@@ -159,12 +164,14 @@ int recover(const Connection& connection, const RecoverGiven& given) {
   auth::OpensslCrypto crypto(*secret);
   std::vector<Survivor> survivors;
   int code = kError;
+  size_t empty = 0;
   for (const std::string& endpoint : cluster.endpoints()) {
-    if (std::optional<Survivor> one = look_at(connection, endpoint, crypto, code))
+    if (std::optional<Survivor> one = look_at(connection, endpoint, crypto, code, empty))
       survivors.push_back(std::move(*one));
   }
   if (survivors.empty()) {
-    print_error("no node answered; name each that is left by --endpoint");
+    print_error(std::string(empty == 0 ? "no node answered" : "no node with data answered") +
+                "; name each that is left by --endpoint");
     return code;
   }
   const auto wanted = [&](const Survivor& one) {
@@ -204,7 +211,7 @@ int recover(const Connection& connection, const RecoverGiven& given) {
                          " goes on alone, and all others are given up. Be sure that they do not run");
     return kOk;
   }
-  if (given.node.empty() && survivors.size() < connection.endpoints.size()) {
+  if (given.node.empty() && survivors.size() + empty < connection.endpoints.size()) {
     print_error(
         "not every node that you named has answered, and one that hasn't may have more; try again, leave out "
         "those that are lost, or name by --node the one to go on from");

@@ -39,8 +39,13 @@ class Restoring {
       print_error(*fault);
       return kError;
     }
-    summary_ = std::get<SnapshotSummary>(checked);
-    id_ = snapshot_id(summary_.snapshot);
+    const std::variant<SnapshotContent, std::string> content = restorable_content(given_.file);
+    if (const auto* fault = std::get_if<std::string>(&content)) {
+      print_error(*fault);
+      return kError;
+    }
+    content_ = std::get<SnapshotContent>(content);
+    id_ = snapshot_id(content_.snapshot);
     print_stake(cluster_, "before");
     if (const int code = choose_node(); code != kOk) return code;
     bool is_there = false;
@@ -60,7 +65,7 @@ class Restoring {
   }
 
  private:
-  HttpReply ask(const Question& question) { return cluster_.ask_node(address_, question); }
+  HttpReply ask(const Question& question) { return cluster_.ask_about(node_, address_, question); }
   bool for_people() const { return cluster_.format() != Format::kJson; }
 
   Question post(bool dry_run) const {
@@ -96,13 +101,27 @@ class Restoring {
     return kOk;
   }
 
+  void tell_left_out() const {
+    if (content_.left_out.all() > 0) print_line(content_.left_out.text());
+  }
+
   void tell_without_node() const {
+    if (!for_people()) {
+      std::string text;
+      json::Writer out(text);
+      out.begin_object().field("id", id_).field("dry_run", true).field("cluster_id", content_.cluster.hex());
+      out.field("revision", content_.snapshot.index.value).field("keys", content_.keys);
+      out.field("sites", content_.sites).field("policies", content_.policies);
+      out.field("keys_left_out", content_.left_out.all()).finish();
+      return print_line(text);
+    }
     print_line("would bring snapshot " + id_ + " to node " + node_ + ", and make the cluster's keys the " +
-               std::to_string(summary_.keys) + " of revision " +
-               std::to_string(summary_.snapshot.index.value) + ", its sites and policies the " +
-               std::to_string(summary_.sites) + " and " + std::to_string(summary_.policies) +
+               std::to_string(content_.keys) + " of revision " +
+               std::to_string(content_.snapshot.index.value) + ", its sites and policies the " +
+               std::to_string(content_.sites) + " and " + std::to_string(content_.policies) +
                " of then; others are deleted");
     print_line(given_.keep_sessions ? "sessions stay" : "all sessions end but that of whoever restores");
+    tell_left_out();
   }
 
   // Uploads the file in parts. The node says which offset it needs next, since it may have a part already.
@@ -113,7 +132,7 @@ class Restoring {
       return kError;
     }
     const auto& file = std::get<File>(opened);
-    const uint64_t all = summary_.snapshot.bytes;
+    const uint64_t all = content_.snapshot.bytes;
     uint64_t at = 0;
     int tries = 0;
     while (true) {
@@ -168,6 +187,7 @@ class Restoring {
                text_of(body, "policies_now"));
     print_line(text_of(body, "sessions_end") +
                " sessions end; users, passwords, roles, keys that sign and nodes stay as they are now");
+    tell_left_out();
     return kOk;
   }
 
@@ -223,6 +243,7 @@ class Restoring {
                " keys, sites and policies put, " + text_of(body, "keys_deleted") + " deleted, " +
                text_of(body, "keys_unchanged") + " as they were; " + text_of(body, "sessions_ended") +
                " sessions ended");
+    tell_left_out();
     print_stake(cluster_, "after");
     return kOk;
   }
@@ -236,7 +257,7 @@ class Restoring {
 
   Cluster& cluster_;
   const RestoreIntoCluster& given_;
-  SnapshotSummary summary_;
+  SnapshotContent content_;
   std::string id_;
   std::string node_;
   std::string address_;

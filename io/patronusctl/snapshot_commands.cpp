@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <iostream>
 #include <memory>
 
 #include "io/base/random_word.h"
@@ -17,6 +19,7 @@
 #include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/files.h"
 #include "io/patronusctl/restore_command.h"
+#include "io/patronusctl/scratch.h"
 #include "io/patronusctl/verbs.h"
 #include "io/storage/file.h"
 #include "io/storage/restore.h"
@@ -24,8 +27,11 @@
 namespace patronus::ctl {
 namespace {
 
+constexpr std::string_view kStandardStream = "-";
+
 struct SnapshotGiven {
   std::string file;
+  std::string name;  // of the file, as the user gave it
   std::string directory;
   bool keep_sessions = false;
   bool into_cluster = false;
@@ -70,11 +76,12 @@ class Progress {
 };
 
 // Downloads all parts of a snapshot from the node that has it.
-int fetch(Cluster& cluster, const std::string& address, const std::string& id, uint64_t bytes, File& file) {
+int fetch(Cluster& cluster, const std::string& node, const std::string& address, const std::string& id,
+          uint64_t bytes, File& file) {
   Progress progress;
   for (uint64_t at = 0; at < bytes;) {
     const HttpReply part =
-        cluster.ask_node(address, get("/api/v1/snapshots/" + id + "?offset=" + std::to_string(at)));
+        cluster.ask_about(node, address, get("/api/v1/snapshots/" + id + "?offset=" + std::to_string(at)));
     if (part.status != 200) return explain(part);
     if (part.body.empty() || part.body.size() > bytes - at) {
       print_error("the node gave a part of the snapshot that can't be one");
@@ -94,11 +101,8 @@ int fetch(Cluster& cluster, const std::string& address, const std::string& id, u
   return kOk;
 }
 
-int save(Cluster& cluster, const SnapshotGiven& given) {
-  if (is_there(given.file)) {
-    print_error(given.file + " is there already; name another file");
-    return kUsage;
-  }
+// Has a node make a snapshot, and fetches and checks it. Returns an exit code if that fails.
+std::variant<SnapshotSummary, int> download(Cluster& cluster, const std::string& path) {
   Question question;
   question.method = "POST";
   question.path = "/api/v1/snapshots";
@@ -107,32 +111,79 @@ int save(Cluster& cluster, const SnapshotGiven& given) {
   const HttpReply made = cluster.ask(question);
   if (made.status != 201) return explain(made);
   const picojson::value info = json_of(made);
-  const HttpReply node =
-      cluster.ask(get("/api/v1/cluster/nodes/" + std::string(made.header("x-patronus-node"))));
-  if (node.status != 200) return explain(node);
-  const std::string unfinished = given.file + ".part";
-  std::variant<File, std::string> opened = File::open(unfinished, O_RDWR | O_CREAT | O_TRUNC);
+  const std::string node(made.header("x-patronus-node"));
+  const HttpReply found = cluster.ask(get("/api/v1/cluster/nodes/" + node));
+  if (found.status != 200) return explain(found);
+  std::variant<File, std::string> opened = File::open(path, O_RDWR | O_CREAT | O_TRUNC);
   if (const auto* failed = std::get_if<std::string>(&opened)) {
     print_error(*failed);
     return kError;
   }
   const uint64_t bytes = std::strtoull(text_of(info, "bytes").c_str(), nullptr, 10);
-  int code =
-      fetch(cluster, text_of(json_of(node), "address"), text_of(info, "id"), bytes, std::get<File>(opened));
-  if (code == kOk) {
-    const std::variant<SnapshotSummary, std::string> checked = check_snapshot(unfinished);
-    if (const auto* fault = std::get_if<std::string>(&checked)) {
-      print_error(*fault);
-      code = kError;
-    } else if (std::rename(unfinished.c_str(), given.file.c_str()) != 0) {
-      print_error(error_text("create", given.file));
-      code = kError;
-    } else {
-      print_summary(cluster.format(), std::get<SnapshotSummary>(checked), given.file);
-    }
+  const int code = fetch(cluster, node, text_of(json_of(found), "address"), text_of(info, "id"), bytes,
+                         std::get<File>(opened));
+  if (code != kOk) return code;
+  const std::variant<SnapshotSummary, std::string> checked = check_snapshot(path);
+  if (const auto* fault = std::get_if<std::string>(&checked)) {
+    print_error(*fault);
+    return kError;
   }
-  if (code != kOk) ::unlink(unfinished.c_str());
-  return code;
+  return std::get<SnapshotSummary>(checked);
+}
+
+// By way of a file, so that nothing is written unless the snapshot is whole and sound.
+int save_to_output(Cluster& cluster) {
+  if (::isatty(STDOUT_FILENO) == 1) {
+    print_error("a snapshot is no text; redirect the output, or name a file");
+    return kUsage;
+  }
+  const Scratch scratch;
+  if (scratch.path().empty()) {
+    print_error(scratch.fault());
+    return kError;
+  }
+  const std::string path = scratch.path() + "/snapshot";
+  const std::variant<SnapshotSummary, int> saved = download(cluster, path);
+  if (const int* code = std::get_if<int>(&saved)) return *code;
+  std::cout << std::ifstream(path, std::ios::binary).rdbuf();
+  return kOk;
+}
+
+int save(Cluster& cluster, const SnapshotGiven& given) {
+  if (given.file == kStandardStream) return save_to_output(cluster);
+  if (is_there(given.file)) {
+    print_error(given.file + " is there already; name another file");
+    return kUsage;
+  }
+  const std::string unfinished = given.file + ".part";
+  std::variant<SnapshotSummary, int> saved = download(cluster, unfinished);
+  if (std::holds_alternative<SnapshotSummary>(saved) &&
+      std::rename(unfinished.c_str(), given.file.c_str()) != 0) {
+    print_error(error_text("create", given.file));
+    saved = kError;
+  }
+  if (const int* code = std::get_if<int>(&saved)) {
+    ::unlink(unfinished.c_str());
+    return *code;
+  }
+  print_summary(cluster.format(), std::get<SnapshotSummary>(saved), given.file);
+  return kOk;
+}
+
+// Calls `act`, with a copy of the standard input if that is the file.
+int with_file(SnapshotGiven given, const std::function<int(const SnapshotGiven&)>& act) {
+  given.name = given.file;
+  if (given.file != kStandardStream) return act(given);
+  const Scratch scratch;
+  if (scratch.path().empty()) {
+    print_error(scratch.fault());
+    return kError;
+  }
+  given.file = scratch.path() + "/standard-input";
+  std::ofstream copy(given.file, std::ios::binary);
+  if ((copy << std::cin.rdbuf()).flush()) return act(given);
+  print_error("the standard input is empty, or can't be copied to " + scratch.path());
+  return kError;
 }
 
 int list(Cluster& cluster) {
@@ -160,7 +211,7 @@ int show(Format format, const SnapshotGiven& given) {
     print_error(*fault);
     return kError;
   }
-  print_summary(format, std::get<SnapshotSummary>(checked), given.file);
+  print_summary(format, std::get<SnapshotSummary>(checked), given.name);
   return kOk;
 }
 
@@ -181,7 +232,7 @@ int restore(Format format, const SnapshotGiven& given) {
     return kError;
   }
   const auto& summary = std::get<SnapshotSummary>(restored);
-  print_summary(format, summary, given.file);
+  print_summary(format, summary, given.name);
   if (format == Format::kJson) return kOk;
   print_line("start patronusd with PATRONUS_DATA_DIR=" + given.directory + ": it founds cluster " +
              options.cluster.hex() +
@@ -200,19 +251,22 @@ void add_snapshot_commands(CLI::App& app, const Connection& connection, std::fun
   CLI::App* verb = snapshot->add_subcommand("save",
                                             "Has a node take a snapshot of all that is acknowledged, fetches "
                                             "it and checks that it can be restored.");
-  verb->add_option("FILE", given->file, "where to write it")->required();
+  verb->add_option("FILE", given->file, "where to write it; - for standard output")->required();
   let_do(verb, connection, run, [given](Cluster& cluster) { return save(cluster, *given); });
   let_do(snapshot->add_subcommand("list", "The snapshots that the node that answers keeps."), connection, run,
          [](Cluster& cluster) { return list(cluster); });
   verb = snapshot->add_subcommand("status", "Reads a snapshot to its end and says what is in it.");
-  verb->add_option("FILE", given->file, "the snapshot")->required();
-  verb->callback(
-      [&connection, &run, given] { run = [&connection, given] { return show(connection.format, *given); }; });
+  verb->add_option("FILE", given->file, "the snapshot; - for standard input")->required();
+  verb->callback([&connection, &run, given] {
+    run = [&connection, given] {
+      return with_file(*given, [&](const SnapshotGiven& read) { return show(connection.format, read); });
+    };
+  });
   verb = snapshot->add_subcommand("restore",
                                   "Makes the keys of the cluster that runs those of the snapshot, in one "
                                   "step; or makes an empty data directory the "
                                   "first node of a new cluster that has what the snapshot has.");
-  verb->add_option("FILE", given->file, "the snapshot")->required();
+  verb->add_option("FILE", given->file, "the snapshot; - for standard input")->required();
   CLI::Option* into = verb->add_flag("--into-cluster", given->into_cluster, "the cluster that runs");
   verb->add_option("--data-dir", given->directory, "PATRONUS_DATA_DIR of the node; empty")->excludes(into);
   verb->add_flag("--other-cluster", given->other_cluster, "the snapshot may be another cluster's")
@@ -228,14 +282,17 @@ void add_snapshot_commands(CLI::App& app, const Connection& connection, std::fun
         print_error("say where to: --into-cluster, or --data-dir DIRECTORY");
         return static_cast<int>(kUsage);
       }
-      if (!given->into_cluster) return restore(connection.format, *given);
+      if (!given->into_cluster)
+        return with_file(*given, [&](const SnapshotGiven& read) { return restore(connection.format, read); });
       Cluster cluster(connection);
       if (cluster.fault()) {
         print_error(*cluster.fault());
         return static_cast<int>(kUsage);
       }
-      return restore_into_cluster(
-          cluster, {given->file, given->keep_sessions, given->other_cluster, given->dry_run, connection.yes});
+      return with_file(*given, [&](const SnapshotGiven& read) {
+        return restore_into_cluster(
+            cluster, {read.file, read.keep_sessions, read.other_cluster, read.dry_run, connection.yes});
+      });
     };
   });
 }

@@ -12,6 +12,8 @@
 
 #include "core/base/limits.h"
 #include "io/base/percent.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
 #include "io/config/duration.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
@@ -38,7 +40,9 @@ struct KeyGiven {
 };
 
 std::string path_of(const KeyGiven& g) {
-  return "/api/v1/state/" + percent_encoded(g.ns) + "/" + percent_encoded(g.key);
+  // Spelt out, this word is the path of the namespace's watch.
+  const std::string key = g.key == "watch" ? "%77atch" : percent_encoded(g.key);
+  return "/api/v1/state/" + percent_encoded(g.ns) + "/" + key;
 }
 
 void add_conditions(const KeyGiven& g, Question& question) {
@@ -56,7 +60,7 @@ int get_key(Cluster& cluster, const KeyGiven& g) {
   if (as_json) {
     print_json(reply);
   } else {
-    print_bytes(reply.body);  // unchanged, for the program that reads it
+    print_data(reply.body);
   }
   return kOk;
 }
@@ -95,7 +99,7 @@ int put_key(Cluster& cluster, const KeyGiven& g) {
       print_error("--ttl '" + g.ttl + "' is no time of at least a second, such as 30s or 10m");
       return kUsage;
     }
-    question.path += "?ttl_seconds=" + std::to_string(*ttl / std::chrono::seconds(1));
+    question.path += "?ttl_seconds=" + std::to_string(std::chrono::ceil<std::chrono::seconds>(*ttl).count());
   }
   question.body = read_value(g);
   if (!question.body) {
@@ -165,6 +169,7 @@ int run_batch(Cluster& cluster, const KeyGiven& g) {
     print_error("'" + g.file + "' can't be read");
     return kError;
   }
+  question.body = plain_text(*question.body);
   apply_once(question);
   const HttpReply reply = cluster.ask(question);
   if (reply.status != 200) return explain(reply);
@@ -191,8 +196,8 @@ void print_event(Format format, uint64_t revision, const WatchEvent& event) {
   const picojson::value data = json_of(reply);
   const bool has_text = data.contains("value");
   const std::string value = has_text ? text_of(data, "value") : "(not text; -o json has it in base64)";
-  print_line(std::to_string(revision) + " " + event.name + " " + text_of(data, "key") +
-             (event.name == "put" ? " " + value : ""));
+  print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + text_of(data, "key") +
+                          (event.name == "put" ? " " + value : "")));
 }
 
 // Until it is interrupted. If a node stops, the next one continues after the last change.
@@ -203,17 +208,18 @@ int watch_keys(Cluster& cluster, const KeyGiven& g) {
   });
   Question question =
       get("/api/v1/state/" + percent_encoded(g.ns) + "/watch?prefix=" + percent_encoded(g.prefix) +
-          (g.from_revision.empty() ? "" : "&from_revision=" + g.from_revision));
+          (g.from_revision.empty() ? "" : "&from_revision=" + percent_encoded(g.from_revision)));
   question.on_part = [&](std::string_view part) { stream.feed(part); };
+  bool has_begun = false;
   while (true) {
     stream.restart();
     question.headers.clear();
     if (stream.last() > 0) question.headers.push_back("Last-Event-ID: " + std::to_string(stream.last()));
-    HttpReply reply = cluster.ask(question);
-    reply.body = stream.rest();
-    const bool may_go_on =
-        reply.status == 200 || reply.status == 503 || (reply.status == 0 && stream.last() > 0);
-    if (!may_go_on) return explain(reply);
+    const HttpReply reply = cluster.ask(question);
+    has_begun = has_begun || reply.was_streamed;
+    // A load balancer answers 502 or 504 for a node that it has lost.
+    const bool is_outage = reply.status == 0 || reply.status >= 500 || reply.status == 429;
+    if (reply.status != 200 && reply.status != 503 && !(has_begun && is_outage)) return explain(reply);
     std::this_thread::sleep_for(std::chrono::milliseconds(300));
   }
 }

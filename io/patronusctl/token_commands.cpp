@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "io/base/percent.h"
+#include "io/base/time_text.h"
+#include "io/config/duration.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/verbs.h"
@@ -33,7 +35,12 @@ int add_token(Cluster& cluster, const Given& given) {
     for (const std::string& ns : given.namespaces) out.value(ns);
     out.end();
   }
-  if (!given.expires.empty()) out.field("expires_at", given.expires);
+  if (!given.expires.empty()) {
+    // A number alone is more likely a year than seconds.
+    const bool has_unit = given.expires.find_first_not_of("0123456789") != std::string::npos;
+    const std::optional<Duration> life = has_unit ? parse_duration(given.expires) : std::nullopt;
+    out.field("expires_at", life ? rfc3339(wall_now_ms() + in_ms(*life)) : given.expires);
+  }
   out.finish();
   const HttpReply reply = cluster.ask(question);
   if (reply.status != 201) return explain(reply);
@@ -41,10 +48,11 @@ int add_token(Cluster& cluster, const Given& given) {
     print_json(reply);
     return kOk;
   }
-  // The token alone on a line, so that it is easily copied or cut out.
+  // Standard output has the token alone, for T=$(patronusctl token add ...).
   const picojson::value token = json_of(reply);
   print_line(text_of(token, "token"));
-  print_line("This is the only time that the token is shown. Its id is " + text_of(token, "id") + ".");
+  flush_output();
+  print_error("this is the only time that the token is shown; its id is " + text_of(token, "id"));
   return kOk;
 }
 
@@ -87,7 +95,9 @@ void add_token_commands(CLI::App& app, const Connection& connection, std::functi
                    "permits only keys in this namespace; may be repeated [everything that the role may do]")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  verb->add_option("--expires", given->expires, "a time such as 2030-01-31T12:00:00Z [never]");
+  verb->add_option(
+      "--expires", given->expires,
+      "a date or time such as 2030-01-31 or 2030-01-31T12:00:00Z, or a duration such as 90d [never]");
   let_do(verb, connection, run, [given](Cluster& cluster) { return add_token(cluster, *given); });
   verb = token->add_subcommand("revoke", "Ends a token on every node.");
   verb->add_option("ID", given->id, "from token list")->required();

@@ -1,13 +1,14 @@
 // patronusctl user: manages the users who may log in.
 #include "io/patronusctl/commands.h"
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "io/base/percent.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/password_prompt.h"
@@ -59,21 +60,25 @@ int add_user(Cluster& cluster, const NewUser& user) {
 }
 
 // The id of a user who is named by id or email address. An exit code on an error.
-std::variant<std::string, int> id_of_user(Cluster& cluster, std::string user) {
+std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user) {
   if (user.find('@') == std::string::npos) return user;
-  // Addresses are stored in lower case (ASCII only).
-  std::transform(user.begin(), user.end(), user.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+  // As the nodes do at a login: the exact spelling wins.
+  const std::string exact = ascii_lower(trimmed(user));
+  const std::string normal = normal_email(user);
+  std::string similar;
   std::string cursor;
   while (cursor != "-") {
     const HttpReply reply = cluster.ask(get("/api/v1/users?cursor=" + percent_encoded(cursor)));
     if (reply.status != 200) return explain(reply);
     const picojson::value page = json_of(reply);
     for (const picojson::value& one : array_of(page, "items")) {
-      if (text_of(one, "email") == user) return text_of(one, "id");
+      const std::string email = text_of(one, "email");
+      if (email == exact) return text_of(one, "id");
+      if (email == normal || (similar.empty() && normal_email(email) == normal)) similar = text_of(one, "id");
     }
     cursor = text_of(page, "cursor");
   }
+  if (!similar.empty()) return similar;
   print_error("there is no user " + user + "; patronusctl user list shows all");
   return kError;
 }

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <iostream>
+#include <memory>
 #include <random>
 #include <thread>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "io/base/percent.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
+#include "io/patronusctl/certificates/cluster_secret.h"
 #include "io/patronusctl/exit_codes.h"
 
 namespace patronus::ctl {
@@ -27,6 +29,33 @@ void let_do(CLI::App* verb, const Connection& connection, std::function<int()>& 
       return act(cluster);
     };
   });
+}
+
+void let_diagnose(CLI::App* verb, const Connection& connection, std::function<int()>& run,
+                  std::function<int(Cluster&)> act) {
+  auto file = std::make_shared<std::string>();
+  verb->add_option("--cluster-secret-file", *file,
+                   "instead of a login [PATRONUS_CLUSTER_SECRET, or that of this machine's node]");
+  let_do(verb, connection, run, [file, act = std::move(act)](Cluster& cluster) -> int {
+    if (!file->empty() || has_cluster_secret()) {
+      std::optional<std::string> secret = read_cluster_secret(*file);
+      if (!secret && !file->empty()) return kUsage;
+      cluster.use_cluster_secret(std::move(secret).value_or(""));
+    }
+    return act(cluster);
+  });
+}
+
+std::string how_to_see_more(bool has_leader) {
+  if (has_leader) return "patronusctl login";
+  return "a login needs a leader, so run this as root on a node's machine, or with --cluster-secret-file "
+         "FILE";
+}
+
+int explain_diagnostic(Cluster& cluster, const HttpReply& reply) {
+  if (reply.status != 401 || is_true(json_of(cluster.ask_status()), "healthy")) return explain(reply);
+  print_error("not logged in; " + how_to_see_more(false));
+  return kNotAllowed;
 }
 
 Question get(std::string path) {
@@ -58,7 +87,7 @@ void print_stake(Cluster& cluster, const char* when) {
 }
 
 bool person_agrees(const std::string& step) {
-  print_bytes(step + "? type yes: ");
+  print_data(step + "? type yes: ");
   std::cout.flush();
   std::string said;
   std::getline(std::cin, said);

@@ -17,6 +17,14 @@ namespace patronus::ctl {
 void let_do(CLI::App* verb, const Connection& connection, std::function<int()>& run,
             std::function<int(Cluster&)> act);
 
+// The same for a verb that must work in an outage: it also takes the cluster secret instead of a login.
+void let_diagnose(CLI::App* verb, const Connection& connection, std::function<int()>& run,
+                  std::function<int(Cluster&)> act);
+// What somebody can do who isn't logged in.
+[[nodiscard]] std::string how_to_see_more(bool has_leader);
+// Like explain(), but it sends nobody to a login that can't work.
+[[nodiscard]] int explain_diagnostic(Cluster& cluster, const HttpReply& reply);
+
 [[nodiscard]] Question get(std::string path);
 
 // Lets the write be repeated on another node after a lost response: it is applied once.

@@ -42,6 +42,8 @@ void PeerName::answered(NameAnswer&& answer, Instant now) {
   interval_ = std::min<Duration>(interval_ * 2, limits::kNameIntervalMax);
   if (answer.failure.empty() && answer.addresses.empty()) answer.failure = "it has no address";
   if (!answer.failure.empty()) {
+    // Remembered from before a restart.
+    if (addresses_.empty()) keep(std::move(answer.addresses), now);
     complain(name_.host + " does not lead to any node: " + answer.failure, now);
     return;
   }

@@ -87,6 +87,12 @@ void Server::recount(Conn& one) {
 }
 
 void Server::flush(Now now) {
+  for_reads_.renew();
+  while (!for_reads_.is_spent()) {
+    std::optional<PostponedReads::Read> read = postponed_.take(node_, now);
+    if (!read) break;
+    finish(read->request, std::move(read->result), now);
+  }
   // Clients whose commands were answered at once are touched again. Their turn comes after the other events.
   for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
   if (unwritten_ > options_.unwritten_bytes)

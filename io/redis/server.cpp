@@ -191,6 +191,14 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
 }
 
 void Server::answered(RequestId request, const Answer& answer, Now now) {
+  const auto* read = std::get_if<ReadResult>(&answer);
+  const auto at = conns_.find(request.value & ~kOwnRequests);
+  if (read == nullptr || read->failure || at == conns_.end() || !for_reads_.is_spent())
+    return finish(request, answer, now);
+  postponed_.add(at->second->session.token, {request, *read, true, now.mono});
+}
+
+void Server::finish(RequestId request, const Answer& answer, Now now) {
   const ConnId conn = request.value & ~kOwnRequests;
   const auto taken = in_flight_.find(conn);
   if (taken == in_flight_.end()) return;
@@ -204,7 +212,11 @@ void Server::answered(RequestId request, const Answer& answer, Now now) {
   if (const auto* write = std::get_if<WriteResult>(&answer)) {
     finish_writes(one, group, *write);
   } else if (const auto* read = std::get_if<ReadResult>(&answer)) {
+    const size_t before = one.output.size();
+    // A list looks at many keys, however few it returns.
+    const bool lists = !group.empty() && group.back().lists();
     finish_reads(conn, one, std::move(group), *read, now);
+    for_reads_.spend(one.output.size() - before + (lists ? limits::kTurnBytesMax / 16 : 0));
   }
   touch(conn, one);
 }

@@ -21,6 +21,7 @@
 #include "io/auth/remote.h"
 #include "io/base/shares.h"
 #include "io/driver/ports.h"
+#include "io/driver/turn.h"
 #include "io/http/server/client_room.h"
 #include "io/metrics/metrics.h"
 #include "io/redis/limits.h"
@@ -78,7 +79,7 @@ class Server {
   // Unanswered requests to the core; and bytes of commands and of unread replies.
   size_t unanswered() const { return in_flight_.size(); }
   size_t held_bytes() const { return buffered_ + unwritten_; }
-  Instant deadline() const { return touched_.empty() ? Instant::never() : Instant{}; }
+  Instant deadline() const { return touched_.empty() && postponed_.empty() ? Instant::never() : Instant{}; }
   // Why clients were disconnected within the last limits::kShortageShown; empty if none were.
   std::string shortage(Now now) const;
 
@@ -119,6 +120,7 @@ class Server {
   void begin_reads(ConnId conn, bool may_be_stale, Now now);
   void begin_writes(ConnId conn, Conn& one, Now now);
   void ask_core(ConnId conn, InFlight&& taken, api::CoreRequest&& request, Now now);
+  void finish(RequestId request, const Answer& answer, Now now);
   void finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read, Now now);
   void finish_writes(Conn& one, const std::vector<Task>& group, const WriteResult& result);
   // `caught_up`: this node knows all tokens that existed when the client sent the command.
@@ -150,7 +152,9 @@ class Server {
   ClientRoom room_;  // all of conns_
   std::unordered_map<ConnId, InFlight> in_flight_;
   std::vector<ConnId> touched_;
-  size_t buffered_ = 0;  // of all connections
+  TurnBudget for_reads_;
+  PostponedReads postponed_;  // they stay in in_flight_
+  size_t buffered_ = 0;       // of all connections
   size_t unwritten_ = 0;
   bool is_draining_ = false;
   std::string shortage_;

@@ -6,6 +6,7 @@
 #include "core/base/number_text.h"
 #include "core/state/accounts/api_token.h"
 #include "io/auth/api_token_text.h"
+#include "io/base/text.h"
 #include "io/redis/limits.h"
 #include "io/redis/protocol/words.h"
 
@@ -101,6 +102,7 @@ std::optional<std::string> read_hello_options(const std::vector<std::string>& wo
 }  // namespace
 
 Access::Login Access::log_in(Session& session, std::string_view name, std::string_view secret, Now now) {
+  secret = trimmed(secret);  // a token from a file often has a line end
   if (!auth::is_api_token(secret)) return Login::kRefused;
   const std::string id = auth::api_token_id(secret, crypto_);
   const std::optional<ApiToken> token = node_.store().api_token(id);

@@ -8,6 +8,7 @@
 #include "core/state/command.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
+#include "io/snapshot/limits.h"
 
 namespace patronus {
 
@@ -37,9 +38,16 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
   const std::optional<KeyRow> row = decode_key_row(value);
   if (!row || namespace_fault(name.ns) || key_fault(name.key) || row->value.size() > limits::kValueBytesMax)
     return "a key in it makes no sense";
-  if (new_key_fault(name.key)) return std::nullopt;  // from an earlier version; can't be created any more
-  if (row->is_temporary() && !MUTANT(kRestoreExpiring))
-    return std::nullopt;  // its time is over, or belongs to another cluster's time
+  const bool is_misnamed = new_key_fault(name.key).has_value();
+  // Its time is over, or belongs to another cluster's time.
+  const bool expires = row->is_temporary() && !MUTANT(kRestoreExpiring);
+  if (is_misnamed || expires) {
+    ++(expires ? left_out_.expiring : left_out_.misnamed);
+    auto& namespaces = left_out_.namespaces;
+    if (namespaces.size() < limits::kLeftOutNamespacesMax || namespaces.contains(name.ns))
+      ++namespaces[std::string(name.ns)];
+    return std::nullopt;
+  }
   ++keys_;
   return put({name.ns, name.key, row->content_type, row->value});
 }
@@ -81,6 +89,7 @@ SnapshotContent RestoreSource::content() const {
   content.rows = sum_.rows;
   content.rows_hash = sum_.hash;
   content.wall_ms = base.stamp.wall_ms;
+  content.left_out = left_out_;
   return content;
 }
 

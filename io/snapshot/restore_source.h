@@ -54,6 +54,7 @@ class RestoreSource {
   std::deque<Piece> done_;
   StagedSum sum_;
   uint64_t keys_ = 0;
+  KeysLeftOut left_out_;
   Tables tables_;  // checks that the staged rows of tables fit together
 };
 

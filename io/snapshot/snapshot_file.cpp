@@ -25,4 +25,20 @@ std::optional<Index> index_in_snapshot_id(std::string_view id) {
   return is_hex ? std::optional(Index{index}) : std::nullopt;
 }
 
+std::string KeysLeftOut::text() const {
+  if (all() == 0) return {};
+  const auto keys = [](uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); };
+  std::string text = "not restored, and deleted from the cluster: ";
+  if (expiring > 0) text += keys(expiring) + " with a time to live (TTL) or a lease";
+  if (expiring > 0 && misnamed > 0) text += ", and ";
+  if (misnamed > 0) text += keys(misnamed) + " whose name is not allowed any more";
+  uint64_t named = 0;
+  for (const auto& [ns, count] : namespaces) {
+    text += (named == 0 ? " (" : ", ") + std::to_string(count) + " in " + ns;
+    named += count;
+  }
+  if (named < all()) text += ", " + std::to_string(all() - named) + " in other namespaces";
+  return text + "). Applications that keep their sessions in such keys log their users out";
+}
+
 }  // namespace patronus

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,6 +31,20 @@ struct SnapshotInfo {
   friend bool operator==(const SnapshotInfo&, const SnapshotInfo&) = default;
 };
 
+// The keys of a snapshot that a restore into a running cluster leaves out.
+struct KeysLeftOut {
+  uint64_t expiring = 0;  // with a time to live or a lease
+  uint64_t misnamed = 0;  // whose names can't be created any more
+  // How many of both each namespace has; for the first kLeftOutNamespacesMax.
+  std::map<std::string, uint64_t, std::less<>> namespaces;
+
+  [[nodiscard]] uint64_t all() const { return expiring + misnamed; }
+  // A sentence for people; empty if there are none.
+  [[nodiscard]] std::string text() const;
+
+  friend bool operator==(const KeysLeftOut&, const KeysLeftOut&) = default;
+};
+
 // What a restore into a running cluster must know about a snapshot.
 struct SnapshotContent {
   Snapshot snapshot;
@@ -39,6 +55,7 @@ struct SnapshotContent {
   uint64_t rows = 0;       // to stage for all of these
   uint64_t rows_hash = 0;  // of the staged rows (core/state/restore/staged_rows.h)
   int64_t wall_ms = 0;     // the cluster's wall time at the last entry
+  KeysLeftOut left_out = {};
 
   friend bool operator==(const SnapshotContent&, const SnapshotContent&) = default;
 };

@@ -98,7 +98,7 @@ std::string data_in(const std::string& directory) {
        at.increment(error)) {
     std::string name = at->path().filename().string();
     const bool is_note = name == kFirstNode || name == kRestoring || name == kRestoringUnfinished;
-    if (name != "LOCK" && name != "lost+found" && !is_note) return name;
+    if (name != "LOCK" && name != "lost+found" && !is_note && !name.starts_with(kAddressFile)) return name;
   }
   return "";
 }

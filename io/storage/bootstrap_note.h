@@ -4,11 +4,15 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "core/base/types.h"
 
 namespace patronus {
+
+// The last known addresses of other nodes (io/uv/address_file.h). They don't count as data.
+inline constexpr std::string_view kAddressFile = "addresses";
 
 // Tells the node to continue from the data in the directory as a new cluster with the id `cluster`. The note
 // is durable on return. Returns the error, or nullopt.

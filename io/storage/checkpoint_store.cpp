@@ -128,8 +128,9 @@ bool is_damage(int code) {
 
 // Some errors mean a full disk. LMDB reports a write that a full disk cut short as EIO (mdb_page_flush).
 CheckpointError CheckpointStore::error(std::string_view what, int code) const {
-  const bool full = code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT || code == EMFILE ||
-                    code == ENFILE || (code == EIO && has_less_room(path_, limits::kCheckpointSpareBytes));
+  const bool full =
+      code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT || code == EMFILE || code == ENFILE ||
+      (code == EIO && (has_less_room(path_, limits::kCheckpointSpareBytes) || is_over_quota(path_)));
   std::string text = "can't " + std::string(what) + " the checkpoint " + path_ + ": " + mdb_strerror(code);
   return {full              ? CheckpointFault::kFull
           : is_damage(code) ? CheckpointFault::kDamaged

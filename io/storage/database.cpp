@@ -23,7 +23,7 @@ DatabaseFault fault_of(int code, const std::string& path) {
     case SQLITE_LOCKED:
       return DatabaseFault::kLags;
     case SQLITE_IOERR:
-      return has_less_room(path, limits::kCheckpointSpareBytes) || !has_descriptors()
+      return has_less_room(path, limits::kCheckpointSpareBytes) || is_over_quota(path) || !has_descriptors()
                  ? DatabaseFault::kLags
                  : DatabaseFault::kDamaged;
     case SQLITE_INTERRUPT:

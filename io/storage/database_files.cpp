@@ -3,12 +3,14 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <cerrno>
 #include <charconv>
 #include <filesystem>
 #include <set>
 
 #include "io/storage/database.h"
 #include "io/storage/limits.h"
+#include "io/storage/sqlite.h"
 
 namespace patronus {
 namespace {
@@ -47,13 +49,8 @@ std::set<size_t> quarantine_numbers(const fs::path& directory, const std::string
   return numbers;
 }
 
-bool is_empty(const std::string& path) {
-  struct stat file{};
-  return ::stat(path.c_str(), &file) == 0 && S_ISREG(file.st_mode) && file.st_size == 0;
-}
-
-// Why a node can't use this file. Empty for a damaged database of a node and for an empty file: those are
-// quarantined later.
+// Why a node can't use this file. Empty for a damaged database of a node and for one that holds nothing:
+// those are quarantined later.
 std::optional<std::string> fault_of(const std::string& path, bool was_ours) {
   const std::variant<Database, DatabaseError> opened = Database::open(path);
   const auto* failed = std::get_if<DatabaseError>(&opened);
@@ -65,7 +62,7 @@ std::optional<std::string> fault_of(const std::string& path, bool was_ours) {
     case DatabaseFault::kFailed:
       return "can't be used: " + failed->text + "; use a writable place, or off for no database";
     case DatabaseFault::kDamaged:
-      if (was_ours || is_empty(path)) return std::nullopt;
+      if (was_ours || holds_nothing(path)) return std::nullopt;
       return "can't be used: " + failed->text + ", and no node has had its database there; use another file";
     default:
       return std::nullopt;
@@ -73,6 +70,21 @@ std::optional<std::string> fault_of(const std::string& path, bool was_ours) {
 }
 
 }  // namespace
+
+bool holds_nothing(const std::string& path) {
+  struct stat file{};
+  if (::lstat(path.c_str(), &file) != 0) return errno == ENOENT;
+  if (S_ISREG(file.st_mode) && file.st_size == 0) return true;
+  sqlite3* opened = nullptr;
+  const int code = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
+  const sqlite::Connection connection(opened);
+  if (code != SQLITE_OK) return false;
+  sqlite3_busy_timeout(opened, limits::kDatabaseBusyMs);
+  std::string others;
+  return sqlite::ask(opened, "SELECT count(*) FROM sqlite_master WHERE name NOT GLOB '_litestream_*'",
+                     others) == SQLITE_OK &&
+         others == "0";
+}
 
 std::variant<DatabaseLock, std::string> DatabaseLock::take(const std::string& path) {
   const std::string named = "PATRONUS_DB_PATH='" + path + "' ";

@@ -25,6 +25,10 @@ class DatabaseLock {
   File file_;
 };
 
+// True if there is no such file, or it is empty or has only Litestream's own tables. Litestream creates such
+// a database, and a WAL, when the node's has been deleted.
+[[nodiscard]] bool holds_nothing(const std::string& path);
+
 struct DatabaseQuarantine {
   std::string name;     // its new name; empty if there was no file
   std::string failure;  // why it could not be quarantined

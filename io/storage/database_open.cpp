@@ -10,6 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "io/storage/database.h"
+#include "io/storage/database_files.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
 
@@ -84,6 +85,8 @@ std::optional<DatabaseError> Database::look(const std::string& path, bool& is_th
   header.resize(static_cast<size_t>(read));
   if (header.size() < kHeaderBytes || !header.starts_with(kMagic))
     return DatabaseError{DatabaseFault::kDamaged, "what is in " + path + " is no database"};
+  if (big_endian(header, kApplicationAt) == 0 && holds_nothing(path))
+    return DatabaseError{DatabaseFault::kDamaged, "an empty database has taken the place of " + path};
   if (big_endian(header, kApplicationAt) != kDatabaseApplication)
     return DatabaseError{DatabaseFault::kForeign, path + " is the database of another program"};
   if (const uint32_t version = big_endian(header, kVersionAt); version != kDatabaseVersion) {

@@ -23,6 +23,15 @@ bool has_less_room(const std::string& path, uint64_t bytes) {
   return uint64_t{disk.f_bavail} * disk.f_frsize < bytes;
 }
 
+bool is_over_quota(const std::string& path) {
+  constexpr off_t kProbeBytes = 1 << 20;
+  const std::string directory = path.substr(0, path.find_last_of('/') + 1);
+  const int fd = ::open(directory.empty() ? "." : directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  const int error = fd < 0 ? errno : ::posix_fallocate(fd, 0, kProbeBytes);
+  if (fd >= 0) ::close(fd);
+  return error == EDQUOT || error == ENOSPC;
+}
+
 #ifdef PATRONUS_MUTANTS
 bool is_declared_full(const std::string& path) { return ::access((path + ".full").c_str(), F_OK) == 0; }
 #endif

@@ -70,6 +70,9 @@ class File {
 [[nodiscard]] std::optional<std::string> sync_directory(const std::string& path);
 // Whether the file's disk has less than `bytes` of free space; false if unknown.
 [[nodiscard]] bool has_less_room(const std::string& path, uint64_t bytes);
+// Whether a little more space beside the file is refused. The free space of a disk doesn't show a user's
+// quota, and SQLite and LMDB report it as an I/O error.
+[[nodiscard]] bool is_over_quota(const std::string& path);
 #ifdef PATRONUS_MUTANTS
 // Whether writes to this file fail as on a full disk. Tests say so by creating an empty file PATH.full.
 [[nodiscard]] bool is_declared_full(const std::string& path);

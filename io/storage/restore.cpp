@@ -15,6 +15,7 @@
 #include "core/state/store.h"
 #include "core/wal/format.h"
 #include "io/snapshot/format.h"
+#include "io/snapshot/restore_source.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/file.h"
 #include "io/storage/log_directory.h"
@@ -44,7 +45,8 @@ SnapshotSummary summary_of(const Base& base, const Store& store) {
   return summary;
 }
 
-std::optional<std::string> feed_file(const std::string& path, snapshot::Decoder& decoder) {
+template <typename Decoder>
+std::optional<std::string> feed_file(const std::string& path, Decoder& decoder) {
   std::variant<File, std::string> opened = File::open(path, O_RDONLY);
   if (auto* error = std::get_if<std::string>(&opened)) return std::move(*error);
   const auto& file = std::get<File>(opened);
@@ -202,6 +204,12 @@ std::variant<SnapshotSummary, std::string> check_snapshot(const std::string& fil
   std::variant<Content, std::string> content = read_all(file, false);
   if (auto* failed = std::get_if<std::string>(&content)) return std::move(*failed);
   return std::get<Content>(content).summary;
+}
+
+std::variant<SnapshotContent, std::string> restorable_content(const std::string& file) {
+  RestoreSource source(false);
+  if (auto failed = feed_file(file, source)) return std::move(*failed);
+  return source.content();
 }
 
 std::variant<SnapshotSummary, std::string> restore_snapshot(const RestoreOptions& options) {

@@ -8,6 +8,7 @@
 
 #include "core/base/types.h"
 #include "core/snapshot/snapshot.h"
+#include "io/snapshot/snapshot_file.h"
 #include "io/storage/restore_merge.h"
 
 namespace patronus {
@@ -27,6 +28,9 @@ struct SnapshotSummary {
 // Reads the whole file and builds the state from it, as a restore does. The error is one line for the
 // operator.
 [[nodiscard]] std::variant<SnapshotSummary, std::string> check_snapshot(const std::string& file);
+
+// What a restore into a running cluster takes from the file.
+[[nodiscard]] std::variant<SnapshotContent, std::string> restorable_content(const std::string& file);
 
 // Revisions of the new cluster begin that much above the backup's: more than a cluster writes in half a day.
 inline constexpr uint64_t kRevisionsSkipped = 1'000'000'000;

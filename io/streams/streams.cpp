@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
+#include "io/driver/turn.h"
 #include "io/limits.h"
 
 namespace patronus {
@@ -58,26 +60,39 @@ void Streams::serve(Now now, bool drains) {
     schedule(conn, places_.at(conn), Instant::never());
     wake(conn);
   }
-  for (const ConnId conn : std::exchange(woken_, {})) take_turn(conn, now);
+  std::vector<ConnId> order(woken_.upper_bound(last_served_), woken_.end());
+  order.insert(order.end(), woken_.begin(), woken_.upper_bound(last_served_));
+  TurnBudget budget;
+  for (const ConnId conn : order) {
+    if (budget.is_spent()) return;
+    woken_.erase(conn);
+    last_served_ = conn;
+    budget.spend(take_turn(conn, now));
+  }
+  last_served_ = 0;
 }
 
-void Streams::take_turn(ConnId conn, Now now) {
+size_t Streams::take_turn(ConnId conn, Now now) {
   const auto at = places_.find(conn);
-  if (at == places_.end()) return;
+  if (at == places_.end()) return 0;
   Place& place = at->second;
   const size_t unread = std::min(place.http->unwritten(), limits::kStreamUnwrittenMax);
   place.waits_for_reader = unread == limits::kStreamUnwrittenMax;
-  if (place.waits_for_reader && !drains_) return;
+  if (place.waits_for_reader && !drains_) return 0;
   std::string out;
   const Stream::Next next = place.stream->turn({now, limits::kStreamUnwrittenMax - unread, drains_}, out);
   if (!out.empty()) place.http->append(now.mono, out);
   if (next == Stream::Next::kEnd) place.http->finish(now.mono);
   if (!out.empty() || next == Stream::Next::kEnd) touch_(conn);
-  if (next == Stream::Next::kEnd) return remove(conn);
+  if (next == Stream::Next::kEnd) {
+    remove(conn);
+    return out.size();
+  }
   schedule(conn, place, place.stream->deadline());
-  if (next == Stream::Next::kWait) return;
+  if (next == Stream::Next::kWait) return out.size();
   place.waits_for_reader = !has_read_enough(*place.http);
   if (!place.waits_for_reader) wake(conn);
+  return out.size();
 }
 
 void Streams::schedule(ConnId conn, Place& place, Instant due) {

@@ -52,13 +52,15 @@ class Streams {
     bool waits_for_reader = false;
   };
 
-  void take_turn(ConnId conn, Now now);
+  // Returns how many bytes the stream has produced.
+  size_t take_turn(ConnId conn, Now now);
   void schedule(ConnId conn, Place& place, Instant due);
 
   std::function<void(ConnId)> touch_;
   // Ordered, because simulations are repeatable.
   std::map<ConnId, Place> places_;
   std::set<ConnId> woken_;
+  ConnId last_served_ = 0;  // if not all fitted into a turn, the next one goes on after it
   std::set<std::pair<Instant, ConnId>> due_;
   Shares shares_{limits::kStreamsMax};
   bool drains_ = false;

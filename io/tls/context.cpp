@@ -17,19 +17,20 @@ constexpr const char* kCiphers =
 constexpr const char* kGroups = "X25519:P-256";
 constexpr int kSecurityLevel = 2;  // 112 bits: RSA and DH from 2048 bits, no SHA-1 signatures
 constexpr long kTicketSeconds = 2L * 60 * 60;
-constexpr std::string_view kHttp11 = "http/1.1";
 
-// Selects http/1.1 from the client's list of length-prefixed names. If it isn't there, the client gets an
-// alert (RFC 7301 section 3.2).
-int select_http11(SSL*, const unsigned char** out, unsigned char* out_size, const unsigned char* in,
-                  unsigned size, void*) {
-  for (unsigned at = 0; at < size; at += 1U + in[at]) {
-    const std::string_view name(reinterpret_cast<const char*>(in + at + 1),
-                                std::min<size_t>(in[at], size - at - 1));
-    if (name != kHttp11) continue;
-    *out = in + at + 1;
-    *out_size = in[at];
-    return SSL_TLSEXT_ERR_OK;
+// Selects the best protocol from the client's list of length-prefixed names. If there is none, the client
+// gets an alert (RFC 7301 section 3.2).
+int select_http1(SSL*, const unsigned char** out, unsigned char* out_size, const unsigned char* in,
+                 unsigned size, void*) {
+  for (const std::string_view wanted : {"http/1.1", "http/1.0"}) {
+    for (unsigned at = 0; at < size; at += 1U + in[at]) {
+      const std::string_view name(reinterpret_cast<const char*>(in + at + 1),
+                                  std::min<size_t>(in[at], size - at - 1));
+      if (name != wanted) continue;
+      *out = in + at + 1;
+      *out_size = in[at];
+      return SSL_TLSEXT_ERR_OK;
+    }
   }
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
@@ -92,7 +93,7 @@ std::variant<std::shared_ptr<const Context>, std::string> Context::make(Role rol
                     set_authorities(context, credentials) && set_resumption(context, role);
   if (!made) return "can't be used for TLS: " + take_openssl_error();
   if (role == Role::kHttps) {
-    SSL_CTX_set_alpn_select_cb(context, select_http11, nullptr);
+    SSL_CTX_set_alpn_select_cb(context, select_http1, nullptr);
     // Idle connections of clients release their buffers, since there may be thousands.
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   }

@@ -12,6 +12,9 @@
 
 namespace patronus::tls {
 
+// A new certificate is valid from this long ago, for machines whose clock is behind.
+inline constexpr int64_t kBackdatedSeconds = int64_t{2} * 24 * 60 * 60;
+
 struct Validity {
   int64_t not_before = 0;  // Unix seconds
   int64_t not_after = 0;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "io/base/time_text.h"
+#include "io/base/unicode.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
 #include "io/uv/line_writer.h"
@@ -49,7 +50,7 @@ class LogOutput {
     object.field("node", node).field("event", event).field("message", text);
     if (!request_id.empty()) object.field("request_id", request_id);
     object.finish();
-    return out;
+    return for_terminal(out);
   }
 };
 

@@ -1,9 +1,14 @@
 #include "io/uv/name_look_up.h"
 
+#include <netdb.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <memory>
+#include <mutex>
+#include <optional>
+#include <system_error>
+#include <thread>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -11,22 +16,39 @@
 
 namespace patronus::uv {
 
-struct NameLookUp::Asking {
-  uv_getaddrinfo_t request{};
-  NameLookUp* owner = nullptr;
-  uint16_t port = 0;
+struct NameLookUp::Mailbox {
+  void put(NameAnswer&& result) {
+    const std::lock_guard<std::mutex> guard(mutex);
+    answer = std::move(result);
+    if (bell != nullptr) uv_async_send(bell);
+  }
+
+  std::mutex mutex;
+  uv_async_t* bell = nullptr;  // null once nobody waits
+  std::optional<NameAnswer> answer;
 };
 
 namespace {
 
-NameAnswer answer_of(int status, const addrinfo* found, uint16_t port) {
+std::string failure_of(int status) {
+  if (status == EAI_AGAIN) return "temporary failure";
+  return status == EAI_NONAME ? "unknown node or service" : ::gai_strerror(status);
+}
+
+NameAnswer resolve(const Address& name) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* first = nullptr;
+  if (const int status = ::getaddrinfo(name.host.c_str(), nullptr, &hints, &first); status != 0)
+    return {{}, failure_of(status)};
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> all(first, &::freeaddrinfo);
   NameAnswer answer;
-  if (status != 0) answer.failure = uv_strerror(status);
-  for (; status == 0 && found != nullptr && answer.addresses.size() < limits::kNameRecordsMax;
-       found = found->ai_next) {
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    if (uv_ip_name(found->ai_addr, text.data(), text.size()) == 0)
-      answer.addresses.push_back(Address{text.data(), port}.text());
+  for (const addrinfo* one = first; one != nullptr && answer.addresses.size() < limits::kNameRecordsMax;
+       one = one->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) ==
+        0)
+      answer.addresses.push_back(Address{text.data(), name.port}.text());
   }
   return answer;
 }
@@ -34,39 +56,36 @@ NameAnswer answer_of(int status, const addrinfo* found, uint16_t port) {
 }  // namespace
 
 NameLookUp::NameLookUp(uv_loop_t* loop, std::function<void(NameAnswer&&)> on_answer)
-    : loop_(loop), on_answer_(std::move(on_answer)), refused_(std::make_unique<Handle<uv_timer_t>>()) {
-  uv_timer_init(loop_, refused_->get());
-  refused_->on([this] { on_answer_(std::exchange(refusal_, {})); });
+    : on_answer_(std::move(on_answer)), mailbox_(std::make_shared<Mailbox>()) {
+  uv_async_init(loop, answered_.get(), [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
+  answered_.on([this] { take_answer(); });
+  mailbox_->bell = answered_.get();
 }
 
 NameLookUp::~NameLookUp() {
-  if (asking_ == nullptr) return;
-  asking_->owner = nullptr;
-  uv_cancel(reinterpret_cast<uv_req_t*>(&asking_->request));
+  const std::lock_guard<std::mutex> guard(mailbox_->mutex);
+  mailbox_->bell = nullptr;
 }
 
 void NameLookUp::ask(const Address& name) {
-  PATRONUS_ASSERT(asking_ == nullptr, "one look-up at a time");
-  asking_ = new Asking;
-  asking_->request.data = asking_;
-  asking_->owner = this;
-  asking_->port = name.port;
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  const auto answered = [](uv_getaddrinfo_t* request, int status, addrinfo* found) {
-    const std::unique_ptr<Asking> done(static_cast<Asking*>(request->data));
-    NameAnswer answer = answer_of(status, found, done->port);
-    uv_freeaddrinfo(found);
-    if (done->owner == nullptr) return;
-    done->owner->asking_ = nullptr;
-    done->owner->on_answer_(std::move(answer));
-  };
-  const int code = uv_getaddrinfo(loop_, &asking_->request, answered, name.host.c_str(), nullptr, &hints);
-  if (code == 0) return;
-  // Report the error from the loop, like any other answer.
-  delete std::exchange(asking_, nullptr);
-  refusal_.failure = uv_strerror(code);
-  uv_timer_start(refused_->get(), [](uv_timer_t* timer) { Handle<uv_timer_t>::call(timer); }, 0, 0);
+  PATRONUS_ASSERT(!is_asking_, "one look-up at a time");
+  is_asking_ = true;
+  try {
+    std::thread([mailbox = mailbox_, name] { mailbox->put(resolve(name)); }).detach();
+  } catch (const std::system_error& error) {
+    mailbox_->put({{}, error.what()});
+  }
+}
+
+void NameLookUp::take_answer() {
+  std::optional<NameAnswer> answer;
+  {
+    const std::lock_guard<std::mutex> guard(mailbox_->mutex);
+    answer.swap(mailbox_->answer);
+  }
+  if (!answer) return;
+  is_asking_ = false;
+  on_answer_(std::move(*answer));
 }
 
 }  // namespace patronus::uv

@@ -1,5 +1,6 @@
-// Resolves a name to all its addresses with the system's resolver (/etc/hosts, DNS, as in nsswitch.conf), on
-// a thread of libuv's pool. There is no cache.
+// Resolves a name to all its addresses with the system's resolver (/etc/hosts, DNS, as in nsswitch.conf).
+// Each look-up has a thread of its own: it can't be cancelled, and in libuv's pool two that get no answer
+// would block all others. There is no cache.
 #pragma once
 
 #include <uv.h>
@@ -16,23 +17,24 @@ class NameLookUp {
  public:
   // `on_answer` is called from the loop, never from within ask().
   NameLookUp(uv_loop_t* loop, std::function<void(NameAnswer&&)> on_answer);
-  // A running look-up continues, but its result is ignored.
+  // A running look-up continues, but nothing waits for it.
   ~NameLookUp();
   NameLookUp(const NameLookUp&) = delete;
   NameLookUp& operator=(const NameLookUp&) = delete;
 
   // Only one look-up at a time.
   void ask(const Address& name);
-  bool is_asking() const { return asking_ != nullptr; }
+  bool is_asking() const { return is_asking_; }
 
  private:
-  struct Asking;
+  struct Mailbox;
 
-  uv_loop_t* loop_;
+  void take_answer();
+
   std::function<void(NameAnswer&&)> on_answer_;
-  Asking* asking_ = nullptr;
-  std::unique_ptr<Handle<uv_timer_t>> refused_;  // reports look-ups that couldn't be started
-  NameAnswer refusal_;
+  Handle<uv_async_t> answered_;
+  std::shared_ptr<Mailbox> mailbox_;  // shared with the thread
+  bool is_asking_ = false;
 };
 
 }  // namespace patronus::uv

@@ -27,6 +27,7 @@ NodeSettings read_node_settings(const SettingSources& from) {
   read.errors.insert(read.errors.end(), loaded.errors.begin(), loaded.errors.end());
   if (!read.errors.empty()) return read;
   read.settings_are_valid = true;
+  read.warnings = std::move(loaded.warnings);
   read.certificates = load_certificates(read.config, read.errors);
   for (const std::string& name : unknown) read.warnings.push_back(name + " is not used by this version");
   if (lacks_node_authority(read.config)) {

@@ -37,13 +37,6 @@ Prober::Prober(uv_loop_t* loop, Duration interval, std::string_view cluster_secr
 
 void Prober::start() { engine_->start(); }
 
-bool Prober::is_looking_up() const {
-  for (const auto& name : names_) {
-    if (name->is_asking()) return true;
-  }
-  return false;
-}
-
 sdwan::Sent Prober::send(const sdwan::UdpAddress& to, std::string_view datagram) {
   UdpSocket* const socket = to.is_v6 ? v6_.get() : v4_.get();
   return socket == nullptr ? sdwan::Sent::kNever : socket->send(to, datagram);

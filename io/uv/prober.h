@@ -27,8 +27,6 @@ class Prober final : private sdwan::World {
 
   // Call this after the driver has started.
   void start();
-  // Whether a name is being resolved.
-  bool is_looking_up() const;
 
  private:
   // The cluster's time, since the dashboard shows these times and a single wrong clock doesn't change it.

@@ -2,12 +2,14 @@
 
 #include <dirent.h>
 #include <sys/resource.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <uv.h>
 
 #include <cerrno>
 #include <ctime>
 
+#include "io/findings/file_system.h"
 #include "io/uv/log.h"
 #include "io/uv/process_limits.h"
 
@@ -35,6 +37,11 @@ double count_fds() {
 
 }  // namespace
 
+std::string_view file_system_of(const std::string& path) {
+  struct statfs disk{};
+  return findings::file_system_name(::statfs(path.c_str(), &disk) == 0 ? disk.f_type : 0);
+}
+
 ProcessFigures process_figures(const std::string& data_dir) {
   ProcessFigures figures;
   figures.start_time_seconds = start_time();
@@ -50,7 +57,8 @@ ProcessFigures process_figures(const std::string& data_dir) {
   struct statvfs disk{};
   if (::statvfs(data_dir.c_str(), &disk) == 0) {
     const auto block = static_cast<double>(disk.f_frsize);
-    figures.disk = {static_cast<double>(disk.f_bavail) * block, static_cast<double>(disk.f_blocks) * block};
+    figures.disk = {static_cast<double>(disk.f_bavail) * block, static_cast<double>(disk.f_blocks) * block,
+                    std::string(file_system_of(data_dir))};
   }
   figures.open_fds = count_fds();
   figures.log_lines_dropped = static_cast<double>(log_lines_dropped());

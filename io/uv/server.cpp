@@ -10,6 +10,7 @@
 #include "io/limits.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/limits.h"
+#include "io/uv/address_file.h"
 #include "io/uv/log.h"
 #include "io/uv/process.h"
 #include "io/uv/process_limits.h"
@@ -95,14 +96,14 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   passwords_ = std::make_unique<auth::PasswordWorkers>(kPasswordThreads,
                                                        [this] { uv_async_send(passwords_done_->get()); });
   TlsStreams::Listener& listener = *this;
-  streams_ = std::make_unique<TlsStreams>(loop_.get(), listener);
+  AddressFile addresses(loop_.get(), directory_.path);
+  names_ = std::make_unique<AddressBook>(
+      loop_.get(), addresses.read(),
+      [addresses](std::string text) mutable { addresses.write(std::move(text)); });
+  streams_ = std::make_unique<TlsStreams>(loop_.get(), listener, *names_);
   const DescriptorBudget descriptors =
       descriptor_budget(descriptor_limit(), config_.listen_redis.has_value());
   streams_->limit_clients(descriptors.client_sockets, descriptors.handshakes);
-  names_ = std::make_unique<NameLookUp>(loop_.get(), [this](NameAnswer&& answer) {
-    needs_flush_ = true;
-    driver_->looked_up(std::move(answer));
-  });
   const wal::Recovered& recovered = directory_.recovered;
   writer_ =
       std::make_unique<LogWriter>(directory_.path, recovered.incarnation, recovered.position,
@@ -136,6 +137,13 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   backup_ = std::make_shared<BackupMailbox>(config_.database_path);
   reloader_->add(BackupWatch{backup_},
                  [this](backup::Report report) { driver_->set_backup(std::move(report)); });
+}
+
+void Server::look_up(const Address& name) {
+  names_->find(name, [this](NameAnswer answer) {
+    needs_flush_ = true;
+    driver_->looked_up(std::move(answer));
+  });
 }
 
 bool Server::ask_backup(const backup::Requests& requests) {
@@ -187,12 +195,8 @@ int Server::run() {
   end_service();
   // The loop handles no more signals. If the program starts again, SIGTERM must not be lost meanwhile: with
   // the default action it ends the process.
-  if (begins_again_) {
-    terminate_.reset();
-    interrupt_.reset();
-  }
+  if (begins_again_) end_signals();
   watchdog_.rest();
-  const bool looks_up = names_->is_asking() || streams_->is_looking_up() || prober_->is_looking_up();
   // First destroy the objects with threads, since their notifications use the loop.
   prober_.reset();
   writer_.reset();
@@ -202,8 +206,8 @@ int Server::run() {
   passwords_.reset();
   history_.reset();
   reloader_.reset();
-  names_.reset();
   streams_.reset();
+  names_.reset();
   timer_.reset();
   second_.reset();
   check_.reset();
@@ -214,15 +218,8 @@ int Server::run() {
   transfers_done_.reset();
   passwords_done_.reset();
   history_done_.reset();
-  terminate_.reset();
-  interrupt_.reset();
+  end_signals();
   heartbeat_.reset();
-  // The loop would wait for the system's resolver, which can't be cancelled and takes long if DNS is down.
-  // Everything else is done, so exit now.
-  if (looks_up && !begins_again_) {
-    flush_log();
-    std::_Exit(exit_code_);
-  }
   return exit_code_;
 }
 

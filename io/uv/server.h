@@ -15,11 +15,11 @@
 #include "io/storage/history_worker.h"
 #include "io/storage/log_writer.h"
 #include "io/storage/snapshot_worker.h"
+#include "io/uv/address_book.h"
 #include "io/uv/backup_mailbox.h"
 #include "io/uv/certificate_reloader.h"
 #include "io/uv/certificates.h"
 #include "io/uv/loop.h"
-#include "io/uv/name_look_up.h"
 #include "io/uv/prober.h"
 #include "io/uv/service_notifier.h"
 #include "io/uv/tls_streams.h"
@@ -50,7 +50,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   void dial(ConnId conn, const std::string& address, size_t attempt) override {
     streams_->dial(conn, address, attempt);
   }
-  void look_up(const Address& name) override { names_->ask(name); }
+  void look_up(const Address& name) override;
   size_t write(ConnId conn, std::string&& bytes) override { return streams_->write(conn, std::move(bytes)); }
   size_t backlog(ConnId conn) const override { return streams_->backlog(conn); }
   void close(ConnId conn) override { streams_->close(conn); }
@@ -106,6 +106,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   void start_handles();
   void refresh_figures();
   void start_signals();
+  void end_signals();
   void on_log_done();
   void on_checkpoint_done();
   // In server_database.cpp.
@@ -143,14 +144,13 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<Handle<uv_async_t>> transfers_done_;
   std::unique_ptr<Handle<uv_async_t>> passwords_done_;
   std::unique_ptr<Handle<uv_async_t>> history_done_;
-  std::unique_ptr<Handle<uv_signal_t>> terminate_;
-  std::unique_ptr<Handle<uv_signal_t>> interrupt_;
+  std::vector<std::unique_ptr<Handle<uv_signal_t>>> signals_;
   std::unique_ptr<Handle<uv_signal_t>> hang_up_;
   std::unique_ptr<Handle<uv_timer_t>> heartbeat_;
   ServiceNotifier service_;
   std::optional<std::string> readiness_;  // the failed components when readiness was last logged
   std::unique_ptr<TlsStreams> streams_;
-  std::unique_ptr<NameLookUp> names_;
+  std::unique_ptr<AddressBook> names_;
   std::unique_ptr<CertificateReloader> reloader_;
   std::shared_ptr<BackupMailbox> backup_;  // null without a database
   std::unique_ptr<LogWriter> writer_;

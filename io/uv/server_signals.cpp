@@ -1,23 +1,37 @@
-// The server's orderly end on SIGTERM and SIGINT.
+// The server's orderly end on SIGTERM, SIGINT and SIGQUIT, and the signals that it ignores.
 #include <csignal>
-#include <tuple>
+#include <functional>
 #include <utility>
 
 #include "io/limits.h"
+#include "io/process_state.h"
 #include "io/uv/log.h"
 #include "io/uv/server.h"
 
 namespace patronus::uv {
 
 void Server::start_signals() {
-  for (auto& [slot, number, name] :
-       {std::tuple(&terminate_, SIGTERM, "SIGTERM"), std::tuple(&interrupt_, SIGINT, "SIGINT")}) {
-    *slot = std::make_unique<Handle<uv_signal_t>>();
-    uv_signal_init(loop_.get(), (*slot)->get());
-    (*slot)->on([this, name] { on_signal(name); });
-    uv_signal_start((*slot)->get(), [](uv_signal_t* handle, int) { Handle<uv_signal_t>::call(handle); },
-                    number);
+  const auto handle = [this](int number, std::function<void()> act) {
+    Handle<uv_signal_t>& one = *signals_.emplace_back(std::make_unique<Handle<uv_signal_t>>());
+    uv_signal_init(loop_.get(), one.get());
+    one.on(std::move(act));
+    uv_signal_start(one.get(), [](uv_signal_t* raw, int) { Handle<uv_signal_t>::call(raw); }, number);
+  };
+  for (const NamedSignal one : {NamedSignal{SIGTERM, "SIGTERM"}, {SIGINT, "SIGINT"}, {SIGQUIT, "SIGQUIT"}})
+    handle(one.number, [this, one] { on_signal(one.name); });
+  for (const NamedSignal one : kStraySignals) {
+    handle(one.number, [one] {
+      log_line(LogLevel::kWarn, "signal",
+               std::string(one.name) +
+                   " received and ignored; SIGHUP reads certificates again, SIGTERM stops the node");
+    });
   }
+}
+
+// libuv gives them their default action again.
+void Server::end_signals() {
+  signals_.clear();
+  ignore_stray_signals();
 }
 
 void Server::on_signal(const char* name) {

@@ -52,8 +52,8 @@ std::string ip_text(const sockaddr_storage& address) {
   return text.data();
 }
 
-TcpStreams::TcpStreams(uv_loop_t* loop, Listener& listener)
-    : loop_(loop), listener_(listener), buffer_(kReadBytes) {}
+TcpStreams::TcpStreams(uv_loop_t* loop, Listener& listener, AddressBook& names)
+    : loop_(loop), listener_(listener), names_(names), buffer_(kReadBytes) {}
 
 TcpStreams::~TcpStreams() { shut_down(); }
 
@@ -62,11 +62,6 @@ void TcpStreams::shut_down() {
     stop_listening(listen_port);
   for (const auto& [conn, stream] : std::exchange(streams_, {})) release(stream);
   while (!finishing_.empty()) release(finishing_.begin()->second);
-  // A look-up that can't be cancelled must not find this object when it ends.
-  for (Resolving* resolving : std::exchange(resolving_, {})) {
-    resolving->owner = nullptr;
-    uv_cancel(reinterpret_cast<uv_req_t*>(&resolving->request));
-  }
 }
 
 TcpStreams::Stream* TcpStreams::add(ConnId conn, ListenPort listen_port) {

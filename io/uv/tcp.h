@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "core/node/event.h"
 #include "io/config/address.h"
 #include "io/driver/ports.h"
+#include "io/uv/address_book.h"
 
 namespace patronus::uv {
 
@@ -35,7 +35,8 @@ class TcpStreams {
     virtual void on_written(ConnId conn, size_t bytes) = 0;
   };
 
-  TcpStreams(uv_loop_t* loop, Listener& listener);
+  // `names` must outlive it.
+  TcpStreams(uv_loop_t* loop, Listener& listener, AddressBook& names);
   ~TcpStreams();
   TcpStreams(const TcpStreams&) = delete;
   TcpStreams& operator=(const TcpStreams&) = delete;
@@ -61,15 +62,14 @@ class TcpStreams {
   void stop_listening(ListenPort listen_port);
   // Changes a stream's id; `to` must be unused.
   void rename(ConnId conn, ConnId to);
-  // Whether a name is being resolved, maybe for a stream that was closed.
-  bool is_looking_up() const { return !resolving_.empty(); }
+  // The other end of a stream that was dialled has proved to be a node. Its address is remembered.
+  void confirm(ConnId conn);
   // Stops accepting and closes all streams at once.
   void shut_down();
 
  private:
   struct Stream;
   struct Listening;
-  struct Resolving;
   struct Writing;
 
   void on_connection(Listening* at);
@@ -79,7 +79,7 @@ class TcpStreams {
   Stream* add(ConnId conn, ListenPort listen_port);
   Stream* find(ConnId conn) const;
   void look_up(Stream* stream, const Address& name, size_t attempt);
-  void resolved(Stream* stream, const addrinfo* found, size_t attempt);
+  void resolved(Stream* stream, const NameAnswer& answer, size_t attempt);
   void connect_next(Stream* stream);
   void connect_failed(Stream* stream, int code, bool from_loop);
   void start_reading(Stream* stream);
@@ -91,13 +91,13 @@ class TcpStreams {
 
   uv_loop_t* loop_;
   Listener& listener_;
+  AddressBook& names_;
   std::map<ConnId, Stream*> streams_;
   // Streams that the driver has closed and that wait for the last bytes, oldest first.
   std::map<uint64_t, Stream*> finishing_;
   uint64_t next_finishing_ = 0;
   size_t clients_ = 0;  // accepted streams of clients
   size_t clients_max_ = SIZE_MAX;
-  std::set<Resolving*> resolving_;
   std::vector<Listening*> listening_;
   std::vector<char> buffer_;  // for reads; its content is passed on before the next read
 };

@@ -1,6 +1,6 @@
 // Dials: resolves names and tries their addresses one after the other.
 #include <algorithm>
-#include <cstring>
+#include <optional>
 #include <utility>
 
 #include "io/limits.h"
@@ -16,8 +16,13 @@ LinkEnd both(LinkEnd one, LinkEnd other) {
   return one == LinkEnd::kRefused || other == LinkEnd::kRefused ? LinkEnd::kRefused : LinkEnd::kReset;
 }
 
-bool is_same(const sockaddr_storage& one, const sockaddr* other, socklen_t size) {
-  return std::memcmp(&one, other, size) == 0;
+// Nullopt for a name.
+std::optional<sockaddr_storage> socket_address(const Address& address) {
+  sockaddr_storage where{};
+  if (uv_ip4_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&where)) == 0 ||
+      uv_ip6_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&where)) == 0)
+    return where;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -29,10 +34,8 @@ void TcpStreams::dial(ConnId conn, const std::string& text, size_t attempt) {
     fail_later(stream, LinkEnd::kRefused);
     return;
   }
-  sockaddr_storage where{};
-  if (uv_ip4_addr(address->host.c_str(), address->port, reinterpret_cast<sockaddr_in*>(&where)) == 0 ||
-      uv_ip6_addr(address->host.c_str(), address->port, reinterpret_cast<sockaddr_in6*>(&where)) == 0) {
-    stream->places.push_back(where);
+  if (socket_address(*address)) {
+    stream->places.push_back(*address);
     connect_next(stream);
   } else {
     look_up(stream, *address, attempt);
@@ -41,65 +44,44 @@ void TcpStreams::dial(ConnId conn, const std::string& text, size_t attempt) {
 
 void TcpStreams::look_up(Stream* stream, const Address& name, size_t attempt) {
   listener_.on_dial_progress(stream->conn, name.host + " is still being looked up");
-  // The driver may stop waiting long before a look-up ends, and start another one.
-  if (resolving_.size() >= limits::kDialLookUpsMax) {
-    fail_later(stream, LinkEnd::kTimeout);
-    return;
-  }
-  auto* resolving = new Resolving;
-  resolving->request.data = resolving;
-  resolving->owner = this;
-  resolving->conn = stream->conn;
-  resolving->attempt = attempt;
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  const int code = uv_getaddrinfo(
-      loop_, &resolving->request,
-      [](uv_getaddrinfo_t* request, int status, addrinfo* found) {
-        auto* done = static_cast<Resolving*>(request->data);
-        // The stream is gone if the driver has stopped waiting.
-        Stream* waiting = done->owner == nullptr ? nullptr : done->owner->find(done->conn);
-        if (done->owner != nullptr) done->owner->resolving_.erase(done);
-        if (waiting != nullptr && status == 0 && found != nullptr) {
-          done->owner->resolved(waiting, found, done->attempt);
-        } else if (waiting != nullptr) {
-          done->owner->listener_.on_dial_progress(done->conn,
-                                                  "its name has no address: " + error_name(status));
-          done->owner->ended(waiting, LinkEnd::kTimeout);
-        }
-        uv_freeaddrinfo(found);
-        delete done;
-      },
-      name.host.c_str(), std::to_string(name.port).c_str(), &hints);
-  if (code != 0) {
-    delete resolving;
-    fail_later(stream, LinkEnd::kTimeout);
-  } else {
-    resolving_.insert(resolving);
-  }
+  stream->name = name;
+  names_.find(name, [this, conn = stream->conn, attempt](const NameAnswer& answer) {
+    // The stream is gone if the driver has stopped waiting.
+    if (Stream* waiting = find(conn)) resolved(waiting, answer, attempt);
+  });
 }
 
-void TcpStreams::resolved(Stream* stream, const addrinfo* found, size_t attempt) {
-  std::vector<sockaddr_storage>& places = stream->places;
-  for (; found != nullptr && places.size() < limits::kNameAddressesMax; found = found->ai_next) {
-    const bool known = std::any_of(places.begin(), places.end(), [&](const sockaddr_storage& place) {
-      return is_same(place, found->ai_addr, found->ai_addrlen);
-    });
-    if (known || found->ai_addrlen > sizeof(sockaddr_storage)) continue;
-    std::memcpy(&places.emplace_back(), found->ai_addr, found->ai_addrlen);
+void TcpStreams::resolved(Stream* stream, const NameAnswer& answer, size_t attempt) {
+  std::vector<Address>& places = stream->places;
+  for (const std::string& text : answer.addresses) {
+    const std::optional<Address> place = parse_address(text);
+    if (place && socket_address(*place) && places.size() < limits::kNameAddressesMax)
+      places.push_back(*place);
+  }
+  if (places.empty()) {
+    listener_.on_dial_progress(stream->conn, "its name has no address: " + answer.failure);
+    return ended(stream, LinkEnd::kTimeout);
+  }
+  if (!answer.failure.empty()) {
+    stream->progress = "its name has no address now (" + answer.failure + "), so the last known is used";
   }
   std::rotate(places.begin(), places.begin() + static_cast<std::ptrdiff_t>(attempt % places.size()),
               places.end());
   std::reverse(places.begin(), places.end());
-  stream->by_name = true;
   connect_next(stream);
 }
 
+void TcpStreams::confirm(ConnId conn) {
+  const Stream* stream = find(conn);
+  if (stream != nullptr && stream->name) names_.reached(*stream->name, stream->place.text());
+}
+
 void TcpStreams::connect_next(Stream* stream) {
-  const sockaddr_storage place = stream->places.back();
+  stream->place = stream->places.back();
   stream->places.pop_back();
-  if (stream->by_name) {
-    stream->progress += (stream->progress.empty() ? "" : ", ") + ip_text(place) + ": ";
+  const sockaddr_storage place = socket_address(stream->place).value_or(sockaddr_storage{});
+  if (stream->name) {
+    stream->progress += (stream->progress.empty() ? "" : ", ") + stream->place.host + ": ";
     listener_.on_dial_progress(stream->conn, stream->progress + "no answer");
   }
   stream->connecting.data = stream;

@@ -37,10 +37,11 @@ struct TcpStreams::Stream {
   LinkEnd failure = LinkEnd::kReset;
   int handles = 2;
   // Only for streams that this node dials.
-  std::vector<sockaddr_storage> places;  // addresses to try, the next one last
-  bool by_name = false;
-  bool reopening = false;  // the socket is being closed and will be opened again for the next address
-  std::string progress;    // results of the addresses tried before
+  std::vector<Address> places;  // addresses to try, the next one last
+  Address place;                // the one that is tried, or connected
+  std::optional<Address> name;  // that they belong to
+  bool reopening = false;       // the socket is being closed and will be opened again for the next address
+  std::string progress;         // results of the addresses tried before
   std::optional<LinkEnd> failures;  // combined result of these
 };
 
@@ -53,13 +54,6 @@ struct TcpStreams::Listening {
   TcpStreams* owner = nullptr;
   ListenPort listen_port = ListenPort::kPeer;
   bool secure = false;
-};
-
-struct TcpStreams::Resolving {
-  uv_getaddrinfo_t request{};
-  TcpStreams* owner = nullptr;
-  ConnId conn = 0;
-  size_t attempt = 0;
 };
 
 struct TcpStreams::Writing {

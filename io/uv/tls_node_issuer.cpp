@@ -21,7 +21,6 @@ namespace patronus::uv {
 namespace {
 
 constexpr int64_t kDay = 24 * 60 * 60;
-constexpr int64_t kHour = 60 * 60;
 constexpr const char* kRemedy = "; use the node-ca.pem that patronusctl tls init makes";
 
 std::string fingerprint(const X509* certificate) {
@@ -113,8 +112,7 @@ std::variant<auth::NodeIssuer::Issued, std::string> TlsNodeIssuer::issue(const A
   request.common_name = asked.node.empty() ? asked.names.front() : asked.node;
   request.node = asked.node;
   request.names = asked.names;
-  // Start an hour earlier, for clocks that are behind.
-  request.validity.not_before = asked.now - kHour;
+  request.validity.not_before = asked.now - tls::kBackdatedSeconds;
   request.validity.not_after =
       std::min(asked.now + kNodeCertificateDays * kDay, tls::not_after(signer.certificate.get()));
   if (request.validity.not_after <= asked.now)

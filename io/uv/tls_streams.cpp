@@ -26,8 +26,8 @@ std::string name_of_unknown(ListenPort listen_port, const Remote& remote) {
 
 }  // namespace
 
-TlsStreams::TlsStreams(uv_loop_t* loop, Listener& listener)
-    : listener_(listener), tcp_(loop, *this), next_arrival_(kFirstArrival), loop_(loop) {
+TlsStreams::TlsStreams(uv_loop_t* loop, Listener& listener, AddressBook& names)
+    : listener_(listener), tcp_(loop, *this, names), next_arrival_(kFirstArrival), loop_(loop) {
   handshake_timer_ = std::make_unique<Handle<uv_timer_t>>();
   uv_timer_init(loop_, handshake_timer_->get());
   handshake_timer_->on([this] {
@@ -109,6 +109,7 @@ void TlsStreams::dial(ConnId conn, const std::string& address, size_t attempt) {
 void TlsStreams::on_dialled(ConnId conn) {
   Stream* stream = find(conn);
   if (stream == nullptr) {
+    tcp_.confirm(conn);
     listener_.on_dialled(conn);
   } else {
     flush(conn, *stream, 0);
@@ -120,6 +121,7 @@ ConnId TlsStreams::report(ConnId conn) {
   Stream& stream = *find(conn);
   stream.reported = true;
   if (stream.dialled) {
+    tcp_.confirm(conn);
     listener_.on_dialled(conn);
   } else {
     const ConnId given = listener_.on_accepted(stream.listen_port, stream.remote);
@@ -139,6 +141,16 @@ ConnId TlsStreams::report(ConnId conn) {
   return conn;
 }
 
+// A client speaks plain HTTP to the port for HTTPS. The driver answers health checks, and tells others so.
+void TlsStreams::pass_on_plain(ConnId conn, std::string_view bytes) {
+  const Remote remote{find(conn)->remote.ip, false, true};
+  forget(conn);
+  const ConnId given = listener_.on_accepted(ListenPort::kHttp, remote);
+  if (given == 0) return tcp_.close(conn);
+  tcp_.rename(conn, given);
+  listener_.on_bytes(given, bytes);
+}
+
 // ---- Data.
 
 void TlsStreams::on_bytes(ConnId conn, std::string_view bytes) {
@@ -147,6 +159,10 @@ void TlsStreams::on_bytes(ConnId conn, std::string_view bytes) {
     listener_.on_bytes(conn, bytes);
     return;
   }
+  // A method begins with a capital letter, and a handshake with the byte 22.
+  const bool is_first = !bytes.empty() && !std::exchange(stream->has_input, true);
+  if (is_first && stream->listen_port == ListenPort::kHttp && bytes.front() >= 'A' && bytes.front() <= 'Z')
+    return pass_on_plain(conn, bytes);
   stream->session.receive(bytes);
   flush(conn, *stream, 0);
   if (stream->session.established() && !stream->reported) {

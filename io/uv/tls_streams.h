@@ -31,7 +31,7 @@ class TlsStreams final : private TcpStreams::Listener {
     virtual void on_complaint(const std::string& line) = 0;
   };
 
-  TlsStreams(uv_loop_t* loop, Listener& listener);
+  TlsStreams(uv_loop_t* loop, Listener& listener, AddressBook& names);
   ~TlsStreams() override;
   TlsStreams(const TlsStreams&) = delete;
   TlsStreams& operator=(const TlsStreams&) = delete;
@@ -64,7 +64,6 @@ class TlsStreams final : private TcpStreams::Listener {
   void reset(ConnId conn);
   void pause_reading(ConnId conn, bool pause) { tcp_.pause_reading(conn, pause); }
   void stop_listening(ListenPort listen_port) { tcp_.stop_listening(listen_port); }
-  bool is_looking_up() const { return tcp_.is_looking_up(); }
   // Implements Ports::has_arrivals().
   bool has_arrivals(ListenPort listen_port) const;
   [[nodiscard]] std::optional<NodeId> proven_identity(ConnId conn) const;
@@ -85,9 +84,10 @@ class TlsStreams final : private TcpStreams::Listener {
     tls::Session session;
     ListenPort listen_port = ListenPort::kPeer;
     Remote remote;
-    std::string who;             // describes the other end in log lines
-    bool reported = false;       // the driver knows the stream as accepted or dialled
-    bool dialled = false;        // this node has dialled
+    std::string who;        // describes the other end in log lines
+    bool reported = false;  // the driver knows the stream as accepted or dialled
+    bool dialled = false;   // this node has dialled
+    bool has_input = false;
     bool input_ended = false;    // the driver knows that no more input follows
     std::string waiting;         // plaintext that was written before the end of the handshake
     std::deque<Flight> flights;  // queued by TCP
@@ -111,6 +111,7 @@ class TlsStreams final : private TcpStreams::Listener {
   Streams& home_of(ConnId conn);
   Stream* find(ConnId conn);
   ConnId report(ConnId conn);
+  void pass_on_plain(ConnId conn, std::string_view bytes);
   bool write_waiting(ConnId conn, Stream& stream);
   size_t flush(ConnId conn, Stream& stream, size_t plaintext);
   void fail(ConnId conn);

@@ -101,9 +101,21 @@ void ApiAnswerTrials::draw_state() {
   status.commit = Index{200 + tape_.choose(100)};
   status.applied = Index{300 + tape_.choose(100)};
   status.quorum = 1 + tape_.choose(4);
-  status.failure_tolerance = 5 + tape_.choose(4);
+  status.failure_tolerance = tape_.chance(200) ? 0 : 5 + tape_.choose(4);
+  status.state_quota_bytes = 9'000;
+  status.state_bytes = tape_.chance(200) ? status.state_quota_bytes : tape_.choose(8'000);
   status.writes = static_cast<WriteService>(tape_.choose(4));
   status.nodes = {draw_node(self), draw_node("node-8"), draw_node("node-9")};
+  // So that the cluster is often well, or has just one fault.
+  if (tape_.chance(500)) {
+    status.writes = WriteService::kServed;
+    for (NodeView& node : status.nodes) {
+      node.healthy = tape_.chance(950);
+      node.draining = tape_.chance(50);
+      if (tape_.chance(900)) node.room = LogSpace::kPlenty;
+      if (tape_.chance(900)) node.state = "voter";
+    }
+  }
   status.ready = tape_.chance(500);
   status.draining = tape_.chance(400);
   status.components = draw_components();
@@ -197,11 +209,25 @@ picojson::value ApiAnswerTrials::nodes_json() const {
   return picojson::value(nodes);
 }
 
+bool ApiAnswerTrials::is_degraded() const {
+  const Status& status = front_->status;
+  bool is_well = status.writes == WriteService::kServed && status.state_bytes < status.state_quota_bytes;
+  size_t voters = 0;
+  for (const NodeView& node : status.nodes) {
+    const bool has_room = node.room == LogSpace::kPlenty || node.room == LogSpace::kUnknown;
+    const bool has_arrived = node.state != "learner" && node.state != "joining";
+    is_well = is_well && node.healthy && !node.draining && has_room && has_arrived;
+    voters += node.voter ? 1 : 0;
+  }
+  return !is_well || (voters > 1 && status.failure_tolerance == 0);
+}
+
 // The cluster's nodes are shown only to users who are logged in.
 void ApiAnswerTrials::check_cluster() {
   static constexpr const char* kServices[] = {"served", "no_leader", "no_quorum", "disks_full"};
   const Status& status = front_->status;
   JsonObject known{
+      {"degraded", picojson::value(is_degraded())},
       {"cluster_id", status.cluster_id ? picojson::value(status.cluster_id.hex()) : picojson::value()},
       {"leader", text_or_null(status.leader)},
       {"healthy", picojson::value(status.writes == WriteService::kServed)},
@@ -211,6 +237,8 @@ void ApiAnswerTrials::check_cluster() {
   if (status.needs_admin) known["needs_admin"] = picojson::value(true);
   expect_json({0, "GET", "/api/v1/cluster/status", "", "", ""}, 200, known);
   known["protocol"] = json_integer(status.protocol);
+  known["state_bytes"] = json_integer(status.state_bytes);
+  known["state_quota_bytes"] = json_integer(status.state_quota_bytes);
   known["quorum"] = json_integer(status.quorum);
   known["failure_tolerance"] = json_integer(status.failure_tolerance);
   known["commit_index"] = json_integer(status.commit.value);

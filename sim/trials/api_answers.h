@@ -33,6 +33,7 @@ class ApiAnswerTrials final : public FrontTrials {
   picojson::value nodes_json() const;
   void check_health();
   void check_readiness();
+  bool is_degraded() const;
   void check_cluster();
   void check_reports();
   void check_drains();

@@ -366,6 +366,7 @@ std::string CopyReportTrials::draw_report(const NodeId& id, bool is_silent, int6
   const std::string problem = !is_silent && tape_.chance(400) ? "no bucket for " + id : "";
   if (!problem.empty()) truth.insert("warning backup " + id + ": " + problem);
   api::OwnHealth health{parts, ends, {}, {}, problem};
+  health.has_backups = true;
   if (tape_.chance(300)) {
     // Some nodes have an old copy of the list.
     health.revocations_end = static_cast<double>(now_ms / 1'000 + 20 * kDayOfSeconds);

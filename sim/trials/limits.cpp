@@ -107,9 +107,10 @@ void LimitTrials::try_parameters() {
   for (const char* wrong :
        {"meta=2", "meta=1&meta=1", "consistency=fresh", "min_revision=", "min_revision=-1", "min_revision=x"})
     ask_for("GET", std::string("/k?") + wrong, kBadParameter);
-  for (const char* wrong : {"limit=0", "limit=1001", "limit=1x", "cursor=", "cursor=%21", "keys_only=yes"})
+  for (const char* wrong : {"limit=0", "limit=1001", "limit=1x", "cursor=", "cursor=%21", "keys_only=2"})
     ask_for("GET", std::string("?") + wrong, kBadParameter);
-  for (const char* right : {"limit=1000", "limit=1&&", "keys_only=0", "keys_only", "prefix="})
+  for (const char* right :
+       {"limit=1000", "limit=1&&", "keys_only=0", "keys_only=yes", "keys_only", "prefix="})
     ask_for("GET", std::string("?") + right, {200});
   for (const char* wrong : {"from_revision=0", "from_revision=x", "from_revision=", "prefix=a&prefix=b"})
     ask_for("GET", std::string("/watch?") + wrong, kBadParameter);

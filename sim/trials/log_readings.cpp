@@ -85,7 +85,13 @@ LogReadingTrials::Readable LogReadingTrials::make_readable(uint32_t keys) {
       out.raw(value);
       encoder.add(std::string(1, static_cast<char>(RowKind::kKey)) + ns + std::string(kKeySeparator) + key,
                   row, one.bytes);
-      if (ns != "_system" && expires_ms == 0) one.staged.emplace_back(ns, key, type, value);
+      if (ns == "_system") continue;
+      if (expires_ms == 0) {
+        one.staged.emplace_back(ns, key, type, value);
+      } else {
+        ++one.content.left_out.expiring;
+        ++one.content.left_out.namespaces[ns];
+      }
     }
   }
   encoder.finish(one.bytes);

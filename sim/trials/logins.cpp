@@ -363,7 +363,7 @@ void LoginTrials::what_operators_write() {
   if (!trusts(many, "192.0.2.9")) fail("not as many proxies are trusted as may be");
   for (const std::string& wrong :
        {std::string("10.0.0.1/8"), std::string("10.0.0.0/33"), std::string("fd00::/129"),
-        std::string("10.0.0.0/"), std::string("proxy"), std::string("192.0.2.1,"), many + ",192.0.2.200"}) {
+        std::string("10.0.0.0/"), std::string("proxy"), std::string("192.0.2.1;"), many + ",192.0.2.200"}) {
     if (std::holds_alternative<TrustedProxies>(TrustedProxies::parse(wrong)))
       fail("trusted proxies are understood that make no sense: " + wrong);
   }

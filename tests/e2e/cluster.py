@@ -50,9 +50,9 @@ def end_with_parent() -> None:
 
 
 def clean_environment(settings: Mapping[str, str]) -> dict[str, str]:
-    """Ours without anything that would configure a node behind the test's back."""
-    inherited = {name: value for name, value in os.environ.items() if not name.startswith("PATRONUS_")}
-    return {**inherited, **settings}
+    """Ours without anything that would configure a node behind the test's back, and without this machine's keys for S3."""
+    inherited = {name: value for name, value in os.environ.items() if not name.startswith(("PATRONUS_", "AWS_"))}
+    return {**inherited, "AWS_EC2_METADATA_DISABLED": "true", "AWS_SHARED_CREDENTIALS_FILE": os.devnull, **settings}
 
 
 class Node(Client):

@@ -19,13 +19,14 @@ POINTER_TO_QUESTION = 0xC00C  # RFC 1035 section 4.1.4
 class NameServer:
     """Answers with the addresses of `lead`, and that there is no such name for all others. Only IPv4."""
 
-    def __init__(self, ports: Ports) -> None:
+    def __init__(self, place: Ports | str) -> None:
         self._addresses: dict[str, list[str]] = {}
         self.asked: set[str] = set()
         self.delay_seconds = 0.0
         self.is_silent = False
+        self.ignored: set[str] = set()  # names that get no answer
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self.address = f"127.0.0.1:{ports.take()}"
+        self.address = place if isinstance(place, str) else f"127.0.0.1:{place.take()}"
         host, port = self.address.split(":")
         self._socket.bind((host, int(port)))
         self._thread = threading.Thread(target=self._serve, daemon=True)
@@ -46,16 +47,20 @@ class NameServer:
             if not query:
                 return
             time.sleep(self.delay_seconds)
-            if not self.is_silent:
+            if not self.is_silent and self._question(query)[0] not in self.ignored:
                 self._socket.sendto(self._answer(query), client)
 
-    def _answer(self, query: bytes) -> bytes:
+    @staticmethod
+    def _question(query: bytes) -> tuple[str, int]:
+        """The name, and where the question ends."""
         labels, end = [], 12
         while query[end]:
             labels.append(query[end + 1:end + 1 + query[end]].decode())
             end += 1 + query[end]
-        end += 5
-        name = ".".join(labels)
+        return ".".join(labels), end + 5
+
+    def _answer(self, query: bytes) -> bytes:
+        name, end = self._question(query)
         self.asked.add(name)
         found = self._addresses.get(name, [])
         records = found if struct.unpack("!H", query[end - 4:end - 2])[0] == TYPE_A else []

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Optional
 
 from case import SharedClusterCase, main
-from cluster import ADMIN, Node, binary
+from cluster import ADMIN, Cluster, Node, binary
 from full_disk import SmallDisk
 from monitoring import MonitoredCluster, Prometheus
 from offices import Offices
@@ -206,6 +206,29 @@ class Alerts(SharedClusterCase):
             offices.remove()
         self.prometheus.wait_firing()
         self.saw("LeaderReachesNoSite")
+
+    def test_a_full_quota(self) -> None:
+        """In a cluster of its own, since a small disk can't take it."""
+        with Cluster(size=1, tls=False).start() as other:
+            node = other.nodes[0]
+            keys = itertools.count()
+
+            def fill_to(share: float) -> None:
+                while (status := node.status())["state_bytes"] < share * status["state_quota_bytes"]:
+                    self.assert_status(node.put("bulk", f"key{next(keys)}", bytes(1_000_000)), 201)
+
+            def findings() -> set[str]:
+                return {one["code"] for one in node.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
+
+            fill_to(0.91)
+            self.assertIn("quota_fills", findings())
+            fill_to(0.98)
+            self.assertIn("quota_full", findings())
+            self.assertTrue(node.status()["degraded"])
+            metrics = node.ask("GET", "/metrics").body.decode()
+            for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes"):
+                self.assertIn(f"\n{name} ", metrics)
+        self.saw("what QuotaNearlyFull and QuotaFull read; alerts_test.yml has the rules")
 
     def test_a_full_disk(self) -> None:
         if self.disk is None:

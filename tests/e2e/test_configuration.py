@@ -32,7 +32,6 @@ WRONG_VALUES = [
     Wrong("NODE_ID", "has space", "dashboard1"),
     Wrong("NODE_ID", "n" * 64, "63"),
     Wrong("NODE_ID", "a=b", "dashboard1"),
-    Wrong("LISTEN_PLAIN", "8081", ADDRESS),
     Wrong("LISTEN_PLAIN", "127.0.0.1", ADDRESS),
     Wrong("LISTEN_PLAIN", "127.0.0.1:", ADDRESS),
     Wrong("LISTEN_PLAIN", "127.0.0.1:0", ADDRESS),
@@ -43,13 +42,11 @@ WRONG_VALUES = [
     Wrong("LISTEN_PLAIN", "[::]:8081", ADDRESS),
     Wrong("LISTEN_PLAIN", "example.org:8081", ADDRESS),
     Wrong("LISTEN_PLAIN", "127.0.0.example:8081", ADDRESS),  # a name, whoever it may belong to
-    Wrong("PEER_ADDR", "7443", ADDRESS),
     Wrong("PEER_ADDR", "0.0.0.0:7443", ADDRESS),
     Wrong("PEER_ADDR", "192.0.2.1:7443", ADDRESS),
     Wrong("PEERS", "n2", "id=host:port"),
     Wrong("PEERS", "n2=127.0.0.1", "id=host:port"),
     Wrong("PEERS", "n 2=127.0.0.1:1", "id=host:port"),
-    Wrong("PEERS", "n2=127.0.0.1:1,,n3=127.0.0.1:2", "id=host:port"),
     Wrong("PEERS", "n2=127.0.0.1:1,n2=127.0.0.1:2", "once"),
     Wrong("PEERS", ",".join(f"p{number}=127.0.0.1:{number}" for number in range(1, 8)), "7"),
     Wrong("PEERS", "dns:nodes", "dns:name:port"),
@@ -59,9 +56,8 @@ WRONG_VALUES = [
     Wrong("FOUNDING_NODES", "all", "1"),
     Wrong("ELECTION_TIMEOUT", "soon", "500ms"),
     Wrong("ELECTION_TIMEOUT", "-5", "500ms"),
-    Wrong("ELECTION_TIMEOUT", "0.5", "500ms"),
-    Wrong("ELECTION_TIMEOUT", "5 s", "500ms"),
-    Wrong("ELECTION_TIMEOUT", "1d", "500ms"),
+    Wrong("ELECTION_TIMEOUT", "5 x", "500ms"),
+    Wrong("ELECTION_TIMEOUT", "1d", "60s"),
     Wrong("ELECTION_TIMEOUT", "99999999999999999999", "500ms"),
     Wrong("ELECTION_TIMEOUT", "0", "50ms"),
     Wrong("ELECTION_TIMEOUT", "1ms", "50ms"),
@@ -254,7 +250,8 @@ class GoodSettings(ConfigurationCase):
 
     def test_check_before_the_start(self) -> None:
         said = self.validate({**self.good(), "PATRONUS_PORT": "tcp://10.0.0.1:1"})
-        self.assertEqual((said.returncode, said.stdout), (0, "the settings of node n1 are valid\n"))
+        self.assertEqual((said.returncode, said.stdout.splitlines()[-1]), (0, "the settings of node n1 are valid"))
+        self.assertRegex(said.stdout, r"(?m)^PATRONUS_NODE_ID +n1$")
         self.assertIn("PATRONUS_PORT is not used by this version", said.stderr)
         file = self.directory / "config"
         file.write_text("".join(f"{name}={value}\n" for name, value in self.good(NODE_ID="from-file").items()))

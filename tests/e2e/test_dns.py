@@ -19,8 +19,10 @@ from pathlib import Path
 from typing import Iterable
 
 from case import Case, main
+from certificates import run_ctl
 from cluster import SHORT_TIMEOUT, Cluster, Node
 from load import Writers, check_stored
+from name_server import NameServer
 from waiting import DEADLINE_SECONDS, holds_for, wait_for
 
 NAME = "nodes.patronus.test"
@@ -247,6 +249,61 @@ class ByName(Case):
             wait_for(f"{node} to start again", lambda: len(self.lines(node, '"event":"start"')) > starts)
             seconds = time.monotonic() - began
             self.saw(f"starts again in {seconds:.2f} s")
+
+    def use_names(self, cluster: Cluster) -> list[str]:
+        """Each node is known by a name of its own. Returns the lines for /etc/hosts."""
+        port = cluster.nodes[0].peer_port
+        for number, node in enumerate(cluster.nodes, 1):
+            node.environment |= {
+                "PATRONUS_PEERS": ",".join(f"{one.name}={one.name}.patronus.test:{port}" for one in cluster.nodes),
+                "PATRONUS_PEER_ADDR": f"{self.address(number)}:{port}"}
+        return [f"{self.address(number)} {node.name}.patronus.test\n" for number, node in enumerate(cluster.nodes, 1)]
+
+    def test_a_cluster_restarts_without_dns(self) -> None:
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server, Cluster(tls=True) as cluster:
+            self.hosts.write("".join(self.use_names(cluster)))
+            cluster.start()
+            for node in cluster.nodes:
+                wait_for(f"{node} to note the addresses", lambda node=node: (node.data / "addresses").exists()
+                         and (node.data / "addresses").read_text().count(".patronus.test") >= 2)
+            server.bind((self.address(53), 53))
+            resolver = Replaced("/etc/resolv.conf")
+            self.addCleanup(resolver.close)
+            resolver.write(f"nameserver {self.address(53)}\n{ENDLESS_LOOKUPS}\n")
+            self.hosts.lead_to([])
+            for node in cluster.nodes:
+                node.kill()
+            for node in cluster.nodes:
+                node.start()
+            cluster.wait_ready()
+            self.assert_status(cluster.nodes[0].put("app", "key", b"value"), 201)
+
+    def test_answers_that_come_after_the_dial_and_a_name_without_any(self) -> None:
+        """The first server is silent, for longer than a dial lasts. The second one is silent about a dead node."""
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as silent, Cluster(tls=True) as cluster:
+            silent.bind((self.address(53), 53))
+            server = NameServer(f"{self.address(54)}:53")
+            self.addCleanup(server.close)
+            for line in self.use_names(cluster):
+                server.lead(line.split()[1], [line.split()[0]])
+            resolver = Replaced("/etc/resolv.conf")
+            self.addCleanup(resolver.close)
+            resolver.write(f"nameserver {self.address(53)}\nnameserver {self.address(54)}\noptions timeout:3 attempts:5\n")
+            cluster.start()
+            first, second, dead = cluster.nodes
+            server.ignored.add(f"{dead.name}.patronus.test")
+            dead.kill()
+            for node in (first, second):
+                node.kill()
+                (node.data / "addresses").unlink(missing_ok=True)
+                node.start()
+            cluster.wait_ready([first, second])
+            self.assert_status(first.put("app", "key", b"value"), 201)
+            # patronusctl too waits for the answer.
+            server.lead(first.name, ["127.0.0.1"])
+            assert cluster.authority is not None
+            asked = run_ctl("leader", "show", "--endpoint", f"https://{first.name}:{first.port}", "--ca", str(cluster.authority.certificate))
+            self.assertEqual(asked.returncode, 0, asked.stderr)
 
     @staticmethod
     def _waits_for(node: Node, what: str) -> str:

@@ -22,7 +22,7 @@ class Doctor(Ctl):
     @staticmethod
     def _findings(node: Node) -> set[tuple[str, str, str | None, str | None]]:
         found = node.ask("GET", "/api/v1/cluster/findings").json()["findings"]
-        return {(one["severity"], one["code"], one["node"], one["command"]) for one in found}
+        return {(one["severity"], one["code"], one["node"], one["command"]) for one in found if one["code"] != "no_backup"}
 
     def test_each_node_knows_how_the_others_are(self) -> None:
         with Cluster().start() as cluster:
@@ -45,7 +45,9 @@ class Doctor(Ctl):
             me = self.operator(cluster)
             logged_in = {"PATRONUS_TOKEN": str(cluster.nodes[0].token)}
             node = cluster.followers()[0]
-            self.assertIn("all is well", self.ok(me.run("doctor", *me.flags(), **logged_in)))
+            told = self.ok(me.run("doctor", *me.flags(), **logged_in))
+            self.assertRegex(told, r"(?s)- no backup is configured.*\nnothing is wrong\n\Z")
+            self.assertNotIn("all is well", told)
             self.assertIn("not logged in", self.ok(me.run("doctor", *me.flags())))
             # A script must notice that its login has ended.
             self.ok(me.run("doctor", *me.flags(), PATRONUS_TOKEN="ended"), NOT_ALLOWED)

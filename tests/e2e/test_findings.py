@@ -67,7 +67,7 @@ class Examined:
         seen: list[list[Finding]] = []
         def is_well() -> bool:
             seen[:] = [self.doctor(), *self._pages()]
-            return not any(seen)
+            return all(one["code"] == "no_backup" for found in seen for one in found)
         try:
             wait_for("all to be well", is_well)
         except AssertionError as error:

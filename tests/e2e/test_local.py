@@ -246,14 +246,14 @@ class Local(Case):
             found: list[dict[str, object]] = self.assert_status(client.ask("GET", f"/api/v1/{path}"), 200).json()["items"]
             return found
 
-        self.assertEqual(len(items("sites")), 12)
+        self.assertEqual(len(items("sites")), 12, told)
         wait_for("a site to be active", lambda: any(site["status"] == "active" for site in items("sites")), START_SECONDS)
         wait_for("a path to be measured", lambda: items("paths?status=up"), START_SECONDS)
         responders = [int(file.read_text()) for file in self.run_directory.glob("demo-*.pid")]
         self.assertEqual(len(responders), 15)
         # A second run finds all of it.
         self.assertNotIn("without the demo", self._do("run", DETACH="1", DEMO="1", PATRONUS_BACKUP_TARGETS="off"))
-        self.assertEqual(len(items("sites")), 12)
+        self.assertEqual(len(items("sites")), 12, told)
         responders += [int(file.read_text()) for file in self.run_directory.glob("demo-*.pid")]
         self.assertEqual(self._do("stop"), "stopped\n")
         # They have ended, but may wait a moment until the system's first process collects them.

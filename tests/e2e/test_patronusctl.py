@@ -196,7 +196,7 @@ class Tls(Case):
         authority.revoke("n1")
         for line in (ask(authority.certificate, code=ERROR), ask(elsewhere, "--crl", str(authority.revoked), code=ERROR)):
             self.assertIn("revoked", line)
-        self.assertEqual(node.seen, ["GET /api/v1/cluster/history"])
+        self.assertEqual(node.seen, ["GET /api/v1/cluster/status", "GET /api/v1/cluster/history"])
         ask(elsewhere, code=OK)  # there is no list, as before there was one
         self.saw(line.strip()[-80:])
 

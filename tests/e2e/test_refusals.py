@@ -50,7 +50,7 @@ class Refusals(SharedClusterCase):
 
     def test_unknown_paths(self) -> None:
         paths = ["/nowhere", "/api", "/api/", "/api/v1", "/api/v2/state/app/key", "/api/v1/states", "/api/v1/state/a/b/c",
-                 "/api/v1/cluster", "/health/", "/health/nothing", "/metrics/x", "/HEALTH"]
+                 "/api/v1/cluster", "/health/nothing", "/metrics/x", "/HEALTH"]
         for path in paths:
             with self.subTest(path):
                 answer = self.node.ask("GET", path)

@@ -21,7 +21,7 @@ from cluster import ELECTION_TIMEOUT, PASSWORD, binary, clean_environment, end_w
 from ports import Ports
 from waiting import DEADLINE_SECONDS, wait_for
 
-OK, ERROR, USAGE, DEGRADED, NOT_ALLOWED, CONFLICT = 0, 1, 2, 3, 5, 6
+OK, ERROR, USAGE, DEGRADED, NO_QUORUM, NOT_ALLOWED, CONFLICT = 0, 1, 2, 3, 4, 5, 6
 # As fast as the other tests; everything else is as setup writes it.
 PACE = {"PATRONUS_ELECTION_TIMEOUT": ELECTION_TIMEOUT, "PATRONUS_HEARTBEAT_INTERVAL": "100ms", "PATRONUS_DRAIN_GRACE": "0"}
 
@@ -146,11 +146,10 @@ class SetUp(Case):
         second.start()
         command = wait_for("the doctor to find it", lambda: next(
             (line.strip() for line in self.ctl("doctor", codes=(OK, DEGRADED)).splitlines() if "node renew --now --endpoint" in line), ""))
-        alone = run_ctl("node", "renew", "--config", str(second.config), "--now")
-        self.assertIn("name another node with --endpoint", alone.stderr)
         done = run_ctl(*shlex.split(command)[1:], "--config", str(second.config))
         self.assertEqual(done.returncode, OK, done.stderr)
-        wait_for("all to be well", lambda: "all is well" in self.ctl("doctor", codes=(OK, DEGRADED)))
+        wait_for("all to be well", lambda: "nothing is wrong" in self.ctl("doctor", codes=(OK, DEGRADED)))
+        self.let_all_certificates_expire()
 
         # The first node loses its disk: it must join the others, and found no second cluster.
         first = self.machines[0]
@@ -163,6 +162,24 @@ class SetUp(Case):
             environment={"HOME": str(self.root), "XDG_STATE_HOME": str(self.root / "state")}).returncode == OK)
         self.assertEqual(self.status()["cluster_id"], cluster)
         self.saw("three nodes, and the first one back after it lost its disk")
+
+    def let_all_certificates_expire(self) -> None:
+        """While the cluster is off. Then no node reaches another, and none has a leader."""
+        for machine in self.machines:
+            self.assertEqual(machine.stop(), 0)
+        for machine in self.machines:
+            out = self.root / f"all-expired-{machine.name}"
+            made = run_ctl("tls", "issue", "--dir", str(self.machines[0].root / "authority"), "--node", machine.name, "--name",
+                           "127.0.0.1", "--not-before", "2024-01-01", "--not-after", "2025-01-01", "--out", str(out))
+            self.assertEqual(made.returncode, OK, made.stderr)
+            for suffix in ("key", "crt"):
+                shutil.copy(out / f"{machine.name}.{suffix}", machine.root / "etc" / "tls" / f"node.{suffix}")
+            machine.start()
+        wait_for("the doctor to name the cure", lambda: "node renew --now" in self.ctl("doctor", codes=(NO_QUORUM,)))
+        for machine in self.machines:
+            wait_for(f"{machine.name} to renew its certificate",
+                     lambda machine=machine: run_ctl("node", "renew", "--now", "--config", str(machine.config)).returncode == OK)
+        wait_for("all to be well", lambda: "nothing is wrong" in self.ctl("doctor", codes=(OK, DEGRADED, NO_QUORUM)))
 
     def test_a_token_is_for_one_machine_of_this_cluster(self) -> None:
         self.found()

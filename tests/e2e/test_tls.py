@@ -133,8 +133,9 @@ class Https(TlsCase):
 
     def test_plain_bytes_are_refused(self) -> None:
         node = self.cluster.nodes[0]
-        for words in (b"GET /health HTTP/1.1\r\nHost: a\r\n\r\n", b"\x16\x03\x01\xff\xff" + b"x" * 70_000, b"\0" * 100):
-            with Raw(node.port) as raw:
+        for port, words in ((node.peer_port, b"GET /health HTTP/1.1\r\nHost: a\r\n\r\n"),
+                            (node.port, b"\x16\x03\x01\xff\xff" + b"x" * 70_000), (node.port, b"\0" * 100)):
+            with Raw(port) as raw:
                 raw.send(words)
                 self.assertNotIn(b"HTTP/", raw.read_to_end(10))
         wait_for("a line that says so", lambda: any("speaks plain HTTP" in line for line in node.log_lines()))

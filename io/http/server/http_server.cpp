@@ -131,7 +131,12 @@ void HttpServer::settle(ConnId conn, Now now) {
     const auto at = conns_.find(conn);
     if (at == conns_.end()) return;
     Conn& one = *at->second;
-    if (one.handling || one.unwritten > 0 || one.http.has_output()) return;
+    if (one.handling || one.is_held || one.unwritten > 0 || one.http.has_output()) return;
+    if (for_requests_.is_spent() && one.http.has_request()) {
+      one.is_held = true;
+      held_.push_back(conn);
+      return;
+    }
     std::optional<http::Incoming> incoming = one.http.next_request();
     if (!incoming) return;
     one.handling = true;
@@ -140,7 +145,20 @@ void HttpServer::settle(ConnId conn, Now now) {
     room_.touch(conn);
     buffered_ += one.http.buffered_bytes() - one.buffered;
     one.buffered = one.http.buffered_bytes();
+    const size_t before = produced_;
     handle(conn, incoming->id, std::move(incoming->request), now);
+    for_requests_.spend(produced_ - before);
+  }
+}
+
+void HttpServer::serve_held(Now now) {
+  for_requests_.renew();
+  while (!held_.empty() && !for_requests_.is_spent()) {
+    const auto at = conns_.find(held_.front());
+    held_.pop_front();
+    if (at == conns_.end()) continue;
+    at->second->is_held = false;
+    settle(at->first, now);
   }
 }
 
@@ -193,13 +211,15 @@ void HttpServer::close_listener(Now now) {
 }
 
 bool HttpServer::may_end() const {
-  return new_conns_ == 0 && std::none_of(conns_.begin(), conns_.end(), [](const auto& one) {
+  return new_conns_ == 0 && held_.empty() && std::none_of(conns_.begin(), conns_.end(), [](const auto& one) {
            return one.second->handling || one.second->http.is_receiving() || one.second->http.has_output() ||
                   one.second->unwritten > 0;
          });
 }
 
 void HttpServer::flush(Now now) {
+  serve_postponed(now);
+  serve_held(now);
   pursue_restore(now);
   services_.watches.update(services_.node.store(), streams_);
   services_.events.update(services_.node.store(), now, streams_);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "io/api/services.h"
 #include "io/base/shares.h"
 #include "io/driver/ports.h"
+#include "io/driver/turn.h"
 #include "io/http/connection.h"
 #include "io/http/server/client_room.h"
 #include "io/http/server/relays.h"
@@ -112,7 +114,7 @@ class HttpServer {
   size_t unanswered() const { return waiting_.size() + pauses_.all.size(); }
   size_t held_bytes() const { return unwritten_ + replay_bytes_ + buffered_; }
   Instant deadline() const {
-    if (!touched_.empty()) return Instant{};
+    if (!touched_.empty() || !held_.empty() || !postponed_.empty()) return Instant{};
     return std::min({services_.restore.deadline(), streams_.deadline(), relays_.deadline(),
                      services_.events.deadline(), services_.measurements.deadline(),
                      conns_.empty() ? Instant::never() : next_scan_,
@@ -130,9 +132,10 @@ class HttpServer {
     Instant began = {};
     std::unique_ptr<api::Validators> validators = nullptr;  // for reads: what the client already has
     std::unique_ptr<http::Request> replay = nullptr;        // repeated when this node has applied enough
-    bool caught_up = false;   // the replayed request may rely on this node's state being recent
-    bool only_reads = false;  // nothing was begun that must be completed
-    std::string user = {};    // whose share of what is scarce the request takes
+    bool caught_up = false;    // the replayed request may rely on this node's state being recent
+    bool only_reads = false;   // nothing was begun that must be completed
+    bool reads_state = false;  // as in PostponedReads::Read
+    std::string user = {};     // whose share of what is scarce the request takes
     size_t body_bytes = 0;
     size_t share = 0;  // in shares_
     Instant write_began = Instant::never();
@@ -154,6 +157,7 @@ class HttpServer {
     bool asked = false;  // has sent a request
     bool paused = false;
     bool touched = false;      // is in touched_
+    bool is_held = false;      // is in held_
     bool draining = false;     // accepts no more requests
     bool handling = false;     // a request is not answered yet
     bool input_ended = false;  // the client sends no more
@@ -221,6 +225,9 @@ class HttpServer {
   // Without `patience`, the core has the request timeout to answer.
   void ask_core(RequestId id, Waiting&& waiting, api::CoreRequest&& request, Now now,
                 std::optional<Duration> patience = std::nullopt);
+  void finish(RequestId request, const Answer& answer, Now now);
+  // Answers postponed reads, as many as fit into this turn.
+  void serve_postponed(Now now);
   // Removes the request with this id; nullopt if there is none.
   std::optional<Waiting> take_waiting(uint64_t id);
   // True if the client has disconnected.
@@ -238,6 +245,8 @@ class HttpServer {
   void end_relays(const std::vector<Relays::Ended>& ended, Now now);
   void leave_silent_nodes(Now now);
 
+  // Begins held requests, as many as fit into this turn.
+  void serve_held(Now now);
   void flush_one(ConnId conn, Now now);
   void touch(ConnId conn);
   // Handles the connection's next request, if it has one and may send it now.
@@ -258,6 +267,11 @@ class HttpServer {
     Instant at;
   } shortage_;
   std::vector<ConnId> touched_;
+  size_t produced_ = 0;  // bytes of all responses so far
+  TurnBudget for_requests_;
+  std::deque<ConnId> held_;  // their next request waits for a later turn
+  TurnBudget for_reads_;
+  PostponedReads postponed_;                       // they stay in waiting_
   std::unordered_map<uint64_t, Waiting> waiting_;  // by request id
   uint64_t next_request_ = 1;
   struct {

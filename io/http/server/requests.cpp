@@ -48,7 +48,9 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
   const RequestId id{next_request_++};
   waiting.caught_up = caught_up;
   const api::Origin origin = origin_of(waiting);
-  if (std::optional<http::Response> refusal = api::refuse(waiting.target, request, origin))
+  const auto at = conns_.find(conn);
+  Remote remote = at == conns_.end() ? Remote{} : at->second->remote;
+  if (std::optional<http::Response> refusal = api::refuse(waiting.target, request, remote.lacks_tls, origin))
     return answer(waiting, std::move(*refusal), now);
   const api::Operation& operation = *waiting.target.operation;
   // The headers of GET /auth/check are about a request to another application.
@@ -59,9 +61,7 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
                   api::Problem::too_large("body_too_large", "this path takes at most " + most + " bytes"),
                   now);
   }
-  const auto at = conns_.find(conn);
-  api::Call call{
-      std::move(request), origin, {}, {}, at == conns_.end() ? Remote{} : at->second->remote, conn, id};
+  api::Call call{std::move(request), origin, {}, {}, std::move(remote), conn, id};
   if (operation.need != api::Need::kNobody && !admit(waiting, call, now)) return;
   if (const std::optional<NodeId> node = api::take_node(operation, call.request);
       node && *node != services_.self && relays_.asker(conn) == nullptr && !MUTANT(kIgnoreNamedNode))
@@ -90,6 +90,9 @@ std::variant<api::Nobody, api::Caller, api::NotYet, api::Problem> HttpServer::id
   if (const Relays::Asker* asker = relays_.asker(call.conn)) {
     if (asker->caller) return *asker->caller;
     return api::Nobody{};
+  }
+  if (operation.is_diagnostic) {
+    if (auto who = access_.identify_in_outage(call.request, now)) return *std::move(who);
   }
   if (operation.need != api::Need::kApplication)
     return access_.identify(call.request, call.remote.secure, now, stale_will_do);
@@ -200,6 +203,7 @@ void HttpServer::answer(const Waiting& waiting, http::Response&& response, Now n
   if (waiting.validators && !response.streams)
     api::apply_validators(*waiting.validators, origin_of(waiting), response);
   waiting.target.translate(response);
+  produced_ += response.body.size();
   count_request(waiting.target.path(), waiting.method, response.status, now.mono - waiting.began);
   tell_failure(waiting, response, now);
   if (relays_.asker(waiting.conn) != nullptr) return answer_relay(waiting, std::move(response));

@@ -60,7 +60,8 @@ std::variant<size_t, http::Response> HttpServer::judge_body(ConnId conn, const h
 std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, const api::Target& target,
                                                              const http::Request& head,
                                                              const api::Origin& origin, Now now) {
-  if (std::optional<http::Response> refusal = api::refuse(target, head, origin)) return refusal;
+  if (std::optional<http::Response> refusal = api::refuse(target, head, one.remote.lacks_tls, origin))
+    return refusal;
   const api::Need need = target.operation->need;
   // Requests without a body, or with a small one, are checked when they have arrived.
   if (api::is_read(head.method) || need < api::Need::kViewer) return std::nullopt;

@@ -179,7 +179,9 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::Later&&, Now) {
 void HttpServer::ask_core(RequestId id, Waiting&& waiting, api::CoreRequest&& request, Now now,
                           std::optional<Duration> patience) {
   if (auto* write = std::get_if<ClientWrite>(&request)) write->x_request_id = waiting.request_id;
-  waiting.only_reads = std::holds_alternative<ClientRead>(request);
+  const auto* read = std::get_if<ClientRead>(&request);
+  waiting.only_reads = read != nullptr;
+  waiting.reads_state = read != nullptr && std::holds_alternative<ReachedQuery>(read->query);
   if (const auto conn = conns_.find(waiting.conn); conn != conns_.end()) conn->second->request = id.value;
   waiting_.emplace(id.value, std::move(waiting));
   std::visit(
@@ -200,6 +202,32 @@ void HttpServer::answered(RequestId request, const Answer& core_answer, Now now)
   if (const auto* write = std::get_if<WriteResult>(&core_answer);
       write && services_.restore.answered(request, *write, now))
     return;
+  const auto* read = std::get_if<ReadResult>(&core_answer);
+  if (read == nullptr) return finish(request, core_answer, now);
+  const auto at = waiting_.find(request.value);
+  if (at == waiting_.end()) return;
+  const Waiting& waiting = at->second;
+  const bool may_be_large = waiting.reads_state || !read->page.items.empty() ||
+                            (read->record && read->record->value.size() > limits::kTurnBytesEach);
+  if (for_reads_.is_spent() && may_be_large && !read->failure)
+    return postponed_.add(waiting.user, {request, *read, waiting.reads_state, now.mono});
+  const size_t before = produced_;
+  finish(request, core_answer, now);
+  for_reads_.spend(produced_ - before);
+}
+
+void HttpServer::serve_postponed(Now now) {
+  for_reads_.renew();
+  while (!for_reads_.is_spent()) {
+    std::optional<PostponedReads::Read> read = postponed_.take(services_.node, now);
+    if (!read) return;
+    const size_t before = produced_;
+    finish(read->request, std::move(read->result), now);
+    for_reads_.spend(produced_ - before);
+  }
+}
+
+void HttpServer::finish(RequestId request, const Answer& core_answer, Now now) {
   std::optional<Waiting> waiting = take_waiting(request.value);
   if (!waiting) return;
   shares_.give_back(waiting->user, std::exchange(waiting->share, 0));

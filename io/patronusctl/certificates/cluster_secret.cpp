@@ -1,5 +1,7 @@
 #include "io/patronusctl/certificates/cluster_secret.h"
 
+#include <unistd.h>
+
 #include <cstdlib>
 #include <utility>
 
@@ -10,6 +12,12 @@
 #include "io/patronusctl/output.h"
 
 namespace patronus::ctl {
+
+bool has_cluster_secret() {
+  const char* set = std::getenv("PATRONUS_CLUSTER_SECRET_FILE");
+  const std::string file = set != nullptr ? set : NodePlace().tls(kSecretFile);
+  return std::getenv("PATRONUS_CLUSTER_SECRET") != nullptr || ::access(file.c_str(), R_OK) == 0;
+}
 
 std::optional<std::string> read_cluster_secret(const std::string& named) {
   std::string text;
@@ -32,7 +40,6 @@ std::optional<std::string> read_cluster_secret(const std::string& named) {
         "this needs the cluster secret: --cluster-secret-file FILE, which patronusctl tls init creates");
     return std::nullopt;
   }
-  while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.pop_back();
   std::optional<std::string> secret = parse_cluster_secret(text);
   if (!secret)
     print_error((file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +

@@ -1,5 +1,8 @@
 #include "io/patronusctl/certificates/renew.h"
 
+#include <openssl/sha.h>
+#include <openssl/x509.h>
+
 #include <algorithm>
 
 #include "io/auth/openssl_crypto.h"
@@ -7,6 +10,7 @@
 #include "io/base/time_text.h"
 #include "io/config/config.h"
 #include "io/config/duration.h"
+#include "io/json/base64.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
 #include "io/patronusctl/certificates/authority_directory.h"
@@ -49,20 +53,43 @@ std::string body_of(const NodeId& node, const tls::CertificateInfo& before, cons
   return body;
 }
 
-// If HTTPS uses another certificate than the one for nodes, that must be signed by one of the system's
-// authorities.
-HttpReply ask_node(const Config& config, const std::string& endpoint, const std::string& body,
-                   Duration timeout) {
+HttpRequest renewal_at(const Config& config, const std::string& url, const std::string& body) {
   auth::OpensslCrypto crypto(config.cluster_secret);
   HttpRequest request;
   request.method = "POST";
-  request.url = endpoint + "/api/v1/cluster/join";
+  request.url = url;
   request.headers = {"Content-Type: application/json",
                      "Authorization: Renewal " + auth::renewal_token(body, crypto)};
   request.body = body;
   request.has_body = true;
+  return request;
+}
+
+// The hash of the certificate's public key, as libcurl takes it.
+std::string pin_of(const X509* certificate) {
+  unsigned char* der = nullptr;
+  const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');
+  if (size > 0) SHA256(der, static_cast<size_t>(size), reinterpret_cast<unsigned char*>(digest.data()));
+  OPENSSL_free(der);
+  return "sha256//" + json::base64_encode(digest);
+}
+
+// If HTTPS uses another certificate than the one for nodes, that must be signed by one of the system's
+// authorities. If the cluster can't answer, the node on this machine signs by itself; it is known by its key,
+// since its certificate may have expired.
+HttpReply ask_node(const Config& config, const std::string& endpoint, const X509* own,
+                   const std::string& body, Duration timeout) {
   const bool shows_it = config.https_tls->certificate.path == config.peer_tls->certificate.path;
-  return HttpClient(shows_it ? config.peer_tls->authority.path : "", timeout).ask(request);
+  HttpClient client(shows_it ? config.peer_tls->authority.path : "", timeout);
+  HttpReply reply = client.ask(renewal_at(config, endpoint + "/api/v1/cluster/join", body));
+  if (!reply.certificate_expired && reply.status != 503) return reply;
+  HttpRequest request =
+      renewal_at(config, "https://" + config.advertised_api + "/api/v1/cluster/renewal", body);
+  request.trusts_anyone = shows_it;
+  if (shows_it) request.pinned_key = pin_of(own);
+  HttpReply alone = client.ask(request);
+  return alone.status == 0 || alone.status == 404 ? reply : alone;
 }
 
 }  // namespace
@@ -77,8 +104,8 @@ int renew_node(const RenewOptions& options, const std::string& timeout, Format f
   if (!file.error.empty()) return fail(file.error);
   const auto parsed = tls::parse_certificates(file.content);
   if (const auto* why = std::get_if<std::string>(&parsed)) return fail("'" + path + "' " + *why);
-  const tls::CertificateInfo before =
-      tls::describe(std::get<std::vector<tls::Certificate>>(parsed).front().get());
+  const X509* own = std::get<std::vector<tls::Certificate>>(parsed).front().get();
+  const tls::CertificateInfo before = tls::describe(own);
   if (!options.always && before.not_after - now() > kRenewNodeDays * kDay) {
     report({{path, "lasts until " + rfc3339_seconds(before.not_after) + ", and is not renewed yet"}}, format);
     return kOk;
@@ -89,7 +116,7 @@ int renew_node(const RenewOptions& options, const std::string& timeout, Format f
   std::string endpoint =
       options.endpoints.empty() ? "https://" + config.advertised_api : options.endpoints.front();
   if (const auto fault = endpoint_fault(endpoint)) return fail(*fault, kUsage);
-  const HttpReply reply = ask_node(config, endpoint, body_of(config.node_id, before, request),
+  const HttpReply reply = ask_node(config, endpoint, own, body_of(config.node_id, before, request),
                                    parse_duration(timeout).value_or(limits::kRequestTimeoutDefault));
   if (reply.certificate_expired && options.endpoints.empty())
     return fail(

@@ -7,7 +7,6 @@
 namespace patronus::ctl {
 namespace {
 
-constexpr int64_t kClockSkew = int64_t{60} * 60;
 constexpr int64_t kDaysMax = 36'500;
 
 bool read_time(const std::string& text, const char* option, int64_t& into, std::string& error) {
@@ -33,7 +32,7 @@ std::optional<tls::Validity> validity_of(const Lifetime& lifetime, int64_t now, 
   validity.not_after = now + lifetime.days * kDay;
   if (!read_time(lifetime.not_after, "--not-after", validity.not_after, error)) return std::nullopt;
   // If the end is in the past, the start must be before it.
-  validity.not_before = std::min(now - kClockSkew, validity.not_after - kDay);
+  validity.not_before = std::min(now - tls::kBackdatedSeconds, validity.not_after - kDay);
   if (!read_time(lifetime.not_before, "--not-before", validity.not_before, error)) return std::nullopt;
   if (validity.not_before >= validity.not_after) {
     error = "the certificate would end before it begins; look at --not-before and --not-after";

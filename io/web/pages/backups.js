@@ -164,7 +164,7 @@ export const backups = {
             "Off-site copies",
             empty(
               "No off-site copies",
-              "If all nodes are lost, so is the data. Each node can copy its database to another place every second. On each node, install Litestream 0.3.13, copy /usr/share/doc/patronus/examples/backup.conf to /etc/patronus/backup.conf with mode 0600, write the target and its credentials there, and run:",
+              "If all nodes are lost, so is the data. Each node can copy its database to another place every second. On each node, install Litestream 0.3.14, copy /usr/share/doc/patronus/examples/backup.conf to /etc/patronus/backup.conf with mode 0600, write the target and its credentials there, and run:",
               command("systemctl enable --now patronus-backup"),
             ),
           ),

@@ -7,7 +7,10 @@ import { expire } from "./poll.js";
 import { button, bytes, card, command, count, empty, facts, pending, quoted, search, table, title } from "./ui.js";
 
 const PAGE = 200;
-const path_of = (namespace, key) => `state/${encodeURIComponent(namespace)}/${encodeURIComponent(key)}`;
+const INDENT_MAX = 40;
+// Spelt out, "watch" is the path of the namespace's watch.
+const path_of = (namespace, key) =>
+  `state/${encodeURIComponent(namespace)}/${key === "watch" ? "%77atch" : encodeURIComponent(key)}`;
 const place = () => {
   const [namespace, ...key] = app.id.split("/");
   return { namespace, key: key.join("/") };
@@ -223,11 +226,24 @@ function dump(binary) {
   return lines.join("\n") + (binary.length > 4096 ? "\n…" : "");
 }
 
+// Changes only the white space of valid JSON. Parsing would round large numbers, reorder keys, and drop repeated ones.
+function indented(json) {
+  let depth = 0;
+  const line = change => `\n${"  ".repeat(Math.min((depth += change), INDENT_MAX))}`;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, token => {
+    if (token === "{" || token === "[") return token + line(1);
+    if (token === "}" || token === "]") return line(-1) + token;
+    if (token === ",") return token + line(0);
+    if (token === ":") return ": ";
+    return token.startsWith('"') ? token : token.replace(/\s/g, "");
+  });
+}
+
 function content(item) {
   if (item.value == null) return dump(atob(item.value_base64));
   try {
     const parsed = JSON.parse(item.value);
-    if (typeof parsed === "object" && parsed) return JSON.stringify(parsed, null, 2);
+    if (typeof parsed === "object" && parsed) return indented(item.value);
   } catch {
     /* no JSON */
   }

@@ -193,7 +193,8 @@ function to_do() {
   const all = app.data.findings?.value?.findings;
   if (!all) return null;
   const { kind, covers = [] } = verdict(app.data.status?.value);
-  const findings = all.filter(({ code }) => !covers.includes(code));
+  // The first steps include backups.
+  const findings = all.filter(({ code }) => !covers.includes(code) && !(code === "no_backup" && (is_new() || kind !== "ok")));
   if (findings.length === 0 && kind !== "ok") return null;
   if (findings.length === 0)
     return is_new() ? first_steps() : card("To do", h("p", { class: "body" }, state("ok", "Nothing.")));

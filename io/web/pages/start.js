@@ -5,6 +5,10 @@ const AGAIN_MS = 2000;
 // No frames are drawn in a hidden tab.
 const painted = () => new Promise(done => (document.hidden ? done() : requestAnimationFrame(() => setTimeout(done))));
 
+// The login for another application arrives as ?return=…, and the #fragment is that of the application's page.
+const way_back = location.search.match(/^\?return=(.*)/);
+if (way_back) history.replaceState(null, "", `/#/return/${way_back[1]}${encodeURIComponent(location.hash)}`);
+
 async function start() {
   await painted();
   // All at once, not one after the other as they import each other.

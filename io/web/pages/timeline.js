@@ -11,9 +11,9 @@ export function window_of(changes, most = 86_400_000) {
 }
 
 // How long there was no leader before this change. If the new leader couldn't know it, because all nodes had been started, as
-// the nodes have measured it (ask_nodes). null: none has.
+// the nodes have measured it (ask_nodes), or else as it is estimated. null: unknown.
 export function pause_of(change, measured = new Map()) {
-  if (change.leaderless_ms != null) return change.leaderless_ms;
+  if (change.leaderless_ms != null && !change.estimated) return change.leaderless_ms;
   const at = Date.parse(change.time);
   let longest = null;
   for (const { samples, step_seconds } of measured.values())
@@ -23,7 +23,7 @@ export function pause_of(change, measured = new Map()) {
       if (distance > -step_seconds * 1000 && distance < 2000 && sample.max_pause_ms != null)
         longest = Math.max(longest, sample.max_pause_ms);
     }
-  return longest;
+  return longest ?? change.leaderless_ms ?? null;
 }
 
 // The page may have been opened long after the leader was lost.

@@ -124,6 +124,15 @@ class ApiNode : private HttpServer::Listener {
     }
   }
 
+  // As in one turn of the event loop: all that is asked for, and one flush. Returns what connections were
+  // sent.
+  std::map<ConnId, std::string> one_turn() {
+    ports_.sent.clear();
+    for (const std::function<void()>& task : std::exchange(tasks_, {})) task();
+    server_->flush(node.now());
+    return std::exchange(ports_.sent, {});
+  }
+
   api::Services& services() { return server_->services(); }
   std::vector<Notice> take_notices() { return std::exchange(ports_.notices, {}); }
 

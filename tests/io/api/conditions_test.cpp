@@ -30,7 +30,7 @@ int refusal(http::Method method, std::string_view path, Headers headers) {
     one.segments.emplace_back(path.substr(0, slash));
     path.remove_prefix(std::min(slash + 1, path.size()));
   }
-  const auto response = refuse(find(one), one, {});
+  const auto response = refuse(find(one), one, false, {});
   return response ? response->status : 0;
 }
 

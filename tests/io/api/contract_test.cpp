@@ -10,6 +10,7 @@
 #include "io/auth/application_login.h"
 #include "io/auth/join_token.h"
 #include "io/auth/recovery_token.h"
+#include "io/auth/renewal_token.h"
 #include "io/json/base64.h"
 #include "tests/io/api/api_node.h"
 #include "tests/io/api/fake_issuer.h"
@@ -183,6 +184,13 @@ void Contract::check_cluster() {
   const auto secret = std::get<auth::JoinToken>(auth::parse_join_token(invitation)).secret;
   check("join", "POST /api/v1/cluster/join", 200, R"({"id":"c","certificate_request":"key"})",
         "Authorization: Join " + json::base64url_encode(secret) + "\r\n");
+
+  const std::string renewal = R"({"id":"a","certificate_request":"key"})";
+  check("renewOwnCertificate", "POST /api/v1/cluster/renewal", 200, renewal,
+        "Authorization: Renewal " + auth::renewal_token(renewal, api_.crypto) + "\r\n");
+  const std::string for_another = R"({"id":"b","certificate_request":"key"})";
+  check("renewOwnCertificate", "POST /api/v1/cluster/renewal", 401, for_another,
+        "Authorization: Renewal " + auth::renewal_token(for_another, api_.crypto) + "\r\n");
 
   check("forceElection", "POST /api/v1/admin/force-election", 409, R"({"target":"a"})");
   check("drain", "POST /api/v1/admin/drain?force=1", 200);

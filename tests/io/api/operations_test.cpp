@@ -14,6 +14,7 @@ http::Request request(http::Method method, std::string_view path) {
   http::Request request;
   request.method = method;
   request.target = path;
+  request.ends_with_slash = path.size() > 1 && path.ends_with('/');
   for (path.remove_prefix(1); !path.empty();) {
     const size_t slash = std::min(path.find('/'), path.size());
     request.segments.emplace_back(path.substr(0, slash));
@@ -25,6 +26,25 @@ http::Request request(http::Method method, std::string_view path) {
 std::string id_of(const http::Request& request) {
   const Target target = find(request);
   return target.operation == nullptr ? "none" : std::string(target.operation->id);
+}
+
+TEST(Operations, SomePathsHaveAnotherName) {
+  for (const char* name : {"metrics", "events"}) {
+    const std::string id = id_of(request(http::Method::kGet, std::string("/ws/") + name));
+    EXPECT_NE(id, "none");
+    EXPECT_EQ(id, id_of(request(http::Method::kGet, std::string("/api/v1/ws/") + name)));
+  }
+  EXPECT_EQ(find(request(http::Method::kPost, "/v3beta/kv/put")).path(), "/v3/kv/put");
+}
+
+TEST(Operations, ASlashAtTheEndIsIgnoredWhereNoNameCanBeMissing) {
+  EXPECT_EQ(id_of(request(http::Method::kGet, "/health/")), "health");
+  EXPECT_EQ(id_of(request(http::Method::kGet, "/api/v1/cluster/status/")), "clusterStatus");
+  for (const char* path :
+       {"/metrics/", "/api/v1/auth/sessions/", "/api/v1/state/app/", "/api/v1/state/app/folder/"}) {
+    const http::Request asked = request(http::Method::kDelete, path);
+    EXPECT_EQ(refuse(find(asked), asked, false, {}).value().problem, "bad_target") << path;
+  }
 }
 
 TEST(Operations, EachPathLeadsToItsOperations) {
@@ -46,7 +66,7 @@ TEST(Operations, EachPathLeadsToItsOperations) {
 
 TEST(Operations, OtherMethodsAreRefused) {
   const http::Request patch = request(http::Method::kPatch, "/api/v1/sites/s");
-  const std::optional<http::Response> refused = refuse(find(patch), patch, {});
+  const std::optional<http::Response> refused = refuse(find(patch), patch, false, {});
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->status, 405);
   EXPECT_EQ(refused->headers.back().value, "GET, HEAD, PUT, DELETE");

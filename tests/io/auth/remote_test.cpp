@@ -91,8 +91,8 @@ TEST(TrustedProxies, AreRefusedWithWhatWouldDo) {
   EXPECT_EQ(refusal("10.1.2.3/8"), "\"10.1.2.3/8\" has bits set after the first 8; write 10.0.0.0/8");
   EXPECT_EQ(refusal("::ffff:10.1.2.3/104"),
             "\"::ffff:10.1.2.3/104\" has bits set after the first 104; write ::ffff:10.0.0.0/104");
-  for (const char* text : {",", "127.0.0.1,", "127.0.0.1,,::1", "127.0.0.1 ::1", "10.0.0.0/", "10.0.0.0/-1",
-                           "10.0.0.0/8/8", "10.0.0.0/0x8", "/8", "10.0.0.0 /8", "127.0.0.1:80", "[::1]"}) {
+  for (const char* text : {"127.0.0.1;::1", "10.0.0.0/", "10.0.0.0/-1", "10.0.0.0/8/8", "10.0.0.0/0x8", "/8",
+                           "10.0.0.0 /8", "127.0.0.1:80", "[::1]"}) {
     EXPECT_NE(refusal(text), "accepted") << text;
   }
   std::string many = "10.0.0.1";

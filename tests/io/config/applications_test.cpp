@@ -32,7 +32,7 @@ TEST(Applications, HostsAreAsInUrls) {
 
 TEST(Applications, AWrongValueIsOneError) {
   const std::string url = "https://dashboard.example.org";
-  for (const char* hosts : {"https://app.example.org", "app.example.org,", "a b", "app.example.org:0", "*"})
+  for (const char* hosts : {"https://app.example.org", "app.example.org/", "a;b", "app.example.org:0", "*"})
     EXPECT_EQ(load(url, hosts).errors.size(), 1U) << hosts;
   for (const char* wrong : {"", "http://dashboard.example.org", "dashboard.example.org", "https://",
                             "https://a.example/?x", "https://a.example/\"><script>", "https://a@b"})

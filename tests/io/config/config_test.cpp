@@ -84,23 +84,22 @@ TEST(Config, TheHostNameIsTheLastResortForTheNodesName) {
 
 TEST(Config, EveryWrongValueGivesOneLine) {
   for (const char* value : {"", "a b", "a:1", ".", ".."}) complaint("NODE_ID", value);
-  for (const char* value :
-       {"", "8081", ":8081", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:65536", "127.0.0.1:x"}) {
+  for (const char* value : {"", ":", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:65536", "127.0.0.1:x"}) {
     complaint("LISTEN_PLAIN", value);
   }
   for (const char* value : {"nowhere", "127.0.0.1:-1"}) complaint("PEER_ADDR", value);
   complaint("DATA_DIR", "");
   for (const char* value : {"/", "/data/"}) complaint("DB_PATH", value);
   for (const char* value : {"", "x", "999ms", "25h"}) complaint("DB_CHECK_INTERVAL", value);
-  for (const char* value : {"", "loud", "INFO"}) complaint("LOG_LEVEL", value);
-  for (const char* value : {"", "soon", "5 s", "-5", "49ms", "61s"}) complaint("ELECTION_TIMEOUT", value);
+  for (const char* value : {"", "loud"}) complaint("LOG_LEVEL", value);
+  for (const char* value : {"", "soon", "5 x", "-5", "49ms", "61s"}) complaint("ELECTION_TIMEOUT", value);
   for (const char* value : {"", "x", "0", "1001ms"}) complaint("HEARTBEAT_INTERVAL", value);
   for (const char* value : {"", "x", "9ms", "301s", "1h"}) complaint("REQUEST_TIMEOUT", value);
   for (const char* value : {"2", "-1", "all"}) complaint("FOUNDING_NODES", value);
   for (const char* value : {"", "high", "-1", "101", "1.5", "300"}) complaint("LEADER_PRIORITY", value);
-  for (const char* value : {"b", "b=", "=c:1", "b=c:1,,d=e:1", "b=c:1,b=d:1", "c:1,c:1", "b c=d:1",
-                            "dns:", "dns:cluster", "dns::1", "dns:10.0.0.1:7443", "dns:[::1]:7443",
-                            "dns:nodes:7443,b=c:1", "b=c:1,dns:nodes:7443", "dns:a:1,dns:b:1"}) {
+  for (const char* value : {"b", "b=", "=c:1", "b=c:1,b=d:1", "c:1,c:1", "b c=d:1", "dns:", "dns:cluster",
+                            "dns::1", "dns:10.0.0.1:7443", "dns:[::1]:7443", "dns:nodes:7443,b=c:1",
+                            "b=c:1,dns:nodes:7443", "dns:a:1,dns:b:1"}) {
     complaint("PEERS", value);
   }
 }
@@ -300,7 +299,7 @@ TEST(Config, WithANameTheFoundingNumberIsGiven) {
       complaint_of_it(),
       "PATRONUS_FOUNDING_NODES='' is not set, but PATRONUS_PEERS='dns:nodes:7443' needs it; use how many "
       "nodes begin the cluster, 2 to 7");
-  for (const char* value : {"", "0", "1", "8", "-3", "3 ", "three"}) {
+  for (const char* value : {"", "0", "1", "8", "-3", "3 3", "three"}) {
     sources.flags["FOUNDING_NODES"] = value;
     const std::string line = complaint_of_it();
     EXPECT_TRUE(line.starts_with("PATRONUS_FOUNDING_NODES='" + std::string(value) + "' ")) << line;
@@ -357,8 +356,8 @@ TEST(Duration, HasUnitsAndMeansSecondsWithoutOne) {
 }
 
 TEST(Duration, IsNothingElse) {
-  for (const char* text : {"", "s", "ms", "-1", "-1s", "+1", " 1", "1 ", "1 s", "1.5s", "1S", "1us", "1d",
-                           "0x5", "1e3", "99999999999h", "99999999999999999999", "9223372036854775807"}) {
+  for (const char* text : {"", "s", "ms", "-1", "-1s", "+1", "1 1", "1.s.", "1us", "6M", "0x5", "1e3",
+                           "99999999999h", "99999999999999999999", "9223372036854775807"}) {
     EXPECT_FALSE(parse_duration(text)) << text;
   }
 }

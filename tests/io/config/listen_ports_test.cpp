@@ -186,7 +186,7 @@ TEST(ClusterSecretSetting, IsReadFromHexAndBase64url) {
 
 TEST(ClusterSecretSetting, IsRefusedAndNotShownWhenItIsNone) {
   for (const std::string& text : {std::string(), std::string("hunter2"), kHex.substr(2), std::string(64, '0'),
-                                  kHex + "!", kHex + " ", std::string(400, 'a')}) {
+                                  kHex + "!", kHex + " 00", std::string(400, 'a')}) {
     const std::string line = complaint(with(kTls, "CLUSTER_SECRET", text));
     EXPECT_TRUE(line.starts_with("PATRONUS_CLUSTER_SECRET (not shown here) is not a secret; use 32")) << line;
     if (!text.empty()) {

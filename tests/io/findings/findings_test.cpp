@@ -1,8 +1,11 @@
 #include "io/findings/findings.h"
 
 #include <gtest/gtest.h>
+#include <linux/magic.h>
 
 #include <string>
+
+#include "io/findings/file_system.h"
 
 namespace patronus::findings::findings_test {
 namespace {
@@ -45,6 +48,35 @@ testing::AssertionResult finds(const std::vector<Finding>& findings, Severity se
 
 TEST(Findings, FindsNothingWhereAllIsWell) {
   EXPECT_TRUE(find({node("n1", kThree), node("n2", kThree), node("n3", kThree)}).empty());
+}
+
+TEST(Findings, NamesAQuotaThatFillsUp) {
+  const auto found = [](int bytes) {
+    return find({node("n1", kThree, R"(,"state_quota_bytes":1000,"state_bytes":)" + std::to_string(bytes))});
+  };
+  EXPECT_TRUE(found(900).empty());
+  EXPECT_EQ(found(901).at(0).code, "quota_fills");
+  EXPECT_TRUE(finds(found(980), Severity::kWarning, "writes that need more room are refused", "delete keys"));
+}
+
+TEST(Findings, AdvisesBackupsIfNoNodeHasAny) {
+  std::vector<Examined> all{node("n1", kThree), node("n2", kThree)};
+  all[0].has_backups = false;
+  EXPECT_TRUE(find(all).empty()) << "the other one may have them";
+  all[1].has_backups = false;
+  EXPECT_TRUE(finds(find(all), Severity::kOk, "no backup is configured", "PATRONUS_BACKUP_TARGETS"));
+}
+
+TEST(Findings, WarnsOfFileSystems) {
+  const auto found = [](int64_t type) {
+    Examined one = node("n1", kThree);
+    one.file_system = file_system_name(type);
+    return find({one});
+  };
+  EXPECT_TRUE(found(EXT4_SUPER_MAGIC).empty());
+  EXPECT_TRUE(finds(found(BTRFS_SUPER_MAGIC), Severity::kOk, "is on btrfs: if that disk gets full", "ext4"));
+  EXPECT_TRUE(
+      finds(found(NFS_SUPER_MAGIC), Severity::kWarning, "is on nfs, which is not supported", "local disk"));
 }
 
 TEST(Findings, NamesANodeWhoseClockIsWrong) {

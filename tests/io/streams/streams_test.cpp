@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -118,6 +119,19 @@ TEST(WatchIndex, FindsThePrefixesOfAKey) {
   index.remove(5, "a", "ke");
   index.remove(4, "b", "ke");
   EXPECT_TRUE(index.empty());
+}
+
+TEST_F(StreamsTest, ManyShareTheTurnsOfTheEventLoop) {
+  constexpr ConnId kMany = 100;
+  for (ConnId conn = 1; conn <= kMany; ++conn) begin(conn, 1'000);
+  const auto served = [this] {
+    return std::count_if(https_.begin(), https_.end(),
+                         [](const auto& one) { return one.second->unwritten() > 1'000; });
+  };
+  streams_.serve(kNow, false);
+  EXPECT_LT(served(), kMany / 2);
+  while (streams_.deadline() == Instant{}) streams_.serve(kNow, false);
+  EXPECT_EQ(served(), kMany);
 }
 
 }  // namespace

@@ -184,8 +184,15 @@ TEST(TlsRefusal, OfTheOneThatExpired) {
   EXPECT_TRUE(refusal(peer("a", days(-10, -1))).starts_with("shows a certificate that expired on 20"));
 }
 
-TEST(TlsRefusal, OfTheOneThatIsNotValidYet) {
-  const std::string words = refusal(peer("a", days(1, 10)));
+TEST(TlsRefusal, NotBecauseThisClockIsBehind) {
+  Pair pair(peer("a", days(1, 10)), peer("b"));
+  exchange(pair.dialler, pair.acceptor);
+  EXPECT_TRUE(pair.acceptor.established()) << pair.acceptor.failure();
+  EXPECT_EQ(pair.acceptor.peer_node(), "a");
+}
+
+TEST(TlsRefusal, OfTheOneThatBeginsAfterThisOneEnds) {
+  const std::string words = refusal(peer("a", days(11, 20)));
   EXPECT_TRUE(words.starts_with("shows a certificate that is not valid before 20")) << words;
 }
 

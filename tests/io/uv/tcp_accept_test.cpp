@@ -41,10 +41,12 @@ class Accepts : public ::testing::Test {
     uv_timer_init(&loop_, &hangs_);
     uv_timer_start(&hangs_, [](uv_timer_t* timer) { uv_stop(timer->loop); }, kPatienceMs, 0);
     uv_unref(reinterpret_cast<uv_handle_t*>(&hangs_));
-    streams.emplace(&loop_, ends);
+    names_.emplace(&loop_, "", [](const std::string&) {});
+    streams.emplace(&loop_, ends, *names_);
   }
   ~Accepts() override {
     streams->shut_down();
+    names_.reset();
     uv_close(reinterpret_cast<uv_handle_t*>(&hangs_), nullptr);
     uv_run(&loop_, UV_RUN_DEFAULT);
     streams.reset();
@@ -67,6 +69,7 @@ class Accepts : public ::testing::Test {
 
  private:
   uv_loop_t loop_{};
+  std::optional<AddressBook> names_;
   uv_timer_t hangs_{};
 };
 

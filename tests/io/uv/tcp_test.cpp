@@ -1,5 +1,4 @@
-// Outgoing connections over real sockets on loopback: how many names are looked up at a time, and which of
-// their addresses are tried.
+// Outgoing connections over real sockets on loopback: which of a name's addresses are tried.
 #include <gtest/gtest.h>
 
 #include <netdb.h>
@@ -12,7 +11,6 @@
 #include <optional>
 #include <string>
 
-#include "io/limits.h"
 #include "io/uv/tcp.h"
 
 namespace patronus::uv::tcp_test {
@@ -40,10 +38,12 @@ class Streams : public ::testing::Test {
     uv_timer_init(&loop_, &hangs_);
     uv_timer_start(&hangs_, [](uv_timer_t* timer) { uv_stop(timer->loop); }, kPatienceMs, 0);
     uv_unref(reinterpret_cast<uv_handle_t*>(&hangs_));
-    streams.emplace(&loop_, ends);
+    names_.emplace(&loop_, "", [](const std::string&) {});
+    streams.emplace(&loop_, ends, *names_);
   }
   ~Streams() override {
     streams->shut_down();
+    names_.reset();
     uv_close(reinterpret_cast<uv_handle_t*>(&hangs_), nullptr);
     uv_run(&loop_, UV_RUN_DEFAULT);
     streams.reset();
@@ -64,23 +64,9 @@ class Streams : public ::testing::Test {
   uv_handle_t* handle() { return reinterpret_cast<uv_handle_t*>(&hangs_); }
 
   uv_loop_t loop_{};
+  std::optional<AddressBook> names_;
   uv_timer_t hangs_{};
 };
-
-// A look-up may take much longer than the timeout of a dial, and is then requested again.
-TEST_F(Streams, OnlySoManyNamesAreLookedUpAtATime) {
-  constexpr ConnId kLast = limits::kDialLookUpsMax;
-  // Port 1 of loopback: the result of the connection doesn't matter, only that the name was looked up.
-  for (ConnId conn = 0; conn <= kLast; ++conn) streams->dial(1 + conn, "localhost:1");
-  run_until_told(kLast + 1);
-  for (const auto& [conn, how] : ends.how) {
-    EXPECT_EQ(how == LinkEnd::kTimeout, conn == 1 + kLast) << "stream " << conn;
-  }
-  ends.how.clear();
-  streams->dial(100, "localhost:1");
-  run_until_told(1);
-  EXPECT_NE(ends.how.begin()->second, LinkEnd::kTimeout) << "there is room again";
-}
 
 // A port that accepts connections on only one of localhost's two addresses.
 class OneFamily {

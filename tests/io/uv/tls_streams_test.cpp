@@ -28,7 +28,9 @@ constexpr uint64_t kPatienceMs = 60'000;  // only a hang takes this long
 // One side: TlsStreams, and the events that it reported.
 class End : public TlsStreams::Listener {
  public:
-  explicit End(uv_loop_t* loop) { streams.emplace(loop, *this); }
+  explicit End(uv_loop_t* loop) : names(loop, "", [](const std::string&) {}) {
+    streams.emplace(loop, *this, names);
+  }
 
   ConnId on_accepted(ListenPort listen_port, const Remote& remote) override {
     if (refuses) return 0;
@@ -58,6 +60,7 @@ class End : public TlsStreams::Listener {
   std::optional<LinkEnd> ended;
   size_t written = 0;
   std::vector<std::string> complaints;
+  AddressBook names;
   std::optional<TlsStreams> streams;
 
  private:
@@ -225,10 +228,18 @@ TEST_F(TlsStreamsTest, AStrangerIsToldSoAndIsNotShownToTheDriver) {
   EXPECT_EQ(server_.streams->failures(), 1U);
 }
 
+TEST_F(TlsStreamsTest, PlainHttpIsPassedOnAsThat) {
+  listen(ListenPort::kHttp);
+  const RawSocket raw(port_);
+  raw.send("GET / HTTP/1.1\r\n");
+  run_until([this] { return server_.input == "GET / HTTP/1.1\r\n"; });
+  EXPECT_TRUE(server_.remotes.at(server_.accepted).lacks_tls);
+  EXPECT_FALSE(server_.remotes.at(server_.accepted).secure);
+}
+
 TEST_F(TlsStreamsTest, PlainBytesAreRefusedAndTheDoorStaysOpen) {
   listen(ListenPort::kHttp);
-  for (const char* bytes :
-       {"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "\x16\x03\x01\xff\xff garbage", "\0\0\0\0\0\0"}) {
+  for (const char* bytes : {"*1\r\n$4\r\n", "\x16\x03\x01\xff\xff garbage", "\0\0\0\0\0\0"}) {
     const RawSocket raw(port_);
     raw.send(std::string_view(bytes, 7));
     run_until([&] { return raw.has_ended(); });

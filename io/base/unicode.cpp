@@ -1,0 +1,101 @@
+#include "io/base/unicode.h"
+
+#include <utf8proc.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstdlib>
+#include <memory>
+
+#include "io/base/text.h"
+
+namespace patronus {
+namespace {
+
+constexpr int32_t kInvalidByte = -1;
+constexpr int32_t kReplacementCharacter = 0xFFFD;
+
+const utf8proc_uint8_t* unsigned_bytes(std::string_view text) {
+  return reinterpret_cast<const utf8proc_uint8_t*>(text.data());
+}
+
+// Calls `visit` with each code point, or kInvalidByte, and its bytes.
+template <typename Visit>
+void for_each_code_point(std::string_view text, const Visit& visit) {
+  while (!text.empty()) {
+    int32_t point = kInvalidByte;
+    const utf8proc_ssize_t read =
+        utf8proc_iterate(unsigned_bytes(text), static_cast<utf8proc_ssize_t>(text.size()), &point);
+    const size_t size = read > 0 ? static_cast<size_t>(read) : 1;
+    visit(read > 0 ? point : kInvalidByte, text.substr(0, size));
+    text.remove_prefix(size);
+  }
+}
+
+std::string normalized(std::string_view text, utf8proc_option_t form) {
+  if (is_ascii(text)) return std::string(text);
+  utf8proc_uint8_t* result = nullptr;
+  const utf8proc_ssize_t size =
+      utf8proc_map(unsigned_bytes(text), static_cast<utf8proc_ssize_t>(text.size()), &result, form);
+  const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner(result, &std::free);
+  return size < 0 ? std::string(text) : std::string(result, result + size);
+}
+
+bool controls_terminal(int32_t point) {
+  const bool is_control = point < 0x20 || (point >= 0x7F && point <= 0x9F);
+  // Marks, the separators of lines and paragraphs, embeddings, overrides and isolates (UAX #9).
+  const bool is_bidirectional = point == 0x061C || point == 0x200E || point == 0x200F ||
+                                (point >= 0x2028 && point <= 0x202E) || (point >= 0x2066 && point <= 0x2069);
+  return is_control || is_bidirectional;
+}
+
+}  // namespace
+
+bool is_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+}
+
+std::string composed(std::string_view text) { return normalized(text, UTF8PROC_COMPOSE); }
+std::string decomposed(std::string_view text) { return normalized(text, UTF8PROC_DECOMPOSE); }
+
+// Lower case, not case folding: folding would make "straße" and "strasse" one address.
+std::string normal_email(std::string_view address) {
+  std::string lower;
+  for_each_code_point(composed(trimmed(address)), [&](int32_t point, std::string_view bytes) {
+    if (point == kInvalidByte) {
+      lower += bytes;
+      return;
+    }
+    std::array<utf8proc_uint8_t, 4> encoded{};
+    const utf8proc_ssize_t size = utf8proc_encode_char(utf8proc_tolower(point), encoded.data());
+    lower.append(encoded.begin(), encoded.begin() + size);
+  });
+  return composed(lower);
+}
+
+std::string for_terminal(std::string_view text, std::string_view kept) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string safe;
+  safe.reserve(text.size());
+  for_each_code_point(text, [&](int32_t point, std::string_view bytes) {
+    if (!controls_terminal(point) || (bytes.size() == 1 && kept.find(bytes) != std::string_view::npos)) {
+      safe += bytes;
+      return;
+    }
+    const auto shown = static_cast<uint32_t>(point == kInvalidByte ? kReplacementCharacter : point);
+    safe += "\\u";
+    for (const unsigned shift : {12U, 8U, 4U, 0U}) safe += kDigits[(shown >> shift) & 15U];
+  });
+  return safe;
+}
+
+size_t terminal_width(std::string_view text) {
+  size_t width = 0;
+  for_each_code_point(text, [&](int32_t point, std::string_view) {
+    width += point == kInvalidByte ? 1 : static_cast<size_t>(utf8proc_charwidth(point));
+  });
+  return width;
+}
+
+}  // namespace patronus

@@ -1,0 +1,87 @@
+#include "io/config/understood.h"
+
+#include <map>
+#include <optional>
+#include <string_view>
+
+#include "io/base/time_text.h"
+#include "io/config/duration.h"
+#include "io/config/size.h"
+
+namespace patronus {
+namespace {
+
+std::string address_or_off(const std::optional<Address>& address) {
+  return address ? address->text() : "off";
+}
+
+std::string with_commas(const std::vector<std::string>& items) {
+  std::string text;
+  for (const std::string& item : items) text += (text.empty() ? "" : ",") + item;
+  return text;
+}
+
+std::string other_nodes(const Config& config) {
+  if (config.peers_name) return "dns:" + config.peers_name->text();
+  std::vector<std::string> items;
+  items.reserve(config.peers.size());
+  for (const PeerAddress& peer : config.peers)
+    items.push_back(peer.id.empty() ? peer.address : peer.id + "=" + peer.address);
+  return with_commas(items);
+}
+
+}  // namespace
+
+std::vector<std::pair<std::string, std::string>> understood_settings(const Config& config) {
+  const TlsPaths https = config.https_tls.value_or(TlsPaths{});
+  const TlsPaths peer = config.peer_tls.value_or(TlsPaths{});
+  const RestoreSetting restore = config.restore.value_or(RestoreSetting{});
+  const std::optional<int64_t> restore_ms = parse_time(restore.at);
+  const std::map<std::string_view, std::string> values{
+      {"NODE_ID", config.node_id},
+      {"NODE_ADDR", config.listen_https ? config.listen_https->text() : ""},
+      {"TLS_CERT", https.certificate.path},
+      {"TLS_KEY", https.key.path},
+      {"LISTEN_PLAIN", address_or_off(config.listen_plain)},
+      {"REDIS_ADDR", address_or_off(config.listen_redis)},
+      {"REDIS_READS", config.redis_reads_stale ? "stale" : "linearizable"},
+      {"ADVERTISE_ADDR", config.advertised_api},
+      {"PEER_ADDR", config.peer_address.text()},
+      {"PEER_CA", peer.authority.path},
+      {"PEER_CERT", peer.certificate.path},
+      {"PEER_KEY", peer.key.path},
+      {"TLS_CRL", config.revocations.value_or(PathSetting{}).path},
+      {"NODE_CA", config.node_authority.value_or(PathSetting{}).path},
+      {"PEERS", other_nodes(config)},
+      {"FOUNDING_NODES", std::to_string(config.founding_nodes)},
+      {"LEADER_PRIORITY", std::to_string(config.leader_priority)},
+      {"AUTO_JOIN", config.auto_join ? "on" : "off"},
+      {"CLUSTER_SECRET", "(" + std::to_string(config.cluster_secret.size()) + " bytes, not shown)"},
+      {"DATA_DIR", config.data_dir},
+      {"DB_PATH", config.database_path.empty() ? "off" : config.database_path},
+      {"DB_CHECK_INTERVAL", spell_duration(config.database_check_interval)},
+      {"RESTORE", restore_ms ? rfc3339(*restore_ms) : restore.at},
+      {"RESTORE_FROM", restore.from},
+      {"RESTORE_NODE", restore.node},
+      {"CHECKPOINT_INTERVAL", spell_duration(config.checkpoint_interval)},
+      {"LOG_RETENTION", format_size(config.log_retained_bytes)},
+      {"ELECTION_TIMEOUT", spell_duration(config.election_timeout)},
+      {"HEARTBEAT_INTERVAL", spell_duration(config.heartbeat_interval)},
+      {"REQUEST_TIMEOUT", spell_duration(config.request_timeout)},
+      {"DRAIN_GRACE", spell_duration(config.drain_grace)},
+      {"PROBE_INTERVAL", spell_duration(config.probe_interval)},
+      {"SESSION_IDLE", spell_duration(config.session_idle)},
+      {"SESSION_LIFE", spell_duration(config.session_life)},
+      {"TRUSTED_PROXIES",
+       config.trusted_proxies_text.empty() ? "127.0.0.1, ::1" : config.trusted_proxies_text},
+      {"PUBLIC_URL", config.public_url},
+      {"APP_HOSTS", with_commas(config.application_hosts)},
+      {"LOG_LEVEL", config.log_level},
+      {"WEB_DIR", config.web_directory}};
+  std::vector<std::pair<std::string, std::string>> all;
+  all.reserve(values.size());
+  for (const Setting& setting : settings()) all.emplace_back(setting.variable(), values.at(setting.name));
+  return all;
+}
+
+}  // namespace patronus

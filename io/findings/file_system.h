@@ -1,0 +1,21 @@
+// File systems on which a node's data isn't safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace patronus::findings {
+
+// By f_type of statfs(2); "other" if this program doesn't know it.
+[[nodiscard]] std::string_view file_system_name(int64_t type);
+
+struct FileSystemRisk {
+  bool is_unsupported = false;  // otherwise it works while it has room
+  std::string text;             // continues "the data directory …"
+  std::string remedy;
+};
+[[nodiscard]] std::optional<FileSystemRisk> risk_of_file_system(std::string_view name);
+
+}  // namespace patronus::findings

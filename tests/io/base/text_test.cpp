@@ -1,0 +1,38 @@
+// Text as people save it, and as a terminal may show it.
+#include "io/base/text.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "io/base/unicode.h"
+
+namespace patronus::text_test {
+namespace {
+
+using namespace std::string_literals;
+
+TEST(SavedText, MeansTheSameFromEveryEditor) {
+  for (const std::string& bytes : {"\xEF\xBB\xBF"
+                                   "a=1\r\n"s,
+                                   "\xFF\xFE"
+                                   "a\0=\0"
+                                   "1\0\r\0\n\0"s})
+    EXPECT_EQ(plain_text(bytes), "a=1\n");
+  EXPECT_EQ(list_items(" a, b,,c\n"), (std::vector<std::string>{"a", "b", "c"}));
+}
+
+TEST(UnicodeText, AnAddressHasOneSpelling) {
+  for (const char* address : {"J\u00d6RG@Example.org", " jo\u0308rg@example.org\n"})
+    EXPECT_EQ(normal_email(address), "j\u00f6rg@example.org");
+}
+
+TEST(UnicodeText, ATerminalGetsNoCommands) {
+  EXPECT_EQ(for_terminal("a\x1b[2J\r\n\xC2\x9B", "\n"), "a\\u001b[2J\\u000d\n\\u009b");
+  EXPECT_EQ(for_terminal("J\u00f6rg \u5c71"), "J\u00f6rg \u5c71");
+  EXPECT_EQ(terminal_width("Jo\u0308rg \u5c71"), 7U);
+}
+
+}  // namespace
+}  // namespace patronus::text_test
