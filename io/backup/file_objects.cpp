@@ -77,7 +77,10 @@ class FileObjects : public Objects {
   }
 
   std::optional<std::string> get(const std::string& name, const std::string& to_file) override {
-    return copy_file(path_of(name), to_file);
+    std::error_code error;
+    fs::remove(to_file, error);  // it has the permissions of the last object
+    if (fs::copy_file(path_of(name), to_file, error)) return std::nullopt;
+    return "can't copy " + path_of(name) + " to " + to_file + ": " + error.message();
   }
 
   std::optional<std::string> remove(const std::string& name) override {

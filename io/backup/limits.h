@@ -39,6 +39,7 @@ inline constexpr Duration kBackupSilenceMax = 60s;          // without progress 
 inline constexpr Duration kBackupNowPatience = 2min;        // until the latest data has reached every target
 inline constexpr size_t kBackupListPagesMax = 1'000;        // of 1,000 names each
 inline constexpr size_t kBackupObjectBytesMax = 1'024 * kMiB;  // a snapshot
+inline constexpr size_t kBackupFetchesMax = 8;                 // objects that a restore fetches at a time
 inline constexpr size_t kBackupTablesMax = 64;
 inline constexpr size_t kBackupTimeTries = 16;  // to get as close as possible to a point in time, from below
 inline constexpr size_t kBackupGenerationsMax = 10'000;

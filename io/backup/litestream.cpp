@@ -7,7 +7,6 @@
 #include <charconv>
 #include <chrono>
 #include <filesystem>
-#include <memory>
 #include <sstream>
 #include <string_view>
 #include <system_error>
@@ -15,7 +14,6 @@
 #include "io/backup/child.h"
 #include "io/backup/limits.h"
 #include "io/backup/litestream_config.h"
-#include "io/backup/objects.h"
 #include "io/base/time_text.h"
 #include "io/storage/file.h"
 
@@ -54,6 +52,7 @@ std::string last_words(const std::string& output) {
     const size_t end = std::min(output.find('\n', at), output.size());
     const std::string line = output.substr(at, end - at);
     at = end + 1;
+    if (line.starts_with("panic: ")) return line.substr(0, 400);
     const size_t error = line.find("level=ERROR ");
     if (!line.empty()) words = error == std::string::npos ? line : line.substr(error + 12);
   }
@@ -78,54 +77,21 @@ std::string_view series_of(std::string_view version) {
   return last == std::string_view::npos ? "" : version.substr(0, last);
 }
 
-// Litestream 0.3.13 deletes old segments one after the other. If it is ended meanwhile, it later refuses to
-// restore the whole generation, since the first segments of an index are missing. No snapshot needs the
-// others of that index, so this deletes them. Returns true if it did: then the restore can be repeated.
-bool drop_leftovers(const Shipped& what, const std::string& output) {
-  constexpr std::string_view kFault = "missing initial wal segment: generation=";
-  constexpr std::string_view kIndex = " index=";
-  constexpr size_t kIndexDigits = 8;
-  const size_t at = output.find(kFault);
-  const size_t index_at = at == std::string::npos ? at : output.find(kIndex, at);
-  const std::unique_ptr<Objects> objects = open_objects(what.target);
-  if (index_at == std::string::npos || !objects) return false;
-  const size_t begin = at + kFault.size();
-  const std::string folder = what.path + "/generations/" + output.substr(begin, index_at - begin);
-  const std::string index = output.substr(index_at + kIndex.size(), kIndexDigits);
-  const std::variant<Listing, std::string> snapshots = objects->list(folder + "/snapshots");
-  const std::variant<Listing, std::string> segments = objects->list(folder + "/wal");
-  const auto* kept = std::get_if<Listing>(&snapshots);
-  const auto* there = std::get_if<Listing>(&segments);
-  if (kept == nullptr || there == nullptr || kept->objects.empty() ||
-      kept->objects.front().name.substr(0, kIndexDigits) <= index)
-    return false;
-  bool dropped = false;
-  for (const Object& one : there->objects) {
-    if (one.name.starts_with(index + "_") && !objects->remove(folder + "/wal/" + one.name)) dropped = true;
-  }
-  return dropped;
-}
-
-std::variant<std::optional<std::string>, std::string> restore(const Shipped& what, const Ask& ask) {
-  const std::string copy = what.scratch + "/restored.db";
-  std::error_code error;
-  for (const char* ending : {"", "-wal", "-shm", ".tmp", ".tmp-wal", ".tmp-shm"})
-    fs::remove(copy + ending, error);
-  if (auto failed = write_config(what)) return std::move(*failed);
-  Command command{
-      what.program,         "restore", "-config", what.scratch + "/litestream.yml", "-no-expand-env",
-      "-if-replica-exists", "-o",      copy};
-  if (!ask.generation.empty()) command.insert(command.end(), {"-generation", ask.generation});
-  if (ask.at_ms) command.insert(command.end(), {"-timestamp", rfc3339(*ask.at_ms)});
-  command.push_back(what.scratch + "/shipped.db");
-  std::variant<Ended, std::string> ended = run_child(command, limits::kBackupRestorePatience, what.meanwhile);
-  if (auto* failed = std::get_if<std::string>(&ended)) return std::move(*failed);
-  const auto& done = std::get<Ended>(ended);
-  if (done.code != 0 && drop_leftovers(what, done.output)) return restore(what, ask);
-  if (done.code != 0)
-    return what.target.url() + ", " + what.path + ": Litestream can't restore it: " + last_words(done.output);
-  if (::access(copy.c_str(), F_OK) != 0) return std::optional<std::string>();
-  return std::optional<std::string>(copy);
+// In a directory of this machine, every failure is the copy's, a panic too, unless the machine lacks
+// something.
+bool is_damage(const Target& target, const Ended& done) {
+  constexpr int kBySignal = 128;
+  constexpr std::array<std::string_view, 5> kOfMachine{"no space left", "quota exceeded", "disk is full",
+                                                       "too many open files", "out of memory"};
+  constexpr std::array<std::string_view, 6> kOfCopy{"missing initial wal segment",
+                                                    "wal segments out of order",
+                                                    "missing WAL index",
+                                                    "no snapshots available",
+                                                    "lz4: ",
+                                                    "panic: "};
+  const auto says = [&](std::string_view words) { return done.output.find(words) != std::string::npos; };
+  if (done.code >= kBySignal || std::ranges::any_of(kOfMachine, says)) return false;
+  return target.kind == TargetKind::kFile || std::ranges::any_of(kOfCopy, says);
 }
 
 }  // namespace
@@ -185,17 +151,31 @@ void drop_backlog(const std::string& database) {
   fs::remove_all(litestream_directory(database), error);
 }
 
-std::variant<std::optional<std::string>, std::string> restore_latest(const Shipped& what) {
-  if (auto failed = unsupported(what.program, what.meanwhile)) return std::move(*failed);
-  return restore(what, {});
-}
-
-bool is_incomplete_copy(std::string_view fault) {
-  constexpr std::array<std::string_view, 5> kFaults{"missing initial wal segment",
-                                                    "wal segments out of order", "missing WAL index",
-                                                    "no snapshots available", "lz4: "};
-  return std::any_of(kFaults.begin(), kFaults.end(),
-                     [&](std::string_view one) { return fault.find(one) != std::string_view::npos; });
+std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& ask) {
+  const std::string copy = what.scratch + "/restored.db";
+  std::error_code error;
+  for (const char* ending : {"", "-wal", "-shm", ".tmp", ".tmp-wal", ".tmp-shm"})
+    fs::remove(copy + ending, error);
+  if (auto failed = write_config(what)) return RestoreFault{std::move(*failed)};
+  Command command{what.program,
+                  "restore",
+                  "-config",
+                  what.scratch + "/litestream.yml",
+                  "-no-expand-env",
+                  "-if-replica-exists",
+                  "-o",
+                  copy,
+                  "-generation",
+                  ask.generation};
+  if (ask.at_ms) command.insert(command.end(), {"-timestamp", rfc3339(*ask.at_ms)});
+  command.push_back(what.scratch + "/shipped.db");
+  std::variant<Ended, std::string> ended = run_child(command, limits::kBackupRestorePatience, what.meanwhile);
+  if (auto* failed = std::get_if<std::string>(&ended)) return RestoreFault{std::move(*failed)};
+  const auto& done = std::get<Ended>(ended);
+  if (done.code != 0)
+    return RestoreFault{"Litestream can't restore it: " + last_words(done.output),
+                        is_damage(what.target, done)};
+  return ::access(copy.c_str(), F_OK) == 0 ? copy : "";
 }
 
 std::vector<Generation> parse_generations(const std::string& output) {
@@ -235,9 +215,7 @@ std::vector<Ask> asks_for(std::vector<Generation> generations, int64_t at_ms) {
   return asks;
 }
 
-std::variant<std::optional<std::string>, std::string> restore_at(const Shipped& what, int64_t at_ms,
-                                                                 const AppliedAt& applied_ms) {
-  if (auto failed = unsupported(what.program, what.meanwhile)) return std::move(*failed);
+std::variant<std::vector<Generation>, std::string> list_generations(const Shipped& what) {
   if (auto failed = write_config(what)) return std::move(*failed);
   // Litestream compares the copies' age with the database, so the file must exist.
   if (auto failed = replace_file(what.scratch, "shipped.db", "")) return std::move(*failed);
@@ -250,16 +228,7 @@ std::variant<std::optional<std::string>, std::string> restore_at(const Shipped& 
   // It leaves out a generation that it can't read, and goes on. An older one must not take its place.
   if (done.code != 0 || done.output.find("level=ERROR") != std::string::npos)
     return what.target.url() + ": Litestream can't list it: " + last_words(done.output);
-  for (const Ask& ask : asks_for(parse_generations(done.output), at_ms)) {
-    std::variant<std::optional<std::string>, std::string> restored = restore(what, ask);
-    if (std::holds_alternative<std::string>(restored)) return restored;
-    const auto& copy = std::get<std::optional<std::string>>(restored);
-    if (!copy) continue;
-    std::variant<int64_t, std::string> applied = applied_ms(*copy);
-    // A copy from before the first entry has no time and is skipped.
-    if (const auto* ms = std::get_if<int64_t>(&applied); ms != nullptr && *ms <= at_ms) return restored;
-  }
-  return std::optional<std::string>();
+  return parse_generations(done.output);
 }
 
 }  // namespace patronus::backup

@@ -39,22 +39,8 @@ struct Shipped {
   std::string path;     // below the target: <cluster id>/<node id>
   std::string scratch;  // directory for temporary files and the restored copy
   std::function<void()> meanwhile;
+  std::function<void(const std::string& line)> progress;
 };
-
-// Restores the latest copy into the scratch directory and returns its path. Replaces an earlier copy there.
-// Empty if the target has none. The error is one line for the operator.
-[[nodiscard]] std::variant<std::optional<std::string>, std::string> restore_latest(const Shipped& what);
-
-// The same for a point in time: the latest copy whose last entry isn't later. Litestream ships once a second,
-// so the copy can be a second or two older. `applied_ms` returns the time of a copy's last entry.
-using AppliedAt = std::function<std::variant<int64_t, std::string>(const std::string& copy)>;
-[[nodiscard]] std::variant<std::optional<std::string>, std::string> restore_at(const Shipped& what,
-                                                                               int64_t at_ms,
-                                                                               const AppliedAt& applied_ms);
-
-// Whether this error of restore_latest() or restore_at() says that the copy itself is incomplete or damaged.
-// Any other may be temporary.
-[[nodiscard]] bool is_incomplete_copy(std::string_view fault);
 
 // A line of the output of `litestream generations`.
 struct Generation {
@@ -65,6 +51,7 @@ struct Generation {
   friend bool operator==(const Generation&, const Generation&) = default;
 };
 [[nodiscard]] std::vector<Generation> parse_generations(const std::string& output);
+[[nodiscard]] std::variant<std::vector<Generation>, std::string> list_generations(const Shipped& what);
 
 // A restore to try: a generation, completely or up to a time.
 struct Ask {
@@ -75,5 +62,13 @@ struct Ask {
 };
 // The restores to try for this time, those with the latest data first; at most kBackupTimeTries.
 [[nodiscard]] std::vector<Ask> asks_for(std::vector<Generation> generations, int64_t at_ms);
+
+struct RestoreFault {
+  std::string text;
+  bool is_damage = false;  // of the copy itself; any other fault may be temporary
+};
+// Restores into the scratch directory and returns the path; empty if the target has no such copy. Replaces an
+// earlier one there.
+[[nodiscard]] std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& ask);
 
 }  // namespace patronus::backup

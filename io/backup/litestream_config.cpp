@@ -34,8 +34,9 @@ void add_replica(std::string& out, const Target& target, const std::string& path
   add(out, "path", yaml_quoted(path_below(target, path)));
   if (!target.endpoint.empty()) add(out, "endpoint", yaml_quoted(target.endpoint));
   if (!target.region.empty()) add(out, "region", yaml_quoted(target.region));
-  if (target.force_path_style) add(out, "force-path-style", "true");
-  add(out, "retention", format_duration(target.retention));
+  if (target.force_path_style) add(out, "force-path-style", *target.force_path_style ? "true" : "false");
+  // A restore begins at a snapshot, and Litestream deletes those that are older than this.
+  add(out, "retention", format_duration(target.retention + target.snapshot_interval));
   add(out, "snapshot-interval", format_duration(target.snapshot_interval));
   add(out, "sync-interval", format_duration(target.sync_interval));
 }

@@ -11,19 +11,23 @@
 #include <charconv>
 #include <chrono>
 #include <cstdlib>
+#include <filesystem>
+#include <sstream>
+#include <system_error>
 #include <thread>
 
 #include "core/base/limits.h"
 #include "io/backup/limits.h"
+#include "io/base/small_file.h"
 #include "io/limits.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {
 namespace {
 
-// Azure's error code; the status alone says little
-constexpr std::string_view kReasonHeader = "x-ms-error-code:";
-constexpr size_t kReasonBytesMax = 100;
+constexpr size_t kReasonBytesMax = 200;
+constexpr size_t kErrorBytesMax = 16 * limits::kKiB;
+constexpr long kNearbyTimeoutMs = 2'000;
 // Between attempts.
 constexpr std::chrono::seconds kFirstPause{1};
 constexpr std::chrono::seconds kLastPause{4};
@@ -63,21 +67,44 @@ HeaderList list_of(const std::vector<std::string>& headers) {
   return list;
 }
 
-// Keeps only the letters of the error code, so that a service can't send control characters to the operator's
-// terminal.
-size_t take_reason(const char* bytes, size_t size, size_t count, void* to) {
-  const std::string_view line(bytes, size * count);
-  const auto same = [](char a, char b) { return a == b || (a >= 'A' && a <= 'Z' && a - 'A' + 'a' == b); };
-  if (line.size() > kReasonHeader.size() && line.size() < kReasonBytesMax &&
-      std::equal(kReasonHeader.begin(), kReasonHeader.end(), line.begin(),
-                 [&](char expected, char c) { return same(c, expected); })) {
-    std::string word;
-    for (const char c : line.substr(kReasonHeader.size())) {
-      if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')) word.push_back(c);
-    }
-    *static_cast<std::string*>(to) = word;
+// What a service says of an error: Azure in a header, S3 and STS in the body. Empty if nothing. Only
+// printable ASCII, so that it can't send control characters to the operator's terminal.
+std::string said(CURL* curl, const char* header, const std::optional<XmlElement>& body,
+                 std::string_view element) {
+  curl_header* found = nullptr;
+  std::string text;
+  if (header != nullptr && curl_easy_header(curl, header, 0, CURLH_HEADER, -1, &found) == CURLHE_OK) {
+    text = found->value;
+  } else if (body) {
+    const XmlElement* error = body->child("Error") != nullptr ? body->child("Error") : &*body;
+    if (const XmlElement* one = error->child(element)) text = one->text;
   }
-  return size * count;
+  text = text.substr(0, std::min(text.find('\n'), kReasonBytesMax));
+  std::erase_if(text, [](char c) { return c < ' ' || c > '~'; });
+  return text;
+}
+
+// As Go's crypto/x509 reads them for Litestream: the files of SSL_CERT_DIR need no special names.
+void set_authorities(CURL* curl, const std::string& only) {
+  const std::string file = only.empty() ? from_environment("SSL_CERT_FILE", "SSL_CERT_FILE") : only;
+  if (!file.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, file.c_str());
+  if (!only.empty()) curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);
+  std::istringstream directories(only.empty() ? from_environment("SSL_CERT_DIR", "SSL_CERT_DIR") : "");
+  std::string all;
+  const auto add = [&all](const std::string& path) {
+    const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
+    if (const auto* pem = std::get_if<std::string>(&text)) all.append(*pem).append("\n");
+  };
+  for (std::string directory; std::getline(directories, directory, ':');) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
+         at.increment(error))
+      add(at->path().string());
+  }
+  if (all.empty()) return;
+  add(file);
+  curl_blob blob{all.data(), all.size(), CURL_BLOB_COPY};
+  curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
 }
 
 }  // namespace
@@ -88,10 +115,15 @@ struct ObjectRequests::Sink {
   std::FILE* file = nullptr;
   uint64_t left = 0;
   bool is_full = false;
+  CURL* curl = nullptr;
+  std::string error = {};  // the body, if the status is no success
 
   static size_t take(const char* bytes, size_t size, size_t count, void* to) {
     auto& sink = *static_cast<Sink*>(to);
     const size_t more = size * count;
+    long status = 0;
+    curl_easy_getinfo(sink.curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status >= 300) return sink.error.append(bytes, more).size() <= kErrorBytesMax ? more : 0;
     sink.is_full = more > sink.left;
     if (sink.is_full) return 0;
     sink.left -= more;
@@ -142,7 +174,7 @@ Fault ObjectRequests::run(const ObjectRequest& request, Sink& sink) {
   if (curl == nullptr) return std::string("libcurl could not be started");
   curl_easy_reset(curl);
   std::array<char, CURL_ERROR_SIZE> why{};
-  std::string reason;
+  sink.curl = curl;
   const HeaderList headers = list_of(request.headers);
   if (!headers) return std::string("there is no memory for a request's headers");
   curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
@@ -156,9 +188,12 @@ Fault ObjectRequests::run(const ObjectRequest& request, Sink& sink) {
   // A large state may take long, but not without any progress.
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, limits::kBackupSilenceMax / std::chrono::seconds(1));
-  curl_easy_setopt(curl, CURLOPT_FAILONERROR, 1L);
-  curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_reason);
-  curl_easy_setopt(curl, CURLOPT_HEADERDATA, &reason);
+  set_authorities(curl, request.authorities);
+  if (request.is_nearby) {
+    curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, kNearbyTimeoutMs);
+  }
+  if (!request.form.empty()) curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.form.c_str());
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, Sink::take);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &sink);
   if (!request.aws_signature.empty()) {
@@ -176,13 +211,20 @@ Fault ObjectRequests::run(const ObjectRequest& request, Sink& sink) {
   may_pass_ = status == 429 || status >= 500 || code == CURLE_COULDNT_CONNECT ||
               code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
               code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE;
+  if (request.is_nearby) may_pass_ = false;
   // Redirects are errors, since a signature is valid for one URL only. libcurl reports success for them.
   if (code == CURLE_OK && status >= 200 && status <= 299) return std::nullopt;
   if (status == 404 && request.method == "DELETE") return std::nullopt;
   std::string fault = why[0] != '\0' ? why.data() : curl_easy_strerror(code);
-  if (code == CURLE_OK) fault = "the answer's status is " + std::to_string(status);
+  if (code == CURLE_OK || status >= 300) fault = "the answer's status is " + std::to_string(status);
   if (sink.is_full) fault = "the answer is too long";
-  return request.method + " " + request.url + ": " + fault + (reason.empty() ? "" : ", " + reason);
+  const std::optional<XmlElement> body = parse_xml(sink.error);
+  region_hint_ = said(curl, "x-amz-bucket-region", body, "Region");
+  if (const std::string name = said(curl, "x-ms-error-code", body, "Code"); !name.empty())
+    fault += ", " + name;
+  if (const std::string message = said(curl, nullptr, body, "Message"); !message.empty())
+    fault += ": " + message;
+  return request.method + " " + request.url + ": " + fault;
 }
 
 std::string from_environment(const char* first, const char* second) {

@@ -42,6 +42,9 @@ struct ObjectRequest {
   std::string aws_signature;  // libcurl signs with this and aws_user; empty if the request is signed already
   std::string aws_user;
   const Upload* upload = nullptr;
+  std::string form;         // the body of a POST
+  std::string authorities;  // a file with the only ones to trust; empty: those of the system
+  bool is_nearby = false;   // on this machine or its link: no proxy, a short timeout, one attempt
 };
 
 class ObjectRequests {
@@ -53,6 +56,8 @@ class ObjectRequests {
   [[nodiscard]] Fault perform(const ObjectRequest& request, std::string& answer);
   // Writes the response to this file. Deletes the file after an error.
   [[nodiscard]] Fault download(const ObjectRequest& request, const std::string& to_file);
+  // The bucket's region, if the last response has named it.
+  [[nodiscard]] const std::string& region_hint() const { return region_hint_; }
 
  private:
   struct CloseCurl {
@@ -62,6 +67,7 @@ class ObjectRequests {
   [[nodiscard]] Fault run(const ObjectRequest& request, Sink& sink);
   [[nodiscard]] Fault try_again(const std::function<Fault()>& request);
 
+  std::string region_hint_;
   bool may_pass_ = false;                  // the last fault may soon be over
   std::unique_ptr<void, CloseCurl> curl_;  // a CURL easy handle; it keeps connections open between requests
 };

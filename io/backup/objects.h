@@ -46,9 +46,8 @@ class Objects {
   [[nodiscard]] virtual std::optional<std::string> remove(const std::string& name) = 0;
 };
 
-// Null for GCS. The keys come from the environment. S3: LITESTREAM_ACCESS_KEY_ID and
-// LITESTREAM_SECRET_ACCESS_KEY, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; also AWS_SESSION_TOKEN.
-// Azure: LITESTREAM_AZURE_ACCOUNT_KEY. If a key is missing, each call returns an error.
+// Null for GCS. The keys for S3 are found as in s3_credentials.h, and that for Azure is in
+// LITESTREAM_AZURE_ACCOUNT_KEY. If there is none, each call returns an error.
 [[nodiscard]] std::unique_ptr<Objects> open_objects(const Target& target);
 
 // One page of a list.

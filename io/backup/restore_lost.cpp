@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "io/backup/best_copy.h"
 #include "io/backup/database_view.h"
-#include "io/backup/litestream.h"
 #include "io/backup/objects.h"
 #include "io/backup/states.h"
 #include "io/base/time_text.h"
@@ -89,37 +89,27 @@ class Restoring {
     shipped.target = target_;
     shipped.path = node_path(cluster_, node);
     shipped.scratch = wanted_.scratch;
-    const auto applied_ms = [&](const std::string& copy) -> std::variant<int64_t, std::string> {
-      std::variant<DatabaseMeta, std::string> meta = meta_of(copy);
-      if (auto* failed = std::get_if<std::string>(&meta)) return std::move(*failed);
-      return std::get<DatabaseMeta>(meta).stamp.wall_ms;
-    };
-    std::variant<std::optional<std::string>, std::string> copy =
-        wanted_.at_ms ? restore_at(shipped, *wanted_.at_ms, applied_ms) : restore_latest(shipped);
-    if (auto* failed = std::get_if<std::string>(&copy)) {
-      is_unread_ = wanted_.needs_all && !is_incomplete_copy(*failed);
-      return std::move(*failed);
+    shipped.progress = wanted_.say;
+    const BestCopy copy = restore_best(shipped, {wanted_.at_ms, ""});
+    if (!copy.unread.empty() && (wanted_.needs_all || copy.path.empty())) {
+      is_unread_ = wanted_.needs_all;
+      return copy.unread.front();
     }
-    const auto& path = std::get<std::optional<std::string>>(copy);
-    if (!path) return wanted_.at_ms ? "it has no backup from so early" : "it has no backup";
-    std::variant<DatabaseMeta, std::string> meta = meta_of(*path);
-    if (auto* failed = std::get_if<std::string>(&meta)) return std::move(*failed);
-    const auto& found = std::get<DatabaseMeta>(meta);
+    if (copy.path.empty() && !copy.damaged.empty()) return copy.damaged.front();
+    if (copy.path.empty()) return wanted_.at_ms ? "it has no backup from so early" : "it has no backup";
+    for (const std::vector<std::string>* lines : {&copy.unread, &copy.damaged}) {
+      for (const std::string& line : *lines)
+        wanted_.say("a part of the copy of " + node + " is passed over: " + line);
+    }
+    const DatabaseMeta& found = copy.meta;
     if (found.cluster != cluster_) return "its database is of cluster " + found.cluster.hex();
     wanted_.say(node + " has entry " + std::to_string(found.applied.value) + ", of " +
                 rfc3339(found.stamp.wall_ms));
     if (best_ && best_->meta.applied >= found.applied) return std::nullopt;
     const std::string kept = wanted_.scratch + "/best.db";
-    if (std::rename(path->c_str(), kept.c_str()) != 0) return error_text("create", kept);
+    if (std::rename(copy.path.c_str(), kept.c_str()) != 0) return error_text("create", kept);
     best_ = Best{node, found, kept};
     return std::nullopt;
-  }
-
-  static std::variant<DatabaseMeta, std::string> meta_of(const std::string& path) {
-    std::variant<DatabaseView, std::string> opened = DatabaseView::open(path, true);
-    if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-    if (Fault fault = std::get<DatabaseView>(opened).integrity_fault()) return std::move(*fault);
-    return std::get<DatabaseView>(opened).meta();
   }
 
   std::variant<DatabaseContent, std::string> read_best() const {
@@ -187,6 +177,7 @@ class Restoring {
     if (auto* failed = std::get_if<std::string>(&fetched)) return std::move(*failed);
     const auto& state = std::get<std::optional<StateObject>>(fetched);
     if (state) options.file = state_file;
+    if (!state) wanted_.say("there is no copy of the state, so all keys of namespaces are lost");
     // A snapshot also contains everything that the database has, so a newer one is used alone.
     std::variant<SnapshotSummary, std::string> restored =
         state && state->index > best_->meta.applied

@@ -2,8 +2,11 @@
 // 4).
 #include <openssl/evp.h>
 
+#include <chrono>
+
 #include "io/backup/file_objects.h"
 #include "io/backup/object_requests.h"
+#include "io/backup/s3_credentials.h"
 #include "io/base/percent.h"
 
 namespace patronus::backup {
@@ -11,6 +14,9 @@ namespace {
 
 // SHA-256 of an empty body.
 constexpr const char* kEmptySha256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+// Those of a role are replaced five minutes before they expire, at the latest.
+constexpr std::chrono::minutes kKeysKept{4};
 
 std::string hex_of(std::string_view bytes) {
   static constexpr std::string_view kHex = "0123456789abcdef";
@@ -24,60 +30,51 @@ std::string hex_of(std::string_view bytes) {
 
 class S3Objects : public Objects {
  public:
-  explicit S3Objects(const Target& target) : target_(target) {
-    const std::string region =
-        target.region.empty() ? from_environment("AWS_REGION", "AWS_DEFAULT_REGION") : target.region;
-    region_ = region.empty() ? "us-east-1" : region;
-    std::string endpoint =
-        target.endpoint.empty() ? "https://s3." + region_ + ".amazonaws.com" : target.endpoint;
-    // As Litestream does.
-    if (target.force_path_style || !target.endpoint.empty() || target.bucket.find('.') != std::string::npos) {
-      base_ = endpoint + "/" + target.bucket;
-    } else {
-      const size_t host = endpoint.find("://") + 3;
-      base_ = endpoint.insert(host, target.bucket + ".");
-    }
-    key_ = from_environment("LITESTREAM_ACCESS_KEY_ID", "AWS_ACCESS_KEY_ID");
-    secret_ = from_environment("LITESTREAM_SECRET_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY");
-    token_ = from_environment("AWS_SESSION_TOKEN", "AWS_SESSION_TOKEN");
+  // Litestream doesn't use AWS_REGION; it asks Amazon where the bucket is. Here that is only the first guess.
+  explicit S3Objects(const Target& target) : target_(target), region_(target.region) {
+    if (region_.empty() && target.endpoint.empty())
+      region_ = from_environment("AWS_REGION", "AWS_DEFAULT_REGION");
+    if (region_.empty()) region_ = "us-east-1";
   }
 
   std::variant<Listing, std::string> list(const std::string& folder) override {
-    if (Fault fault = missing_keys()) return std::move(*fault);
     return list_pages(target_, folder,
                       [&](const std::string& prefix, const std::string& from) { return page(prefix, from); });
   }
 
   std::optional<std::string> put(const std::string& name, const std::string& from_file) override {
-    if (Fault fault = missing_keys()) return fault;
     std::variant<Upload, std::string> opened = open_upload(from_file, EVP_sha256());
     if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-    const auto& upload = std::get<Upload>(opened);
-    ObjectRequest request = request_of("PUT", url_of(name), hex_of(upload.digest));
-    request.upload = &upload;
     std::string answer;
-    return requests_.perform(request, answer);
+    return send("PUT", path_of(name), &std::get<Upload>(opened),
+                [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
   }
 
   std::optional<std::string> get(const std::string& name, const std::string& to_file) override {
-    if (Fault fault = missing_keys()) return fault;
-    return requests_.download(request_of("GET", url_of(name), kEmptySha256), to_file);
+    return send("GET", path_of(name), nullptr,
+                [&](const ObjectRequest& request) { return requests_.download(request, to_file); });
   }
 
   std::optional<std::string> remove(const std::string& name) override {
-    if (Fault fault = missing_keys()) return fault;
     std::string answer;
-    return requests_.perform(request_of("DELETE", url_of(name), kEmptySha256), answer);
+    return send("DELETE", path_of(name), nullptr,
+                [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
   }
 
  private:
-  std::string url_of(const std::string& name) const {
-    return base_ + "/" + percent_encoded(path_below(target_, name), "/");
+  std::string path_of(const std::string& name) const {
+    return percent_encoded(path_below(target_, name), "/");
   }
 
-  Fault missing_keys() const {
-    if (!key_.empty() && !secret_.empty()) return std::nullopt;
-    return target_.url() + " needs LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY";
+  // As Litestream does. A certificate doesn't cover a bucket with dots.
+  std::string bucket_url() const {
+    std::string endpoint = target_.endpoint;
+    if (endpoint.empty())
+      endpoint = "https://s3." + region_ + ".amazonaws.com" + (region_.starts_with("cn-") ? ".cn" : "");
+    const bool fits_host = !endpoint.starts_with("https://") || target_.bucket.find('.') == std::string::npos;
+    if (target_.force_path_style.value_or(!target_.endpoint.empty()) || !fits_host)
+      return endpoint + "/" + target_.bucket;
+    return endpoint.insert(endpoint.find("://") + 3, target_.bucket + ".");
   }
 
   std::variant<ListPage, std::string> page(const std::string& prefix, const std::string& from) {
@@ -86,31 +83,52 @@ class S3Objects : public Objects {
     if (!from.empty()) query += "continuation-token=" + percent_encoded(from) + "&";
     query += "delimiter=%2F&list-type=2&prefix=" + percent_encoded(prefix);
     std::string answer;
-    if (Fault failed = requests_.perform(request_of("GET", base_ + "/" + query, kEmptySha256), answer))
+    if (Fault failed = send("GET", query, nullptr,
+                            [&](const ObjectRequest& request) { return requests_.perform(request, answer); }))
       return std::move(*failed);
     std::variant<ListPage, std::string> read = parse_s3_page(answer);
     if (const auto* failed = std::get_if<std::string>(&read)) return target_.url() + ": " + *failed;
     return read;
   }
 
-  ObjectRequest request_of(const char* method, std::string url, const std::string& payload_sha256) const {
-    ObjectRequest request;
-    request.method = method;
-    request.url = std::move(url);
-    request.headers.push_back("x-amz-content-sha256: " + payload_sha256);
-    if (!token_.empty()) request.headers.push_back("x-amz-security-token: " + token_);
-    request.aws_signature = "aws:amz:" + region_ + ":s3";
-    request.aws_user = key_ + ":" + secret_;
-    return request;
+  Fault refresh_keys() {
+    if (keys_ && std::chrono::steady_clock::now() - keys_found_ < kKeysKept) return std::nullopt;
+    std::variant<S3Credentials, std::string> found = find_s3_credentials(target_);
+    if (const auto* failed = std::get_if<std::string>(&found)) return target_.url() + ": " + *failed;
+    keys_ = std::get<S3Credentials>(std::move(found));
+    keys_found_ = std::chrono::steady_clock::now();
+    return std::nullopt;
+  }
+
+  // Repeats the request if the service says that the bucket is in another region than was guessed.
+  Fault send(const char* method, const std::string& below, const Upload* upload,
+             const std::function<Fault(const ObjectRequest&)>& perform) {
+    if (Fault failed = refresh_keys()) return failed;
+    const auto attempt = [&] {
+      ObjectRequest request;
+      request.method = method;
+      request.url = bucket_url() + "/" + below;
+      request.headers.push_back("x-amz-content-sha256: " +
+                                (upload == nullptr ? kEmptySha256 : hex_of(upload->digest)));
+      request.upload = upload;
+      request.authorities = from_environment("AWS_CA_BUNDLE", "AWS_CA_BUNDLE");
+      keys_->sign(request, region_, "s3");
+      return perform(request);
+    };
+    Fault failed = attempt();
+    const std::string hint = requests_.region_hint();
+    const bool is_region =
+        !hint.empty() && hint.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+    if (!failed || !is_region || hint == region_ || !target_.region.empty()) return failed;
+    region_ = hint;
+    return attempt();
   }
 
   Target target_;
   ObjectRequests requests_;
   std::string region_;
-  std::string base_;
-  std::string key_;
-  std::string secret_;
-  std::string token_;
+  std::optional<S3Credentials> keys_;
+  std::chrono::steady_clock::time_point keys_found_;
 };
 
 }  // namespace

@@ -6,7 +6,9 @@
 
 #include "io/backup/limits.h"
 #include "io/base/percent.h"
+#include "io/base/text.h"
 #include "io/config/duration.h"
+#include "io/config/switch.h"
 
 namespace patronus::backup {
 namespace {
@@ -85,8 +87,9 @@ Fault read_parameter(std::string_view key, const std::string& value, Target& tar
     if (!is_name(value)) return "region=" + value + " is no region; use for example eu-central-1";
     target.region = value;
   } else if (key == "force-path-style" && is_s3) {
-    if (value != "true" && value != "false") return "force-path-style is true or false";
-    target.force_path_style = value == "true";
+    const std::optional<bool> is_on = parse_switch(value);
+    if (!is_on) return "force-path-style is true or false";
+    target.force_path_style = *is_on;
   } else {
     return "there is no parameter " + std::string(key) + " of " + std::string(word_of(target.kind)) +
            " targets";
@@ -165,7 +168,7 @@ std::string Target::url() const {
   if (name != word_of(kind)) query += "&name=" + name;
   if (!endpoint.empty()) query += "&endpoint=" + encoded(endpoint);
   if (!region.empty()) query += "&region=" + region;
-  if (force_path_style) query += "&force-path-style=true";
+  if (force_path_style) query += *force_path_style ? "&force-path-style=true" : "&force-path-style=false";
   query += span_parameter("retention", retention, limits::kBackupRetention);
   query += span_parameter("snapshot-interval", snapshot_interval, limits::kBackupSnapshotInterval);
   query += span_parameter("sync-interval", sync_interval, limits::kBackupSyncInterval);
@@ -201,12 +204,8 @@ std::variant<std::vector<Target>, std::string> parse_targets(std::string_view te
   std::vector<Target> targets;
   std::set<std::string> names;
   std::set<std::string> places;
-  constexpr std::string_view kBetween = ", \t\r\n";
-  for (size_t at = text.find_first_not_of(kBetween); at != std::string_view::npos;
-       at = text.find_first_not_of(kBetween, at)) {
-    const size_t end = std::min(text.find_first_of(kBetween, at), text.size());
-    std::variant<Target, std::string> read = parse_target(text.substr(at, end - at));
-    at = end;
+  for (const std::string& url : list_items(text)) {
+    std::variant<Target, std::string> read = parse_target(url);
     if (auto* fault = std::get_if<std::string>(&read)) return std::move(*fault);
     auto& target = std::get<Target>(read);
     if (targets.size() == limits::kBackupTargetsMax)

@@ -37,7 +37,7 @@ struct Target {
   std::string path;
   std::string endpoint;
   std::string region;
-  bool force_path_style = false;
+  std::optional<bool> force_path_style;  // by default, if there is an endpoint
   Duration retention{};
   Duration snapshot_interval{};
   Duration sync_interval{};

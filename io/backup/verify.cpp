@@ -5,6 +5,7 @@
 #include <optional>
 #include <thread>
 
+#include "io/backup/best_copy.h"
 #include "io/backup/database_view.h"
 #include "io/backup/limits.h"
 #include "io/backup/litestream.h"
@@ -37,11 +38,7 @@ std::variant<Look, std::string> look_at(DatabaseView& database) {
 std::variant<Look, std::string> look_at(const std::string& path, bool is_scratch) {
   std::variant<DatabaseView, std::string> opened = DatabaseView::open(path, is_scratch);
   if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-  auto& database = std::get<DatabaseView>(opened);
-  if (is_scratch) {
-    if (auto fault = database.integrity_fault()) return std::move(*fault);
-  }
-  return look_at(database);
+  return look_at(std::get<DatabaseView>(opened));
 }
 
 uint64_t sum_of(const Counts& counts) {
@@ -122,17 +119,15 @@ VerifyReport verify(const Verify& what, const Target& target) {
     shipped.path = node_path(live.meta()->cluster, live.meta()->node);
     shipped.scratch = what.scratch;
     shipped.meanwhile = [&] { live.note(); };
-    std::variant<std::optional<std::string>, std::string> copy = restore_latest(shipped);
-    if (auto* failed = std::get_if<std::string>(&copy)) {
-      report.detail = *failed;
+    // The one that Litestream writes to.
+    const BestCopy copy = restore_best(shipped, {std::nullopt, generation_of(what.database)});
+    if (!copy.unread.empty() || !copy.damaged.empty() || copy.path.empty()) {
+      report.detail = !copy.unread.empty()    ? copy.unread.front()
+                      : !copy.damaged.empty() ? "the copy is damaged: " + copy.damaged.front()
+                                              : "there is no copy at " + target.url();
       break;
     }
-    const auto& path = std::get<std::optional<std::string>>(copy);
-    if (!path) {
-      report.detail = "there is no copy at " + target.url();
-      break;
-    }
-    const std::variant<Look, std::string> read = look_at(*path, true);
+    const std::variant<Look, std::string> read = look_at(copy.path, true);
     if (const auto* failed = std::get_if<std::string>(&read)) {
       report.detail = "the copy is damaged: " + *failed;
       break;

@@ -14,10 +14,13 @@
 #include "io/backup/states.h"
 #include "io/backup/verify.h"
 #include "io/config/duration.h"
+#include "io/config/path.h"
+#include "io/config/switch.h"
 #include "io/patronusctl/commands.h"
 #include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/http_client.h"
 #include "io/patronusctl/scratch.h"
+#include "io/process_state.h"
 
 namespace patronus::ctl {
 namespace {
@@ -69,6 +72,11 @@ int run_beside(const RunGiven& given) {
       !read_interval(given.state_interval, "--state-interval", Zero::kRefused, options.state_interval) ||
       !read_interval(given.verify_interval, "--verify-interval", Zero::kMeansNever, options.verify_interval))
     return kUsage;
+  if (parse_switch(given.database) == false && !holds_data(given.database)) {
+    print_error("PATRONUS_DB_PATH is " + given.database +
+                ", but backups are made from the database; turn it on");
+    return kUsage;
+  }
   options.database = database_of(given);
   options.data_directory = given.data_directory;
   options.targets = *targets;
@@ -88,6 +96,8 @@ int run_beside(const RunGiven& given) {
   action.sa_handler = [](int) { told_to_stop = 1; };
   ::sigaction(SIGTERM, &action, nullptr);
   ::sigaction(SIGINT, &action, nullptr);
+  ::sigaction(SIGQUIT, &action, nullptr);
+  ignore_stray_signals();
   backup::Runner runner(std::move(options));
   if (const std::optional<std::string> fault = runner.run(told_to_stop)) {
     print_error(*fault);
@@ -190,7 +200,8 @@ void add_litestream_option(CLI::App* verb, LocalBackup& given) {
 }
 
 std::string database_of(const LocalBackup& given) {
-  if (!given.database.empty()) return given.database;
+  const bool is_switch = parse_switch(given.database) && !holds_data(given.database);
+  if (!given.database.empty() && !is_switch) return given.database;
   const std::filesystem::path data =
       std::filesystem::path(given.data_directory + "/").lexically_normal().parent_path();
   // The node keeps it beside the default directory, and inside one that PATRONUS_DATA_DIR names.

@@ -14,6 +14,7 @@ from typing import Iterator, Mapping, Optional
 from certificates import patronusctl
 from client import Client, Unreachable
 from cluster import ROOT, Cluster, Node, clean_environment, end_with_parent
+from programs import require_program
 from waiting import wait_for
 
 PLACE = ROOT / "build" / "offsite"
@@ -59,6 +60,18 @@ def installed(package: str, version: str, *others: str) -> Path:
                                    f"{package}@{version}", *others], capture_output=True, text=True, check=False)
             assert done.returncode == 0, f"{package} is needed and npm did not bring it: {done.stderr[-400:]}"
     return home
+
+
+def from_conda(*packages: str) -> Path:
+    """The directory with the programs of these packages of conda-forge."""
+    micromamba = require_program("micromamba", "see https://mamba.readthedocs.io")
+    home = PLACE / ("conda-" + packages[0].split("=")[0])
+    with alone():
+        if not (home / "bin").is_dir():
+            done = subprocess.run([micromamba, "create", "--yes", "--quiet", "--prefix", str(home), "--channel", "conda-forge",
+                                   *packages], capture_output=True, text=True, check=False)
+            assert done.returncode == 0, f"{packages} are needed and conda-forge did not bring them: {done.stderr[-400:]}"
+    return home / "bin"
 
 
 class Program:

@@ -61,7 +61,7 @@ TEST(BackupTarget, SaysWhatIsWrong) {
   EXPECT_NE(fault_of("file:///a?region=x").find("no parameter region"), std::string::npos);
   EXPECT_NE(fault_of("s3:///x").find("no bucket"), std::string::npos);
   EXPECT_NE(fault_of("s3://b?endpoint=host:9000").find("no URL"), std::string::npos);
-  EXPECT_NE(fault_of("s3://b?force-path-style=yes").find("true or false"), std::string::npos);
+  EXPECT_NE(fault_of("s3://b?force-path-style=maybe").find("true or false"), std::string::npos);
   EXPECT_NE(fault_of("s3://b?retention=soon").find("is no time"), std::string::npos);
   EXPECT_NE(fault_of("s3://b?retention=1h&retention=1h").find("twice"), std::string::npos);
   EXPECT_NE(fault_of("abs://box/x").find("no account"), std::string::npos);
@@ -102,7 +102,7 @@ TEST(LitestreamConfig, IsWhatLitestreamReads) {
       "file:///backups s3://bucket/p?endpoint=http://h:1&region=r&force-path-style=true abs://acc@box "
       "gcs://g/x");
   const std::string text = render(config);
-  EXPECT_NE(text.find("Litestream 0.3.13"), std::string::npos);
+  EXPECT_NE(text.find("Litestream 0.3.14"), std::string::npos);
   EXPECT_NE(text.find("addr: \"127.0.0.1:9190\"\n"
                       "dbs:\n"
                       "  - path: \"/data/a \\\"b\\\".db\"\n"
@@ -110,7 +110,7 @@ TEST(LitestreamConfig, IsWhatLitestreamReads) {
                       "      - name: \"file\"\n"
                       "        type: file\n"
                       "        path: \"/backups/0123/n1\"\n"
-                      "        retention: 86400s\n"
+                      "        retention: 108000s\n"
                       "        snapshot-interval: 21600s\n"
                       "        sync-interval: 1s\n"
                       "      - name: \"s3\"\n"

@@ -6,6 +6,9 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <vector>
+
+#include "io/backup/generation_files.h"
 
 namespace patronus::backup::litestream_test {
 namespace {
@@ -20,54 +23,43 @@ std::string judged(const std::string& version, int code = 0) {
 
 TEST(LitestreamProgram, IsOfTheVersionThatIsKnown) {
   EXPECT_EQ(judged("v0.3.13"), "");
+  EXPECT_EQ(judged("v0.3.14"), "");
   EXPECT_EQ(judged("0.3.9"), "");
   EXPECT_EQ(judged("(development build)"), "");
   for (const char* other : {"v0.5.10", "0.4.0", "v1.3.0", "v0.30.1"}) {
     const std::string fault = judged(other);
     EXPECT_NE(fault.find(other), std::string::npos) << fault;
-    EXPECT_NE(fault.find("install Litestream 0.3.13"), std::string::npos) << fault;
+    EXPECT_NE(fault.find("install Litestream 0.3.14"), std::string::npos) << fault;
   }
   EXPECT_NE(judged("", 1), "");
   EXPECT_NE(unsupported("/no/such/litestream").value_or("").find("no such program"), std::string::npos);
 }
 
-// Litestream 0.3.13 refuses a generation if it was ended while it deleted the segments of an old index.
-TEST(LitestreamProgram, RestoresAGenerationWithHalfAnOldIndex) {
-  namespace fs = std::filesystem;
-  const fs::path home = fs::path(testing::TempDir()) / "leftovers";
-  fs::remove_all(home);
-  const fs::path generation = home / "target/c/n/generations/0123456789abcdef";
-  fs::create_directories(generation / "snapshots");
-  fs::create_directories(generation / "wal");
-  fs::create_directories(home / "scratch");
-  const fs::path old = generation / "wal/00000002_00001000.wal.lz4";
-  for (const fs::path& file :
-       {generation / "snapshots/00000003.snapshot.lz4", old, generation / "wal/00000003_00000000.wal.lz4"})
-    std::ofstream(file) << "x";
-  const fs::path program = home / "litestream";
-  std::ofstream(program) << "#!/bin/sh\n"
-                         << "[ \"$1\" = version ] && { echo v0.3.13; exit 0; }\n"
-                         << "if [ -e '" << old.string() << "' ]; then\n"
-                         << "  echo 'missing initial wal segment: generation=0123456789abcdef index=00000002 "
-                            "offset=4096'\n  exit 1\nfi\n"
-                         << "touch '" << (home / "scratch/restored.db").string() << "'\n";
-  fs::permissions(program, fs::perms::owner_all);
-  Shipped shipped;
-  shipped.program = program.string();
-  shipped.target = std::get<Target>(parse_target("file://" + (home / "target").string()));
-  shipped.path = "c/n";
-  shipped.scratch = (home / "scratch").string();
-  const std::variant<std::optional<std::string>, std::string> restored = restore_latest(shipped);
-  const auto* fault = std::get_if<std::string>(&restored);
-  EXPECT_EQ(fault, nullptr) << *fault;
-  EXPECT_FALSE(fs::exists(old));
-  EXPECT_TRUE(fs::exists(generation / "wal/00000003_00000000.wal.lz4"));
-  // What a snapshot needs stays.
-  std::ofstream(generation / "snapshots/00000002.snapshot.lz4") << "x";
-  std::ofstream(old) << "x";
-  EXPECT_TRUE(std::holds_alternative<std::string>(restore_latest(shipped)));
-  EXPECT_TRUE(fs::exists(old));
-  fs::remove_all(home);
+Listing named(const std::vector<std::string>& names, const std::string& ending) {
+  Listing listing;
+  for (const std::string& name : names) listing.objects.push_back({name + ending, 1});
+  return listing;
+}
+
+// Litestream itself refuses a generation if it was ended while it deleted the segments of an old index.
+TEST(GenerationFiles, HalfAnOldIndexDoesNotMatter) {
+  const std::vector<Chain> chains = chains_of(named({"00000003"}, ".snapshot.lz4"),
+                                              named({"00000002_00001000", "00000003_00000000"}, ".wal.lz4"));
+  ASSERT_EQ(chains.size(), 1U);
+  EXPECT_EQ(chains[0].segments, std::vector<std::string>{"wal/00000003_00000000.wal.lz4"});
+  EXPECT_EQ(chains[0].after_gap, "");
+}
+
+TEST(GenerationFiles, ARestoreStopsAfterItsSnapshotAndBeforeAGap) {
+  const std::vector<Chain> chains =
+      chains_of(named({"00000001", "0000000a"}, ".snapshot.lz4"),
+                named({"00000001_00000000", "00000001_00001038", "00000002_00000000", "00000002_00001038",
+                       "00000004_00000000", "00000002_00002050.wal.lz4.tmp"},
+                      ".wal.lz4"));
+  ASSERT_EQ(chains.size(), 2U);
+  EXPECT_EQ(chains[0].stops, (std::vector<Chain::Stop>{{0, 10}}));
+  EXPECT_EQ(chains[1].stops, (std::vector<Chain::Stop>{{0, 1}, {2, 1}, {3, 2}, {4, 2}}));
+  EXPECT_EQ(chains[1].after_gap, "wal/00000004_00000000.wal.lz4");
 }
 
 }  // namespace

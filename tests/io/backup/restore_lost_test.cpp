@@ -18,17 +18,19 @@ class RestoreLostTest : public ::testing::Test {
   RestoreLostTest() {
     fs::remove_all(home_);
     fs::create_directories(home_ / "scratch");
+    const fs::path snapshots =
+        home_ / "target" / ClusterId{{7, 8}}.hex() / "n1/generations/0123456789abcdef/snapshots";
+    fs::create_directories(snapshots);
+    std::ofstream(snapshots / "00000000.snapshot.lz4") << "x";
   }
   ~RestoreLostTest() override { fs::remove_all(home_); }
 
-  // The error if Litestream fails with this for node n1, and finds nothing of n2.
+  // The error if Litestream fails with this for node n1, and there is nothing of n2.
   std::string fault_after(const std::string& failure, bool needs_all) {
     const fs::path program = home_ / "litestream";
     std::ofstream(program) << "#!/bin/sh\n"
                            << "[ \"$1\" = version ] && { echo v0.3.13; exit 0; }\n"
-                           << "grep -q /n1 '" << (home_ / "scratch/litestream.yml").string()
-                           << "' || exit 0\n"
-                           << "echo 'level=ERROR " << failure << "'\nexit 1\n";
+                           << "echo '" << failure << "'\nexit 1\n";
     fs::permissions(program, fs::perms::owner_all);
     RestoreLost wanted;
     wanted.source.target = std::get<Target>(parse_target("file://" + (home_ / "target").string()));
@@ -49,21 +51,21 @@ class RestoreLostTest : public ::testing::Test {
 };
 
 TEST_F(RestoreLostTest, ACopyThatCannotBeReadNowEndsANodesRestore) {
-  const std::string fault = fault_after("connection reset by peer", true);
+  const std::string fault = fault_after("no space left on device", true);
   EXPECT_NE(fault.find("node n1 can't be read"), std::string::npos) << fault;
-  EXPECT_NE(fault.find("connection reset by peer"), std::string::npos) << fault;
+  EXPECT_NE(fault.find("no space left on device"), std::string::npos) << fault;
   EXPECT_EQ(said_, "");
 }
 
 TEST_F(RestoreLostTest, ADamagedCopyIsPassedOver) {
-  const std::string fault = fault_after("missing WAL index: 0123456789abcdef/00000002", true);
+  const std::string fault = fault_after("panic: makechan: size out of range", true);
   EXPECT_TRUE(fault.starts_with("nothing of cluster")) << fault;
   EXPECT_NE(said_.find("n1 is passed over"), std::string::npos) << said_;
   EXPECT_NE(said_.find("n2 is passed over"), std::string::npos) << said_;
 }
 
 TEST_F(RestoreLostTest, AnOperatorGetsWhatCanBeRead) {
-  const std::string fault = fault_after("connection reset by peer", false);
+  const std::string fault = fault_after("no space left on device", false);
   EXPECT_TRUE(fault.starts_with("nothing of cluster")) << fault;
   EXPECT_NE(said_.find("n1 is passed over"), std::string::npos) << said_;
 }
