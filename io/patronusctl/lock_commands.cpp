@@ -1,12 +1,16 @@
 // patronusctl lock: runs a command on one machine only, and shows and releases locks.
 #include "io/patronusctl/commands.h"
 
+#include <sys/wait.h>
+
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <condition_variable>
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
 #include <ctime>
 #include <memory>
 #include <mutex>
@@ -17,7 +21,9 @@
 #include "io/config/duration.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
+#include "io/patronusctl/descendants.h"
 #include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/lock_front.h"
 #include "io/patronusctl/locked_process.h"
 #include "io/patronusctl/verbs.h"
 
@@ -42,6 +48,8 @@ constexpr std::string_view kUsualNamespace = "locks";
 constexpr auto kLockRetry = std::chrono::seconds(1);
 // How long the release of a lock may take after the command has ended. Enough for an election after a crash.
 constexpr auto kReleaseMax = std::chrono::seconds(5);
+// For what the command leaves behind to end by itself, such as a filter of its output.
+constexpr auto kLeftoverPatience = std::chrono::seconds(2);
 
 struct LockGiven {
   std::string name;
@@ -199,25 +207,56 @@ class LockKeeper {
 };
 
 // Ends the command before another client can have the lock: SIGTERM after three quarters of the lease's time
-// without a renewal, SIGKILL after nine tenths. If this process was suspended for longer, SIGKILL follows at
-// once.
+// without a renewal, SIGKILL after nine tenths. If the machine was suspended for longer, SIGKILL follows at
+// once. Returns a status as waitpid() does.
 int run_locked(const Connection& connection, const HeldLock& lock, const LockGiven& g,
-               std::chrono::seconds ttl) {
+               std::chrono::seconds ttl, pid_t front) {
   using std::chrono::milliseconds;
   const milliseconds patience = milliseconds(ttl) * 3 / 4;
   const milliseconds limit = milliseconds(ttl) * 9 / 10;
-  LockedProcess process(g.command);
-  const LockKeeper keeper(connection, lock, ttl);
-  while (!keeper.is_lost() && LockClock::now() < keeper.renewed() + patience) {
-    if (const std::optional<int> code = process.wait(milliseconds(100))) return *code;
+  constexpr int kLost = W_EXITCODE(kConflict, 0);
+  if (LockClock::now() >= lock.since + patience) {
+    print_error("the lock " + g.name + " was got too late to rely on it; the command is not run");
+    return kLost;
   }
-  print_error("the lock " + g.name + (keeper.is_lost() ? " was lost" : " can't be renewed") +
-              "; ending the command");
-  process.signal(SIGTERM);
+  LockedProcess process(g.command, front);
+  const LockKeeper keeper(connection, lock, ttl);
+  const auto is_held = [&] { return !keeper.is_lost() && LockClock::now() < keeper.renewed() + patience; };
+  while (is_held()) {
+    const std::optional<int> status = process.wait(milliseconds(100));
+    if (!status) continue;
+    const auto until = LockClock::now() + kLeftoverPatience;
+    while (process.has_leftovers() && is_held() && LockClock::now() < until)
+      std::this_thread::sleep_for(milliseconds(10));
+    process.kill_leftovers();
+    return *status;
+  }
+  for (const pid_t one : descendants()) {
+    ::kill(one, SIGTERM);
+    ::kill(one, SIGCONT);
+  }
+  // In a thread, since nobody may be reading standard error.
+  std::thread notice([&] {
+    print_error("the lock " + g.name + (keeper.is_lost() ? " was lost" : " can't be renewed") +
+                "; ending the command");
+  });
   const auto left = std::chrono::floor<milliseconds>(keeper.renewed() + limit - LockClock::now());
   (void)process.wait(std::clamp(left, milliseconds(0), limit - patience));
-  process.signal(SIGKILL);
-  return kConflict;
+  kill_descendants();
+  (void)process.wait(milliseconds(100));
+  notice.join();
+  return kLost;
+}
+
+// Releases the lock too. If it fails, the lease ends by itself. The session may have been renewed meanwhile,
+// so it is read again.
+void give_up(const Connection& connection, const HeldLock& lock, const LockGiven& g) {
+  Cluster latest(connection);
+  latest.end_by(std::chrono::steady_clock::now() + kReleaseMax);
+  const HttpReply reply = end_lease(latest, lock.lease);
+  if (reply.status != 204 && reply.status != 404)
+    print_warning("the lock " + g.name + " could not be released; it is free when its lease ends, within " +
+                  g.ttl);
 }
 
 std::optional<Duration> duration_of(const std::string& option, const std::string& text, Duration min) {
@@ -233,7 +272,7 @@ int run_with_lock(Cluster& cluster, const Connection& connection, const LockGive
   if (!ttl) return kUsage;
   std::optional<Duration> patience;
   if (!g.wait.empty() && !(patience = duration_of("--wait", g.wait, Duration{}))) return kUsage;
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(*ttl);
+  const auto seconds = std::chrono::ceil<std::chrono::seconds>(*ttl);
   const Duration timeout = parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
   const std::variant<HeldLock, int> acquired = acquire_lock(cluster, g, seconds, patience, timeout);
   if (const int* code = std::get_if<int>(&acquired)) return *code;
@@ -241,16 +280,14 @@ int run_with_lock(Cluster& cluster, const Connection& connection, const LockGive
   // So that the command can write with the lock.
   ::setenv("PATRONUS_LOCK", full_name(g.name).c_str(), 1);
   ::setenv("PATRONUS_FENCING_TOKEN", lock.token.c_str(), 1);
-  const int code = run_locked(connection, lock, g, seconds);
-  // Releases the lock too. If it fails, the lease ends by itself. The session may have been renewed
-  // meanwhile, so it is read again.
-  Cluster latest(connection);
-  latest.end_by(std::chrono::steady_clock::now() + kReleaseMax);
-  const HttpReply reply = end_lease(latest, lock.lease);
-  if (reply.status != 204 && reply.status != 404)
-    print_warning("the lock " + g.name + " could not be released; it is free when its lease ends, within " +
-                  g.ttl);
-  return code;
+  stand_for([&](pid_t front) {
+    const int status = run_locked(connection, lock, g, seconds, front);
+    give_up(connection, lock, g);
+    return status;
+  });
+  print_error("can't start a process: " + std::string(std::strerror(errno)));
+  give_up(connection, lock, g);
+  return kError;
 }
 
 int release_lock(Cluster& cluster, const LockGiven& g) {

@@ -1,6 +1,6 @@
 #include "io/patronusctl/locked_process.h"
 
-#include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -9,109 +9,105 @@
 #include <csignal>
 #include <cstring>
 #include <ctime>
+#include <utility>
 
+#include "io/patronusctl/descendants.h"
 #include "io/patronusctl/output.h"
+#include "io/process_state.h"
 
 namespace patronus::ctl {
 namespace {
 
-constexpr int kCannotStart = 127;
+constexpr int kCannotRun = 126;
+constexpr int kNotFound = 127;
 
-sigset_t watched_signals() {
-  sigset_t set;
-  sigemptyset(&set);
-  // SIGTTOU would stop this process when it takes the terminal back.
-  for (const int number : {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTTOU}) sigaddset(&set, number);
-  return set;
+[[noreturn]] void become(std::vector<std::string> command, pid_t keeper) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != keeper) ::_exit(kCannotRun);
+  std::vector<char*> arguments;
+  arguments.reserve(command.size() + 1);
+  for (std::string& word : command) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  restore_inherited_state();
+  ::execvp(arguments[0], arguments.data());
+  const int error = errno;
+  print_error("can't run " + command.front() + ": " + std::strerror(error));
+  ::_exit(error == ENOENT ? kNotFound : kCannotRun);
 }
 
 }  // namespace
 
-LockedProcess::LockedProcess(const std::vector<std::string>& command) {
-  // Allocate memory before the fork.
-  std::vector<std::string> words = command;
-  std::vector<char*> arguments;
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  // Threads that are started later inherit this, so that only wait() gets these signals.
-  const sigset_t watched = watched_signals();
-  sigset_t before;
-  ::sigprocmask(SIG_BLOCK, &watched, &before);
-  has_terminal_ = ::tcgetpgrp(STDIN_FILENO) == ::getpgrp();
-  flush_output();
-  pid_ = ::fork();
+LockedProcess::LockedProcess(const std::vector<std::string>& command, pid_t front)
+    : front_(front), session_(::getsid(0)) {
+  adopt_orphans();
+  ::prctl(PR_SET_PDEATHSIG, SIGCHLD);  // ends a wait()
+  const pid_t keeper = ::getpid();
+  // The command begins when this process has left the group. Otherwise both could get a signal for it.
+  std::array<int, 2> gate{-1, -1};
+  pid_ = ::pipe(gate.data()) == 0 ? ::fork() : -1;
   if (pid_ == 0) {
-    ::setpgid(0, 0);
-    if (has_terminal_) ::tcsetpgrp(STDIN_FILENO, ::getpid());
-    ::sigprocmask(SIG_SETMASK, &before, nullptr);
-    ::signal(SIGPIPE, SIG_DFL);
-    ::execvp(arguments[0], arguments.data());
-    print_error("can't run " + command.front() + ": " + std::strerror(errno));
-    ::_exit(kCannotStart);
+    ::close(gate[1]);
+    char nothing = 0;
+    if (::read(gate[0], &nothing, 1) != 0) ::_exit(kCannotRun);
+    become(command, keeper);
   }
   if (pid_ < 0) {
     print_error("can't start a process: " + std::string(std::strerror(errno)));
-    code_ = kCannotStart;
-    return;
+    status_ = W_EXITCODE(kCannotRun, 0);
   }
-  ::setpgid(pid_, pid_);  // in both processes, because either may be first
-  if (start_guard()) return;
-  print_error("can't start a process: " + std::string(std::strerror(errno)));
-  signal(SIGKILL);
+  ::setsid();
+  for (const int end : gate) ::close(end);
+  close_inherited_descriptors();
 }
 
-bool LockedProcess::start_guard() {
-  std::array<int, 2> pipe{};
-  if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return false;
-  guard_ = ::fork();
-  if (guard_ == 0) {
-    ::setsid();  // what is sent to this program's process group doesn't reach it
-    ::close(pipe[1]);
-    char nothing = 0;
-    while (::read(pipe[0], &nothing, 1) < 0 && errno == EINTR) {
-    }
-    signal(SIGKILL);
-    ::_exit(0);
+void LockedProcess::take_reports() {
+  int status = 0;
+  for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0;) {
+    if (child != pid_) continue;
+    if (WIFEXITED(status) || WIFSIGNALED(status)) status_ = status;
+    has_continued_ = !WIFSTOPPED(status);
+    if (::getppid() != front_) continue;
+    ::sigqueue(front_, stop_report(), {.sival_int = has_continued_ ? 0 : WSTOPSIG(status)});
+    if (has_continued_) ::kill(front_, SIGCONT);
   }
-  ::close(pipe[0]);
-  lifeline_ = pipe[1];
-  return guard_ > 0;
-}
-
-LockedProcess::~LockedProcess() {
-  if (guard_ > 0) {
-    ::kill(guard_, SIGKILL);
-    ::waitpid(guard_, nullptr, 0);
-  }
-  if (lifeline_ >= 0) ::close(lifeline_);
-  if (pid_ < 0) return;
-  signal(SIGKILL);
-  while (!code_) code_ = wait(std::chrono::seconds(1));
-  if (has_terminal_) ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
-}
-
-void LockedProcess::signal(int number) const {
-  if (pid_ > 0) ::kill(-pid_, number);
 }
 
 std::optional<int> LockedProcess::wait(std::chrono::milliseconds patience) {
-  if (code_) return code_;
-  const sigset_t watched = watched_signals();
+  // Once more, in case the front was just about to stop itself.
+  if (std::exchange(has_continued_, false) && ::getppid() == front_) ::kill(front_, SIGCONT);
+  sigset_t all;
+  sigfillset(&all);
   const auto until = std::chrono::steady_clock::now() + patience;
   while (true) {
-    int status = 0;
-    const pid_t ended = ::waitpid(pid_, &status, WNOHANG);
-    if (ended == pid_) {
-      code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-      return code_;
-    }
+    if (::getppid() != front_) kill_descendants();
+    take_reports();
     const auto left =
         std::chrono::duration_cast<std::chrono::nanoseconds>(until - std::chrono::steady_clock::now());
-    if (left.count() <= 0) return std::nullopt;
+    if (status_ || left.count() <= 0) return status_;
     const timespec rest{left.count() / 1'000'000'000, left.count() % 1'000'000'000};
-    const int number = ::sigtimedwait(&watched, nullptr, &rest);
-    if (number == SIGINT || number == SIGTERM || number == SIGHUP) signal(number);
+    siginfo_t signal{};
+    // This process gets SIGPIPE from itself when a node closes a connection.
+    if (::sigtimedwait(&all, &signal, &rest) > 0 && signal.si_signo != SIGCHLD && signal.si_pid != ::getpid())
+      ::kill(pid_, signal.si_signo);
   }
+}
+
+bool LockedProcess::has_leftovers() const { return !descendants(session_).empty(); }
+
+void LockedProcess::kill_leftovers() const { kill_descendants(session_); }
+
+void end_like(int status) {
+  if (WIFSIGNALED(status)) {
+    std::signal(WTERMSIG(status), SIG_DFL);
+    sigset_t one;
+    sigemptyset(&one);
+    sigaddset(&one, WTERMSIG(status));
+    ::pthread_sigmask(SIG_UNBLOCK, &one, nullptr);
+    std::raise(WTERMSIG(status));
+  }
+  // Process 1 of a container can't be ended by its own signal.
+  constexpr int kBySignal = 128;
+  ::_exit(WIFSIGNALED(status) ? kBySignal + WTERMSIG(status) : WEXITSTATUS(status));
 }
 
 }  // namespace patronus::ctl

@@ -1,42 +1,55 @@
-// The command of "patronusctl lock run". It has a process group of its own, so that everything it started can
-// be ended with it. A second process, the guard, does that if this one is killed, because then nobody renews
-// the lock.
+// The command of "patronusctl lock run". Three processes take part:
+//
+//   front    the one that was started. To its parent it looks like the command: it stops, continues and ends
+//   as
+//            that does, and passes signals on (lock_front.h).
+//   keeper   its child, which renews the lock and ends the command when that fails. It has a session of its
+//            own, so nothing that stops or kills the job reaches it.
+//   command  the keeper's child. It stays in the front's process group, and so keeps the terminal.
 #pragma once
 
 #include <sys/types.h>
 
 #include <chrono>
+#include <csignal>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace patronus::ctl {
 
+// The signal by which the keeper tells the front what has stopped the command; 0 when it goes on. A real-time
+// signal, since the kernel merges others.
+[[nodiscard]] inline int stop_report() { return SIGRTMAX; }
+
+// Used by the keeper.
 class LockedProcess {
  public:
-  // Starts the command with this process's input and output. Call it while there is only one thread. If the
-  // program can't be run, the exit code is 127 as in a shell.
-  explicit LockedProcess(const std::vector<std::string>& command);
-  // Kills what still runs.
-  ~LockedProcess();
+  // Starts the command. Call it while there is only one thread, with all signals blocked. As in a shell, the
+  // exit code is 127 if there is no such program, and 126 if it can't be run.
+  LockedProcess(const std::vector<std::string>& command, pid_t front);
   LockedProcess(const LockedProcess&) = delete;
   LockedProcess& operator=(const LockedProcess&) = delete;
 
-  // Waits for the command's end, at most this long. Passes on SIGINT, SIGTERM and SIGHUP meanwhile. Returns
-  // its exit code; 128 plus the signal's number if a signal ended it.
+  // Waits for the command's end, at most this long, and returns its status as waitpid() does. Meanwhile it
+  // passes signals on to the command, and stops and continues the front with it. If the front is killed, so
+  // is everything.
   [[nodiscard]] std::optional<int> wait(std::chrono::milliseconds patience);
-  // Sends a signal to the command and everything it started.
-  void signal(int number) const;
+  // After the command's end: whether something that it has started still runs. Daemons don't count.
+  [[nodiscard]] bool has_leftovers() const;
+  void kill_leftovers() const;
 
  private:
-  // Returns false if that fails.
-  [[nodiscard]] bool start_guard();
+  void take_reports();
 
+  pid_t front_;
+  pid_t session_;
   pid_t pid_ = -1;
-  pid_t guard_ = -1;
-  int lifeline_ = -1;  // a pipe to the guard, which is closed when this process ends
-  bool has_terminal_ = false;
-  std::optional<int> code_;
+  std::optional<int> status_;
+  bool has_continued_ = false;  // since the last wait()
 };
+
+// Ends this process like one with that status.
+[[noreturn]] void end_like(int status);
 
 }  // namespace patronus::ctl
