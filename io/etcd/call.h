@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/state/store.h"
 #include "io/api/call.h"
@@ -21,16 +22,30 @@ namespace patronus::etcd {
 // Requests and responses are those of etcd's rpc.proto.
 inline const api::Object kMessage{"EtcdMessage", {}, nullptr, true};
 
-// Reads the request's message with `read`, which takes a Message and returns a result, or a variant of that
-// and an Error. Returns the same.
+// Reads each message of the request with `read`, which takes a Message and returns a result, or a variant of
+// that and an Error.
+template <typename Result, typename Read>
+[[nodiscard]] std::variant<std::vector<Result>, Error> understand_all(const http::Request& request, Call call,
+                                                                      const Read& read) {
+  const std::variant<std::vector<picojson::value>, Error> parsed = parse_messages(request.body, call);
+  if (const auto* error = std::get_if<Error>(&parsed)) return *error;
+  std::vector<Result> results;
+  for (const picojson::value& message : std::get<std::vector<picojson::value>>(parsed)) {
+    std::string fault;
+    std::variant<Result, Error> result = read(Message(message, fault));
+    if (!fault.empty()) return Error{Code::kInvalidArgument, fault};
+    if (const auto* error = std::get_if<Error>(&result)) return *error;
+    results.push_back(std::get<Result>(std::move(result)));
+  }
+  return results;
+}
+
+// The same for a call that has one message.
 template <typename Result, typename Read>
 [[nodiscard]] std::variant<Result, Error> understand(const http::Request& request, const Read& read) {
-  const std::variant<picojson::value, Error> parsed = parse_message(request.body);
-  if (const auto* error = std::get_if<Error>(&parsed)) return *error;
-  std::string fault;
-  std::variant<Result, Error> result = read(Message(std::get<picojson::value>(parsed), fault));
-  if (!fault.empty()) return Error{Code::kInvalidArgument, fault};
-  return result;
+  std::variant<std::vector<Result>, Error> all = understand_all<Result>(request, Call::kSingle, read);
+  if (const auto* error = std::get_if<Error>(&all)) return *error;
+  return std::move(std::get<std::vector<Result>>(all).front());
 }
 
 // Adds a response's fields, besides the header.

@@ -4,6 +4,7 @@
 #include "core/state/accounts/api_token.h"
 #include "io/api/operations.h"
 #include "io/auth/api_token_text.h"
+#include "io/base/text.h"
 #include "io/etcd/call.h"
 
 namespace patronus::etcd {
@@ -21,8 +22,9 @@ api::Step version(api::Services&, api::Call&, Now) {
 // The password is the secret of a program's token, and so is the token that this returns.
 api::Step authenticate(api::Services& node, api::Call& call, Now now) {
   using Credentials = std::pair<std::string, std::string>;
-  const std::variant<Credentials, Error> read = understand<Credentials>(
-      call.request, [](const Message& in) { return Credentials{in.text("name"), in.text("password")}; });
+  const std::variant<Credentials, Error> read = understand<Credentials>(call.request, [](const Message& in) {
+    return Credentials{in.text("name"), std::string(trimmed(in.text("password")))};
+  });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& [name, secret] = std::get<Credentials>(read);
   const Store& store = node.node.store();

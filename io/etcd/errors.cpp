@@ -28,8 +28,11 @@ int status_of(Code code) {
   return 400;
 }
 
-Error error_of_problem(int status, std::string_view problem) {
-  switch (status) {
+// Every error that will pass is "unavailable". Patroni tries that again, and would stop PostgreSQL's primary
+// after any other.
+Error error_of_problem(const http::Response& response) {
+  const std::string_view problem = response.problem;
+  switch (response.status) {
     case 401:
       return error(Code::kUnauthenticated, "invalid auth token");
     case 403:
@@ -37,19 +40,19 @@ Error error_of_problem(int status, std::string_view problem) {
     case 413:
       return error(Code::kInvalidArgument, "request is too large");
     case 429:
-      return error(Code::kResourceExhausted, "too many requests");
+      return error(Code::kUnavailable, "too many requests");
     case 503:
-      // Clients try another node. So this must not look like an error of theirs.
       return error(Code::kUnavailable,
                    problem == "no_leader" ? "no leader" : "unavailable: " + std::string(problem));
     case 504:
       return error(Code::kUnavailable, "request timed out");
     case 507:
-      // Another leader may have room. Patroni tries "unavailable" again, and would stop PostgreSQL's primary
-      // after any other error.
+      // Another leader may have room.
       if (problem == "log_full") return error(Code::kUnavailable, "the log is full, since a disk is");
       return error(Code::kResourceExhausted, "mvcc: database space exceeded");
     default:
+      if (response.is_retryable || response.status >= 500)
+        return error(Code::kUnavailable, "unavailable: " + std::string(problem));
       return error(Code::kInvalidArgument, std::string(problem));
   }
 }
@@ -76,7 +79,8 @@ http::Response error_response(const Error& error) {
 }
 
 void translate_problem(http::Response& response) {
-  http::Response translated = error_response(error_of_problem(response.status, response.problem));
+  http::Response translated = error_response(error_of_problem(response));
+  if (response.status == 429) translated.status = 429;
   translated.problem = response.problem;
   translated.close = response.close;
   response = std::move(translated);

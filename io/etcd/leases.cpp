@@ -2,6 +2,7 @@
 #include "io/api/leases.h"
 
 #include <algorithm>
+#include <deque>
 #include <limits>
 #include <utility>
 
@@ -67,25 +68,37 @@ api::Step revoke(api::Services& node, api::Call& call, Now) {
                     }};
 }
 
-// In etcd this is a stream, so the response is a `result`. Without a TTL the lease has ended.
-api::Step keep_alive(api::Services& node, api::Call& call, Now) {
-  const std::variant<LeaseRequest, Error> read = read_request(call.request);
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const LeaseId id = std::get<LeaseRequest>(read).id;
-  return api::Write{api::write_by(*call.caller, LeaseOp{RenewLeaseOp{id}}),
-                    [&node, id](const WriteResult& result, Now) -> api::Step {
+// In etcd this is a stream, so each response is a `result` on a line. Without a TTL the lease has ended.
+// Renews the first lease that has no line yet.
+api::Step renew_next(const api::Services& node, const api::Caller& caller, std::deque<LeaseId> leases,
+                     std::string lines) {
+  if (leases.empty()) return api::json_response(200, std::move(lines));
+  const LeaseId id = leases.front();
+  leases.pop_front();
+  return api::Write{api::write_by(caller, LeaseOp{RenewLeaseOp{id}}),
+                    [&node, caller, id, leases = std::move(leases), lines = std::move(lines)](
+                        const WriteResult& result, Now) -> api::Step {
                       if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNoSuchLease)
                         return api::write_problem(result);
                       const std::optional<LeaseView> lease = node.node.store().kv().lease(id);
-                      std::string body;
-                      json::Writer out(body);
+                      std::string line;
+                      json::Writer out(line);
                       out.begin_object().begin_object("result");
                       put_header(out, header_of(node, result.revision));
                       put_id(out, id);
                       if (lease) put_number(out, "TTL", static_cast<uint64_t>(lease->ttl_ms / 1000));
                       out.finish();
-                      return api::json_response(200, body + "\n");
+                      return renew_next(node, caller, leases, lines + line + "\n");
                     }};
+}
+
+api::Step keep_alive(api::Services& node, api::Call& call, Now) {
+  const std::variant<std::vector<LeaseId>, Error> read = understand_all<LeaseId>(
+      call.request, Call::kStream,
+      [](const Message& in) { return LeaseId{static_cast<uint64_t>(in.integer("ID"))}; });
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& leases = std::get<std::vector<LeaseId>>(read);
+  return renew_next(node, *call.caller, {leases.begin(), leases.end()}, "");
 }
 
 api::Step time_to_live(api::Services& node, api::Call& call, Now) {

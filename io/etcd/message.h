@@ -1,6 +1,6 @@
 // Reads requests in protobuf's JSON mapping, as tolerantly as etcd: names in snake_case or camelCase, 64-bit
-// numbers as numbers or texts, bytes in base64, enumerators by name or number. A missing field has its
-// default, and unknown ones are ignored.
+// numbers as numbers or texts, bytes in base64 or as a list of numbers, enumerators by name or number. A
+// missing field has its default, and unknown ones are ignored.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,11 @@
 
 namespace patronus::etcd {
 
-// An empty body is an empty message.
-[[nodiscard]] std::variant<picojson::value, Error> parse_message(std::string_view body);
+// A call that is no stream has one message, and what follows it is ignored.
+enum class Call : uint8_t { kSingle, kStream };
+// At least one: an empty body is an empty message.
+[[nodiscard]] std::variant<std::vector<picojson::value>, Error> parse_messages(std::string_view body,
+                                                                               Call call);
 
 class Message {
  public:
@@ -32,6 +35,7 @@ class Message {
   [[nodiscard]] bool boolean(std::string_view name) const;
   // The position of the enumerator in `names`. They are numbered from 0.
   [[nodiscard]] size_t choice(std::string_view name, std::initializer_list<std::string_view> names) const;
+  // Without numbers that have no name.
   [[nodiscard]] std::vector<size_t> choices(std::string_view name,
                                             std::initializer_list<std::string_view> names) const;
   [[nodiscard]] std::optional<Message> message(std::string_view name) const;

@@ -105,7 +105,7 @@ std::variant<Found, Error> find_keys(const Store& store, const RangeRequest& req
     return error(Code::kResourceExhausted, "the range has too many keys for one response; set a lower limit");
   // The response would say that there are no more keys.
   if (!is_complete && !is_full_page) {
-    return error(Code::kResourceExhausted,
+    return error(Code::kUnavailable,
                  "the range has many expired keys, which are being removed; set a lower limit or try again");
   }
   return found;

@@ -18,12 +18,15 @@ namespace {
 
 using Changes = std::deque<KeyChange>;
 
-std::variant<WatchRequest, Error> read_watch(const Message& in) {
+// Nullopt is a request for progress.
+using WatchWish = std::optional<WatchRequest>;
+
+std::variant<WatchWish, Error> read_watch(const Message& in) {
   const std::optional<Message> wanted = in.message("create_request");
-  if (!wanted) {
+  if (!wanted && in.has("progress_request")) return WatchWish();
+  if (!wanted)
     return Error{Code::kInvalidArgument,
-                 "a stream has one watch: send a create_request, and close the connection to cancel it"};
-  }
+                 "send a create_request, and close the connection to cancel the watch"};
   WatchRequest request;
   request.key = wanted->bytes("key");
   request.end = wanted->bytes("range_end");
@@ -36,7 +39,7 @@ std::variant<WatchRequest, Error> read_watch(const Message& in) {
   request.returns_old = wanted->boolean("prev_kv");
   request.reports_progress = wanted->boolean("progress_notify");
   request.id = static_cast<uint64_t>(std::max<int64_t>(wanted->integer("watch_id"), 0));
-  return request;
+  return WatchWish(std::move(request));
 }
 
 // What all keys of the range begin with.
@@ -89,6 +92,28 @@ void put_event(json::Writer& out, const KeyChange& change, const Record* before)
   out.end();
 }
 
+// Appends the events of one revision that the watch wants. Returns their size.
+size_t append_events(std::string& events, const Changes& log, Changes::const_iterator first,
+                     const Changes::const_iterator& last, const WatchRequest& request, size_t& compared) {
+  const size_t before = events.size();
+  OldRecords old;
+  if (request.returns_old) old = records_before(log, first, last, request, compared);
+  for (; first != last; ++first) {
+    ++compared;
+    if (!request.wants(*first)) continue;
+    if (!events.empty()) events += ',';
+    const Record* record = first->record ? &*first->record : nullptr;
+    json::Writer out(events);
+    put_event(out, *first, request.returns_old ? std::exchange(old[first->key], record) : nullptr);
+  }
+  return events.size() - before;
+}
+
+bool has_id(const std::vector<WatchRequest>& requests, uint64_t id) {
+  return std::any_of(requests.begin(), requests.end(),
+                     [id](const WatchRequest& one) { return one.id == id; });
+}
+
 std::string message(const Header& header, uint64_t watch_id, const PutFields& put) {
   std::string text;
   json::Writer out(text);
@@ -108,63 +133,85 @@ bool WatchRequest::wants(const KeyChange& change) const {
 }
 
 std::string WatchMessages::created(Index revision) const {
-  return message(header_of(node_, revision), request_.id,
-                 [](json::Writer& out) { out.field("created", true); });
+  std::string lines;
+  for (const WatchRequest& request : requests_)
+    lines += message(header_of(node_, revision), request.id,
+                     [](json::Writer& out) { out.field("created", true); });
+  return lines;
 }
 
 std::string WatchMessages::next(api::WatchList& watched, const ChangeLog& log, Index applied,
                                 size_t bytes_max) const {
-  std::string events;
-  json::Writer list(events);
-  list.begin_array();
-  const size_t empty = events.size();
+  std::vector<std::string> events(requests_.size());  // of each watch, with commas between
+  size_t bytes = 0;
   size_t compared = 0;
   bool is_current = true;
   // A revision's changes belong together.
   for (auto at = log.after(watched.seen); at != log.all().end() && is_current;) {
     watched.seen = at->revision;
     const auto last = log.after(watched.seen);
-    OldRecords old;
-    if (request_.returns_old) old = records_before(log.all(), at, last, request_, compared);
-    for (; at != last; ++at) {
-      ++compared;
-      if (!request_.wants(*at)) continue;
-      const Record* record = at->record ? &*at->record : nullptr;
-      put_event(list, *at, request_.returns_old ? std::exchange(old[at->key], record) : nullptr);
-    }
-    is_current = events.size() < bytes_max && compared < limits::kWatchComparesPerTurn;
+    for (size_t i = 0; i < requests_.size(); ++i)
+      bytes += append_events(events[i], log.all(), at, last, requests_[i], compared);
+    at = last;
+    is_current = bytes < bytes_max && compared < limits::kWatchComparesPerTurn;
   }
   if (is_current) watched.seen = std::max(watched.seen, applied);
-  if (events.size() == empty) return {};
-  list.finish();
-  return message(header_of(node_, watched.seen), request_.id,
-                 [&](json::Writer& out) { out.key("events").raw(events); });
+  std::string lines;
+  for (size_t i = 0; i < requests_.size(); ++i) {
+    if (events[i].empty()) continue;
+    lines += message(header_of(node_, watched.seen), requests_[i].id,
+                     [&](json::Writer& out) { out.key("events").raw("[" + events[i] + "]"); });
+  }
+  return lines;
 }
 
 std::string WatchMessages::progress(const api::WatchList& watched) const {
-  if (!request_.reports_progress) return {};
-  return message(header_of(node_, watched.seen), request_.id, [](json::Writer&) {});
+  std::string lines;
+  for (const WatchRequest& request : requests_) {
+    if (request.reports_progress)
+      lines += message(header_of(node_, watched.seen), request.id, [](json::Writer&) {});
+  }
+  return lines;
 }
 
 std::string WatchMessages::compacted(const ChangeLog& log) const {
-  return message(header_of(node_, Index{}), request_.id, [&](json::Writer& out) {
-    out.field("canceled", true);
-    put_number(out, "compact_revision", log.compacted().next().value);
-  });
+  std::string lines;
+  for (const WatchRequest& request : requests_) {
+    lines += message(header_of(node_, Index{}), request.id, [&](json::Writer& out) {
+      out.field("canceled", true);
+      put_number(out, "compact_revision", log.compacted().next().value);
+    });
+  }
+  return lines;
 }
 
 api::Step watch(api::Services& node, api::Call& call, Now now) {
-  std::variant<WatchRequest, Error> read = understand<WatchRequest>(call.request, read_watch);
+  std::variant<std::vector<WatchWish>, Error> read =
+      understand_all<WatchWish>(call.request, Call::kStream, read_watch);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  if (!node.watches.has_room(call.caller->user, 1)) return api::too_many_watches();
-  auto& request = std::get<WatchRequest>(read);
+  auto& wishes = std::get<std::vector<WatchWish>>(read);
   const Store& store = node.node.store();
   const Index applied = store.applied();
-  // A revision of the future is waited for.
-  const Index seen = request.from ? std::min(request.from.prev(), applied) : applied;
-  api::WatchList watched{{{std::string(kNamespace), common_prefix(request.range()), request.from}}, seen};
-  auto messages = std::make_unique<const WatchMessages>(node, std::move(request));
-  http::Response response = api::json_response(200, messages->created(applied));
+  api::WatchList watched{{}, applied};
+  std::vector<WatchRequest> requests;
+  for (WatchWish& wish : wishes) {
+    if (!wish) continue;
+    if (!wish->from) wish->from = applied.next();
+    while (!requests.empty() && (wish->id == 0 || has_id(requests, wish->id))) ++wish->id;
+    // A revision of the future is waited for.
+    watched.seen = std::min(watched.seen, wish->from.prev());
+    watched.all.push_back({std::string(kNamespace), common_prefix(wish->range()), wish->from});
+    requests.push_back(std::move(*wish));
+  }
+  // The id -1 stands for all watches of the stream.
+  const std::string progress =
+      requests.size() == wishes.size()
+          ? ""
+          : message(header_of(node, watched.seen), 0, [](json::Writer& out) { out.field("watch_id", "-1"); });
+  if (requests.empty()) return api::json_response(200, progress);
+  if (!node.watches.has_room(call.caller->user, requests.size())) return api::too_many_watches();
+  auto messages = std::make_unique<const WatchMessages>(node, std::move(requests));
+  http::Response response = api::json_response(200, messages->created(applied) + progress);
   return api::BeginStream{
       std::move(response),
       std::make_unique<WatchStream>(call.conn, std::move(watched), api::permit_of(node, *call.caller), store,

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/state/kv/change_log.h"
 #include "core/state/kv/key_range.h"
@@ -17,12 +18,12 @@ namespace patronus::etcd {
 struct WatchRequest {
   std::string key;
   std::string end;
-  Index from;  // the first revision that is sent; 0: the next one
+  Index from;  // the first revision that is sent
   bool skips_puts = false;
   bool skips_deletions = false;
   bool returns_old = false;
   bool reports_progress = false;
-  uint64_t id = 0;  // chosen by the client
+  uint64_t id = 0;
 
   [[nodiscard]] KeyRange range() const { return {key, end}; }
   [[nodiscard]] bool wants(const KeyChange& change) const;
@@ -31,8 +32,8 @@ struct WatchRequest {
 class WatchMessages final : public api::WatchFormat {
  public:
   // `node` must outlive it.
-  WatchMessages(const api::Services& node, WatchRequest request)
-      : node_(node), request_(std::move(request)) {}
+  WatchMessages(const api::Services& node, std::vector<WatchRequest> requests)
+      : node_(node), requests_(std::move(requests)) {}
 
   [[nodiscard]] std::string created(Index revision) const;
   std::string next(api::WatchList& watched, const ChangeLog& log, Index applied,
@@ -42,7 +43,7 @@ class WatchMessages final : public api::WatchFormat {
 
  private:
   const api::Services& node_;
-  const WatchRequest request_;
+  const std::vector<WatchRequest> requests_;
 };
 
 [[nodiscard]] api::Step watch(api::Services& node, api::Call& call, Now now);

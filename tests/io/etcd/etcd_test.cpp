@@ -60,6 +60,47 @@ TEST_F(Etcd, ResponsesHaveALimit) {
       R"({"key":"AA==","range_end":"AA==","sort_order":"DESCEND","sort_target":"MOD","limit":1})");
 }
 
+TEST_F(Etcd, ReadsWhatEtcdsGatewayReads) {
+  ask("kv/put", R"({"key":"YQ==","value":"MQ=="})");
+  for (const char* body :
+       {R"({"key":"YQ==\n"})", R"({"key":"Y\r\nR=="})", R"({"key":[97]})", R"({"key":"Yg==","key":"YQ=="})",
+        R"({"key":"YQ=="} {"key":"Yg=="})", R"({"key":"YQ=="}, and more)", R"({"key":"YQ==","limit":" 1"})",
+        R"({"key":"YQ==","revision":"-0","other":18446744073709551615})",
+        R"({"key":"YQ==","keys_only":true,"keysOnly":false})"})
+    EXPECT_EQ(ask("kv/range", body), R"({"kvs":[{"key":"YQ==","version":"1","value":"MQ=="}],"count":"1"})")
+        << body;
+  for (const char* body : {"null", " \n"}) ask("cluster/member/list", body);
+  for (const char* body : {R"({"key":"YQ"})", R"({"key":[256]})", R"({"key":"YQ==")"})
+    ask("kv/range", body, 400);
+}
+
+TEST_F(Etcd, AStreamMayHaveSeveralMessages) {
+  ask("lease/grant", R"({"ID":1,"TTL":60})");
+  EXPECT_EQ(ask("lease/keepalive", R"({"ID":1} {"ID":2})"),
+            "{\"result\":{\"ID\":\"1\",\"TTL\":\"60\"}}\n{\"result\":{\"ID\":\"2\"}}\n");
+  const ConnId watcher = api_.send(
+      "POST /v3/watch",
+      R"({"create_request":{"key":"YQ=="}}{"create_request":{"key":"Yg=="}}{"progress_request":{}})");
+  const std::string begun = plain(api_.output(watcher));
+  for (const char* line :
+       {R"({"created":true})", R"({"watch_id":"1","created":true})", R"({"watch_id":"-1"})"})
+    EXPECT_NE(begun.find(line), std::string::npos) << begun;
+  ask("kv/put", R"({"key":"Yg=="})");
+  const std::string changed = plain(api_.output(watcher));
+  EXPECT_NE(changed.find(R"({"watch_id":"1","events":[{"kv":{"key":"Yg==")"), std::string::npos) << changed;
+  EXPECT_EQ(changed.find("events"), changed.rfind("events")) << changed;
+}
+
+TEST(EtcdErrors, AllThatPassAreUnavailable) {
+  for (const api::Problem& problem :
+       {api::Problem::too_many_requests("too_many_writes", "", 1), api::Problem::unavailable("busy", ""),
+        api::Problem::conflict("restore_under_way", "").with_retry()}) {
+    http::Response response = api::problem_response(problem, {});
+    translate_problem(response);
+    EXPECT_TRUE(response.body.ends_with(R"("code":14})")) << response.body;
+  }
+}
+
 // After any other error than "unavailable", Patroni stops PostgreSQL's primary.
 TEST(EtcdErrors, AFullLogIsWorthAnotherAttempt) {
   http::Response full;
