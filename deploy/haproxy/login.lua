@@ -13,29 +13,75 @@ local ASKED = { "accept", "authorization", "cookie", "origin", "sec-fetch-site",
 local TOLD = { "remote-user", "remote-email", "remote-role", "remote-name", "cookie", "authorization" }
 local ATTEMPT = "__Host-patronus_login="
 
-local function words(text)
-  local found = {}
-  for word in (text or ""):gmatch("%S+") do found[#found + 1] = word:lower() end
-  return found
-end
-
--- The highest role first.
-local ROLES = {
-  { name = "admin", paths = words(os.getenv("FRONT_APP_ADMIN")) },
-  { name = "operator", paths = words(os.getenv("FRONT_APP_OPERATOR")) },
+-- The settings of haproxy.cfg, without FRONT_, as patterns.
+local SETTINGS = {
+  "BIND", "CERT", "CA", "CRL", "NODE[1-7]", "ID[1-7]", "NODES_DNS", "NODES_PORT", "DNS", "STATS", "USER", "LOG", "CLIENT_LIMIT",
+  "ADDRESS_LIMIT", "METRICS_FROM", "APP[1-3]", "APP_HOST", "APP_OPERATOR", "APP_ADMIN", "LUA", "REDIS", "REDIS_NODE[1-7]",
 }
 
--- The path in the form that is compared: applications may take /%61dmin, //admin and /ADMIN for /admin. The nodes refuse paths
--- with ".." and the like.
+-- An error while this file is loaded stops the start.
+local function stop(reason) error(reason, 0) end
+
+local function is_setting(name)
+  for _, pattern in ipairs(SETTINGS) do
+    if name:match("^FRONT_" .. pattern .. "$") then return true end
+  end
+  return false
+end
+
+-- A misspelt name would leave paths open. Outside the package's service, other programs may have variables that begin with FRONT_.
+local function check_names()
+  local ours = os.getenv("CONFIG") == "/etc/haproxy/patronus.cfg" and "^FRONT_" or "^FRONT_APP"
+  local environment = io.open("/proc/self/environ", "rb")
+  if not environment then return end
+  local variables = environment:read("a")
+  environment:close()
+  for name in variables:gmatch("([^=\0]*)=[^\0]*") do
+    if name:upper():match(ours) and not is_setting(name) then
+      stop(name .. " is no setting of Patronus; the head of haproxy.cfg lists them")
+    end
+  end
+end
+
+-- The path in the form that is compared: applications may take /%61dmin, //admin and /ADMIN for /admin, and /admin for /admin/. The
+-- nodes refuse paths with ".." and the like.
 local function plain(path)
   local text = path:gsub("%%(%x%x)", function(hex) return string.char(tonumber(hex, 16)) end)
   return text:gsub("[/\\]+", "/"):lower()
 end
 
+-- The beginnings of paths in a setting, such as "/admin, users/*".
+local function paths_in(name)
+  local paths = {}
+  for word in (os.getenv(name) or ""):gmatch("[^%s,]+") do
+    local path = word:gsub("%*+$", "")
+    local is_pattern = path:find("[][*?#{}|;\"'^]") or word:find("%.%*$") or path:find("%$$") or path:find("^~") or path:find("/:")
+    if is_pattern or path:find("://") or ("/" .. path .. "/"):find("/%.%.?/") then
+      stop(name .. ": '" .. word .. "' is not the beginning of a path; write for example /admin, /users")
+    end
+    paths[#paths + 1] = plain("/" .. path)
+  end
+  return paths
+end
+
+check_names()
+if (os.getenv("FRONT_APP1") or "") ~= "" and not (os.getenv("FRONT_APP_HOST") or ""):find("%S") then
+  stop("FRONT_APP1 names a server of an application; set FRONT_APP_HOST to the application's host name too, such as app.example.org")
+end
+if (os.getenv("FRONT_APP_HOST") or ""):find("[,;:/*\"']") then
+  stop("FRONT_APP_HOST has host names only, without scheme or port, and with blanks between them")
+end
+
+-- The highest role first.
+local ROLES = {
+  { name = "admin", paths = paths_in("FRONT_APP_ADMIN") },
+  { name = "operator", paths = paths_in("FRONT_APP_OPERATOR") },
+}
+
 local function role_for(path)
   for _, role in ipairs(ROLES) do
     for _, beginning in ipairs(role.paths) do
-      if path:sub(1, #beginning) == beginning then return role.name end
+      if (path .. "/"):sub(1, #beginning) == beginning then return role.name end
     end
   end
   return "viewer"

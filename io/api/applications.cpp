@@ -91,14 +91,20 @@ bool is_printable_ascii(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c > 0x20 && c < 0x7f; });
 }
 
+// As the value of a parameter, and as short as that can be.
+std::string in_query(std::string_view text) { return percent_encoded(text, "/?=:,@"); }
+
+bool is_short_enough(std::string_view path) { return in_query(path).size() <= limits::kReturnPathBytesMax; }
+
 // Where the browser returns to. Only a GET can be repeated.
 std::string return_path(const http::Request& request) {
   const std::string* method = request.header("x-forwarded-method");
   const std::string* uri = request.header("x-forwarded-uri");
   const bool can_repeat = method == nullptr || *method == "GET" || *method == "HEAD";
-  const bool is_path = uri != nullptr && uri->starts_with('/') && is_printable_ascii(*uri) &&
-                       uri->size() <= limits::kReturnPathBytesMax;
-  return can_repeat && is_path ? *uri : "/";
+  if (!can_repeat || uri == nullptr || !uri->starts_with('/')) return "/";
+  constexpr std::string_view kPunctuation = R"(!"#$%&'()*+,/:;<=>?@[\]^`{|})";
+  const std::string path = percent_encoded(*uri, kPunctuation);
+  return is_short_enough(path) ? path : "/";
 }
 
 std::string cookie_text(std::string_view name, std::string value, Duration life) {
@@ -106,13 +112,34 @@ std::string cookie_text(std::string_view name, std::string value, Duration life)
                            std::chrono::duration_cast<std::chrono::seconds>(life), true, true});
 }
 
-http::Response page_of(int status, std::string body) {
+http::Response page_of(int status, std::string body, std::string_view title = "Log in") {
   http::Response response;
   response.status = status;
   response.headers.push_back({"Content-Type", "text/html; charset=utf-8"});
   // The page's address may have a login code.
   response.headers.push_back({"Referrer-Policy", "no-referrer"});
-  response.body = "<!doctype html><meta charset=\"utf-8\"><title>Log in</title>" + std::move(body);
+  response.body =
+      "<!doctype html><meta charset=\"utf-8\"><title>" + std::string(title) + "</title>" + std::move(body);
+  return response;
+}
+
+bool opens_page(const http::Request& request) {
+  const std::string* accept = request.header("accept");
+  return accept != nullptr && accept->find("text/html") != std::string::npos;
+}
+
+// Load balancers pass a refusal on to the client. A person gets a page.
+Step refusal(const Services& node, const http::Request& request, const Problem& problem) {
+  if (!opens_page(request)) return problem;
+  std::string detail;
+  for (const char c : problem.detail) detail += c == '<' ? "&lt;" : c == '&' ? "&amp;" : std::string(1, c);
+  const std::string_view title = problem.status == 403 ? "You may not open this page" : "Try again soon";
+  http::Response response =
+      page_of(problem.status,
+              "<h1>" + std::string(title) + "</h1><p>The reason: " + detail + ".</p><p>At the <a href=\"" +
+                  node.applications.dashboard + "/\">dashboard</a> you can log in as another user.</p>",
+              title);
+  response.problem = problem.code;
   return response;
 }
 
@@ -133,7 +160,7 @@ bool is_applications(const ApplicationSettings& settings, std::string_view url) 
   return is_printable_ascii(url) &&
          std::any_of(settings.hosts.begin(), settings.hosts.end(), [&](const std::string& host) {
            const std::string origin = std::string(kSecure) + host;
-           return url.starts_with(origin + "/") && url.size() - origin.size() <= limits::kReturnPathBytesMax;
+           return url.starts_with(origin + "/") && is_short_enough(url.substr(origin.size()));
          });
 }
 
@@ -167,9 +194,7 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
   const http::Request& request = call.request;
   const ApplicationSettings& settings = node.applications;
   const std::string host = application_host(settings, request);
-  const std::string* accept = request.header("accept");
-  const bool opens_page = accept != nullptr && accept->find("text/html") != std::string::npos;
-  if (host.empty() || !opens_page) {
+  if (host.empty() || !opens_page(request)) {
     Problem problem =
         call.unknown.value_or(Access::unauthorized("you are not logged in; Location has the login page"));
     const std::string* named = request.header("x-forwarded-host");
@@ -182,8 +207,10 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
   // Tabs share an attempt, so that each can finish.
   const std::string attempt = auth::attempt_of(request).value_or(auth::new_id(node.crypto));
   const std::string url = std::string(kSecure) + host + return_path(request);
-  const std::string location = settings.dashboard + "/#/return/" + auth::challenge_of(attempt, node.crypto) +
-                               "/" + percent_encoded(url);
+  // A browser keeps the #fragment of its link only if the redirect has none.
+  const bool is_browser = request.header("sec-fetch-site") != nullptr;
+  const std::string location = settings.dashboard + (is_browser ? "/?return=" : "/#/return/") +
+                               auth::challenge_of(attempt, node.crypto) + "/" + in_query(url);
   http::Response response = page_of(401, "<meta http-equiv=\"refresh\" content=\"0; url=" + location +
                                              "\"><p><a href=\"" + location + "\">Log in</a></p>");
   response.problem = "unauthorized";
@@ -205,18 +232,23 @@ Step check(Services& node, Call& call, Now) {
     return Problem::forbidden("forbidden_header", "clients may not send Remote-* headers");
   const std::string* uri = request.header("x-forwarded-uri");
   if (uri != nullptr && is_ambiguous(*uri)) {
-    return Problem::forbidden(
-        "ambiguous_path",
-        "the path begins with '//', or has a segment that is '.' or '..', or that begins with ';'");
+    return refusal(
+        node, request,
+        Problem::forbidden(
+            "ambiguous_path",
+            "the path begins with '//', or has a segment that is '.' or '..', or that begins with ';'"));
   }
-  if (call.unknown && call.unknown->status != 401) return *call.unknown;
+  if (call.unknown && call.unknown->status != 401) return refusal(node, request, *call.unknown);
   if (!call.caller) return ask_to_log_in(node, call);
   if (call.caller->role < *least) {
-    return Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(*least)) +
-                                               "; you have " + std::string(role_text(call.caller->role)));
+    return refusal(
+        node, request,
+        Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(*least)) +
+                                            "; you have " + std::string(role_text(call.caller->role))));
   }
   if (is_from_another_host(node.applications, request))
-    return Problem::forbidden("cross_origin", "pages of other hosts can't use this login");
+    return refusal(node, request,
+                   Problem::forbidden("cross_origin", "pages of other hosts can't use this login"));
   return identity(node.node.store(), request, *call.caller);
 }
 
@@ -250,7 +282,7 @@ Step make_code(Services& node, Call& call, Now now) {
   json::Writer(text)
       .begin_object()
       .field("location", url.substr(0, path) + std::string(kExchangePath) + "?code=" + code +
-                             "&to=" + percent_encoded(std::string_view(url).substr(path)))
+                             "&to=" + in_query(std::string_view(url).substr(path)))
       .finish();
   return json_response(200, std::move(text));
 }
@@ -303,16 +335,17 @@ Step exchange_code(Services& node, Call& call, Now now) {
   // Another browser uses up the code too. Otherwise an attacker who began the login could find it in a log.
   const std::optional<std::string> attempt = auth::attempt_of(request);
   const bool began_here = attempt && auth::challenge_of(*attempt, node.crypto) == code->challenge;
+  if (!attempt) return use_code(node, code->id, call.origin.request_id, false, useless_code());
+  // Tabs that open at once get an attempt each, and the browser keeps the last one. The others go back to
+  // their page without a cookie. There they are logged in by then, or begin again with that attempt.
   http::Response response;
+  response.status = 302;
+  response.headers.push_back({"Location", url});
   if (began_here) {
-    response.status = 302;
-    response.headers.push_back({"Location", url});
     response.headers.push_back(
         {"Set-Cookie",
          cookie_text(auth::kApplicationCookie, auth::make_application_cookie(session->id, host, node.crypto),
                      node.logins.settings().session_life)});
-  } else {
-    response = useless_code();
   }
   return use_code(node, code->id, call.origin.request_id, began_here, std::move(response));
 }
@@ -344,7 +377,8 @@ const Operation kApplicationOperations[] = {
            kText,
            "text/html",
            {{"Location", kText, "The login page."},
-            {"Set-Cookie", kText, "Begins a login; only for browsers that open a page."}}}},
+            {"Set-Cookie", kText, "Begins a login; only for browsers that open a page."}}},
+          {403, "The reason, for a browser that opens a page.", kText, "text/html"}},
      .errors = {401, 403, 503},
      .handler = check},
     {.method = http::Method::kPost,
@@ -368,8 +402,12 @@ const Operation kApplicationOperations[] = {
      .writes = true,
      .has_head = false,
      .query = {{"code", kText, "From the address.", true}, {"to", kText, "The path to return to.", true}},
-     .results = {{302, "Logged in, and back to the page.", {}, {}, {{"Location"}, {"Set-Cookie"}}},
-                 {403, "The code was used, is too old, or belongs to another browser.", kText, "text/html"}},
+     .results = {{302,
+                  "Back to the page; logged in, unless another tab has replaced the attempt.",
+                  {},
+                  {},
+                  {{"Location"}, {"Set-Cookie"}}},
+                 {403, "The code was used, is too old, or this browser began no login.", kText, "text/html"}},
      .errors = {404, 409},
      .handler = exchange_code},
 };

@@ -156,7 +156,7 @@ class Applications(Case):
         self.application = Application()
         self.addCleanup(self.application.close)
         front = {"FRONT_APP1": self.application.address, "FRONT_APP_HOST": "app.test localhost",
-                 "FRONT_APP_ADMIN": "/admin /users", "FRONT_LUA": str(LUA)}
+                 "FRONT_APP_ADMIN": "admin/*,/users", "FRONT_LUA": str(LUA)}
         self.cluster = BalancedCluster(front=front)
         assert self.cluster.authority is not None
         self.authority = self.cluster.authority
@@ -189,6 +189,7 @@ class Applications(Case):
                     self._check_headers(browser, url)
                     self._check_roles(browser, url)
                     self._check_tricks(browser, url)
+                    self._open_three_tabs(url)
                 self._check_cookies(browser)
                 self._check_programs()
                 with Chromium() as chromium:
@@ -213,7 +214,7 @@ class Applications(Case):
         self._refused(browser.open(code), 403)
         code = self._code(browser, url)
         # It can't lead elsewhere.
-        self._refused(browser.open(code.replace(quote("/reports", safe=""), quote("//evil.example", safe=""))), 403)
+        self._refused(browser.open(code.replace("/reports", quote("//evil.example", safe=""))), 403)
         back = self.assert_status(browser.open(code), 302)
         self.assertEqual(back.headers["location"], url + PAGE)
         self._refused(browser.open(code), 403)
@@ -243,10 +244,30 @@ class Applications(Case):
         return location
 
     def _sent_to_log_in(self, browser: Browser, url: str) -> Answer:
-        # Caddy passes on the node's answer, a page that leads to the login.
+        # Caddy and Traefik pass on the node's answer, a page that leads to the login.
         answer = browser.open(url)
-        self._refused(answer, 401 if url.startswith(self.behind["Caddy"]) else 302)
+        self._refused(answer, 302 if url.startswith((self.behind.get("HAProxy", "-"), self.behind.get("nginx", "-"))) else 401)
         return answer
+
+    def _open_three_tabs(self, url: str) -> None:
+        """At once, so each gets a cookie of its own, and the last one stays. One has a long link."""
+        browser = Browser(self.authority)
+        self.assert_status(browser.open(f"{self.dashboard}/api/v1/auth/login", "POST", body={
+            "email": USER["email"], "password": USER["password"]}), 200)
+        pages = [url + "/first", url + "/long?q=" + "ab%20c&d=" * 400, url + "/third"]
+        logins = []
+        for page in pages:
+            browser.cookies.pop(urlsplit(url).netloc, None)
+            logins.append(self._sent_to_log_in(browser, page))
+        for page, answer in zip(pages, logins):
+            for _ in range(2):
+                challenge, _, back = answer.headers["location"].partition("/#/return/")[2].partition("/")
+                code = browser.open(f"{self.dashboard}/api/v1/auth/login-codes", "POST", body={"challenge": challenge, "url": unquote(back)})
+                self.assertEqual(self.assert_status(browser.open(code.json()["location"]), 302).headers["location"], page)
+                answer = browser.open(page)
+                if answer.status == 200:
+                    break
+            self.assertEqual(url + self.assert_status(answer, 200).json()["path"], page)
 
     def _check_headers(self, browser: Browser, url: str) -> None:
         """The application learns who it is, whatever the client says, and gets nothing that opens the API."""
@@ -270,6 +291,7 @@ class Applications(Case):
     def _check_roles(self, browser: Browser, url: str) -> None:
         for path in ("/admin", "/admin/users?x=1", "/%61dmin", "/ADMIN", "/x/../admin", "/;x/admin", "//x/admin"):
             self._refused(browser.open(url + path), 403)
+        self.assertIn("text/html", browser.open(url + "/admin").headers["content-type"], "a person gets a page")
 
     def _check_tricks(self, browser: Browser, url: str) -> None:
         """Nobody may get past the check: by a tunnel, as the page of another host, or with a header that moves the path."""
@@ -309,11 +331,12 @@ class Applications(Case):
 
     def _use_the_page(self, chromium: Chromium) -> None:
         """What the others here do by themselves, the dashboard's page does in a real browser."""
-        page = chromium.open(self.for_chromium + PAGE)
+        wanted = self.for_chromium + PAGE + "#/tab?x=%20"
+        page = chromium.open(wanted)
         page.wait_text("You then return to localhost")
         page.fill({"email": USER["email"], "password": USER["password"]})
         page.click("form button")
-        page.call("waitForURL", self.for_chromium + PAGE)
+        page.call("waitForURL", wanted)
         page.wait_text(self.user_id)
 
     def _plant_a_session(self, chromium: Chromium) -> None:

@@ -139,11 +139,11 @@ TEST_F(ApplicationsTest, OnlyBrowsersBeginALogin) {
   EXPECT_TRUE(begun.header("Set-Cookie").starts_with(auth::kAttemptCookie));
   const std::string location = begun.header("Location");
   EXPECT_TRUE(location.starts_with("https://dashboard.example.org/#/return/")) << location;
-  EXPECT_TRUE(location.ends_with("/https%3A%2F%2Fapp.example.org%2Fa%3Fb%3Dc")) << location;
+  EXPECT_TRUE(location.ends_with("/https://app.example.org/a?b=c")) << location;
 
   Headers post = page;
   post.push_back({"x-forwarded-method", "POST"});
-  EXPECT_TRUE(check(post).header("Location").ends_with("app.example.org%2F"));
+  EXPECT_TRUE(check(post).header("Location").ends_with("app.example.org/"));
 
   Headers script = page;
   script.back().second = "*/*";
@@ -192,7 +192,7 @@ TEST_F(ApplicationsTest, AnotherBrowserUsesUpACode) {
   for (const std::string& other : {"C" + std::string(21, 'A'), std::string()}) {
     const std::string code = new_code();
     const ApiAnswer refused = exchange(code, other, "1");
-    EXPECT_EQ(refused.status, 403);
+    EXPECT_EQ(refused.status, other.empty() ? 403 : 302) << "it may be a tab that another has overtaken";
     EXPECT_EQ(refused.header("Set-Cookie"), "");
     EXPECT_EQ(exchange(code, attempt_, "2").status, 403);
     EXPECT_EQ(exchange(code, attempt_, "1").status, 403) << "the attacker may know the request's id";

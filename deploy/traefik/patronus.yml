@@ -1,0 +1,79 @@
+# An application behind Traefik 3, whose users log in to the dashboard of Patronus. For the file provider; change the names:
+#
+#   app.example.org              the application; the nodes need it in PATRONUS_APP_HOSTS
+#   127.0.0.1:3000               its server
+#   dashboard.example.org        the dashboard's load balancer: PATRONUS_PUBLIC_URL
+#   /etc/traefik/patronus-ca.crt the authority of the load balancer's certificate
+#
+# The entry point must not trust forwarded headers of clients, which is the default. The rules about Upgrade let only WebSockets have a
+# tunnel: nobody checks what a client sends through it.
+http:
+  routers:
+    # Where the dashboard sends the browser after the login.
+    app-login:
+      rule: Host(`app.example.org`) && Path(`/_patronus/login`)
+      priority: 3000
+      service: patronus
+      tls: {}
+      # Not logged: the URL contains a login code, which stays valid for up to a minute if no node answers.
+      observability:
+        accessLogs: false
+
+    # Only for operators and administrators. Not PathPrefix: some applications take /Admin for /admin.
+    app-operators:
+      rule: >-
+        Host(`app.example.org`) && PathRegexp(`(?i)^/+admin`)
+        && (!HeaderRegexp(`Upgrade`, `.`) || HeaderRegexp(`Upgrade`, `(?i)^websocket$`))
+      priority: 2000
+      middlewares: [patronus-clean, patronus-operator]
+      service: app
+      tls: {}
+
+    # Everybody who is logged in is at least a viewer.
+    app:
+      rule: Host(`app.example.org`) && (!HeaderRegexp(`Upgrade`, `.`) || HeaderRegexp(`Upgrade`, `(?i)^websocket$`))
+      priority: 1000
+      middlewares: [patronus-clean, patronus-viewer]
+      service: app
+      tls: {}
+
+  middlewares:
+    # The client's own headers go first. Some servers for Python take the last two for the load balancer's.
+    patronus-clean:
+      headers:
+        customRequestHeaders:
+          Remote_User: ""
+          Remote_Email: ""
+          Remote_Role: ""
+          Remote_Name: ""
+          Script_Name: ""
+          Path_Info: ""
+
+    patronus-viewer:
+      forwardAuth: &check
+        address: https://dashboard.example.org/api/v1/auth/check?role=viewer
+        tls:
+          ca: /etc/traefik/patronus-ca.crt
+        # Cookie and Authorization: what the application may see of them.
+        authResponseHeaders: [Remote-User, Remote-Email, Remote-Role, Remote-Name, Cookie, Authorization]
+
+    patronus-operator:
+      forwardAuth:
+        <<: *check
+        address: https://dashboard.example.org/api/v1/auth/check?role=operator
+
+  services:
+    app:
+      loadBalancer:
+        servers:
+          - url: http://127.0.0.1:3000
+    patronus:
+      loadBalancer:
+        passHostHeader: false
+        serversTransport: patronus
+        servers:
+          - url: https://dashboard.example.org
+
+  serversTransports:
+    patronus:
+      rootCAs: [/etc/traefik/patronus-ca.crt]
