@@ -62,7 +62,6 @@ x-litestream: &litestream
   security_opt: ["no-new-privileges:true"]
   environment:
     PATRONUS_BACKUP_TARGETS: ${PATRONUS_BACKUP_TARGETS:-file:///backup}
-    PATRONUS_BACKUP_METRICS_ADDR: 0.0.0.0:9190
     LITESTREAM_ACCESS_KEY_ID:
     LITESTREAM_SECRET_ACCESS_KEY:
     LITESTREAM_AZURE_ACCOUNT_KEY:
@@ -173,12 +172,13 @@ services:
     depends_on: *certificates
     restart: unless-stopped
     logging: *logging
-    # Its configuration expects the authority's certificate beside itself, and Litestream on the nodes' machines.
+    # Its configuration expects the authority's certificate beside itself. Litestream's port also serves a debugger, so it stays
+    # on loopback, and its job is left out.
     entrypoint: [/bin/sh, -ec]
     command:
       - >-
         cp /etc/prometheus/*.yml /etc/patronus/tls/ca.crt /tmp;
-        sed -i 's/dashboard\(.\):9190/litestream\1:9190/g' /tmp/prometheus.yml;
+        sed -i '/job_name: patronus-litestream/,+2d' /tmp/prometheus.yml;
         exec prometheus --config.file=/tmp/prometheus.yml --storage.tsdb.path=/prometheus --storage.tsdb.retention.time=30d
     read_only: true
     cap_drop: [ALL]

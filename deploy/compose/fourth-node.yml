@@ -60,7 +60,6 @@ services:
         condition: service_started
     environment:
       PATRONUS_BACKUP_TARGETS: ${PATRONUS_BACKUP_TARGETS:-file:///backup}
-      PATRONUS_BACKUP_METRICS_ADDR: 0.0.0.0:9190
       LITESTREAM_ACCESS_KEY_ID:
       LITESTREAM_SECRET_ACCESS_KEY:
       LITESTREAM_AZURE_ACCOUNT_KEY:
