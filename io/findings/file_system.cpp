@@ -44,9 +44,9 @@ std::optional<FileSystemRisk> risk_of_file_system(std::string_view name) {
                           "move it to a local disk or a block device with ext4 or XFS"};
   }
   // A write to a mapped page needs a new block, and the process gets SIGBUS if there is none.
-  return FileSystemRisk{false,
-                        place + ": if that disk gets full, the node ends and can't start until there is room",
-                        "keep room on that disk, or move the directory to ext4 or XFS"};
+  return FileSystemRisk{
+      false, place + ": if that disk gets full, the node may end, and not start until there is room",
+      "keep room on that disk, or move the directory to ext4 or XFS"};
 }
 
 }  // namespace patronus::findings
