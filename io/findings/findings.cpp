@@ -1,12 +1,13 @@
 #include "io/findings/findings.h"
 
 #include <algorithm>
-#include <cmath>
 #include <cstdlib>
 #include <map>
 #include <set>
 #include <utility>
 
+#include "io/findings/certificates.h"
+#include "io/findings/help.h"
 #include "io/findings/resources.h"
 #include "io/json/members.h"
 
@@ -17,17 +18,8 @@ using json::array_of;
 using json::is_true;
 using json::text_of;
 
-// As in the alerts of deploy/prometheus/alerts.yml.
-constexpr int64_t kExpiryDays = 21;
-
 uint64_t number(const picojson::value& object, const std::string& member) {
   return std::strtoull(text_of(object, member).c_str(), nullptr, 10);
-}
-std::string plural(uint64_t count, const std::string& what) {
-  return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
-}
-std::string until(int64_t days) {
-  return days == 0 ? "within a day" : "in " + plural(static_cast<uint64_t>(days), "day");
 }
 
 // What helps if a component of a node fails.
@@ -43,13 +35,6 @@ std::string component_remedy(const std::string& component, const std::string& no
   return at != kRemedies.end() ? at->second : "restart node " + node + "; its log says more";
 }
 
-// A remedy without a command, or one that ends with it.
-struct Help {
-  std::string advice;
-  std::string command{};
-  bool is_last_resort = false;
-};
-
 class Diagnosis {
  public:
   explicit Diagnosis(const std::vector<Examined>& examined) : examined_(examined), status_(fullest()) {}
@@ -62,11 +47,11 @@ class Diagnosis {
       if (one.certificate_expired || one.certificate_days.value_or(0) < 0)
         expired_.insert(one.node.empty() ? one.member : one.node);
       look_at_components(one);
-      look_at_certificates(one);
+      look_at_certificates(one, status_, findings_);
       const picojson::value* member = listed(one.node);
       look_at_disk(one, member != nullptr && has_full_disk(*member), findings_);
     }
-    look_at_revocations();
+    look_at_revocations(examined_, findings_);
     if (status_ != nullptr) {
       look_at_members();
       look_at_outlook();
@@ -81,9 +66,7 @@ class Diagnosis {
 
  private:
   void add(Severity severity, std::string code, const std::string& node, std::string text, Help help) {
-    std::string remedy = help.advice + (help.command.empty() ? "" : ": " + help.command);
-    findings_.push_back({severity, std::move(code), node, std::move(text), std::move(remedy),
-                         std::move(help.command), help.is_last_resort});
+    findings_.push_back(finding_of(severity, std::move(code), node, std::move(text), std::move(help)));
   }
 
   // What the status says about a node; null if nothing.
@@ -103,7 +86,7 @@ class Diagnosis {
         const std::string whose = one.member.empty() ? one.place : "node " + one.member;
         add(nobody_answers ? Severity::kCritical : Severity::kWarning, "certificate_expired", one.member,
             "the certificate of " + whose + " has expired, so nobody can connect to it",
-            renewal_of(one.member, true));
+            renewal_of(status_, one.member, true));
         continue;
       }
       const picojson::value* member = listed(one.member);
@@ -184,8 +167,7 @@ class Diagnosis {
           "nobody can write, and no leader can be elected: that takes " + plural(quorum, "node") +
               " with their data, and only " + std::to_string(with_disks) + " can still have it",
           {"give them their data directories back. If those are lost for good, let one node go on alone; "
-           "this "
-           "shows first what would be lost",
+           "this shows first what would be lost",
            "patronusctl node recover", true});
       return;
     }
@@ -249,34 +231,6 @@ class Diagnosis {
     return member != nullptr && !is_true(*member, "voter");
   }
 
-  void look_at_certificates(const Examined& one) {
-    if (!one.certificate_days || *one.certificate_days > kExpiryDays) return;
-    const bool has_expired = *one.certificate_days < 0;
-    add(Severity::kWarning, has_expired ? "certificate_expired" : "certificate_expires", one.node,
-        "a certificate of node " + one.node +
-            (has_expired ? " has expired" : " expires " + until(*one.certificate_days)),
-        renewal_of(one.node, has_expired));
-  }
-
-  // The nodes have copies of one list.
-  void look_at_revocations() {
-    std::string nodes;
-    int64_t days = kExpiryDays;
-    for (const Examined& one : examined_) {
-      if (!one.revocations_days || *one.revocations_days > kExpiryDays) continue;
-      nodes += (nodes.empty() ? "" : ", ") + one.node;
-      days = std::min(days, *one.revocations_days);
-    }
-    if (nodes.empty()) return;
-    add(Severity::kWarning, "revocations_expire", "",
-        "the list of revoked certificates" + (days < 0 ? " has expired" : " expires " + until(days)) +
-            " on " + nodes + "; HAProxy refuses all nodes once its copy has expired",
-        {"sign it again where the authority's directory is. Copy the new ca.crl to each node that has a "
-         "copy, and run "
-         "`patronusctl balancer renew` on HAProxy's machine",
-         "patronusctl tls crl"});
-  }
-
   void look_at_members() {
     for (const picojson::value& node : array_of(*status_, "nodes")) look_at_member(node);
     if (const std::string user = text_of(*status_, "keyed_writes_refused_to"); user != "-")
@@ -307,8 +261,7 @@ class Diagnosis {
           "node " + id + " has another data directory than the one that the cluster knows",
           has_leader_
               ? Help{"it joins by itself if PATRONUS_AUTO_JOIN is on. Else give it its own disk back. Only "
-                     "if "
-                     "that is lost, remove it, and then add it again with `patronusctl node add`",
+                     "if that is lost, remove it, and then add it again with `patronusctl node add`",
                      "patronusctl node remove " + id, true}
               : Help{"give it its own disk back; with an empty one it can join only once there is a leader"});
     // For an expired certificate there is a finding already.
@@ -368,32 +321,9 @@ class Diagnosis {
           {"add a node" + how_to_add() + "; or remove one"});
   }
 
-  bool signs_certificates() const { return status_ != nullptr && is_true(*status_, "signs_certificates"); }
-
   std::string how_to_add() const {
-    return signs_certificates() ? ", each with a token from `patronusctl node invite`"
-                                : ", started with an empty data directory";
-  }
-
-  Help renewal_of(const std::string& node, bool has_expired) const {
-    if (node.empty() || status_ == nullptr) {
-      return {
-          "if the authority's directory made it, renew it there with `patronusctl tls renew --node ID`. If "
-          "`patronusctl setup` did, run this on its machine, where patronusd must be running",
-          "patronusctl node renew --now"};
-    }
-    if (!signs_certificates())
-      return {"renew it where the authority's directory is. Copy the new files to the node if it has copies",
-              "patronusctl tls renew --node " + node};
-    // Nobody connects to a node with an expired certificate.
-    std::string other;
-    for (const picojson::value& one : array_of(*status_, "nodes")) {
-      const std::string address = text_of(one, "address");
-      if (text_of(one, "id") != node && is_true(one, "healthy") && address != "-") other = address;
-    }
-    return {"run this on the machine of node " + node,
-            "patronusctl node renew --now" +
-                (has_expired && !other.empty() ? " --endpoint https://" + other : "")};
+    return signs_certificates(status_) ? ", each with a token from `patronusctl node invite`"
+                                       : ", started with an empty data directory";
   }
 
   // A complete status, from a node that accepted the login; the leader's if there is one.
@@ -442,16 +372,5 @@ void write(json::Writer& out, const std::vector<Finding>& findings) {
 }
 
 std::vector<Finding> find(const std::vector<Examined>& examined) { return Diagnosis(examined).run(); }
-
-std::optional<int64_t> days_until_first(const std::vector<double>& ends, int64_t now_s) {
-  constexpr int64_t kDaySeconds = 86'400;
-  std::optional<int64_t> days;
-  for (const double end : ends) {
-    if (!std::isfinite(end)) continue;
-    const int64_t left = (static_cast<int64_t>(end) - now_s) / kDaySeconds;
-    days = std::min(days.value_or(left), left);
-  }
-  return days;
-}
 
 }  // namespace patronus::findings

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "io/findings/file_system.h"
+#include "io/findings/help.h"
 #include "io/json/members.h"
 
 namespace patronus::findings {
@@ -60,12 +61,11 @@ void look_at_quota(const picojson::value& status, std::vector<Finding>& findings
   if (bytes <= quota - quota / kQuotaLowShare) return;
   const bool is_full = is_quota_full(bytes, quota);
   findings.push_back(
-      {Severity::kWarning, is_full ? "quota_full" : "quota_fills", "",
-       "the state takes " + mebibytes(bytes) + " of its quota of " + mebibytes(quota) +
-           (is_full ? ", so writes that need more room are refused" : ""),
-       "delete keys that aren't needed, or give them a time to live. This lists the namespaces: "
-       "patronusctl api GET /api/v1/state",
-       "patronusctl api GET /api/v1/state"});
+      finding_of(Severity::kWarning, is_full ? "quota_full" : "quota_fills", "",
+                 "the state takes " + mebibytes(bytes) + " of its quota of " + mebibytes(quota) +
+                     (is_full ? ", so writes that need more room are refused" : ""),
+                 {"delete keys that aren't needed, or give them a time to live. This lists the namespaces",
+                  "patronusctl api GET /api/v1/state"}));
 }
 
 }  // namespace patronus::findings
