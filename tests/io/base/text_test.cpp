@@ -20,6 +20,8 @@ TEST(SavedText, MeansTheSameFromEveryEditor) {
                                    "a\0=\0"
                                    "1\0\r\0\n\0"s})
     EXPECT_EQ(plain_text(bytes), "a=1\n");
+  EXPECT_EQ(plain_text("# a\rb=2\r"), "# a\nb=2\n");
+  EXPECT_EQ(plain_text("a\rb\n"), "a\rb\n") << "this CR is no line end";
   EXPECT_EQ(list_items(" a, b,,c\n"), (std::vector<std::string>{"a", "b", "c"}));
 }
 
