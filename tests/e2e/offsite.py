@@ -68,8 +68,8 @@ def from_conda(*packages: str) -> Path:
     home = PLACE / ("conda-" + packages[0].split("=")[0])
     with alone():
         if not (home / "bin").is_dir():
-            done = subprocess.run([micromamba, "create", "--yes", "--quiet", "--prefix", str(home), "--channel", "conda-forge",
-                                   *packages], capture_output=True, text=True, check=False)
+            done = subprocess.run([micromamba, "create", "--yes", "--quiet", "--prefix", str(home), "--override-channels",
+                                   "--channel", "conda-forge", *packages], capture_output=True, text=True, check=False)
             assert done.returncode == 0, f"{packages} are needed and conda-forge did not bring them: {done.stderr[-400:]}"
     return home / "bin"
 
