@@ -22,9 +22,8 @@ inline constexpr uint32_t kProbesMax = 8;        // dials that check whether a p
 inline constexpr Duration kProbeInterval = 5ms;  // grows by this after each dial
 inline constexpr size_t kKnownNamesMax = 64;     // whose addresses are remembered
 inline constexpr size_t kAddressFileBytesMax = 128 * kKiB;
-inline constexpr Duration kKnownNamePatience =
-    100ms;                                          // for an answer; then the remembered addresses are used
-inline constexpr Duration kUnreachedPatience = 5s;  // then the log says why a peer isn't reached
+inline constexpr Duration kKnownNamePatience = 100ms;  // then the remembered addresses are used
+inline constexpr Duration kUnreachedPatience = 5s;     // then the log says why a peer isn't reached
 inline constexpr Duration kPeerComplaintPause = 1min;  // before the log gets another reason
 inline constexpr Duration kPeerComplaintKept = 10min;  // a problem that isn't seen for this long is over
 inline constexpr size_t kPeerComplaintsMax = 64;       // about unknown nodes, within that time

@@ -45,9 +45,8 @@ inline constexpr Duration kSocketTicketRemembered = 5min;  // after its use
 inline constexpr Duration kLoginCodeLife = 60s;          // from the dashboard back to the application
 inline constexpr Duration kLoginCodeRemembered = 10min;  // after its use
 inline constexpr Duration kLoginAttemptLife = 24h;  // until a browser that was sent to the dashboard returns
-inline constexpr size_t kReturnPathBytesMax =
-    7'680;  // encoded; longer ones lead to the application's first page
-
+// Encoded. Longer ones lead to the application's first page.
+inline constexpr size_t kReturnPathBytesMax = 7'680;
 // A code is still remembered when a delayed request brings it again.
 static_assert(kLoginCodeRemembered >= 5 * kLoginCodeLife);
 static_assert(kSocketTicketRemembered >= 5 * kSocketTicketLife);
