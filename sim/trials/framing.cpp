@@ -28,7 +28,7 @@ constexpr WrongPart kWrongLines[] = {
     {"GE(T / HTTP/1.1", 400},        {"BREW / HTTP/1.1", 501},        {"get / HTTP/1.1", 501},
     {"TRACE / HTTP/1.1", 501},       {"CONNECT h:1 HTTP/1.1", 501},   {"GET * HTTP/1.1", 400},
     {"GET http:///a HTTP/1.1", 400}, {"GET ftp://h/a HTTP/1.1", 400}, {"GET //a HTTP/1.1", 400},
-    {"GET /a/ HTTP/1.1", 400},       {"GET /%2e%2E/b HTTP/1.1", 400}, {"GET /a%2 HTTP/1.1", 400},
+    {"GET /a// HTTP/1.1", 400},      {"GET /%2e%2E/b HTTP/1.1", 400}, {"GET /a%2 HTTP/1.1", 400},
     {"GET /?a=%00 HTTP/1.1", 400},   {"GET /%e9 HTTP/1.1", 400},      {"GET /a#b HTTP/1.1", 400},
     {"GET /\x7f HTTP/1.1", 400},
 };
