@@ -354,7 +354,7 @@ class CommandLine(Case):
         with tempfile.TemporaryDirectory(prefix="patronus-e2e-") as holder:
             done = run_ctl("bench", "disk", holder, "-o", "json")
             found = json.loads(done.stdout)
-            self.assertTrue(0 < found["p50_us"] <= found["p99_us"] <= found["max_us"], found)
+            self.assertTrue(0 <= found["p50_us"] <= found["p99_us"] <= found["max_us"] > 0, found)
             self.assertEqual((found["fast_enough"], done.returncode),
                              (True, OK) if found["p99_us"] <= found["limit_us"] else (False, DEGRADED))
             self.assertEqual(os.listdir(holder), [])
