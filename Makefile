@@ -31,7 +31,7 @@ OTHER_NODE := $(FASTEST)/patronusd
 package test test-full bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint lint-latest clean help
+.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint lint-latest clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -102,7 +102,16 @@ test: lint-latest build-quick build-asan build-mutants ## check new code, build,
 test-full: lint build-nodes dist package build-asan build-mutants build-tsan ## all tests, with the programs for production; needs root
 	@deploy/deps.sh test package-test containers
 	@$(BUILD) asan patronus-sim sim_tests
+	@python3 tests/e2e/releases.py > /dev/null
 	@$(call run_suite,$(RELEASE),full)
+
+surface: build-quick ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt
+	@tests/e2e/test_surface.py --record
+
+fixtures: build-quick build-asan ## store one of everything in tests/fixtures/next, after a change of a format
+	@deploy/deps.sh test
+	@$(BUILD) asan write-encodings
+	@tests/e2e/make_fixtures.py next
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
 package: build-nodes ## build the Debian package

@@ -8,6 +8,7 @@
 #include "core/raft/leader_record.h"
 #include "core/state/kv/key_rows.h"
 #include "io/snapshot/format.h"
+#include "sim/version_checks.h"
 #include "sim/violation.h"
 
 namespace patronus::sim {
@@ -38,6 +39,7 @@ void Checkers::after_step(const Host& host) {
   election_safety(host, seen);
   commits(host, seen);
   state_hash(host, seen);
+  check_no_alarm(host);
   const Log& log = host.node().raft().log();
   seen.last = log.last_index();
   const LogEnd place{log.term_at(log.configuration_index()).value_or(Term{}), log.configuration_index()};
@@ -294,28 +296,9 @@ void Checkers::state_hash(const Host& host, Seen& seen) {
   }
 }
 
-// Every member must be able to decode new entries. Its newest version so far counts. Other members couldn't
-// apply them.
-void Checkers::readable_by_all(const Entry& entry) {
-  if (entry.kind != EntryKind::kCommand || configurations_.empty()) return;
-  const protocol::Version needed = protocol_of_command(entry.payload.view());
-  if (needed <= newest_needed_) return;
-  newest_needed_ = needed;
-  for (const Member& member : configurations_.rbegin()->second.members) {
-    for (const auto& host : hosts_) {
-      if (host->name() == member.id && host->disk().incarnation() == member.incarnation &&
-          host->boots() > 0 && host->newest_version() < needed)
-        throw Violation("versions", "what is committed at " + at(entry.index) + " can't be read by " +
-                                        member.id + ", which has run version " +
-                                        std::to_string(host->newest_version()) + " at most, not " +
-                                        std::to_string(needed));
-    }
-  }
-}
-
 // Applies each committed entry once to the reference state, and counts how often each value took effect.
 void Checkers::note_applied(const Entry& entry) {
-  readable_by_all(entry);
+  check_version(entry, reference_, hosts_);
   if (entry.kind == EntryKind::kLeader) {
     const auto record = deserialized<LeaderRecord>(entry.payload.view());
     if (record && record->cause == LeaderCause::kTransfer) ++transfers_;

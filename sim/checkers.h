@@ -93,7 +93,6 @@ class Checkers {
   void durable_on_majority(const Host& host, Index index, Index last_seen);
   void lawful_change(const Configuration& from, const Configuration& to, Index index) const;
   void state_hash(const Host& host, Seen& seen);
-  void readable_by_all(const Entry& entry);
   void note_applied(const Entry& entry);
   // Compares the clients' keys with those before the entry.
   void note_changes(Index index, bool was_restored);
@@ -114,10 +113,9 @@ class Checkers {
   std::vector<Committed> committed_;
   std::map<Index, uint64_t> hashes_;
   Store reference_;
-  protocol::Version newest_needed_ = protocol::kOldest;  // by any command so far
-  Twin twin_;                                            // of reference_
-  std::map<Index, Configuration> configurations_;        // the committed ones
-  std::map<HostId, Configuration> latest_;  // the latest in each node's log when it was last checked
+  Twin twin_;                                      // of reference_
+  std::map<Index, Configuration> configurations_;  // the committed ones
+  std::map<HostId, Configuration> latest_;         // the latest in each node's log when it was last checked
   // Of entries that are not committed yet; by index and content.
   std::map<std::pair<Index, uint64_t>, Configuration> read_;
   struct Effect {

@@ -45,7 +45,7 @@ void World::make_trouble() {
   add(profile_.clock_jumps, &World::set_clock);
   add(profile_.wrong_clock, &World::set_one_clock_wrong);
   add(profile_.wrong_clocks, &World::set_clocks_wrong);
-  add(profile_.versions, &World::use_next_version);
+  add(profile_.versions, &World::hold_or_finish_upgrade);
   if (on.empty()) return;
   const uint32_t which = troubles_.choose(static_cast<uint32_t>(on.size()) + 1);
   if (which > 0) (this->*on[which - 1])();
@@ -61,12 +61,13 @@ void World::reset_stream() {
   tell("network", "resets a stream");
 }
 
-// A client uses an operation of the next version. Nodes refuse it until every member supports it.
-void World::use_next_version() {
+// Without a hold, the version rises as soon as all members happen to run the new one.
+void World::hold_or_finish_upgrade() {
   Host& host = *hosts_[troubles_.choose(static_cast<uint32_t>(hosts_.size()))];
   if (!host.is_up()) return;
-  count("use of the next version");
-  host.submit(UpgradeTestOp{});
+  const bool holds = troubles_.chance(400);
+  count(holds ? "hold of an upgrade" : "end of a hold");
+  host.submit(hold_version(holds));
 }
 
 void World::kill() { crash(false); }

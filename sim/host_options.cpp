@@ -38,8 +38,9 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.boot.forces_new_cluster = forces_new_cluster_;
   // An old version can't join a cluster whose log it can't decode, so nobody installs it on an empty disk.
   const bool joins = founded_() && !recovered.hard.cluster_id;
-  if (profile_.versions && (is_upgraded_ || joins || tape_.chance(500)))
-    options.boot.protocol = protocol::kNext;
+  if (profile_.versions && !is_upgraded_ && !joins && !tape_.chance(500))
+    options.boot.protocol = protocol::kOldest;
+  options.boot.comparison_interval = profile_.comparison_interval;
   newest_version_ = std::max(newest_version_, options.boot.protocol);
   options.boot.has_database = profile_.databases;
   options.boot.seed = fresh_word();

@@ -122,6 +122,7 @@ void draw_features(Track& tape, Profile& p) {
     p.value_bytes = std::min<decltype(p.value_bytes)>(p.value_bytes, 8'000);  // a value for each key must fit
   }
   p.watches = tape.chance(500);
+  if (tape.chance(700)) p.comparison_interval = tape.between(200ms, 2s);
   // Nodes write their measurements. A trial demands that nothing is written in a cluster without a courier.
   p.probes = p.tables && p.courier && tape.chance(850);
   p.probe_interval = p.probes ? tape.between(200ms, 300ms) : tape.between(100ms, 150ms);

@@ -36,6 +36,7 @@ struct Profile {
   Duration session_idle{};
   size_t segment_bytes = 0;
   Duration epoch_interval = limits::kEpochInterval;
+  Duration comparison_interval = limits::kComparisonInterval;
   CheckpointPace checkpoint_pace;
   LogRetention log_retention;
   ResponseLimits responses;  // to keyed writes
@@ -74,7 +75,7 @@ struct Profile {
   bool rot = false;  // bits of checkpoint stores flip while nodes run
   // More disks are lost than the voters can survive. Only safety is checked.
   bool uncapped = false;
-  bool versions = false;   // each node gets one of two versions when it starts
+  bool versions = false;   // each node gets one of two versions when it starts; upgrades are held
   bool operators = false;  // leadership is transferred; nodes are drained and undrained
   bool churn = false;      // an operator adds and removes nodes
   std::array<uint8_t, limits::kMembersMax> leader_priorities{};  // of each node; all 0: no priorities

@@ -14,34 +14,50 @@ namespace patronus::sim {
 
 void RestoreChecker::check(const Store& state, Instant now) {
   using Rows = std::map<std::string, std::pair<std::string, std::string>>;
-  // The restored part of a row, without the revisions that it gets here.
-  const auto note = [](Rows& rows, std::string_view key, std::string_view value) {
+  Rows wanted;
+  Rows found;
+  const Restoration& restoration = *state.staging().last();
+  // The node that was asked decides by the version that it knew then, which is at least the snapshot's.
+  bool keeps_lifetimes = false;
+  for (const auto& [number, piece] : state.staging().pieces()) {
+    StagedReader in(piece.view());
+    while (const std::optional<StagedRow> row = in.next()) keeps_lifetimes |= row->ttl_ms != 0 || row->lease;
+  }
+  // The restored part of a row, without the revisions that it gets here. `lease_ms`: the time of its state.
+  const auto note = [&](Rows& rows, std::string_view key, std::string_view value, int64_t lease_ms) {
     const std::string name(key);
     if (static_cast<RowKind>(key.front()) == RowKind::kKey) {
       if (is_system_namespace(key.substr(1))) return;
       const KeyRow row = decode_key_row(value).value();
-      if (row.is_temporary()) return;  // such keys don't come back, since their time is over
-      rows[name] = {std::string(row.content_type), std::string(row.value)};
+      const int64_t left_ms = row.expires_lease_ms == 0 ? 0 : row.expires_lease_ms - lease_ms;
+      const bool has_ended =
+          (row.expires_lease_ms != 0 && left_ms <= 0) || (row.lease && !state.kv().lease(row.lease));
+      if (&rows == &wanted && (has_ended || (row.is_temporary() && !keeps_lifetimes))) return;
+      rows[name] = {
+          std::string(row.content_type) + " " + std::to_string(left_ms) + " " + to_hex(row.lease.value),
+          std::string(row.value)};
     } else if (const std::optional<Site> site = decode_site_row(key, value)) {
       rows[name] = {site->fields.name, site->fields.endpoints.front().address};
     } else if (const std::optional<Policy> policy = decode_policy_row(key, value)) {
       rows[name] = {policy->fields.name, policy->fields.source_site + policy->fields.destination_site};
     }
   };
-  const Restoration& restoration = *state.staging().last();
   const BeginRestoreOp& begun = restoration.begun;
   const std::string id = snapshot_id({begun.snapshot, begun.hash, 0});
   const std::string* bytes = nullptr;
   for (const auto& host : hosts_) bytes = bytes != nullptr ? bytes : host->snapshot(id);
   if (bytes == nullptr) throw Violation("restore", "nobody has the snapshot " + id + " that was restored");
-  Rows wanted;
+  const snapshot::Decoder* decoding = nullptr;
   snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
-    note(wanted, key, value);
+    keeps_lifetimes |= decoding->end()->version >= protocol::kRestoredLifetimes;
+    note(wanted, key, value, decoding->end()->base.stamp.lease_ms);
     return std::nullopt;
   });
+  decoding = &decoder;
   if (const auto fault = decoder.feed(*bytes)) throw Violation("restore", id + ": " + *fault);
-  Rows found;
-  state.for_each_row([&](std::string_view key, const RowValue& value) { note(found, key, value.text()); });
+  state.for_each_row([&](std::string_view key, const RowValue& value) {
+    note(found, key, value.text(), state.base().stamp.lease_ms);
+  });
   if (found != wanted) {
     throw Violation("restore", std::to_string(found.size()) +
                                    " keys, sites and policies after the restore of " + id + " at index " +

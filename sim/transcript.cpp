@@ -55,7 +55,9 @@ constexpr std::array<Words, kMessageKinds> kWords{
      {"word that a disk went back", "words that a disk went back"},
      {"word of a failed login", "words of failed logins"},
      {"question who the members are", "questions who the members are"},
-     {"", "", 21}}};
+     {"", "", 21},
+     {"report of health", "reports of health"},
+     {"report of hashes", "reports of hashes"}}};
 
 std::string counted(uint64_t count, std::string_view one, std::string_view many) {
   return std::to_string(count) + " " + std::string(count == 1 ? one : many);

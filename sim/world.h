@@ -116,7 +116,7 @@ class World final : private Network::Hosts {
   // Selects the host that a fault hits.
   HostId victim();
   void reset_stream();
-  void use_next_version();
+  void hold_or_finish_upgrade();
   void kill();
   void cut_power();
   void refuse_redials();

@@ -3,10 +3,15 @@
 //   void serialize(auto& ar) { ar(id, limits::kAccountIdBytesMax); ar(expected); }
 //
 // Text takes its greatest size, an enumerator the last valid one, and a vector or deque the greatest number
-// of elements, the least bytes that each takes, and then what an element takes. A variant is its index, then
-// its value.
+// of elements, the least bytes that each takes, and then what an element takes. A variant is the tag of its
+// alternative, then its value.
+//
+// What a release has encoded never changes. New alternatives and values name their protocol version with
+// needs(), and new fields with added(). So the version that a command needs follows from its content.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,8 +19,10 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/base/types.h"
 
 namespace patronus {
@@ -26,9 +33,45 @@ concept Enumeration = std::is_enum_v<Enum>;
 template <typename All>
 concept Sequence = requires(All& all) { all.resize(0); };
 
-class OutputArchive {
+// The permanent number of an alternative of a variant. A variant within a variant specialises it.
+template <typename T>
+inline constexpr uint8_t kTagOf = T::kTag;
+
+// True if the alternatives have different tags, and none has one of the retired ones.
+template <typename... Ts, typename... Retired>
+consteval bool has_own_tags(std::type_identity<std::variant<Ts...>>, Retired... retired) {
+  std::array<int, sizeof...(Ts) + sizeof...(Retired)> tags{kTagOf<Ts>..., retired...};
+  std::sort(tags.begin(), tags.end());
+  return std::adjacent_find(tags.begin(), tags.end()) == tags.end();
+}
+
+template <typename... Ts>
+[[nodiscard]] uint8_t tag_of(const std::variant<Ts...>& v) {
+  static_assert(has_own_tags(std::type_identity<std::variant<Ts...>>{}));
+  static constexpr uint8_t kTags[] = {kTagOf<Ts>...};
+  return kTags[v.index()];
+}
+
+// Knows the protocol version of an encoding, and learns which one its content needs.
+class VersionedArchive {
  public:
-  explicit OutputArchive(Writer out) : out_(out) {}
+  protocol::Version needed() const { return needed_; }
+  void needs(protocol::Version version) { needed_ = std::max(needed_, version); }
+  // True if the encoding is of this version or a later one; for a limit that a version has raised.
+  bool has(protocol::Version since) const { return version_ >= since; }
+
+ protected:
+  explicit VersionedArchive(protocol::Version version) : version_(version) {}
+
+ private:
+  protocol::Version version_;
+  protocol::Version needed_ = protocol::kOldest;
+};
+
+class OutputArchive : public VersionedArchive {
+ public:
+  explicit OutputArchive(Writer out, protocol::Version version = protocol::kOldest)
+      : VersionedArchive(version), out_(out) {}
 
   // False if decoding would refuse what was encoded, because something is above its limit.
   [[nodiscard]] bool is_valid() const { return is_valid_; }
@@ -69,13 +112,20 @@ class OutputArchive {
   }
   template <typename... Ts>
   void operator()(const std::variant<Ts...>& v) {
-    out_.u8(static_cast<uint8_t>(v.index()));
+    out_.u8(tag_of(v));
     std::visit(*this, v);
   }
   template <typename T>
     requires requires(T& v, OutputArchive& ar) { v.serialize(ar); }
   void operator()(const T& v) {
     const_cast<T&>(v).serialize(*this);  // which only reads
+  }
+  // A field that version `since` has added. Earlier encodings lack it, so any value but the default one needs
+  // that version.
+  template <typename T, typename... Limits>
+  void added(protocol::Version since, const T& v, Limits... limits) {
+    if (has(since)) (*this)(v, limits...);
+    if (v != T{}) needs(since);
   }
   // A time in milliseconds, from 0 to kStampMax.
   void time(int64_t ms) {
@@ -109,11 +159,18 @@ class OutputArchive {
   bool is_valid_ = true;
 };
 
-class InputArchive {
+class InputArchive : public VersionedArchive {
  public:
-  explicit InputArchive(Reader& in) : in_(in) {}
+  explicit InputArchive(Reader& in, protocol::Version version = protocol::kOldest)
+      : VersionedArchive(version), in_(in) {}
 
-  void operator()(std::string& text, size_t size_max) { text = in_.text(size_max); }
+  // While this is on, texts are passed over, which needs no memory.
+  void skip_texts(bool on) { skips_texts_ = on; }
+
+  void operator()(std::string& text, size_t size_max) {
+    const std::string_view found = in_.bytes(size_max);
+    if (!skips_texts_) text = std::string(found);
+  }
   // Valid as long as the bytes that are read.
   void operator()(std::string_view& text, size_t size_max) { text = in_.bytes(size_max); }
   void operator()(Blob& bytes, size_t size_max) { bytes = Blob(in_.text(size_max)); }
@@ -142,20 +199,22 @@ class InputArchive {
   }
   template <typename... Ts>
   void operator()(std::variant<Ts...>& v) {
-    value_of_kind(in_.u8(), v);
+    value_of_tag(in_.u8(), v);
   }
-  // The value of a variant without its index, which is known already.
+  // The value of a variant without its tag, which is known already.
   template <typename... Ts>
-  void value_of_kind(size_t index, std::variant<Ts...>& v) {
-    check(index < sizeof...(Ts));
-    [&]<size_t... kPlaces>(std::index_sequence<kPlaces...>) {
-      ((index == kPlaces ? (*this)(v.template emplace<kPlaces>()) : void()), ...);
-    }(std::index_sequence_for<Ts...>());
+  void value_of_tag(uint8_t tag, std::variant<Ts...>& v) {
+    check(((tag == kTagOf<Ts> && ((*this)(v.template emplace<Ts>()), true)) || ...));
   }
   template <typename T>
     requires requires(T& v, InputArchive& ar) { v.serialize(ar); }
   void operator()(T& v) {
     v.serialize(*this);
+  }
+  template <typename T, typename... Limits>
+  void added(protocol::Version since, T& v, Limits... limits) {
+    if (has(since)) (*this)(v, limits...);
+    if (v != T{}) needs(since);
   }
   void time(int64_t& ms) {
     ms = in_.i64();
@@ -184,6 +243,7 @@ class InputArchive {
 
  private:
   Reader& in_;
+  bool skips_texts_ = false;
 };
 
 template <typename T>
@@ -202,7 +262,9 @@ template <typename T>
 [[nodiscard]] std::string serialized(const T& v, size_t bytes_expected = 0) {
   std::string bytes;
   bytes.reserve(bytes_expected);
-  OutputArchive{Writer(bytes)}(v);
+  OutputArchive ar{Writer(bytes)};
+  ar(v);
+  PATRONUS_ASSERT(ar.needed() == protocol::kOldest, "only commands and messages have a version");
   return bytes;
 }
 // nullopt if the bytes are not exactly one valid T.

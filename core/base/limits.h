@@ -1,5 +1,7 @@
 // The core's limits, and how they relate. Above a limit, requests are refused with a clear error; nothing
 // grows without bound. Limits that only io/ needs are in io/limits.h and in the limits.h of its folders.
+//
+// Those that decoders or apply() read belong to a protocol version, and tests/fixtures pins them.
 #pragma once
 
 #include <cstddef>
@@ -63,6 +65,7 @@ inline constexpr size_t kDeletePrefixKeysMax = 10'000;    // keys that one delet
 inline constexpr size_t kListBytesMax = 2 * kMiB;         // then the page ends and the cursor continues
 inline constexpr size_t kListSkippedMax = 10'000;  // expired keys in one page; then it ends in the same way
 inline constexpr size_t kStateBytesMax = 384 * kMiB;  // quota for keys, values, users and tables
+inline constexpr size_t kStateReserveShare = 64;      // this part of it is added for leases and locks
 inline constexpr size_t kChangeLogBytesMax =
     32 * kMiB;  // the latest changes of keys, for clients that watch them
 inline constexpr size_t kChangeLogCountMax = 131'072;
@@ -248,6 +251,13 @@ inline constexpr size_t kLockWaitersShown = 1'000;  // counted for a list of loc
 // Tokens of programs.
 inline constexpr size_t kApiTokenNameBytesMax = 128;
 inline constexpr size_t kApiTokenNamespacesMax = 32;
+
+// Comparison of states.
+inline constexpr Duration kComparisonInterval = 10s;
+inline constexpr size_t kStateHashesMax = 16;        // in a report; a member that is further behind waits
+inline constexpr Duration kDisputePatience = 2s;     // for the hashes that would make a majority
+inline constexpr Duration kDivergenceRetry = 2s;     // between proposals to record or rebuild
+inline constexpr Duration kDivergenceKept = 8'760h;  // in the history
 
 // Health.
 inline constexpr uint64_t kReadyLagEntriesMax = 10'000;

@@ -115,7 +115,8 @@ enum class Mutant {
   kKeepSessionsOnReset,      // a password that an administrator resets ends no session
   kKeepOldAddress,           // the email address of a deleted user stays taken
   kTokenByLease,             // the end of an API token is compared with lease time
-  kRestoreExpiring,          // a restore brings back keys that expire
+  kRestoreExpiring,          // a restore brings back keys that expire as keys that don't
+  kRestoreWithoutLease,      // a restore brings back keys whose lease has ended
   kSkipLaterBatches,         // recovery overlooks batches behind a damaged one
   kKeyOfSession,             // an idempotency key belongs to a session, not to its user
   kCountFullDisks,           // nodes with full disks count towards the failure tolerance
@@ -149,6 +150,10 @@ enum class Mutant {
   kCompareFirstOfRange,      // a comparison of a range of keys looks only at the first one
   kResendOnTime,             // what a slow link has not delivered in time is sent again
   kReadOwnState,             // reads of the Redis protocol don't ask the leader what is committed
+  kRaiseDespiteHold,         // the version rises although a hold is in the log and not applied yet
+  kCompareAnyIndex,          // hashes of states at different indexes are compared
+  kRebuildAgain,             // a node whose state differs is rebuilt any number of times
+  kMisapplyPuts,             // a put stores another content type; for one node, so that its state differs
 };
 
 #ifdef PATRONUS_MUTANTS

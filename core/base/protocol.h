@@ -1,7 +1,6 @@
-// The version of the messages between nodes and of the log's content. Nodes tell each other the highest
-// version that they speak, so they can be upgraded one after the other. Each operation of the log names the
-// version that introduced it (core/state/operation_table.h). It is written only once every member speaks that
-// version (NodeContext::cluster_protocol).
+// Versions of what nodes send to each other, of the log's content, and of what apply() does with it. A node
+// speaks all from kOldest to the one that it names in its hello. The cluster's version is part of the state
+// (Store::version), and rises only once every member speaks the next one (core/node/upgrade.h).
 #pragma once
 
 #include <cstdint>
@@ -11,9 +10,17 @@ namespace patronus::protocol {
 using Version = uint16_t;
 
 inline constexpr Version kOldest = 1;  // that this program understands
-inline constexpr Version kNewest = 1;  // that this program speaks
-// Only tests speak this version, to upgrade a cluster. It has one operation, UpgradeTestOp.
-inline constexpr Version kNext = kNewest + 1;
-static_assert(kNext <= UINT8_MAX, "a command in the log has one byte for it");
+inline constexpr Version kNewest = 2;  // that this program speaks
+static_assert(kNewest <= UINT8_MAX, "a command in the log has one byte for it");
+
+// The first release counted from 4 to 7, and its nodes must never be taken for those of a later version.
+[[nodiscard]] constexpr bool is_retired(Version version) { return version >= 4 && version <= 7; }
+static_assert(!is_retired(kNewest), "after 3 comes 8");
+
+// The version that brought each change.
+inline constexpr Version kComparison = 2;         // nodes compare their states
+inline constexpr Version kRestoredLifetimes = 2;  // a restore keeps keys that expire or have a lease
+inline constexpr Version kAccessInDatabase = 2;   // the dashboard's database has the tokens
+inline constexpr Version kQuotaByGrowth = 2;      // a full quota refuses only growth, and has a reserve
 
 }  // namespace patronus::protocol

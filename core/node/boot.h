@@ -39,8 +39,9 @@ struct Boot : RaftOptions {
   std::optional<ClusterId> forces_new_cluster;
   // The snapshot that was fetched before this start was unusable. The next fetch waits for a while.
   bool state_refused = false;
-  protocol::Version protocol = protocol::kNewest;  // the highest version to speak, as configured
-  bool has_database = false;                       // rows are copied to the dashboard's database
+  protocol::Version protocol = protocol::kNewest;              // the highest version to speak, as configured
+  Duration comparison_interval = limits::kComparisonInterval;  // the same on all nodes
+  bool has_database = false;                                   // rows are copied to the dashboard's database
   // How often a new disk epoch begins while the process runs.
   Duration epoch_interval = limits::kEpochInterval;
   CheckpointPace pace;

@@ -108,7 +108,15 @@ protocol::Version NodeContext::cluster_protocol() const {
 }
 
 protocol::Version NodeContext::needed_protocol() const {
-  return std::max(store.members().protocol(), proposed_protocol);
+  protocol::Version needed = store.version();
+  const Log& log = raft.log();
+  for (Index index = store.applied().next(); index <= log.last_index() && needed < boot.protocol;
+       index = index.next()) {
+    const Entry& entry = log.at(index);
+    if (entry.kind == EntryKind::kCommand)
+      needed = std::max(needed, protocol_of_command(entry.payload.view()));
+  }
+  return needed;
 }
 
 void NodeContext::resign(Now now, Effects& out) {

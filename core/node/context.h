@@ -3,9 +3,9 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
-#include "core/base/mutant.h"
 #include "core/node/boot.h"
 #include "core/node/effect.h"
 #include "core/node/event.h"
@@ -39,12 +39,14 @@ struct NodeContext {
   bool vouches(Now now) const;
   bool knows_as_leader() const;
   protocol::Version cluster_protocol() const;
-  // True if every member is known to speak this version.
-  bool all_speak(protocol::Version wanted) const {
-    return wanted <= protocol::kOldest || wanted <= cluster_protocol() || MUTANT(kAppendTooNew);
-  }
-  // The lowest version that knows all commands of the log, including those that this leader has appended.
+  // The lowest version that knows all commands of the log, including those that are not applied yet.
   protocol::Version needed_protocol() const;
+  // True if this node can't serve from its state, so it leaves leadership to others.
+  bool is_unable() const { return is_stuck || diverged_since; }
+  // True if this node's state differs from the majority's, and load balancers have had time to notice.
+  bool refuses_clients(Now now) const {
+    return diverged_since && now.mono - *diverged_since >= boot.leave_grace;
+  }
   // False if this node must not decide anything about its cluster any more.
   bool may_decide() const { return !stops && !quarantines && !is_abandoned; }
   // Transfers leadership because this leader must be removed or rebuilt. Does nothing if the last attempt was
@@ -64,8 +66,9 @@ struct NodeContext {
   Term known_term;
   Instant leader_known_since;
   Index last_member_op;  // the last membership change that this node appended as leader
-  protocol::Version proposed_protocol = protocol::kOldest;  // the highest of a command that it appended
   Instant next_resignation;
+  std::optional<Instant> diverged_since;  // its state differs from the majority's
+  uint64_t malformed_entries = 0;         // that this process has applied
   bool is_stuck = false;      // a committed command can't be decoded, so nothing from there on is applied
   bool stops = false;         // the cluster has removed or abandoned this node, which is about to stop
   bool quarantines = false;   // its data directory must not be used any more

@@ -26,7 +26,7 @@ class CopyPieces {
   // Begins a copy of all rows, or of those that changed since the last copy began.
   void begin(Store& store, bool all) {
     store.begin_copy(to_, all);
-    under_way_ = CheckpointEnd{store.base(), store.hash()};
+    under_way_ = store.checkpoint_end();
   }
   // Takes the rows of the next piece. Returns what the copy contains if it is the last piece.
   [[nodiscard]] std::optional<CheckpointEnd> next(Store& store, std::vector<Row>& rows) {

@@ -146,7 +146,7 @@ bool Departure::others_serve(Now now) const {
   });
 }
 
-// An operator has asked for it. If this node leads now, it transfers leadership first.
+// An operator or the leader has asked for it. If this node leads now, it transfers leadership first.
 void Departure::rebuild_if_told(Now now, Effects& out) {
   if (node_.quarantines || node_.stops || !store_.members().rebuilds_now(boot_.id, boot_.incarnation)) return;
   if (raft_.is_leader()) {
@@ -156,8 +156,10 @@ void Departure::rebuild_if_told(Now now, Effects& out) {
   // The request may be old, so the others may need this node now.
   if (!others_serve(now)) return;
   node_.quarantines = true;
-  out.emplace_back(
-      Quarantine{"an operator has requested that this node discard its data", raft_.hard_state().cluster_id});
+  out.emplace_back(Quarantine{node_.diverged_since
+                                  ? "this node's state differs from that of the majority, so it is rebuilt"
+                                  : "an operator has requested that this node discard its data",
+                              raft_.hard_state().cluster_id});
 }
 
 }  // namespace patronus

@@ -84,6 +84,8 @@ enum class NoticeKind : uint8_t {
   kName,                // what the DNS name of the nodes resolves to
   kNameFault,           // it can't be resolved, or has too many addresses
   kCheckpointFault,     // the state's checkpoint store is damaged
+  kVersion,             // the cluster's version has risen
+  kDivergence,          // states of nodes differ, or an entry is malformed
   kDatabase,            // the dashboard's database was filled, or can't be used
   kLoginFailed,         // somebody gave a wrong password or setup token
   kAudit,               // what a user or an administrator did; every node that applies it logs it

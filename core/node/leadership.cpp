@@ -1,5 +1,7 @@
 #include "core/node/leadership.h"
 
+#include <utility>
+
 #include "core/base/limits.h"
 
 namespace patronus {
@@ -11,19 +13,20 @@ void Leadership::drain(Now now, bool on, Effects& out) {
   if (on) leave_by_ = now.mono + limits::kLeavePatience;
   if (on == draining_) return;
   draining_ = on;
-  set_unable(now, on || node_.is_stuck, out);
+  follow_ability(now, out);
 }
 
-void Leadership::set_unable(Now now, bool unable, Effects& out) {
-  raft_.set_draining(now, unable, out);
+void Leadership::follow_ability(Now now, Effects& out) {
+  const bool is_unable = draining_ || node_.is_unable();
+  if (std::exchange(is_unable_, is_unable) == is_unable) return;
+  raft_.set_draining(now, is_unable, out);
   next_transfer_ = now.mono;
 }
 
-bool Leadership::must_transfer() const {
-  return (draining_ || node_.is_stuck) && raft_.is_leader() && !raft_.is_transferring();
-}
+bool Leadership::must_transfer() const { return is_unable_ && raft_.is_leader() && !raft_.is_transferring(); }
 
 void Leadership::step(Now now, Effects& out) {
+  follow_ability(now, out);
   if (must_transfer() && now.mono >= next_transfer_) {
     next_transfer_ = now.mono + limits::kLeadershipTransferRetry;
     (void)raft_.transfer(now, NodeId{}, LeaderCause::kDrain, out);

@@ -17,8 +17,8 @@ class Leadership : public Duty {
   bool is_draining() const { return draining_; }
   // See Node::may_leave().
   bool may_leave(Now now) const;
-  // Tells the others that this node must not lead, or may lead again; transfers leadership in the next step.
-  void set_unable(Now now, bool unable, Effects& out);
+  // Tells the others if this node must not lead, or may lead again; transfers leadership in the next step.
+  void follow_ability(Now now, Effects& out);
   // Something has changed that may make another node the better leader.
   void review_soon(Now now) { next_review_ = now.mono; }
   DiskPace& disk_pace() { return disk_pace_; }
@@ -36,6 +36,7 @@ class Leadership : public Duty {
   TransferPolicy policy_;
   Instant next_review_;
   bool draining_ = false;
+  bool is_unable_ = false;
   Instant next_transfer_;
   Instant leave_by_ = Instant::never();
 };

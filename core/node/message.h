@@ -11,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/base/types.h"
 #include "core/raft/message.h"
 #include "core/raft/transfer_failure.h"
@@ -22,12 +23,14 @@ namespace patronus {
 // Writes of the sender's clients, each an encoded command. There is no response: the sender sees its sequence
 // numbers when it applies the log.
 struct ForwardWrites {
+  static constexpr uint8_t kTag = 9;
   std::vector<Blob> commands;
 
   void serialize(auto& ar) { ar(commands, limits::kWritesInFlightMax, 4, limits::kEntryBytesMax); }
 };
 // The leader did not append these writes to its log, and won't try again by itself.
 struct WritesRefused {
+  static constexpr uint8_t kTag = 10;
   Outcome why = Outcome::kBusy;
   std::vector<uint64_t> sequences;
 
@@ -41,6 +44,7 @@ struct WritesRefused {
 // meant only for the leader of the message's term. The only response is a refusal: the sender sees the next
 // leader's first entry in the log.
 struct TransferRequest {
+  static constexpr uint8_t kTag = 13;
   uint64_t ticket = 0;
   NodeId target;
   LeaderCause cause = LeaderCause::kForced;
@@ -53,6 +57,7 @@ struct TransferRequest {
   }
 };
 struct TransferRefused {
+  static constexpr uint8_t kTag = 14;
   uint64_t ticket = 0;
   TransferFailure why = TransferFailure::kNobody;
 
@@ -62,11 +67,13 @@ struct TransferRefused {
   }
 };
 struct ReadIndexRequest {
+  static constexpr uint8_t kTag = 11;
   uint64_t ticket = 0;
 
   void serialize(auto& ar) { ar(ticket); }
 };
 struct ReadIndexResponse {
+  static constexpr uint8_t kTag = 12;
   uint64_t ticket = 0;
   Index index;
 
@@ -78,6 +85,7 @@ struct ReadIndexResponse {
 
 // The sender's committed configuration, which has this index, doesn't contain the receiver's data directory.
 struct NotMember {
+  static constexpr uint8_t kTag = 15;
   Index configuration_index;
   bool removed = false;  // the replicated state lists it as removed, which is final
 
@@ -89,12 +97,14 @@ struct NotMember {
 
 // The receiver needs entries that the leader has compacted, so it should fetch this snapshot.
 struct OfferSnapshot {
+  static constexpr uint8_t kTag = 16;
   Snapshot snapshot;
 
   void serialize(auto& ar) { ar(snapshot); }
 };
 // Requests the part that starts at `offset`. All parts but the last have the same size.
 struct FetchPart {
+  static constexpr uint8_t kTag = 17;
   Snapshot snapshot;
   uint64_t offset = 0;
 
@@ -106,6 +116,7 @@ struct FetchPart {
 };
 // Without bytes: the sender doesn't have that snapshot, or no longer has it.
 struct SnapshotPart {
+  static constexpr uint8_t kTag = 18;
   Snapshot snapshot;
   uint64_t offset = 0;
   Blob bytes;
@@ -120,12 +131,14 @@ struct SnapshotPart {
 
 // The receiver's disk was rolled back: it has forgotten votes or entries that others rely on.
 struct DiskRolledBack {
+  static constexpr uint8_t kTag = 19;
   void serialize(auto&) {}
 };
 
 // A client at this address gave the sender a wrong password for this user. All nodes count it, so that nobody
 // gets more guesses by asking another node.
 struct LoginFailed {
+  static constexpr uint8_t kTag = 20;
   std::string email;
   std::string address;
 
@@ -138,6 +151,7 @@ struct LoginFailed {
 // Asks who the members are by the receiver's log. The sender's own log may be behind
 // (core/node/peer_filter.cpp).
 struct MembersRequest {
+  static constexpr uint8_t kTag = 21;
   void serialize(auto&) {}
 };
 struct MemberName {
@@ -155,6 +169,7 @@ struct MemberName {
 };
 // The members of the sender's latest configuration, which has this index.
 struct MembersResponse {
+  static constexpr uint8_t kTag = 22;
   Index configuration_index;
   std::vector<MemberName> members;
 
@@ -166,18 +181,42 @@ struct MembersResponse {
 
 // What a node says about its own health, for operators: a JSON object that the shell writes and reads.
 struct NodeReport {
+  static constexpr uint8_t kTag = 23;
   std::string json;
 
   void serialize(auto& ar) { ar(json, limits::kNodeReportBytesMax); }
 };
 
-// The position in this list is the kind in the encoding. Messages of consensus come first, in the order of
-// RaftBody.
+// The hash of a state that has applied the log up to this entry.
+struct StateHash {
+  Index index;
+  Term term;
+  uint64_t hash = 0;
+
+  void serialize(auto& ar) {
+    ar(index);
+    ar(term);
+    ar(hash);
+  }
+  friend bool operator==(const StateHash&, const StateHash&) = default;
+};
+// The sender's latest hashes, the oldest first (core/node/comparison/state_comparison.h).
+struct StateReport {
+  static constexpr uint8_t kTag = 24;
+  static constexpr protocol::Version kSince = protocol::kComparison;
+  std::vector<StateHash> hashes;
+
+  void serialize(auto& ar) { ar(hashes, limits::kStateHashesMax, 24); }
+};
+
+// Messages of consensus come first, in the order of RaftBody. One with a kSince is sent only to nodes that
+// speak that version.
 using MessageBody =
     std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse, AppendRequest, AppendResponse,
                  Heartbeat, HeartbeatResponse, TimeoutNow, ForwardWrites, WritesRefused, ReadIndexRequest,
                  ReadIndexResponse, TransferRequest, TransferRefused, NotMember, OfferSnapshot, FetchPart,
-                 SnapshotPart, DiskRolledBack, LoginFailed, MembersRequest, MembersResponse, NodeReport>;
+                 SnapshotPart, DiskRolledBack, LoginFailed, MembersRequest, MembersResponse, NodeReport,
+                 StateReport>;
 
 struct Message {
   ClusterId cluster_id;
@@ -187,12 +226,14 @@ struct Message {
 
 // True for messages that the node handles itself; the others go to consensus.
 [[nodiscard]] bool is_of_the_node(const MessageBody& body);
+// The version that its receiver must speak.
+[[nodiscard]] protocol::Version protocol_of(const MessageBody& body);
 // Convert between the message types of the node and of consensus. to_raft() must not get a message for which
 // is_of_the_node() is true.
 [[nodiscard]] RaftMessage to_raft(Message&& message);
 [[nodiscard]] Message from_raft(RaftMessage&& message);
 
-// Names of the kinds, for logs and traces.
+// Names of the kinds, by their position in MessageBody; for logs and traces.
 inline constexpr size_t kMessageKinds = std::variant_size_v<MessageBody>;
 [[nodiscard]] std::string_view message_kind_name(size_t kind);
 std::string_view message_name(const Message& message);

@@ -32,6 +32,15 @@ static_assert(begins_with_raft(std::make_index_sequence<kRaftKinds>()));
 
 bool is_of_the_node(const MessageBody& body) { return body.index() >= kRaftKinds; }
 
+protocol::Version protocol_of(const MessageBody& body) {
+  return std::visit(
+      []<typename Body>(const Body&) {
+        if constexpr (requires { Body::kSince; }) return Body::kSince;
+        return protocol::kOldest;
+      },
+      body);
+}
+
 RaftMessage to_raft(Message&& message) {
   PATRONUS_ASSERT(!is_of_the_node(message.body), "the node keeps its own messages for itself");
   return {message.cluster_id, message.term,
@@ -58,7 +67,7 @@ std::string_view message_kind_name(size_t kind) {
       "AppendResponse", "Heartbeat",        "HeartbeatResponse", "TimeoutNow",      "ForwardWrites",
       "WritesRefused",  "ReadIndexRequest", "ReadIndexResponse", "TransferRequest", "TransferRefused",
       "NotMember",      "OfferSnapshot",    "FetchPart",         "SnapshotPart",    "DiskRolledBack",
-      "LoginFailed",    "MembersRequest",   "MembersResponse",   "NodeReport"};
+      "LoginFailed",    "MembersRequest",   "MembersResponse",   "NodeReport",      "StateReport"};
   static_assert(std::size(kNames) == std::variant_size_v<MessageBody>);
   return kind < kMessageKinds ? kNames[kind] : "";
 }
@@ -68,7 +77,7 @@ std::string_view message_name(const Message& message) { return message_kind_name
 void encode_message(std::string& bytes, const Message& message) {
   Writer out(bytes);
   OutputArchive ar(out);
-  ar(static_cast<uint8_t>(message.body.index()));
+  ar(tag_of(message.body));
   ar(message.cluster_id);
   ar(message.term);
   std::visit(ar, message.body);
@@ -83,10 +92,10 @@ std::optional<Message> decode_message(std::string_view bytes) {
   Reader in(bytes);
   InputArchive ar(in);
   Message message;
-  const uint8_t kind = in.u8();
+  const uint8_t tag = in.u8();
   ar(message.cluster_id);
   ar(message.term);
-  ar.value_of_kind(kind, message.body);
+  ar.value_of_tag(tag, message.body);
   if (!in.done() || !has_valid_report(message.body)) return std::nullopt;
   // A term near the end of its range would stop elections for ever, and no honest node counts that far.
   const auto* pre_vote = std::get_if<PreVoteRequest>(&message.body);

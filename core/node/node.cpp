@@ -66,9 +66,9 @@ auto Node::duties(Self& node) {
                          part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.database_),
                          ref(node.state_transfer_), ref(node.rollback_guard_),
                          part<&Requests::serve_reads>(node.requests_), ref(node.upkeep_),
-                         part<&Node::drain_if_leaving>(node), ref(node.departure_), ref(node.admission_),
-                         ref(node.reconfiguration_), part<&Requests::retry_and_expire>(node.requests_),
-                         ref(node.transfer_requests_));
+                         ref(node.comparison_), part<&Node::drain_if_leaving>(node), ref(node.departure_),
+                         ref(node.admission_), ref(node.reconfiguration_),
+                         part<&Requests::retry_and_expire>(node.requests_), ref(node.transfer_requests_));
 }
 
 Node::Node(Boot boot, std::string version, Now now)
@@ -88,7 +88,8 @@ Node::Node(Boot boot, std::string version, Now now)
       reconfiguration_(context_),
       requests_(context_, reconfiguration_),
       upkeep_(context_, requests_),
-      admission_(context_, requests_) {
+      admission_(context_, requests_),
+      comparison_(context_, requests_) {
   context_.store.set_response_limits(context_.boot.responses);
   for (const char* component : {"wal", "keys", "clients"}) health_.add(component, now);
   if (context_.boot.probes) health_.add("sdwan", now, limits::kEngineSilenceMax);
@@ -223,6 +224,7 @@ void Node::on_link_up(Now now, PeerIdentity&& peer, Effects& out) {
   bootstrap_.link_up(peer);
   context_.link_up(now, std::move(peer));
   admission_.linked(now, id);
+  comparison_.report_soon();
   peer_filter_.ask_again(now);
   if (!raft().log().configuration().empty() && !raft().is_member(id, incarnation) &&
       peer_filter_.reports().may_log(PeerReports::Subject::kUnknownNode, id, now.mono)) {
@@ -291,6 +293,8 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
     state_transfer_.on_offer(now, event, *offer, out);
   if (const auto* fetch = std::get_if<FetchPart>(&body))
     state_transfer_.on_fetch_part(now, event, *fetch, out);
+  if (auto* report = std::get_if<StateReport>(&body))
+    comparison_.on_report(now, event, std::move(*report), out);
 }
 
 void Node::try_bootstrap(Now now, Effects& out) {
@@ -320,28 +324,47 @@ void Node::apply_committed(Now now, Effects& out) {
       // A node that can't apply the log can't serve anybody, so it leaves leadership to others, like one that
       // drains.
       if (!std::exchange(context_.is_stuck, true)) {
-        leadership_.set_unable(now, true, out);
+        leadership_.follow_ability(now, out);
         out.emplace_back(Notice{NoticeKind::kOperator, undecodable_.needs_version()});
       }
       break;
     }
-    const ClusterId before = store().members().configuration().cluster_id;
-    Applied applied = context_.store.apply(entry);
-    if (before && store().members().configuration().cluster_id != before) {
-      state_transfer_.cluster_began(entry.index);
-      checkpointer_.hurry();
-    }
-    checkpointer_.applied(entry.encoded_bytes(), now.mono);
-    // Entries that were in the log at the start were reported then, or by other nodes.
-    if (applied.audit_record && entry.index > last_index_at_start_) {
-      out.emplace_back(Notice{NoticeKind::kAudit, audit_text(*applied.audit_record, store().accounts()),
-                              std::move(applied.x_request_id)});
-    }
-    if (entry.kind == EntryKind::kLeader) transfer_requests_.leader_applied(entry);
-    note_restored(store(), entry.index, out);
-    requests_.applied(entry, std::move(applied), out);
+    apply(now, entry, out);
   }
   context_.raft.set_applied(store().applied());
+}
+
+void Node::apply(Now now, const Entry& entry, Effects& out) {
+  const ClusterId cluster = store().members().configuration().cluster_id;
+  const protocol::Version version = store().version();
+  const Stamp stamp = store().base().stamp;
+  Applied applied = context_.store.apply(entry);
+  if (cluster && store().members().configuration().cluster_id != cluster) {
+    state_transfer_.cluster_began(entry.index);
+    checkpointer_.hurry();
+  }
+  checkpointer_.applied(entry.encoded_bytes(), now.mono);
+  comparison_.applied(stamp);
+  // Entries that were in the log at the start were reported then, or by other nodes.
+  const bool is_news = entry.index > last_index_at_start_;
+  if (applied.audit_record && is_news) {
+    out.emplace_back(Notice{NoticeKind::kAudit, audit_text(*applied.audit_record, store().accounts()),
+                            std::move(applied.x_request_id)});
+  }
+  if (store().version() != version && is_news) {
+    out.emplace_back(
+        Notice{NoticeKind::kVersion, "the cluster is at version " + std::to_string(store().version()) +
+                                         "; programs that don't speak it can't take part any more"});
+  }
+  if (applied.is_malformed && context_.malformed_entries++ == 0) {
+    out.emplace_back(
+        Notice{NoticeKind::kDivergence, "entry " + std::to_string(entry.index.value) +
+                                            " of the log is malformed, so every node ignores it; the metric "
+                                            "patronus_malformed_entries_total counts further ones"});
+  }
+  if (entry.kind == EntryKind::kLeader) transfer_requests_.leader_applied(entry);
+  note_restored(store(), entry.index, out);
+  requests_.applied(entry, std::move(applied), out);
 }
 
 void Node::write_checkpoints(Now now, Effects& out) {

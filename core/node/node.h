@@ -12,6 +12,7 @@
 #include "core/node/boot.h"
 #include "core/node/bootstrap.h"
 #include "core/node/checkpointer.h"
+#include "core/node/comparison/state_comparison.h"
 #include "core/node/context.h"
 #include "core/node/database_copy.h"
 #include "core/node/departure.h"
@@ -66,10 +67,13 @@ class Node {
   TargetsVersion targets_version() const;
 
   // True if this node's state is recent enough to check sessions and roles: at most two election timeouts
-  // old.
-  bool vouches(Now now) const { return context_.vouches(now); }
-  // True if there is a leader, or will probably be one soon. False for a node that has just started.
-  bool expects_leader(Now now) const { return raft().had_leader_contact() && !context_.has_no_leader(now); }
+  // old. It must not be known to be wrong either.
+  bool vouches(Now now) const { return context_.vouches(now) && !context_.refuses_clients(now); }
+  // True if there is a leader, or will probably be one soon. False for a node that has just started, and for
+  // one that a leader would not help.
+  bool expects_leader(Now now) const {
+    return raft().had_leader_contact() && !context_.has_no_leader(now) && !context_.refuses_clients(now);
+  }
   // The cluster's time, by which sessions and tokens expire.
   Stamp cluster_stamp(Now now) const { return raft().cluster_stamp(now); }
   // The highest protocol version that every member is known to speak. A member that this node hasn't met
@@ -101,6 +105,7 @@ class Node {
   const Health& health() const { return health_; }
   const Bootstrap& bootstrap() const { return bootstrap_; }
   const Undecodable& undecodable() const { return undecodable_; }
+  const StateComparison& comparison() const { return comparison_; }
   const PeerFilter& peer_filter() const { return peer_filter_; }
   const Departure& departure() const { return departure_; }
   const DatabaseCopy& database() const { return database_; }
@@ -128,6 +133,7 @@ class Node {
   void do_duties(Now now, Effects& out);
   void try_bootstrap(Now now, Effects& out);
   void apply_committed(Now now, Effects& out);
+  void apply(Now now, const Entry& entry, Effects& out);
   Instant next_apply() const;
   void drain_if_leaving(Now now, Effects& out);
   // Writes checkpoints, and compacts the log before them.
@@ -156,6 +162,7 @@ class Node {
   Requests requests_;
   Upkeep upkeep_;
   Admission admission_;
+  StateComparison comparison_;
 };
 
 }  // namespace patronus

@@ -78,6 +78,7 @@ bool PeerFilter::accepts(Now now, const PeerMessage& event, Effects& out) {
 // to a data directory that is not a member's: another disk under a known name has forgotten what was
 // promised.
 bool PeerFilter::may_send_to(const PeerIdentity& peer, const Message& message) const {
+  if (protocol_of(message.body) > peer.protocol) return false;
   const bool belongs = raft_.log().configuration().empty() || raft_.is_member(peer.id, peer.incarnation) ||
                        raft_.is_departing(peer.id, peer.incarnation);
   if (belongs) return true;

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/node/node.h"
+#include "core/node/upgrade.h"
 #include "core/state/audit/audit.h"
 
 namespace patronus {
@@ -23,12 +24,12 @@ void Requests::submit(Now now, WriteOp op, Duration patience, Effects& out) {
 }
 
 void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
-  // A node that is stuck at a command that it can't decode could not answer, but the others can.
-  const bool lacks_leader = node_.stops || node_.is_stuck || node_.has_no_leader(now);
+  // A node that is stuck at a command that it can't decode, or whose state is wrong, could not answer, but
+  // the others can.
+  const bool lacks_leader =
+      node_.stops || node_.is_stuck || node_.refuses_clients(now) || node_.has_no_leader(now);
   if (!writes_->has_room() || lacks_leader || BUGGIFY(kWritesFull))
     return refuse_write(event.request, lacks_leader ? Outcome::kNoLeader : Outcome::kBusy, false, out);
-  if (!node_.all_speak(protocol_of(event.op)))
-    return refuse_write(event.request, Outcome::kTooOld, false, out);
   const uint64_t sequence = writes_->next_sequence();
   // The client's request id is only needed for operations that all nodes log.
   const bool is_traced = may_be_audited(event.op);
@@ -41,6 +42,8 @@ void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
   std::string bytes = encode_command(command, &is_valid);
   // Clients' texts were checked, so only an id can still be too long. Nothing has such an id.
   if (!is_valid) return refuse_write(event.request, Outcome::kNotFound, false, out);
+  if (protocol_of_command(bytes) > store_.version() && !raises_version(bytes))
+    return refuse_write(event.request, Outcome::kTooOld, false, out);
   writes_->add({event.request, Blob(std::move(bytes)), event.deadline, now.mono, false, Term{}});
   // After a change of leader, this write is sent together with the others that wait.
   const bool leader_knows_the_rest =
@@ -60,7 +63,9 @@ void Requests::on_read(Now now, ClientRead& event, Effects& out) {
   // just be old, but empty.
   const bool lacks_leader =
       event.consistency == Consistency::kStale ? !raft_.had_leader_contact() : node_.has_no_leader(now);
-  if (lacks_leader) return refuse_read(event.request, ReadFailure::kNoLeader, Index{}, out);
+  // The history helps to find out what is wrong.
+  const bool is_refused = node_.refuses_clients(now) && !std::holds_alternative<HistoryQuery>(event.query);
+  if (lacks_leader || is_refused) return refuse_read(event.request, ReadFailure::kNoLeader, Index{}, out);
   reads_.add(std::move(event));
 }
 
@@ -87,18 +92,8 @@ void Requests::on_forwarded(Now now, const PeerMessage& event, const ForwardWrit
     node_.send(event.from, WritesRefused{why, std::move(sequences)}, out);
 }
 
-// Every member must be able to decode what a leader appends, also a node whose admission is in the log and
-// isn't applied yet.
-std::optional<Outcome> Requests::version_obstacle(protocol::Version version) const {
-  const auto* leader = std::get_if<Leader>(&raft_.role());
-  if (version <= protocol::kOldest || leader == nullptr) return std::nullopt;
-  if (store_.applied() < std::max(leader->first_index, node_.last_member_op)) return Outcome::kBusy;
-  return node_.all_speak(version) ? std::nullopt : std::optional(Outcome::kTooOld);
-}
-
 std::optional<Outcome> Requests::propose(Now now, const Blob& command, Effects& out) {
-  const protocol::Version version = protocol_of_command(command.view());
-  if (const std::optional<Outcome> obstacle = version_obstacle(version)) return obstacle;
+  if (const std::optional<Outcome> obstacle = version_obstacle(node_, command.view())) return obstacle;
   const std::optional<MemberOp> op = raft_.is_leader() ? decode_membership(command.view()) : std::nullopt;
   if (const std::optional<Outcome> obstacle = op ? changes_.obstacle(now, *op) : std::nullopt)
     return obstacle;
@@ -106,7 +101,6 @@ std::optional<Outcome> Requests::propose(Now now, const Blob& command, Effects& 
       raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()));
   if (proposed == Proposed::kTransferring) return Outcome::kNoLeader;
   if (proposed != Proposed::kAccepted) return proposed == Proposed::kFull ? Outcome::kFull : Outcome::kBusy;
-  node_.proposed_protocol = std::max(node_.proposed_protocol, version);
   if (op) node_.last_member_op = raft_.log().last_index();
   return std::nullopt;
 }

@@ -56,8 +56,6 @@ class Requests : public Duty {
   size_t unanswered() const { return writes_->size() + reads_.size(); }
 
  private:
-  // Why this leader must not append a command of this version; nullopt if it may.
-  std::optional<Outcome> version_obstacle(protocol::Version version) const;
   // Appends a write to this leader's log, or returns why not. kNoLeader: this leader is transferring
   // leadership, so the write is for the next one.
   std::optional<Outcome> propose(Now now, const Blob& command, Effects& out);

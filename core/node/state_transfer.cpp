@@ -53,7 +53,9 @@ void StateTransfer::step(Now now, Effects& out) {
 
 void StateTransfer::offer(Now now, Effects& out) {
   const Index base = raft_.log().base_index();
-  const std::vector<NodeId> behind = members_without_snapshot(raft_, now);
+  // A copy of a wrong state would count as a second opinion.
+  const std::vector<NodeId> behind =
+      node_.diverged_since ? std::vector<NodeId>() : members_without_snapshot(raft_, now);
   // If the checkpoint store still has the state of a lost cluster, members of the cluster that continues it
   // can't use it.
   const bool is_own = checkpointer_.durable() >= checkpoint_from_;

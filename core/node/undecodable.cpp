@@ -23,7 +23,7 @@ void Undecodable::leave_out(AppendRequest& append) {
 
 bool Undecodable::stops_at(const Entry& entry) {
   // The state may come from a checkpoint that a later version has written, or from another node.
-  const protocol::Version of_state = store_.members().protocol();
+  const protocol::Version of_state = store_.version();
   if (is_known(entry) && of_state <= boot_.protocol) return false;
   if (!node_.is_stuck)
     first_ = {entry.index, is_known(entry) ? of_state : protocol_of_command(entry.payload.view())};
@@ -32,6 +32,9 @@ bool Undecodable::stops_at(const Entry& entry) {
 
 std::string Undecodable::needs_version() const {
   if (!first_) return {};
+  if (first_->needs <= protocol::kNewest)
+    return "the cluster is at version " + std::to_string(first_->needs) +
+           ", and PATRONUS_PROTOCOL_MAX holds this node below that: start it without this setting";
   const auto newer = std::find_if(node_.links.begin(), node_.links.end(),
                                   [this](const auto& link) { return link.second.protocol >= first_->needs; });
   const std::string version = newer == node_.links.end()

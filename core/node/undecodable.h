@@ -1,6 +1,6 @@
 // Commands of a later protocol version. Ignoring one would lose its effect. So this node neither acknowledges
 // nor applies it, stays unready, and says which version it needs. Leaders append such a command only once
-// every member knows it (Requests::propose), so this happens only after a downgrade, or if a node is faulty.
+// every member knows it (upgrade.h), so this happens only after a downgrade, or if a node is faulty.
 #pragma once
 
 #include <optional>

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/upgrade.h"
 
 namespace patronus {
 namespace {
@@ -94,6 +95,15 @@ void Upkeep::step(Now now, Effects& out) {
   keep_sessions(now, out);
   keep_staging(now, out);
   keep_time(now, out);
+  keep_version(now, out);
+}
+
+void Upkeep::keep_version(Now now, Effects& out) {
+  if (store_.version() >= boot_.protocol || now.mono < next_raise_ || !node_.knows_as_leader()) return;
+  const protocol::Version version = spoken_by_all(node_);
+  if (version <= store_.version() || raise_obstacle(node_, version)) return;
+  next_raise_ = now.mono + limits::kExpiryRetry;
+  requests_.submit(now, RaiseVersionOp{version}, limits::kExpiryRetry, out);
 }
 
 void Upkeep::keep_sessions(Now now, Effects& out) {

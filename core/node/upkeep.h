@@ -1,5 +1,5 @@
 // Writes that a node proposes by itself: it reports which sessions were used. As leader it also ends expired
-// sessions, drops staged rows of restores, and corrects the cluster's wall time.
+// sessions, drops staged rows of restores, corrects the cluster's wall time, and raises its version.
 #pragma once
 
 #include <algorithm>
@@ -73,11 +73,13 @@ class Upkeep : public Duty {
   void keep_sessions(Now now, Effects& out);
   void keep_staging(Now now, Effects& out);
   void keep_time(Now now, Effects& out);
+  void keep_version(Now now, Effects& out);
 
   Requests& requests_;
   SessionKeeper sessions_;
   StagingKeeper staging_;
   Instant next_time_check_;
+  Instant next_raise_;
 };
 
 }  // namespace patronus

@@ -19,6 +19,7 @@ namespace patronus {
 // Asks whether the receiver would vote for the sender in next_term. Changes nothing at the receiver (thesis,
 // section 9.6).
 struct PreVoteRequest {
+  static constexpr uint8_t kTag = 0;
   Term next_term;
   Index last_index;
   Term last_term;
@@ -30,6 +31,7 @@ struct PreVoteRequest {
   }
 };
 struct PreVoteResponse {
+  static constexpr uint8_t kTag = 1;
   Term next_term;  // of the request
   bool granted = false;
 
@@ -40,6 +42,7 @@ struct PreVoteResponse {
 };
 // RequestVote (Raft paper, figure 2), for the term of the message.
 struct VoteRequest {
+  static constexpr uint8_t kTag = 2;
   Index last_index;
   Term last_term;
   bool transfer = false;  // the leader asked for this election, so voters don't protect it
@@ -51,6 +54,7 @@ struct VoteRequest {
   }
 };
 struct VoteResponse {
+  static constexpr uint8_t kTag = 3;
   bool granted = false;
   WallTime wall;  // the voter's clock: a new leader needs a majority's clocks at once
 
@@ -61,6 +65,7 @@ struct VoteResponse {
 };
 // AppendEntries (figure 2). Without entries, it reports the commit index or probes.
 struct AppendRequest {
+  static constexpr uint8_t kTag = 4;
   Index prev_index;
   Term prev_term;
   Index commit;
@@ -81,6 +86,7 @@ struct AppendRequest {
   bool is_possible() const;
 };
 struct AppendResponse {
+  static constexpr uint8_t kTag = 5;
   bool success = false;
   Index match;       // on success: the follower has everything up to here on disk
   Index prev_index;  // of the request
@@ -98,6 +104,7 @@ struct AppendResponse {
 };
 // Sent at the heartbeat interval, and whenever reads wait for a round (thesis, section 6.4).
 struct Heartbeat {
+  static constexpr uint8_t kTag = 6;
   Round round;
   Index commit;  // at most what the receiver is known to have
   Index leader_commit;
@@ -121,6 +128,7 @@ struct Heartbeat {
   }
 };
 struct HeartbeatResponse {
+  static constexpr uint8_t kTag = 7;
   Round round;
   Index applied;
   WallTime wall;
@@ -144,6 +152,7 @@ struct HeartbeatResponse {
 // The leader transfers leadership (thesis, section 3.10): the receiver has the whole log and must start an
 // election now.
 struct TimeoutNow {
+  static constexpr uint8_t kTag = 8;
   LeaderCause cause = LeaderCause::kTransfer;
 
   void serialize(auto& ar) { ar(cause, LeaderCause::kForced); }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/protocol.h"
 #include "core/raft/base.h"
 #include "core/state/rows.h"
 
@@ -14,9 +15,26 @@ namespace patronus {
 struct CheckpointEnd {
   Base base;
   uint64_t state_hash = 0;
+  protocol::Version version = protocol::kOldest;  // of the cluster; earlier programs can't read the rows
 
   friend bool operator==(const CheckpointEnd&, const CheckpointEnd&) = default;
 };
+// From version 2 on, the cluster's version follows the hash. The files then have another format number, so
+// that programs of version 1 refuse them instead of taking them for damaged.
+inline void encode(Writer& out, const CheckpointEnd& end) {
+  encode(out, end.base);
+  out.u64(end.state_hash);
+  if (end.version > protocol::kOldest) out.u16(end.version);
+}
+[[nodiscard]] inline CheckpointEnd decode_checkpoint_end(Reader& in, bool has_version) {
+  CheckpointEnd end;
+  end.base = decode_base(in);
+  end.state_hash = in.u64();
+  if (has_version) end.version = in.u16();
+  if (has_version && end.version <= protocol::kOldest) in.fail();
+  return end;
+}
+
 // A piece of a checkpoint: rows that changed since the last one. All pieces up to the one with `end` are one
 // transaction. The answer is CheckpointTaken; the next piece follows only after it.
 struct Checkpoint {

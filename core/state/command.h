@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/base/types.h"
 #include "core/state/operations.h"
 #include "core/state/result.h"
@@ -64,16 +65,20 @@ struct Command {
   std::optional<Authority> authority = std::nullopt;
   std::string x_request_id = {};  // id of the client's request, for the logs of all nodes; empty: none
 
-  void serialize(auto& ar) {
+  void serialize_head(auto& ar) {
     ar(origin);
     ar(x_request_id, limits::kRequestIdBytesMax);
     ar(authority);
     ar(idempotency);
+  }
+  void serialize(auto& ar) {
+    serialize_head(ar);
     ar(op);
   }
   friend bool operator==(const Command&, const Command&) = default;
 };
 
+// In the oldest protocol version that can express it, which is the first byte.
 // `is_valid` tells whether decode_command() accepts the result: no field is above its limit.
 [[nodiscard]] std::string encode_command(const Command& command, bool* is_valid = nullptr);
 // True if the operation, or the command in these bytes, sets the cluster's wall time back.
@@ -90,5 +95,8 @@ struct Command {
 // Decodes only the membership change, if the command is one. The leader checks it before it appends the
 // command, to protect the majority.
 [[nodiscard]] std::optional<MemberOp> decode_membership(std::string_view bytes);
+// True if the command raises the cluster's version; if it begins or ends the hold of that version.
+[[nodiscard]] bool raises_version(std::string_view bytes);
+[[nodiscard]] bool changes_hold(std::string_view bytes);
 
 }  // namespace patronus

@@ -19,21 +19,13 @@ Origin get_origin(Reader& in) {
 template <typename Op>
 std::optional<Op> decode_only(std::string_view bytes) {
   Reader in(bytes);
-  (void)get_origin(in);
-  (void)in.bytes(kRequestIdBytesMax);
-  if (in.boolean()) {
-    (void)in.bytes(kAccountIdBytesMax);
-    (void)in.bytes(kAccountIdBytesMax);
-    (void)in.u8();
-  }
-  if (in.boolean()) {
-    (void)in.bytes(kIdempotencyKeyBytesMax);
-    (void)in.bytes(kIdempotencyKeyBytesMax);
-    (void)in.u64();
-  }
-  if (in.u8() != WriteOp(Op()).index()) return std::nullopt;
+  InputArchive ar(in, in.u8());
+  ar.skip_texts(true);
+  Command().serialize_head(ar);
+  if (in.u8() != kTagOf<Op>) return std::nullopt;
+  ar.skip_texts(false);
   Op op;
-  InputArchive{in}(op);
+  ar(op);
   return in.done() ? std::optional(std::move(op)) : std::nullopt;
 }
 
@@ -56,21 +48,25 @@ size_t expected_bytes(const WriteOp& op) {
 std::string encode_command(const Command& command, bool* is_valid) {
   std::string bytes;
   bytes.reserve(expected_bytes(command.op));
-  Writer out(bytes);
-  out.u8(static_cast<uint8_t>(protocol_of(command.op)));
-  OutputArchive archive{out};
-  archive(command);
-  if (is_valid != nullptr) *is_valid = archive.is_valid();
-  return bytes;
+  // The version decides which fields there are, and the fields decide the version.
+  for (protocol::Version version = protocol::kOldest;;) {
+    bytes.assign(1, static_cast<char>(version));
+    OutputArchive archive{Writer(bytes), version};
+    archive(command);
+    if (is_valid != nullptr) *is_valid = archive.is_valid();
+    if (archive.needed() <= version) return bytes;
+    version = archive.needed();
+  }
 }
 
 std::optional<Command> decode_command(std::string_view bytes) {
   Reader in(bytes);
   const protocol::Version version = in.u8();
   Command command;
-  InputArchive{in}(command);
+  InputArchive archive{in, version};
+  archive(command);
   // So every command has exactly one encoding.
-  if (!in.done() || protocol_of(command.op) != version) return std::nullopt;
+  if (!in.done() || archive.needed() != version) return std::nullopt;
   return command;
 }
 
@@ -95,5 +91,12 @@ std::optional<Origin> decode_origin(std::string_view bytes) {
 }
 
 std::optional<MemberOp> decode_membership(std::string_view bytes) { return decode_only<MemberOp>(bytes); }
+
+bool raises_version(std::string_view bytes) { return decode_only<RaiseVersionOp>(bytes).has_value(); }
+
+bool changes_hold(std::string_view bytes) {
+  const std::optional<BatchOp> batch = decode_only<BatchOp>(bytes);
+  return batch && batch->ns == kUpgradeNamespace;
+}
 
 }  // namespace patronus

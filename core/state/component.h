@@ -1,8 +1,7 @@
 // A component of the replicated state. Store loops over all of them and calls the functions that a component
 // has:
 //
-//   kRows                                the range of its rows (required)
-//   tables(component)                    std::tie() of the tables that have them (required)
+//   tables(component)                    std::tie() of the tables with its rows; each has kRows (required)
 //   load_row                             adds a row that was read (required)
 //   hash                                 its part of the state's hash (required)
 //   apply(op, at, stamp)                 for its operations; `at` is the entry's index
@@ -29,10 +28,12 @@
 
 namespace patronus {
 
-// The range of a component's rows in RowKind.
+// The kinds of a table's rows.
 struct RowKinds {
   RowKind first;
   RowKind last;
+
+  constexpr bool has(RowKind kind) const { return first <= kind && kind <= last; }
 };
 
 // How rows are loaded.

@@ -1,5 +1,5 @@
-// A row for each operation of the log: its role, its audit record, its need of quota and its version. The
-// table is slow to compile, so only source files include it.
+// A row for each operation of the log: its role, its audit record and its need of quota. The table is
+// slow to compile, so only source files include it.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,6 @@
 #include <variant>
 
 #include "core/base/limits.h"
-#include "core/base/protocol.h"
 #include "core/state/operations.h"
 #include "core/state/result.h"
 
@@ -38,8 +37,7 @@ template <typename Op>
 struct Operation {
   UserRole role{};                                            // that a user needs; the system needs none
   Audited (*audit)(const Op&, const WriteResult&) = nullptr;  // nullptr: never audited
-  size_t room = 0;                              // it is refused if fewer bytes are left of the state's quota
-  protocol::Version since = protocol::kOldest;  // the version that introduced it
+  size_t room = 0;  // it is refused if fewer bytes are left of the state's quota
 };
 
 inline constexpr std::tuple kOperations = [] {
@@ -76,7 +74,10 @@ inline constexpr std::tuple kOperations = [] {
       Operation<RemoveNodeOp>{
           kAdmin,
           [](const auto& op, auto&) { return audited("node.remove", op.id, op.force ? "by force" : ""); }},
-      Operation<ReinitNodeOp>{kAdmin, [](const auto& op, auto&) { return audited("node.reinit", op.id); }},
+      Operation<ReinitNodeOp>{kAdmin,
+                              [](const auto& op, auto&) {
+                                return audited("node.reinit", op.id, op.diverged ? "its state differs" : "");
+                              }},
 
       Operation<BeginRestoreOp>{kAdmin},
       Operation<StageRowsOp>{kAdmin},
@@ -112,7 +113,7 @@ inline constexpr std::tuple kOperations = [] {
 
       Operation<EditOp>{kOperator},
 
-      Operation<UpgradeTestOp>{kAdmin, nullptr, 0, protocol::kNext},
+      Operation<RaiseVersionOp>{kAdmin},
   };
 }();
 

@@ -4,10 +4,6 @@
 
 namespace patronus {
 
-protocol::Version protocol_of(const WriteOp& op) {
-  return visit_operation(op, [](const auto&, const auto& row) { return row.since; });
-}
-
 UserRole role_for(const WriteOp& op) {
   const auto* batch = std::get_if<BatchOp>(&op);
   if (batch != nullptr && is_system_namespace(batch->ns)) return UserRole::kAdmin;

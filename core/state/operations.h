@@ -2,33 +2,39 @@
 // operation_table.h, lists its fields in serialize(), and is applied by one component.
 #pragma once
 
+#include <cstdint>
+#include <type_traits>
 #include <variant>
 
-#include "core/base/protocol.h"
+#include "core/base/archive.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
 #include "core/state/members/member_ops.h"
+#include "core/state/members/upgrade_ops.h"
 #include "core/state/restore/restore_ops.h"
 #include "core/state/result.h"
 #include "core/state/tables/table_ops.h"
 
 namespace patronus {
 
-// The only operation of protocol::kNext. It does nothing. Tests write it to upgrade a cluster.
-struct UpgradeTestOp {
-  void serialize(auto&) {}
-  friend bool operator==(const UpgradeTestOp&, const UpgradeTestOp&) = default;
-};
-
-// In the log, an operation begins with its position here. For a variant such as AccountOp, the position in
-// that variant follows. So add new ones at the end of either list, here before UpgradeTestOp.
+// In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
+// follows.
 using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
-                             EditOp, UpgradeTestOp>;
+                             EditOp, RaiseVersionOp>;
+template <>
+inline constexpr uint8_t kTagOf<AccountOp> = 3;
+template <>
+inline constexpr uint8_t kTagOf<MemberOp> = 4;
+template <>
+inline constexpr uint8_t kTagOf<RestoreOp> = 5;
+template <>
+inline constexpr uint8_t kTagOf<TableOp> = 6;
+template <>
+inline constexpr uint8_t kTagOf<LeaseOp> = 7;
+static_assert(has_own_tags(std::type_identity<WriteOp>{}, 9), "9 is retired");
 
-// The version that every member must speak before the operation is written.
-[[nodiscard]] protocol::Version protocol_of(const WriteOp& op);
 // The role that a user needs for it. Only administrators may write the system's own keys.
 [[nodiscard]] UserRole role_for(const WriteOp& op);
 

@@ -1,8 +1,8 @@
 // The canonical form of the replicated state outside memory: rows, each with a key and a value, ordered by
 // key. The checkpoint store and snapshots consist of them. The same state gives the same rows on every node.
 //
-// The first byte of a row's key is its kind. Each component of the state has its own kinds, so rows in order
-// are also in the order of components. Each component's encoding (*_rows.cpp) says what its rows contain.
+// The first byte of a row's key is its kind. Each kind belongs to one table of one component. Each
+// component's encoding (*_rows.cpp) says what its rows contain.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 
 namespace patronus {
 
-// A new component takes the next number.
+// The numbers are permanent. A new kind takes the next one, whichever component it belongs to.
 enum class RowKind : uint8_t {
   kStoredResponse = 1,  // by the index at which it was stored, which is also the order in which they expire
   kSigningKeys = 2,
@@ -31,7 +31,7 @@ enum class RowKind : uint8_t {
   kRemoved = 11,
   kRebuild = 12,
   kFormer = 13,    // former clusters
-  kProtocol = 14,  // the version that all members must speak
+  kProtocol = 14,  // the cluster's version
   kRestore = 15,
   kStagedPiece = 16,  // by its number
   // The dashboard's tables.
@@ -44,11 +44,13 @@ enum class RowKind : uint8_t {
   kChange = 23,         // of a key, by revision and number
 };
 
-// The rows that every node copies to the dashboard's database (core/node/database_copy.h).
+// The kinds of rows that every node copies to the dashboard's database (core/node/database_copy.h). It also
+// copies some keys (core/state/kv/access_keys.h).
 constexpr bool is_projected(RowKind kind) {
   switch (kind) {
     case RowKind::kSigningKeys:
     case RowKind::kUser:
+    case RowKind::kProtocol:
     case RowKind::kSite:
     case RowKind::kPolicy:
     case RowKind::kEndpointState:

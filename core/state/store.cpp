@@ -49,13 +49,13 @@ Applied Store::apply(const Entry& entry) {
       if (base_.configuration_index != entry.index) break;  // it can't be decoded
       of<Deduplication>().set_members(*base_.configuration);
       if (of<Members>().note(*base_.configuration, entry.index))
-        of<Keys>().skip_lost_tokens({entry.index, room(), 0, of<ChangeLog>()});
+        of<Keys>().skip_lost_tokens({entry.index, rooms(), 0, of<ChangeLog>()});
       break;
     case EntryKind::kCommand: {
-      std::optional<Command> command = decode_command(entry.payload.view());
-      // A faulty node proposed a command that can't be decoded. Every node ignores it alike.
+      std::optional<Command> command = command_in(entry.payload.view());
+      // Leaders check what they append. A faulty one must not be able to stop the cluster.
+      applied.is_malformed = !command;
       if (!command) break;
-      of<Members>().note_protocol(protocol_of(command->op));
       applied.origin = command->origin;
       applied.result = execute(*command, entry.index, entry.stamp);
       // A stored response belongs to an earlier entry: this one did nothing.
@@ -68,6 +68,14 @@ Applied Store::apply(const Entry& entry) {
     }
   }
   return applied;
+}
+
+std::optional<Command> Store::command_in(std::string_view bytes) const {
+  std::optional<Command> command = decode_command(bytes);
+  if (command && protocol_of_command(bytes) > version() &&
+      !std::holds_alternative<RaiseVersionOp>(command->op))
+    command.reset();
+  return command;
 }
 
 void Store::skip_revisions(uint64_t count) {
@@ -96,10 +104,7 @@ size_t Store::bytes() const {
   return bytes;
 }
 
-size_t Store::room() const {
-  const size_t bytes_max = CEILING(kStateBytes, limits::kStateBytesMax);
-  return bytes_max - std::min(bytes_max, bytes());
-}
+size_t Store::quota() const { return CEILING(kStateBytes, limits::kStateBytesMax); }
 
 WriteResult Store::execute(const Command& command, Index at, const Stamp& stamp) {
   WriteResult result;
@@ -142,9 +147,15 @@ WriteResult Store::execute_keyed(const Command& command, Index at, const Stamp& 
 }
 
 WriteResult Store::execute_once(const Command& command, Index at, const Stamp& stamp, size_t returned_max) {
-  const size_t room = this->room();
-  const size_t needed = visit_operation(command.op, [](const auto&, const auto& row) { return row.room; });
-  if (needed > room) return refused(Outcome::kQuotaExceeded);
+  const Room room = rooms();
+  const bool fits = visit_operation(command.op, [&](const auto& op, const auto& row) {
+    // To change a site or policy adds little, and their number is limited.
+    if constexpr (requires { op.create; }) {
+      if (!op.create) return row.room <= room.leased;
+    }
+    return row.room <= room.ordinary;
+  });
+  if (!fits) return refused(Outcome::kQuotaExceeded);
   if (corrects_time(command.op)) {
     each_component(*this, [&](auto& component) {
       if constexpr (requires { component.set_back(stamp); }) component.set_back(stamp);
@@ -152,9 +163,7 @@ WriteResult Store::execute_once(const Command& command, Index at, const Stamp& s
   }
   return std::visit(
       [&](const auto& op) {
-        if constexpr (std::is_same_v<decltype(op), const UpgradeTestOp&>) {
-          return WriteResult{};
-        } else if constexpr (std::is_same_v<decltype(op), const RestoreOp&>) {
+        if constexpr (std::is_same_v<decltype(op), const RestoreOp&>) {
           return execute_restore(op, command.authority, at, stamp);
         } else if constexpr (requires(Keys keys, KeyWrite write) { keys.apply(op, write); }) {
           return of<Keys>().apply(op, KeyWrite{at, room, returned_max, of<ChangeLog>()});

@@ -14,6 +14,7 @@
 #include "core/raft/entry.h"
 #include "core/state/accounts/accounts.h"
 #include "core/state/accounts/api_token.h"
+#include "core/state/checkpoint.h"
 #include "core/state/command.h"
 #include "core/state/idempotency/deduplication.h"
 #include "core/state/idempotency/keyed_writes.h"
@@ -34,6 +35,7 @@ struct Applied {
   // The audit record, if there is one, and the id of the client's request that caused it.
   std::optional<AuditRecord> audit_record = std::nullopt;
   std::string x_request_id = {};
+  bool is_malformed = false;  // in the cluster's version; it did nothing, on every node alike
 };
 
 class Store {
@@ -47,12 +49,20 @@ class Store {
   Index applied() const { return base_.index; }
   // The last applied entry, and the latest configuration up to it.
   const Base& base() const { return base_; }
+  // The cluster's version. Whatever differs between versions in a result or in the hash depends on it.
+  protocol::Version version() const { return members().protocol(); }
+  // True if an operator keeps it from rising.
+  bool is_version_held() const { return get(kUpgradeNamespace, kHoldKey) != nullptr; }
+  // What a copy of the state says about itself.
+  CheckpointEnd checkpoint_end() const { return {base_, hash(), version()}; }
   // Hash of the whole state. It is equal on every node at the same index.
   uint64_t hash() const;
   // What counts in the quota, with an allowance for the overhead in memory.
   size_t bytes() const;
+  size_t quota() const;
+  Room rooms() const { return Room::of(bytes(), quota(), version()); }
   // What is left of the quota.
-  size_t room() const;
+  size_t room() const { return rooms().ordinary; }
   // Number of clients' keys, and of the system's own.
   size_t keys() const { return of<Keys>().count() - system_keys(); }
   size_t system_keys() const { return of<Keys>().system_count(); }
@@ -107,7 +117,7 @@ class Store {
 
  private:
   friend class StoreLoader;
-  // In the order of their rows (RowKind). Everything that concerns all components loops over them.
+  // Everything that concerns all components loops over them.
   using Components = std::tuple<KeyedWrites, Accounts, Deduplication, LeaderHistory, Keys, Members, Staging,
                                 Tables, ChangeLog>;
 
@@ -126,7 +136,12 @@ class Store {
   // The same for all tables with rows in this copy.
   template <typename Self, typename Visit>
   static void each_table_in(CopyTo to, Self& store, const Visit& visit);
+  // The same in the order of their rows, which takes longer.
+  template <typename Self, typename Visit>
+  static void each_table_in_order(CopyTo to, Self& store, const Visit& visit);
 
+  // nullopt if the bytes are no command that may be in the log at the cluster's version.
+  std::optional<Command> command_in(std::string_view bytes) const;
   WriteResult execute(const Command& command, Index at, const Stamp& stamp);
   Outcome check_token(const Authority& authority, const Stamp& stamp) const;
   WriteResult execute_keyed(const Command& command, Index at, const Stamp& stamp);

@@ -4,11 +4,8 @@
 // Only keys in namespaces that clients may write are restored, and sites and policies. Namespaces that begin
 // with '_' belong to the system: they are neither staged nor deleted. Users, sessions, signing keys, members,
 // stored responses and the audit log stay as they are, so nothing that was revoked or changed since the
-// snapshot comes back.
+// snapshot comes back. Leases, locks and fencing tokens are keys of the system, so they never go back either.
 #include "core/state/store.h"
-#include "core/base/ceiling.h"
-#include "core/base/limits.h"
-#include "core/state/kv/key_rows.h"
 
 namespace patronus {
 namespace {
@@ -25,7 +22,7 @@ std::optional<Staged> staged_content(const Staging& staging) {
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
       if (row->ns != kStagedTables) {
-        staged.keys_cost += key_cost(row->key.size(), row->value.size(), row->content_type.size());
+        staged.keys_cost += row->cost();
       } else if (staged.tables.load_row(row->key, row->value, Loading{staging.last()->begun.snapshot})) {
         return std::nullopt;
       }
@@ -40,7 +37,7 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
                                    const Stamp& stamp) {
   Staging& staging = of<Staging>();
   const auto* finish = std::get_if<FinishRestoreOp>(&op);
-  if (finish == nullptr) return staging.apply(op, authority ? authority->user : "", at, stamp);
+  if (finish == nullptr) return staging.apply(op, authority ? authority->user : "", at, stamp, version());
   const Outcome outcome = staging.may_finish(*finish);
   if (outcome != Outcome::kOk || staging.last()->stage == RestoreStage::kDone) return refused(outcome);
   const std::optional<Staged> staged = staged_content(staging);
@@ -49,7 +46,7 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
   const Keys& keys = of<Keys>();
   const size_t keys_bytes = staged->keys_cost + keys.system_bytes();
   const size_t tables_bytes = staged->tables.quota_bytes() - tables().entity_bytes();
-  if (bytes() - keys.quota_bytes() + keys_bytes + tables_bytes > CEILING(kStateBytes, limits::kStateBytesMax))
+  if (bytes() - keys.quota_bytes() + keys_bytes + tables_bytes > with_reserve(quota(), version()))
     return refused(Outcome::kQuotaExceeded);
   RestoreCounts counts = of<Keys>().become(staging, at);
   of<ChangeLog>().forget(at);

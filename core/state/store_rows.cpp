@@ -1,28 +1,36 @@
 // The replicated state as rows, and back.
+#include <algorithm>
 #include <tuple>
 #include <type_traits>
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/state/kv/access_keys.h"
 #include "core/state/store.h"
 
 namespace patronus {
 namespace {
 
-constexpr bool has_kind(const RowKinds& kinds, RowKind kind) {
-  return kinds.first <= kind && kind <= kinds.last;
+template <typename Component>
+using TablesOf = decltype(Component::tables(std::declval<Component&>()));
+
+template <typename... Tables>
+constexpr size_t count_with(RowKind kind, std::type_identity<std::tuple<Tables&...>>) {
+  return (size_t{0} + ... + (Tables::kRows.has(kind) ? 1 : 0));
 }
 
-constexpr RowKind next_kind(RowKind kind) { return static_cast<RowKind>(static_cast<uint8_t>(kind) + 1); }
+// How many of the component's tables have rows of this kind.
+template <typename Component>
+constexpr size_t tables_with(RowKind kind) {
+  return count_with(kind, std::type_identity<TablesOf<Component>>{});
+}
 
-// Each kind of row belongs to one component, and components are in the order of their rows.
 template <typename... Components>
-consteval bool are_complete(std::type_identity<std::tuple<Components...>>) {
-  auto next = RowKind{1};
-  const auto follows = [&](const RowKinds& kinds) {
-    return kinds.first == std::exchange(next, next_kind(kinds.last));
-  };
-  return (follows(Components::kRows) && ...);
+consteval bool have_own_kinds(std::type_identity<std::tuple<Components...>>) {
+  for (int kind = 0; kind <= UINT8_MAX; ++kind) {
+    if ((tables_with<Components>(static_cast<RowKind>(kind)) + ...) > 1) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -37,47 +45,71 @@ void Store::each_table_in(CopyTo to, Self& store, const Visit& visit) {
   });
 }
 
+template <typename Self, typename Visit>
+void Store::each_table_in_order(CopyTo to, Self& store, const Visit& visit) {
+  RowKind last{};
+  each_table_in(to, store, [&](const auto& table) { last = std::max(last, table.kRows.first); });
+  for (int kind = 0; kind <= static_cast<int>(last); ++kind) {
+    each_table_in(to, store, [&](auto& table) {
+      if (table.kRows.first == static_cast<RowKind>(kind)) visit(table);
+    });
+  }
+}
+
 void Store::for_each_row(const RowVisitor& visit) const {
-  each_table_in(CopyTo::kCheckpoint, *this, [&](const auto& table) { patronus::for_each_row(table, visit); });
+  each_table_in_order(CopyTo::kCheckpoint, *this,
+                      [&](const auto& table) { patronus::for_each_row(table, visit); });
 }
 
 void Store::for_each_projected_row(const RowVisitor& visit) const {
   each_table_in(CopyTo::kDatabase, *this, [&](const auto& table) { patronus::for_each_row(table, visit); });
+  if (version() < protocol::kAccessInDatabase) return;
+  const AccessKeys keys(of<Keys>());
+  for (std::optional<std::string> key = keys.key_after(""); key; key = keys.key_after(*key))
+    visit(*key, keys.row(*key).value());
 }
 
 void Store::begin_copy(CopyTo to, bool all) {
   each_table_in(to, *this, [&](auto& table) { table.changes().feed(to).begin(all); });
+  if (to == CopyTo::kDatabase && version() >= protocol::kAccessInDatabase) {
+    std::optional<RowFeed>& feed = of<Keys>().access_feed();
+    // The version may have risen since the last copy.
+    const bool is_first = !feed;
+    (is_first ? feed.emplace() : *feed).begin(all || is_first);
+  }
 }
 
 bool Store::take_rows(CopyTo to, RowBudget budget, std::vector<Row>& out) {
   bool more = false;
-  each_table_in(to, *this, [&](auto& table) {
-    RowFeed& feed = table.changes().feed(to);
+  const auto take = [&](RowFeed& feed, const auto& table) {
     feed.take(table, budget, out);
     more = more || feed.taking();
-  });
+  };
+  each_table_in_order(to, *this, [&](auto& table) { take(table.changes().feed(to), table); });
+  if (std::optional<RowFeed>& feed = of<Keys>().access_feed(); feed && to == CopyTo::kDatabase)
+    take(*feed, AccessKeys(of<Keys>()));
   // The last piece for the database may be empty.
   return more || (to == CopyTo::kDatabase && budget.spent());
 }
 
 void Store::track_for_database(bool on) {
   each_table_in(CopyTo::kDatabase, *this, [&](auto& table) { table.changes().track_for_database(on); });
+  if (!on) of<Keys>().access_feed().reset();
 }
 
 bool Store::has_changes_for_database() const {
-  bool has = false;
+  bool has = of<Keys>().has_access_changes();
   each_table_in(CopyTo::kDatabase, *this,
                 [&](const auto& table) { has = has || table.changes().has_changes_for_database(); });
   return has;
 }
 
 std::optional<std::string> Store::load_row(std::string_view key, std::string_view value, bool keeps_rows) {
-  static_assert(are_complete(std::type_identity<Components>{}),
-                "a component's rows are missing or out of order");
+  static_assert(have_own_kinds(std::type_identity<Components>{}), "two tables have the same kind of rows");
   const auto kind = static_cast<RowKind>(key.front());
   std::optional<std::string> fault = "a row of a kind that this version does not know";
-  each_component(*this, [&](auto& component) {
-    if (has_kind(component.kRows, kind))
+  each_component(*this, [&]<typename Component>(Component& component) {
+    if (tables_with<Component>(kind) > 0)
       fault = component.load_row(key, value, Loading{applied(), keeps_rows});
   });
   return fault;

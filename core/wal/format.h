@@ -27,6 +27,8 @@
 namespace patronus::wal {
 
 inline constexpr uint32_t kFormat = 1;
+// The first release wrote formats 2 and 3. The next one is 4.
+[[nodiscard]] constexpr bool is_of_first_release(uint32_t format) { return format == 2 || format == 3; }
 inline constexpr size_t kBatchHeaderBytes = 32;
 inline constexpr size_t kAlignment = 8;
 // The maximum size of a hard state in a batch.

@@ -115,7 +115,7 @@ Recovered recover(std::span<const SegmentBytes> segments) {
     Recovered newer =
         corrupt(out, "segment " + std::to_string(segment.segment) + " is of format " +
                          std::to_string(*format) + ", which this version of patronusd does not know");
-    newer.newer_format = true;
+    newer.newer_format = format;
     return newer;
   }
   const uint64_t first_number = segments[0].segment;

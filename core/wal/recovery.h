@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,8 +36,8 @@ struct SegmentInfo {
 
 struct Recovered {
   Verdict verdict = Verdict::kEmpty;
-  std::string reason;         // of kTorn or kCorrupt, with the position
-  bool newer_format = false;  // a newer version of patronusd wrote the log; this one can't read it
+  std::string reason;                    // of kTorn or kCorrupt, with the position
+  std::optional<uint32_t> newer_format;  // another version of patronusd wrote the log; this one can't read it
   Incarnation incarnation;
   HardState hard;
   // Without gaps. They begin at 1 if the very first segment still exists, else at the first index in the

@@ -25,7 +25,8 @@ std::optional<UserRole> role_of(std::string_view text) {
 
 Problem Access::cannot_vouch() {
   return Problem::unavailable("cannot_vouch",
-                              "this node has not heard from a quorum for too long to judge a session");
+                              "this node can't judge a session: it has not heard from a quorum for too long, "
+                              "or its state differs from the majority's");
 }
 
 bool Access::may_still_verify(const SigningKey& key, int64_t wall_ms) {

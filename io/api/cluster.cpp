@@ -22,6 +22,7 @@ void put_node(json::Writer& out, const NodeView& node) {
   }
   out.field("applied_index", node.applied.value).field("lag_entries", node.lag_entries);
   out.field("version", node.version).field("draining", node.draining);
+  if (node.diverged) out.field("diverged", true);
   out.field("log_room", log_space_name(node.room)).field("if_lost", if_lost_name(node.if_lost));
 }
 
@@ -47,13 +48,17 @@ const Object kClusterStatus{
      {"leader", or_null(kText)},
      {"healthy", kBoolean, "The cluster accepts writes."},
      {"degraded", kBoolean,
-      "A node is down, drains, has a full disk or no vote yet, none may fail, or the quota is full."},
+      "A node is down, drains, differs, has a full disk or no vote yet, none may fail, or the quota is "
+      "full."},
      {"writes", one_of("served no_leader no_quorum disks_full"), "Why it doesn't, if so."},
      {"term", kInteger},
      {"waits_for", optional(kText)},
      {"needs_admin", optional(kBoolean),
       "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
      {"protocol", optional(kInteger), "The version that all nodes understand."},
+     {"cluster_version", optional(kInteger),
+      "The version by which the cluster works: /api/v1/cluster/upgrade."},
+     {"upgrade_held", optional(kBoolean), "An operator keeps that version from rising. Missing otherwise."},
      {"signs_certificates", optional(kBoolean),
       "The cluster signs the certificates of its nodes itself, after patronusctl setup. Missing otherwise."},
      {"quorum", optional(kInteger)},
@@ -70,8 +75,8 @@ const Object kClusterStatus{
 
 bool is_degraded(const Status& status) {
   const auto is_unwell = [](const NodeView& node) {
-    return !node.healthy || node.draining || node.room <= LogSpace::kLow || node.state == "learner" ||
-           node.state == "joining";
+    return !node.healthy || node.draining || node.diverged || node.room <= LogSpace::kLow ||
+           node.state == "learner" || node.state == "joining";
   };
   const bool has_no_spare =
       status.failure_tolerance == 0 && std::ranges::count(status.nodes, true, &NodeView::voter) > 1;
@@ -95,7 +100,8 @@ std::string cluster_json(const Status& status, bool in_full) {
     out.finish();
     return body;
   }
-  out.field("protocol", uint64_t{status.protocol});
+  out.field("protocol", uint64_t{status.protocol}).field("cluster_version", uint64_t{status.cluster_version});
+  if (status.is_version_held) out.field("upgrade_held", true);
   if (status.signs_certificates) out.field("signs_certificates", true);
   out.field("quorum", status.quorum);
   out.field("failure_tolerance", status.failure_tolerance);
@@ -129,8 +135,28 @@ const Object kLeaderChange{
      {"estimated", optional(kBoolean),
       "The new leader had just been started, so leaderless_ms is the time since the last entry "
       "of its log. Missing otherwise."}}};
+const Object kDivergence{
+    "",
+    {{"node", kText},
+     {"index", kInteger, "Of the entry at which it was noticed."},
+     {"time", kTime},
+     {"majority", kBoolean,
+      "The node differed from a majority. False: from some node, and no state had one."}}};
 const Object kLeaderHistory{
-    "", {{"changes", list_of(kLeaderChange)}, {"total", kInteger}, {"revision", kInteger}}};
+    "",
+    {{"changes", list_of(kLeaderChange)},
+     {"total", kInteger},
+     {"revision", kInteger},
+     {"divergences", list_of(kDivergence), "Nodes whose state differed within a year."}}};
+
+void put_divergences(json::Writer& out, const Store& store) {
+  out.begin_array("divergences");
+  for (const Divergence& one : divergences_in(store)) {
+    out.begin_object().field("node", one.node).field("index", one.index.value);
+    out.field("time", rfc3339(one.wall_ms)).field("majority", one.has_majority).end();
+  }
+  out.end();
+}
 
 // A node that has just been started has not seen its predecessor. But lease time stands still while a node
 // is off, and wall time doesn't.
@@ -140,8 +166,8 @@ uint64_t time_off(const LeaderChange& before, const LeaderChange& change) {
   return static_cast<uint64_t>(std::max<int64_t>(wall - lease, 0));
 }
 
-Step get_history(Services&, Call& call, Now) {
-  return read_for(call.request, HistoryQuery{}, Consistency::kStale, [](const ReadResult& read, Now) {
+Step get_history(Services& node, Call& call, Now) {
+  return read_for(call.request, HistoryQuery{}, Consistency::kStale, [&node](const ReadResult& read, Now) {
     std::string body;
     json::Writer out(body);
     out.begin_object().begin_array("changes");
@@ -163,7 +189,9 @@ Step get_history(Services&, Call& call, Now) {
         out.null();
       out.end();
     }
-    out.end().field("total", read.history.total).field("revision", read.revision.value).finish();
+    out.end().field("total", read.history.total).field("revision", read.revision.value);
+    put_divergences(out, node.node.store());
+    out.finish();
     return json_response(200, std::move(body));
   });
 }
@@ -199,7 +227,7 @@ const Operation kClusterOperations[] = {
      .handler = get_status},
     {.path = "/api/v1/cluster/history",
      .id = "clusterHistory",
-     .summary = "Changes of the leader, the latest first",
+     .summary = "Changes of the leader and states that differed, the latest first",
      .description = "By default from this node's own state, so it also works without a leader.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,

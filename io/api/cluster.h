@@ -23,6 +23,7 @@ inline const Object kNode{
      {"lag_entries", kInteger},
      {"version", kText},
      {"draining", kBoolean},
+     {"diverged", optional(kBoolean), "Its state differs from the majority's. Missing otherwise."},
      {"log_room", one_of("none low unknown plenty")},
      {"if_lost", one_of("continues no_spare stops"),
       "What happens if this node fails now: writes continue and another node may fail; they continue, but no "

@@ -1,4 +1,4 @@
-// What the state holds for machines that join with a token, in a system namespace.
+// What the state holds for machines that join with a token, in the namespace kJoinNamespace.
 #pragma once
 
 #include <cstdint>
@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/kv/access_keys.h"
 #include "core/state/store.h"
 
 namespace patronus::api {
 
-inline constexpr std::string_view kJoinNamespace = "_join";
 inline constexpr std::string_view kAuthorityKey = "authority";
 inline constexpr std::string_view kTokenPrefix = "token.";
 

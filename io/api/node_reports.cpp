@@ -60,6 +60,7 @@ void write_components(json::Writer& out, const std::vector<ComponentView>& compo
     out.field("reason", component.reason).field("since", rfc3339(component.since.unix_ms));
     if (component.name == excluded) out.field("excluded", true);
     if (component.tolerated) out.field("tolerated", true);
+    if (!component.code.empty()) out.field("code", component.code);
     out.end();
   }
   out.end();

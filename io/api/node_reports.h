@@ -17,13 +17,16 @@
 
 namespace patronus::api {
 
-inline const Object kComponent{"Component",
-                               {{"name", kText},
-                                {"ok", kBoolean},
-                                {"reason", kText},
-                                {"since", kTime},
-                                {"excluded", optional(kBoolean), "It doesn't count for this request."},
-                                {"tolerated", optional(kBoolean), "It fails, but the node is ready."}}};
+inline const Object kComponent{
+    "Component",
+    {{"name", kText},
+     {"ok", kBoolean},
+     {"reason", kText},
+     {"since", kTime},
+     {"excluded", optional(kBoolean), "It doesn't count for this request."},
+     {"tolerated", optional(kBoolean), "It fails, but the node is ready."},
+     {"code", optional(kText),
+      "Of the component state: rebuilds, waits, mixed_programs, disputed_before, again or no_majority."}}};
 // Adds the array "components" to an object. `excluded`: the component that a health check leaves out.
 void write_components(json::Writer& out, const std::vector<ComponentView>& components,
                       std::string_view excluded = "");

@@ -55,6 +55,25 @@ ComponentView clock_component(const NodeContext& node, Now now) {
   return clock;
 }
 
+std::string healing_code(Healing healing) {
+  static constexpr const char* kCodes[] = {"rebuilds", "waits", "mixed_programs", "disputed_before", "again"};
+  return kCodes[static_cast<size_t>(healing)];
+}
+
+// Without a majority nobody knows who is wrong, and all would be unready.
+std::optional<ComponentView> state_component(const Node& node, Now now) {
+  std::string reason = node.comparison().complaint(now);
+  if (reason.empty()) return std::nullopt;
+  const std::optional<Instant>& since = node.context().diverged_since;
+  if (!since) return ComponentView{"state", false, std::move(reason), now.wall, true, "no_majority"};
+  return ComponentView{"state",
+                       false,
+                       std::move(reason),
+                       WallTime{now.wall.unix_ms - in_ms(now.mono - *since)},
+                       false,
+                       healing_code(node.comparison().healing(node.context().boot.id))};
+}
+
 void fill_nodes(const NodeContext& node, Now now, Status& status) {
   const std::vector<MemberView> members = member_views(node.raft, now);
   status.nodes.reserve(node.raft.log().configuration().members.size());
@@ -188,7 +207,7 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   } else if (silence > patience) {
     leader.ok = false;
     leader.reason = "no leader heard of for " + std::to_string(in_ms(silence)) + " ms" + search();
-  } else if (!node.vouches(now)) {
+  } else if (!node.context().vouches(now)) {
     leader.ok = false;
     leader.reason = "has not heard recently how far the cluster is";
   }
@@ -209,6 +228,7 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   views.push_back(std::move(replication));
   views.push_back(vote_component(node.context(), now));
   views.push_back(clock_component(node.context(), now));
+  if (std::optional<ComponentView> state = state_component(node, now)) views.push_back(std::move(*state));
   if (!node.namesake().text.empty())
     views.push_back({"identity", false, node.namesake().text, node.namesake().since, true});
   return views;
@@ -229,6 +249,11 @@ Status status_of(const Node& node, Now now) {
   status.last_index = raft.log().last_index();
   if (!raft.log().configuration().empty()) status.quorum = quorum::needed(raft.log().configuration());
   fill_nodes(node.context(), now, status);
+  for (NodeView& view : status.nodes) {
+    view.diverged = node.comparison().standing(view.id).differs;
+    // It tells the leader that it drains, so that it isn't given leadership.
+    if (view.diverged && view.id != status.id) view.draining = false;
+  }
   fill_outlook(raft.log().configuration(), status);
   status.components = components_of(node, now);
   status.ready = !status.draining &&
@@ -236,7 +261,7 @@ Status status_of(const Node& node, Now now) {
                              [](const ComponentView& component) { return component.allows_ready(); });
   if (!status.cluster_id) status.waits_for = node.bootstrap().waits_for(node.context().boot);
   status.state_bytes = store.bytes();
-  status.state_quota_bytes = store.bytes() + store.room();
+  status.state_quota_bytes = store.quota();
   status.state_keys = store.keys();
   status.responses = store.responses().count();
   status.responses_bytes = store.responses().bytes();
@@ -245,10 +270,15 @@ Status status_of(const Node& node, Now now) {
     status.responses_refused_to = refused->user;
   status.sessions = store.accounts().session_count();
   status.needs_admin = status.cluster_id && store.accounts().user_count() == 0;
-  status.signs_certificates = store.get(api::kJoinNamespace, api::kAuthorityKey) != nullptr;
+  status.signs_certificates = store.get(kJoinNamespace, api::kAuthorityKey) != nullptr;
   status.log_bytes = raft.log().bytes();
   status.room = raft.room();
   status.protocol = node.cluster_protocol();
+  status.cluster_version = store.version();
+  status.is_version_held = store.is_version_held();
+  status.compared = node.comparison().standing(status.id).at;
+  status.divergences = store.kv().count(kDivergenceNamespace);
+  status.malformed_entries = node.context().malformed_entries;
   status.log_first = raft.log().base_index().next();
   status.checkpoint_applied = node.checkpoint_applied();
   if (node.context().boot.has_database) status.database_applied = node.database().applied();

@@ -38,6 +38,7 @@ struct NodeView {
   bool draining = false;
   LogSpace room = LogSpace::kUnknown;
   IfLost if_lost = IfLost::kStops;
+  bool diverged = false;  // its state differs from the majority's
 };
 
 // Everything in it is of the same moment.
@@ -77,7 +78,12 @@ struct Status {
   Index checkpoint_applied;  // index of the last durable checkpoint
   // Index up to which the dashboard's database is filled; nullopt: there is none.
   std::optional<Index> database_applied;
-  protocol::Version protocol = protocol::kOldest;  // of the cluster
+  protocol::Version protocol = protocol::kOldest;  // that all members speak
+  protocol::Version cluster_version = protocol::kOldest;
+  bool is_version_held = false;
+  Index compared;          // the last index at which a majority's hash was known, and this node's too
+  size_t divergences = 0;  // in the history
+  uint64_t malformed_entries = 0;
   uint64_t elections_total = 0;
   uint64_t failovers_total = 0;
   RaftCounters counters;

@@ -62,6 +62,7 @@ void put_left_out(json::Writer& out, const KeysLeftOut& left_out) {
   for (const auto& [ns, keys] : left_out.namespaces)
     out.begin_object().field("namespace", ns).field("keys", keys).end();
   out.end();
+  if (left_out.all() > 0) out.field("left_out_text", left_out.text());
 }
 
 }  // namespace
@@ -81,6 +82,8 @@ std::optional<http::Response> RestoreHandler::begin(RequestId request, const htt
     return problem_response(Problem::invalid("bad_snapshot", "id is not the name of a snapshot"), origin);
   if (const auto wrong = obstacle(now)) return problem_response(*wrong, origin);
   asked_ = Asked{request, origin, caller, wish.id, wish.keep_sessions, wish.dry_run, wish.other_cluster};
+  target_ = {node_.store().version(),
+             std::make_shared<const std::vector<LeaseId>>(node_.store().kv().leases())};
   check_begun_ = false;
   next_query_ = now.mono;
   return std::nullopt;
@@ -107,6 +110,7 @@ std::optional<SnapshotQuery> RestoreHandler::next_query(uint64_t ticket, Now now
   SnapshotQuery query;
   query.ticket = ticket;
   query.id = asked_->snapshot;
+  query.target = target_;
   if (!run_) {
     query.task = SnapshotTask::kCheck;
     query.from_start = !check_begun_;
@@ -333,7 +337,8 @@ namespace {
 
 const Object kLeftOut{"LeftOut", {{"namespace", kText}, {"keys", kInteger}}};
 constexpr std::string_view kAboutLeftOut =
-    "Keys of the snapshot that are not restored: those with a time to live or a lease.";
+    "Keys of the snapshot that are not restored: those whose lease has ended. A cluster at version 1 leaves "
+    "out all with a time to live or a lease.";
 const Object kRestore{"Restore",
                       {{"state", one_of("none checking beginning staging finishing discarding done failed")},
                        {"id", optional(kText), "The snapshot."},
@@ -349,6 +354,7 @@ const Object kRestore{"Restore",
                        {"keys_unchanged", optional(kInteger)},
                        {"keys_left_out", optional(kInteger), kAboutLeftOut},
                        {"left_out", optional(list_of(kLeftOut)), "Their first 32 namespaces."},
+                       {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
                        {"sessions_ended", optional(kInteger)},
                        {"error", optional(kText)}}};
 const Object kRestoreRequest{"",
@@ -367,6 +373,7 @@ const Object kRestorePlan{"",
                            {"policies", kInteger},
                            {"keys_left_out", kInteger, kAboutLeftOut},
                            {"left_out", list_of(kLeftOut), "Their first 32 namespaces."},
+                           {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
                            {"taken_at", kTime},
                            {"age_ms", kInteger},
                            {"keys_now", kInteger},

@@ -82,6 +82,7 @@ class RestoreHandler {
   const Node& node_;
   auth::Crypto& crypto_;
   std::optional<Asked> asked_;  // set while its snapshot is checked and restored
+  RestoreTarget target_;        // as it was when the restore was asked for
   std::optional<RestoreRun> run_;
   bool check_begun_ = false;
   bool reading_begun_ = false;

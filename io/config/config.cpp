@@ -48,6 +48,23 @@ void read_leader_priority(Reading& in, Config& config) {
   config.leader_priority = static_cast<uint8_t>(priority);
 }
 
+void read_protocol_max(Reading& in, Config& config) {
+  const std::string text = in.text("PROTOCOL_MAX", std::to_string(protocol::kNewest));
+  protocol::Version version = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), version);
+  if (error != std::errc() || end != text.data() + text.size() || version < protocol::kOldest) {
+    in.wrong("PROTOCOL_MAX", text,
+             "is not a version; use " + std::to_string(protocol::kOldest) + " to " +
+                 std::to_string(protocol::kNewest));
+  } else if (protocol::is_retired(version)) {
+    in.warn(
+        "PROTOCOL_MAX", text,
+        "is a version of the first release, to which there is no way back; it holds nothing, so remove it");
+  } else {
+    config.protocol_max = std::min(version, protocol::kNewest);
+  }
+}
+
 void read_auto_join(Reading& in, Config& config) {
   const std::string text = in.text("AUTO_JOIN", "on");
   const std::optional<bool> is_on = parse_switch(text);
@@ -150,6 +167,9 @@ const std::vector<Setting>& settings() {
       {"LEADER_PRIORITY", "0",
        "0 to 100: a healthy node with a higher one is handed leadership after a while; equal ones: no wish"},
       {"AUTO_JOIN", "on", "whether a node that starts empty and reaches this one is taken into the cluster"},
+      {"PROTOCOL_MAX", "the newest",
+       "the cluster's version doesn't rise above this, so an upgrade can be undone; like patronusctl upgrade "
+       "hold"},
       {"CLUSTER_SECRET", "", "32 random bytes in hex or base64url; rather name their file in _FILE"},
       {"DATA_DIR", "/data/raft", "where the log is kept"},
       {"DB_PATH", "/data/dashboard.db, or in PATRONUS_DATA_DIR if that is set",
@@ -337,6 +357,7 @@ LoadedConfig make_config(const Sources& sources) {
   read_peers(in, loaded.config);
   read_leader_priority(in, loaded.config);
   read_auto_join(in, loaded.config);
+  read_protocol_max(in, loaded.config);
   read_cluster_secret(in, loaded.config);
   read_sessions(in, loaded.config);
   read_storage(in, loaded.config);

@@ -63,6 +63,7 @@ struct Config {
   // to bootstrap the cluster.
   bool may_be_listed = false;
   uint8_t leader_priority = 0;
+  protocol::Version protocol_max = protocol::kNewest;
   bool auto_join = true;  // admit empty nodes that connect
   std::string data_dir;
   std::string database_path;  // empty if there is no database

@@ -56,6 +56,7 @@ std::vector<std::pair<std::string, std::string>> understood_settings(const Confi
       {"FOUNDING_NODES", std::to_string(config.founding_nodes)},
       {"LEADER_PRIORITY", std::to_string(config.leader_priority)},
       {"AUTO_JOIN", config.auto_join ? "on" : "off"},
+      {"PROTOCOL_MAX", std::to_string(config.protocol_max)},
       {"CLUSTER_SECRET", "(" + std::to_string(config.cluster_secret.size()) + " bytes, not shown)"},
       {"DATA_DIR", config.data_dir},
       {"DB_PATH", config.database_path.empty() ? "off" : config.database_path},

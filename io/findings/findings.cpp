@@ -9,6 +9,7 @@
 #include "io/findings/certificates.h"
 #include "io/findings/help.h"
 #include "io/findings/resources.h"
+#include "io/findings/versions.h"
 #include "io/json/members.h"
 
 namespace patronus::findings {
@@ -204,6 +205,8 @@ class Diagnosis {
         add(Severity::kWarning, "clock", one.node, "node " + one.node + ": " + reason,
             {"set the clock of its machine, and keep it right with chrony or systemd-timesyncd; the node "
              "notices it by itself"});
+      } else if (name == "state") {
+        look_at_state(one.node, component, findings_);
       } else if (name == "identity") {
         // Several nodes may notice it.
         if (namesakes_.insert(reason).second)
@@ -287,7 +290,6 @@ class Diagnosis {
 
   // What the whole cluster can bear.
   void look_at_outlook() {
-    std::set<std::string> versions;
     uint64_t voters = 0;
     std::string draining;
     bool takes_clients = false;
@@ -296,13 +298,8 @@ class Diagnosis {
       takes_clients = takes_clients || (is_true(node, "healthy") && !drains);
       if (drains && is_true(node, "healthy")) draining = text_of(node, "id");
       if (is_true(node, "voter")) ++voters;
-      if (const std::string version = text_of(node, "version"); version != "-" && !version.empty())
-        versions.insert(version);
     }
-    if (versions.size() > 1)
-      add(Severity::kOk, "mixed_versions", "",
-          "the nodes run " + std::to_string(versions.size()) + " versions of the program",
-          {"upgrade the others too; until then, new features may be refused"});
+    look_at_upgrade(*status_, findings_);
     if (!is_true(*status_, "healthy")) return;
     if (!takes_clients)
       add(Severity::kCritical, "all_drain", "",

@@ -5,6 +5,7 @@
 #include <prometheus/metric_type.h>
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
 #include <limits>
 #include <vector>
 
@@ -81,6 +82,25 @@ void service_families(Families& all, const Status& status) {
         status.writes == WriteService::kServed ? 1 : 0);
   gauge(all, "patronus_failure_tolerance", "Healthy voters that can still be lost before writes stop",
         static_cast<double>(status.failure_tolerance));
+}
+
+// Whether the nodes' states are equal, and by which version they work.
+void state_families(Families& all, const Status& status) {
+  const auto state = std::ranges::find(status.components, "state", &ComponentView::name);
+  const bool is_amiss = state != status.components.end();
+  gauge(all, "patronus_state_diverged", "1 if this node's state differs from the majority's",
+        is_amiss && !state->tolerated ? 1 : 0);
+  gauge(all, "patronus_state_disputed",
+        "1 if this node's state differs from another's, and none has a majority",
+        is_amiss && state->tolerated ? 1 : 0);
+  gauge(all, "patronus_state_compared_index",
+        "Last index at which this node's state was compared with a majority's",
+        static_cast<double>(status.compared.value));
+  gauge(all, "patronus_state_divergences", "Records of states that differed, within a year",
+        static_cast<double>(status.divergences));
+  counter(all, "patronus_malformed_entries_total", "Entries of the log that every node ignores",
+          static_cast<double>(status.malformed_entries));
+  gauge(all, "patronus_cluster_version", "Version by which the cluster works", status.cluster_version);
 }
 
 void node_families(Families& all, const Status& status, const Metrics& metrics, const std::string& version) {
@@ -294,6 +314,7 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
   Families all;
   cluster_families(all, status);
   service_families(all, status);
+  state_families(all, status);
   node_families(all, status, metrics, version);
   request_families(all, metrics);
   redis_families(all, metrics);

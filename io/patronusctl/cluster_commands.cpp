@@ -43,6 +43,7 @@ void print_nodes(const picojson::value& status) {
     const bool is_expected = text_of(node, "standing") == "expected";
     const std::string state = is_expected                            ? "to join"
                               : text_of(node, "role") == "nonmember" ? "other disk"
+                              : is_true(node, "diverged")            ? "state differs"
                               : is_true(node, "draining")            ? "draining"
                               : !is_true(node, "healthy")            ? "not heard"
                               : has_full_disk(node)                  ? "disk full"
@@ -85,7 +86,8 @@ int code_of(const picojson::value& status) {
   if (status.contains("degraded")) return is_true(status, "degraded") ? kDegraded : kOk;
   // Nodes of an earlier version don't say it.
   for (const picojson::value& node : array_of(status, "nodes")) {
-    if (!is_true(node, "healthy") || is_true(node, "draining") || has_full_disk(node) || awaits_vote(node))
+    if (!is_true(node, "healthy") || is_true(node, "draining") || is_true(node, "diverged") ||
+        has_full_disk(node) || awaits_vote(node))
       return kDegraded;
   }
   return count_voters(status) > 1 && text_of(status, "failure_tolerance") == "0" ? kDegraded : kOk;

@@ -38,6 +38,7 @@ void add_snapshot_commands(CLI::App& app, const Connection& connection, Run& run
 void add_state_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_tls_commands(CLI::App& app, const Format& format, Run& run);
 void add_token_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_upgrade_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_user_commands(CLI::App& app, const Connection& connection, Run& run);
 
 // node recover. The verb `node` must exist.

@@ -53,6 +53,11 @@ int show_history(Cluster& cluster) {
                     text_of(change, "cause"), pause_before(cluster, change)});
   }
   print_table({"TIME", "TERM", "LEADER", "CAUSE", "NO LEADER BEFORE"}, rows);
+  for (const picojson::value& one : array_of(history, "divergences")) {
+    print_line(text_of(one, "time") + ": the state of node " + text_of(one, "node") + " differed from " +
+               (is_true(one, "majority") ? "the majority's" : "another node's") + " at entry " +
+               text_of(one, "index"));
+  }
   return kOk;
 }
 

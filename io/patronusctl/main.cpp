@@ -75,6 +75,7 @@ int finish_output(int code) {
 void add_commands(CLI::App& app, Connection& connection, Format& format, std::function<int()>& chosen) {
   add_cluster_commands(app, connection, chosen);
   add_doctor_command(app, connection, chosen);
+  add_upgrade_commands(app, connection, chosen);
   add_recover_command(app, connection, chosen);
   add_setup_commands(app, connection, chosen);
   add_balancer_commands(app, connection, chosen);

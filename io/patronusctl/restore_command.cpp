@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
@@ -39,7 +40,8 @@ class Restoring {
       print_error(*fault);
       return kError;
     }
-    const std::variant<SnapshotContent, std::string> content = restorable_content(given_.file);
+    const std::variant<SnapshotContent, std::string> content =
+        restorable_content(given_.file, {cluster_version()});
     if (const auto* fault = std::get_if<std::string>(&content)) {
       print_error(*fault);
       return kError;
@@ -101,8 +103,19 @@ class Restoring {
     return kOk;
   }
 
-  void tell_left_out() const {
+  protocol::Version cluster_version() {
+    const picojson::value status = json_of(cluster_.ask_status());
+    const auto told = std::strtoul(text_of(status, "cluster_version").c_str(), nullptr, 10);
+    return std::max(static_cast<protocol::Version>(told), protocol::kOldest);
+  }
+
+  // The node knows more than the file: which leases live.
+  void tell_left_out(const picojson::value& answer = {}) const {
+    if (const std::string text = text_of(answer, "left_out_text"); text != "-") return print_line(text);
     if (content_.left_out.all() > 0) print_line(content_.left_out.text());
+    if (content_.leased > 0 && text_of(answer, "keys_left_out") == "-")
+      print_line("keys with a lease return only if it still lives; the snapshot has " +
+                 std::to_string(content_.leased));
   }
 
   void tell_without_node() const {
@@ -187,7 +200,7 @@ class Restoring {
                text_of(body, "policies_now"));
     print_line(text_of(body, "sessions_end") +
                " sessions end; users, passwords, roles, keys that sign and nodes stay as they are now");
-    tell_left_out();
+    tell_left_out(body);
     return kOk;
   }
 
@@ -243,7 +256,7 @@ class Restoring {
                " keys, sites and policies put, " + text_of(body, "keys_deleted") + " deleted, " +
                text_of(body, "keys_unchanged") + " as they were; " + text_of(body, "sessions_ended") +
                " sessions ended");
-    tell_left_out();
+    tell_left_out(body);
     print_stake(cluster_, "after");
     return kOk;
   }

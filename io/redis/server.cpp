@@ -34,9 +34,11 @@ std::string_view failure_of(const WriteResult& result) {
   }
 }
 
-bool is_full(const Store& store) {
-  const size_t room = store.room();
-  return room < (store.bytes() + room) / limits::kRedisReservedShare;
+bool lacks_room(const Store& store, const std::string& ns, const Write& write) {
+  if (store.room() >= store.quota() / limits::kRedisReservedShare) return false;
+  return std::any_of(write.edits.begin(), write.edits.end(), [&](const Edit& edit) {
+    return stores_value(edit) && store.kv().growth_by(ns, edit) > 0;
+  });
 }
 
 }  // namespace
@@ -74,7 +76,7 @@ Task Server::understand(Request&& request, Session& session, Now now) const {
         read_write(*task.info, std::move(request.words), node_.cluster_stamp(now).wall_ms);
     if (auto* error = std::get_if<std::string>(&read)) {
       task.error = std::move(*error);
-    } else if (is_full(node_.store()) && grows(std::get<Write>(read))) {
+    } else if (lacks_room(node_.store(), session.ns(), std::get<Write>(read))) {
       task.error = kOutOfMemory;
     } else {
       task.write = std::move(std::get<Write>(read));

@@ -279,10 +279,8 @@ std::variant<Write, std::string> read_write(const CommandInfo& info, std::vector
   return write;
 }
 
-bool grows(const Write& write) {
-  return std::any_of(write.edits.begin(), write.edits.end(), [](const Edit& edit) {
-    return edit.kind == EditKind::kSet || edit.kind == EditKind::kAdd || edit.kind == EditKind::kAppend;
-  });
+bool stores_value(const Edit& edit) {
+  return edit.kind == EditKind::kSet || edit.kind == EditKind::kAdd || edit.kind == EditKind::kAppend;
 }
 
 void answer_write(ReplyShape shape, std::span<const EditResult> results, ReplyWriter& out) {

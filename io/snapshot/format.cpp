@@ -12,6 +12,7 @@ namespace {
 
 constexpr uint64_t kMagic = 0x315452414e525450;  // "PTRNART1"
 constexpr uint32_t kFormat = 1;
+constexpr uint32_t kFormatWithVersion = 2;
 constexpr size_t kHeadStartBytes = 8 + 4 + 4;
 constexpr size_t kHeadBytesMax = 64 * limits::kKiB;
 constexpr size_t kBlockHeadBytes = 4 + 4 + 4;
@@ -20,16 +21,13 @@ constexpr size_t kEndBytes = 4 + 8 + 8;
 std::string encode_end(const CheckpointEnd& end) {
   std::string bytes;
   Writer out(bytes);
-  encode(out, end.base);
-  out.u64(end.state_hash);
+  encode(out, end);
   return bytes;
 }
 
-std::optional<CheckpointEnd> decode_end(std::string_view bytes) {
+std::optional<CheckpointEnd> decode_end(std::string_view bytes, uint32_t format) {
   Reader in(bytes);
-  CheckpointEnd end;
-  end.base = decode_base(in);
-  end.state_hash = in.u64();
+  CheckpointEnd end = decode_checkpoint_end(in, format == kFormatWithVersion);
   if (!in.done() || !end.base.index || !end.base.configuration) return std::nullopt;
   return end;
 }
@@ -42,7 +40,7 @@ Encoder::Encoder(const CheckpointEnd& of, std::string& out) : index_(of.base.ind
   const std::string what = encode_end(of);
   Writer writer(head);
   writer.u64(kMagic);
-  writer.u32(kFormat);
+  writer.u32(of.version > protocol::kOldest ? kFormatWithVersion : kFormat);
   writer.u32(static_cast<uint32_t>(what.size()));
   writer.raw(what);
   writer.u32(crc32c(head));
@@ -116,7 +114,7 @@ bool Decoder::take_head() {
   const uint32_t length = in.u32();
   if (magic != kMagic) {
     fault_ = "it is not a snapshot";
-  } else if (format != kFormat) {
+  } else if (format != kFormat && format != kFormatWithVersion) {
     fault_ = "it is of format " + std::to_string(format) + ", which this version of patronusd does not know";
   } else if (length > kHeadBytesMax) {
     fault_ = "its head is damaged";
@@ -125,9 +123,14 @@ bool Decoder::take_head() {
   const std::string_view what = in.raw(length);
   const uint32_t expected = crc32c(std::string_view(held_).substr(0, in.position()));
   const bool whole = in.u32() == expected;
-  if (whole) end_ = decode_end(what);
+  if (whole) end_ = decode_end(what, format);
   if (!end_) {
     fault_ = "its head is damaged";
+    return false;
+  }
+  if (end_->version > protocol::kNewest) {
+    fault_ = "it is of a cluster at version " + std::to_string(end_->version) +
+             ", and this program knows up to " + std::to_string(protocol::kNewest);
     return false;
   }
   chain(in.position());

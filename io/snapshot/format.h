@@ -1,8 +1,8 @@
 // The format of a snapshot: its position in the log, then the rows of the state in order, then their number.
 // Rows are in blocks with a checksum each; a row never spans blocks.
 //
-// - Head: magic, format, length, base (with the configuration and so the cluster), the state's hash, CRC-32C
-//   of all that.
+// - Head: magic, format, length, base (with the configuration and so the cluster), the state's hash, in
+//   format 2 the cluster's version, CRC-32C of all that.
 // - Block: length of the rows (not 0), their number, their CRC-32C, then the key and value of each row, both
 //   with their length.
 // - End: 0, number of all rows, hash of all bytes before.

@@ -1,5 +1,6 @@
 #include "io/snapshot/restore_source.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -7,14 +8,16 @@
 #include "core/base/mutant.h"
 #include "core/state/command.h"
 #include "core/state/kv/key_rows.h"
+#include "core/state/quota.h"
 #include "core/state/rows.h"
 #include "io/snapshot/limits.h"
 
 namespace patronus {
 
-RestoreSource::RestoreSource(bool keep_pieces, size_t piece_rows_max)
+RestoreSource::RestoreSource(bool keep_pieces, size_t piece_rows_max, RestoreTarget target)
     : keep_pieces_(keep_pieces),
       piece_rows_max_(piece_rows_max),
+      target_(std::move(target)),
       decoder_([this](std::string_view key, std::string_view value) { return add(key, value); }) {}
 
 std::optional<std::string> RestoreSource::feed(std::string_view bytes) { return decoder_.feed(bytes); }
@@ -38,18 +41,29 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
   const std::optional<KeyRow> row = decode_key_row(value);
   if (!row || namespace_fault(name.ns) || key_fault(name.key) || row->value.size() > limits::kValueBytesMax)
     return "a key in it makes no sense";
-  const bool is_misnamed = new_key_fault(name.key).has_value();
-  // Its time is over, or belongs to another cluster's time.
-  const bool expires = row->is_temporary() && !MUTANT(kRestoreExpiring);
-  if (is_misnamed || expires) {
-    ++(expires ? left_out_.expiring : left_out_.misnamed);
+  const int64_t ttl_ms =
+      row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;
+  // It had expired when the snapshot was taken, and only waited to be removed.
+  if (row->expires_lease_ms != 0 && ttl_ms <= 0) return std::nullopt;
+  if (uint64_t* count = left_out_as(name, *row)) {
+    ++*count;
     auto& namespaces = left_out_.namespaces;
     if (namespaces.size() < limits::kLeftOutNamespacesMax || namespaces.contains(name.ns))
       ++namespaces[std::string(name.ns)];
     return std::nullopt;
   }
   ++keys_;
-  return put({name.ns, name.key, row->content_type, row->value});
+  if (row->lease) ++leased_;
+  if (MUTANT(kRestoreExpiring)) return put({name.ns, name.key, row->content_type, row->value});
+  return put({name.ns, name.key, row->content_type, row->value, ttl_ms, row->lease});
+}
+
+uint64_t* RestoreSource::left_out_as(const KeyName& name, const KeyRow& row) {
+  if (row.is_temporary() && target_.version < protocol::kRestoredLifetimes) return &left_out_.expiring;
+  if (row.lease && target_.leases &&
+      !std::binary_search(target_.leases->begin(), target_.leases->end(), row.lease))
+    return &left_out_.orphaned;
+  return new_key_fault(name.key) ? &left_out_.misnamed : nullptr;
 }
 
 std::optional<std::string> RestoreSource::put(const StagedRow& row) {
@@ -68,7 +82,8 @@ std::optional<std::string> RestoreSource::put(const StagedRow& row) {
 std::optional<std::string> RestoreSource::close_piece() {
   if (piece_.count == 0) return std::nullopt;
   if (!sum_.add(piece_.rows)) return "its keys are not in order";
-  if (sum_.cost > limits::kStagingBytesMax) return "its keys take more than the quota of the state";
+  if (sum_.cost > with_reserve(limits::kStagingBytesMax, target_.version))
+    return "its keys take more than the quota of the state";
   if (keep_pieces_) {
     done_.push_back(std::exchange(piece_, {}));
   } else {
@@ -90,6 +105,7 @@ SnapshotContent RestoreSource::content() const {
   content.rows_hash = sum_.hash;
   content.wall_ms = base.stamp.wall_ms;
   content.left_out = left_out_;
+  content.leased = leased_;
   return content;
 }
 

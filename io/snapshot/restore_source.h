@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "core/base/limits.h"
+#include "core/state/kv/key_rows.h"
 #include "core/state/restore/staged_rows.h"
 #include "core/state/tables/tables.h"
 #include "io/snapshot/format.h"
@@ -25,7 +26,8 @@ class RestoreSource {
   };
 
   // `keep_pieces`: if false, it only checks and counts the content.
-  explicit RestoreSource(bool keep_pieces, size_t piece_rows_max = limits::kStagedPieceRowsMax);
+  explicit RestoreSource(bool keep_pieces, size_t piece_rows_max = limits::kStagedPieceRowsMax,
+                         RestoreTarget target = {});
   RestoreSource(const RestoreSource&) = delete;
   RestoreSource& operator=(const RestoreSource&) = delete;
 
@@ -44,16 +46,20 @@ class RestoreSource {
  private:
   std::optional<std::string> add(std::string_view key, std::string_view value);
   std::optional<std::string> add_key(std::string_view key, std::string_view value);
+  // The count that the key belongs to if it is left out; null if it is restored.
+  uint64_t* left_out_as(const KeyName& name, const KeyRow& row);
   std::optional<std::string> put(const StagedRow& row);
   std::optional<std::string> close_piece();
 
   bool keep_pieces_;
   size_t piece_rows_max_;
+  RestoreTarget target_;
   snapshot::Decoder decoder_;
   Piece piece_;
   std::deque<Piece> done_;
   StagedSum sum_;
   uint64_t keys_ = 0;
+  uint64_t leased_ = 0;
   KeysLeftOut left_out_;
   Tables tables_;  // checks that the staged rows of tables fit together
 };

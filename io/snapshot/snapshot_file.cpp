@@ -1,6 +1,7 @@
 #include "io/snapshot/snapshot_file.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/limits.h"
 
@@ -29,16 +30,22 @@ std::string KeysLeftOut::text() const {
   if (all() == 0) return {};
   const auto keys = [](uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); };
   std::string text = "not restored, and deleted from the cluster: ";
-  if (expiring > 0) text += keys(expiring) + " with a time to live (TTL) or a lease";
-  if (expiring > 0 && misnamed > 0) text += ", and ";
-  if (misnamed > 0) text += keys(misnamed) + " whose name is not allowed any more";
+  const char* separator = "";
+  for (const auto& [count, which] : {std::pair(expiring, " with a time to live (TTL) or a lease"),
+                                     std::pair(orphaned, " whose lease has ended"),
+                                     std::pair(misnamed, " whose name is not allowed any more")}) {
+    if (count > 0) text += std::exchange(separator, ", and ") + keys(count) + which;
+  }
   uint64_t named = 0;
   for (const auto& [ns, count] : namespaces) {
     text += (named == 0 ? " (" : ", ") + std::to_string(count) + " in " + ns;
     named += count;
   }
   if (named < all()) text += ", " + std::to_string(all() - named) + " in other namespaces";
-  return text + "). Applications that keep their sessions in such keys log their users out";
+  if (expiring == 0) return text + ")";
+  return text +
+         "). Applications that keep their sessions in such keys log their users out; once the upgrade is "
+         "finished, a restore keeps them";
 }
 
 }  // namespace patronus

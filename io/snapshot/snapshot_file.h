@@ -5,14 +5,17 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/protocol.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
 #include "core/snapshot/snapshot.h"
+#include "core/state/kv/key_ops.h"
 
 namespace patronus {
 
@@ -33,16 +36,23 @@ struct SnapshotInfo {
 
 // The keys of a snapshot that a restore into a running cluster leaves out.
 struct KeysLeftOut {
-  uint64_t expiring = 0;  // with a time to live or a lease
+  uint64_t expiring = 0;  // with a time to live or a lease, while the cluster's version can't restore those
+  uint64_t orphaned = 0;  // whose lease has ended
   uint64_t misnamed = 0;  // whose names can't be created any more
-  // How many of both each namespace has; for the first kLeftOutNamespacesMax.
+  // How many of all these each namespace has; for the first kLeftOutNamespacesMax.
   std::map<std::string, uint64_t, std::less<>> namespaces;
 
-  [[nodiscard]] uint64_t all() const { return expiring + misnamed; }
+  [[nodiscard]] uint64_t all() const { return expiring + orphaned + misnamed; }
   // A sentence for people; empty if there are none.
   [[nodiscard]] std::string text() const;
 
   friend bool operator==(const KeysLeftOut&, const KeysLeftOut&) = default;
+};
+
+// The running cluster, as far as it decides which keys a restore leaves out.
+struct RestoreTarget {
+  protocol::Version version = protocol::kOldest;
+  std::shared_ptr<const std::vector<LeaseId>> leases{};  // that live, in ascending order; null: unknown
 };
 
 // What a restore into a running cluster must know about a snapshot.
@@ -56,6 +66,7 @@ struct SnapshotContent {
   uint64_t rows_hash = 0;  // of the staged rows (core/state/restore/staged_rows.h)
   int64_t wall_ms = 0;     // the cluster's wall time at the last entry
   KeysLeftOut left_out = {};
+  uint64_t leased = 0;  // of `keys`: they return only if their lease lives
 
   friend bool operator==(const SnapshotContent&, const SnapshotContent&) = default;
 };
@@ -75,6 +86,7 @@ struct SnapshotQuery {
   uint64_t offset = 0;
   bool from_start = false;
   std::string bytes;
+  RestoreTarget target{};  // for kCheck and kRows; the same for both
 };
 // The answer to a query, or to a request for a new snapshot.
 struct SnapshotAnswer {

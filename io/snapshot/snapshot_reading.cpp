@@ -11,7 +11,8 @@ void SnapshotReading::answer(const SnapshotQuery& query, const ReadAt& read, Sna
   if (query.from_start) {
     task_ = query.task;
     id_ = query.id;
-    source_ = std::make_unique<RestoreSource>(query.task == SnapshotTask::kRows, piece_rows_max_);
+    source_ =
+        std::make_unique<RestoreSource>(query.task == SnapshotTask::kRows, piece_rows_max_, query.target);
     at_ = 0;
     at_end_ = false;
     next_.reset();

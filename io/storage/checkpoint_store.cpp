@@ -21,6 +21,7 @@ namespace patronus {
 namespace {
 
 constexpr uint32_t kFormat = 1;
+constexpr uint32_t kFormatWithVersion = 3;  // 2 was the first release's
 constexpr const char* kRowsName = "rows";
 constexpr const char* kAboutName = "about";
 constexpr std::string_view kAboutKey = "about";
@@ -33,10 +34,9 @@ std::string_view view(const MDB_val& value) {
 std::string encode_about(const CheckpointInfo& about) {
   std::string bytes;
   Writer out(bytes);
-  out.u32(kFormat);
+  out.u32(about.end.version > protocol::kOldest ? kFormatWithVersion : kFormat);
   out.u64(about.incarnation.value);
-  encode(out, about.end.base);
-  out.u64(about.end.state_hash);
+  encode(out, about.end);
   out.u64(about.rows);
   out.boolean(about.installed);
   out.u32(crc32c(bytes));
@@ -50,21 +50,24 @@ std::optional<CheckpointInfo> decode_about(std::string_view bytes) {
   Reader in(bytes.substr(0, bytes.size() - 4));
   CheckpointInfo about;
   const uint32_t format = in.u32();
-  if (format != kFormat) in.fail();
+  if (format != kFormat && format != kFormatWithVersion) in.fail();
   about.incarnation = Incarnation{in.u64()};
-  about.end.base = decode_base(in);
-  about.end.state_hash = in.u64();
+  about.end = decode_checkpoint_end(in, format == kFormatWithVersion);
   about.rows = in.u64();
   about.installed = in.boolean();
   if (!in.done()) return std::nullopt;
   return about;
 }
 
-bool is_newer(std::string_view bytes) {
+// True if it is intact, and of a format or a cluster's version that this program can't read.
+bool is_foreign(std::string_view bytes) {
   Reader in(bytes);
   const bool whole = bytes.size() > 4 && Reader(bytes.substr(bytes.size() - 4)).u32() ==
                                              crc32c(bytes.substr(0, bytes.size() - 4));
-  return whole && in.u32() > kFormat;
+  const std::optional<CheckpointInfo> about = decode_about(bytes);
+  if (about) return about->end.version > protocol::kNewest;
+  const uint32_t format = in.u32();
+  return whole && format > kFormat && format != kFormatWithVersion;
 }
 
 size_t bytes_of_pages(MDB_env* environment) {
@@ -215,7 +218,7 @@ std::variant<std::optional<CheckpointInfo>, CheckpointError> CheckpointStore::ab
     return std::optional<CheckpointInfo>();
   }
   if (code != 0) return error("read", code);
-  if (is_newer(view(value)))
+  if (is_foreign(view(value)))
     return CheckpointError{CheckpointFault::kNewer,
                            "a later version of patronusd has written the checkpoint " + path_};
   std::optional<CheckpointInfo> about = decode_about(view(value));

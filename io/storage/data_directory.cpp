@@ -21,6 +21,16 @@ std::string no_trust(const std::string& path, const std::string& reason, const s
   return reason + "; this node can't trust " + path + " and does not start: " + instead;
 }
 
+std::string how_to_migrate(const std::string& path) {
+  return "the first release of Patronus (d320393) wrote " + path +
+         ", and this one takes its data from a snapshot. Nothing was changed. 1. Start the cluster with that "
+         "release, stop its clients, and run `patronusctl snapshot save FILE`. 2. Stop all nodes, and move "
+         "their "
+         "data directories and databases away. 3. With this release, run `patronusctl snapshot restore FILE "
+         "--keep-sessions --data-dir " +
+         path + "` on one node, start it, and then the others";
+}
+
 bool is_whole_without_checkpoint(const wal::Recovered& recovered) {
   const bool has_log = recovered.verdict == wal::Verdict::kWhole || recovered.verdict == wal::Verdict::kTorn;
   return has_log && judge_boot(recovered, {}).verdict == BootVerdict::kFits;
@@ -44,6 +54,7 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
   if (auto failed = read_log(directory, how.incarnation())) return std::move(*failed);
   const wal::Recovered& recovered = directory.recovered;
   if (recovered.verdict == wal::Verdict::kCorrupt) {
+    if (wal::is_of_first_release(recovered.newer_format.value_or(0))) return how_to_migrate(how.path);
     if (recovered.newer_format) return "the log in " + how.path + " can't be read: " + recovered.reason;
     const std::string reason = "the log in " + how.path + " is damaged (" + recovered.reason + ")";
     return Distrust{reason, false,
@@ -62,6 +73,8 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
   if (!arrival.error.empty()) return arrival.error + "; check the disk and its free space";
   std::variant<LoadedState, StateFault> state = load_state(directory, how.map_bytes, how.progress);
   if (auto* fault = std::get_if<StateFault>(&state)) {
+    if (fault->kind == StateFault::Kind::kNewer)
+      return fault->reason + "; it is too late to undo the upgrade, so start that version again";
     if (fault->kind == StateFault::Kind::kUnreadable)
       return fault->reason + "; check the disk and its free space";
     const ClusterId cluster =

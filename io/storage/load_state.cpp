@@ -8,6 +8,8 @@ namespace {
 constexpr uint64_t kLoadedBetweenProgress = 10'000;
 
 StateFault fault_of(const CheckpointError& error) {
+  if (error.fault == CheckpointFault::kNewer)
+    return {StateFault::Kind::kNewer, BootVerdict::kFits, error.text};
   const bool damaged = error.fault == CheckpointFault::kDamaged;
   return {damaged ? StateFault::Kind::kDamaged : StateFault::Kind::kUnreadable, BootVerdict::kFits,
           error.text};

@@ -21,7 +21,8 @@ struct LoadedState {
 // Why the state can't be loaded.
 struct StateFault {
   enum class Kind : uint8_t {
-    kUnreadable,  // a disk error, or a later version wrote the store
+    kUnreadable,  // a disk error
+    kNewer,       // a later version wrote the store
     kDamaged,     // the checkpoint store is damaged
     kMisfit,      // the checkpoint store doesn't belong to this log; see `verdict`
   };

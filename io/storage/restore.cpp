@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
@@ -14,6 +15,7 @@
 #include "core/state/rows.h"
 #include "core/state/store.h"
 #include "core/wal/format.h"
+#include "io/snapshot/first_release.h"
 #include "io/snapshot/format.h"
 #include "io/snapshot/restore_source.h"
 #include "io/storage/bootstrap_note.h"
@@ -64,27 +66,6 @@ std::optional<std::string> feed_file(const std::string& path, Decoder& decoder) 
   return std::nullopt;
 }
 
-// Keeps the rows only if `keep_rows`: they take as much memory as the state.
-std::variant<Content, std::string> read_all(const std::string& path, bool keep_rows) {
-  Content content;
-  std::optional<StoreLoader> loader;
-  snapshot::Decoder* decoding = nullptr;
-  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) {
-    if (!loader) loader.emplace(decoding->end()->base);
-    if (keep_rows) content.rows.emplace_back(key, value);
-    return loader->add(key, value);
-  });
-  decoding = &decoder;
-  if (auto error = feed_file(path, decoder)) return std::move(*error);
-  if (!loader) return path + " is no sound snapshot: it has no rows";
-  content.end = *decoder.end();
-  std::variant<Store, std::string> store = std::move(*loader).finish(content.end.state_hash);
-  if (const auto* fault = std::get_if<std::string>(&store)) return path + " is no sound snapshot: " + *fault;
-  content.summary = summary_of(content.end.base, std::get<Store>(store));
-  content.summary.snapshot = decoder.snapshot();
-  return content;
-}
-
 // Builds the state from the rows, and updates its hash and the summary.
 std::optional<std::string> build(Content& content) {
   StoreLoader loader(content.end.base);
@@ -93,11 +74,55 @@ std::optional<std::string> build(Content& content) {
   }
   std::variant<Store, std::string> store = std::move(loader).finish(std::nullopt);
   if (auto* fault = std::get_if<std::string>(&store)) return std::move(*fault);
-  content.end.state_hash = std::get<Store>(store).hash();
+  content.end = std::get<Store>(store).checkpoint_end();
   const Snapshot snapshot = content.summary.snapshot;
   content.summary = summary_of(content.end.base, std::get<Store>(store));
   if (snapshot.bytes != 0) content.summary.snapshot = snapshot;
   return std::nullopt;
+}
+
+// The first release hashed its state in another way, so only the file's own checksums protect its rows.
+std::variant<Content, std::string> read_first_release(const std::string& path) {
+  Content content;
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) {
+    content.rows.emplace_back(key, value);
+    return std::optional<std::string>();
+  });
+  if (auto error = feed_file(path, decoder)) return std::move(*error);
+  content.end = *decoder.end();
+  content.summary.snapshot = decoder.snapshot();
+  std::optional<std::string> fault = first_release::convert(content.rows, content.end.base.stamp);
+  if (!fault) fault = build(content);
+  if (fault) return path + " is no sound snapshot: " + *fault;
+  return content;
+}
+
+// Keeps the rows only if `keep_rows`: they take as much memory as the state.
+std::variant<Content, std::string> read_all(const std::string& path, bool keep_rows) {
+  Content content;
+  std::optional<StoreLoader> loader;
+  std::optional<std::string> fault;
+  bool is_of_first_release = false;
+  snapshot::Decoder* decoding = nullptr;
+  // The row that tells the release may come after one that makes no sense in this release.
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) {
+    if (!loader) loader.emplace(decoding->end()->base);
+    if (keep_rows && !fault) content.rows.emplace_back(key, value);
+    if (!fault) fault = loader->add(key, value);
+    is_of_first_release = is_of_first_release || first_release::wrote(key, value);
+    return std::optional<std::string>();
+  });
+  decoding = &decoder;
+  if (auto error = feed_file(path, decoder)) return std::move(*error);
+  if (is_of_first_release) return read_first_release(path);
+  if (!loader) fault = "it has no rows";
+  if (fault) return path + " is no sound snapshot: " + *fault;
+  content.end = *decoder.end();
+  std::variant<Store, std::string> store = std::move(*loader).finish(content.end.state_hash);
+  if (const auto* wrong = std::get_if<std::string>(&store)) return path + " is no sound snapshot: " + *wrong;
+  content.summary = summary_of(content.end.base, std::get<Store>(store));
+  content.summary.snapshot = decoder.snapshot();
+  return content;
 }
 
 void remove_rows(Content& content, RowKind kind) {
@@ -114,7 +139,8 @@ std::optional<std::string> begin_above(Content& content) {
   index = Index{index.value + kRevisionsSkipped};
   std::string compacted;
   Writer(compacted).u64(index.value);
-  content.rows.emplace_back(row_key(RowKind::kCompacted), std::move(compacted));  // the last kind
+  const StateRows::value_type row(row_key(RowKind::kCompacted), std::move(compacted));
+  content.rows.insert(std::ranges::lower_bound(content.rows, row), row);
   return build(content);
 }
 
@@ -206,8 +232,9 @@ std::variant<SnapshotSummary, std::string> check_snapshot(const std::string& fil
   return std::get<Content>(content).summary;
 }
 
-std::variant<SnapshotContent, std::string> restorable_content(const std::string& file) {
-  RestoreSource source(false);
+std::variant<SnapshotContent, std::string> restorable_content(const std::string& file,
+                                                              const RestoreTarget& target) {
+  RestoreSource source(false, limits::kStagedPieceRowsMax, target);
   if (auto failed = feed_file(file, source)) return std::move(*failed);
   return source.content();
 }
@@ -223,6 +250,8 @@ std::variant<SnapshotSummary, std::string> restore_snapshot(const RestoreOptions
 
 std::variant<SnapshotSummary, std::string> restore_database(DatabaseContent&& database, const NodeId& founder,
                                                             const RestoreOptions& options) {
+  if (auto fault = first_release::convert(database.rows, database.stamp))
+    return "the backup can't be restored: " + *fault;
   std::optional<StateContent> snapshot;
   if (!options.file.empty()) {
     std::variant<Content, std::string> read = read_all(options.file, true);

@@ -30,7 +30,8 @@ struct SnapshotSummary {
 [[nodiscard]] std::variant<SnapshotSummary, std::string> check_snapshot(const std::string& file);
 
 // What a restore into a running cluster takes from the file.
-[[nodiscard]] std::variant<SnapshotContent, std::string> restorable_content(const std::string& file);
+[[nodiscard]] std::variant<SnapshotContent, std::string> restorable_content(const std::string& file,
+                                                                            const RestoreTarget& target = {});
 
 // Revisions of the new cluster begin that much above the backup's: more than a cluster writes in half a day.
 inline constexpr uint64_t kRevisionsSkipped = 1'000'000'000;

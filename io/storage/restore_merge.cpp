@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/kv/access_keys.h"
 #include "core/state/store.h"
 
 namespace patronus {
@@ -23,12 +24,20 @@ Base base_of(const DatabaseContent& database, const std::optional<StateContent>&
   return base;
 }
 
+protocol::Version version_of(const DatabaseContent& database) {
+  const auto row =
+      std::ranges::find(database.rows, row_key(RowKind::kProtocol), &StateRows::value_type::first);
+  return row == database.rows.end() ? protocol::kOldest : Reader(row->second).u16();
+}
+
 }  // namespace
 
 std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
                                                      std::optional<StateContent>&& snapshot,
                                                      const NodeId& founder, Incarnation incarnation) {
   if (!database.cluster || !database.index) return "the database is of no cluster";
+  if (version_of(database) > protocol::kNewest)
+    return "a later version of patronusd has written the database";
   if (!snapshot && (!is_node_id(founder) || !incarnation)) return "'" + founder + "' is no node's id";
   if (snapshot && snapshot->end.base.configuration->cluster_id != database.cluster)
     return "database and snapshot are of different clusters";
@@ -36,15 +45,19 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
     return "the snapshot is of a later entry than the database";
   StateContent merged;
   merged.end.base = base_of(database, snapshot, founder, incarnation);
+  const bool has_access_keys = version_of(database) >= protocol::kAccessInDatabase;
+  const auto is_in_database = [&](std::string_view key) {
+    return is_projected(key) || (has_access_keys && is_access_row(key));
+  };
   for (auto& row : database.rows) {
-    if (row.first.empty() || !is_projected(row.first))
+    if (row.first.empty() || !is_in_database(row.first))
       return "the database holds a row of the state that does not belong there";
     merged.rows.push_back(std::move(row));
   }
   if (snapshot) {
     for (auto& row : snapshot->rows) {
       const bool is_session = static_cast<RowKind>(row.first.front()) == RowKind::kSession;
-      if (!is_projected(row.first) && !is_session) merged.rows.push_back(std::move(row));
+      if (!is_in_database(row.first) && !is_session) merged.rows.push_back(std::move(row));
     }
   }
   std::sort(merged.rows.begin(), merged.rows.end());
@@ -54,7 +67,7 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
   }
   std::variant<Store, std::string> store = std::move(loader).finish(std::nullopt);
   if (auto* fault = std::get_if<std::string>(&store)) return std::move(*fault);
-  merged.end.state_hash = std::get<Store>(store).hash();
+  merged.end = std::get<Store>(store).checkpoint_end();
   return merged;
 }
 

@@ -31,10 +31,10 @@ struct DatabaseContent {
   StateRows rows;
 };
 
-// Returns the state as of the database's index. Projected rows come from the database, all others from the
-// snapshot, which may be older. Sessions are left out. Without a snapshot the state contains only the
-// database's rows, and its configuration is `founder` alone. Returns a reason if the snapshot is from another
-// cluster or newer than the database, or if the rows contradict each other.
+// Returns the state as of the database's index. Projected rows and the keys that decide access come from the
+// database, all others from the snapshot, which may be older. Sessions are left out. Without a snapshot the
+// state contains only the database's rows, and its configuration is `founder` alone. Returns a reason if the
+// snapshot is from another cluster or newer than the database, or if the rows contradict each other.
 [[nodiscard]] std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
                                                                    std::optional<StateContent>&& snapshot,
                                                                    const NodeId& founder,

@@ -31,7 +31,7 @@ std::optional<std::string> apply_all(const std::vector<Entry>& entries, Store& s
 }
 
 std::optional<CheckpointError> write(CheckpointStore& to, Incarnation incarnation, Store& store) {
-  const CheckpointEnd end{store.base(), store.hash()};
+  const CheckpointEnd end = store.checkpoint_end();
   store.begin_copy(CopyTo::kCheckpoint);
   if (auto error = to.begin()) return error;
   for (bool more = true; more;) {

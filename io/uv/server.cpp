@@ -25,6 +25,17 @@ uint64_t first_segment(const wal::Recovered& recovered) {
   return recovered.segments.empty() ? recovered.position.segment : recovered.segments.front().segment;
 }
 
+// The setting keeps the cluster's version from rising. It doesn't take back what the node has stored already.
+protocol::Version version_to_speak(const Config& config, const wal::Recovered& recovered,
+                                   const Store& state) {
+  protocol::Version version = std::max(config.protocol_max, state.version());
+  for (const Entry& entry : recovered.entries) {
+    if (entry.kind == EntryKind::kCommand)
+      version = std::max(version, protocol_of_command(entry.payload.view()));
+  }
+  return std::min(version, protocol::kNewest);
+}
+
 DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, Store&& state, uint64_t seed,
                              std::string version) {
   DriverOptions options;
@@ -39,6 +50,7 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.boot.founding_by_name = config.peers_name.has_value();
   options.boot.leave_grace = config.drain_grace;
   options.boot.auto_join = config.auto_join;
+  options.boot.protocol = version_to_speak(config, recovered, state);
   options.boot.probes = true;
   options.boot.pace.interval = config.checkpoint_interval;
   options.boot.retention.bytes_max = config.log_retained_bytes;

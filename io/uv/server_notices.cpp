@@ -31,6 +31,10 @@ std::pair<LogLevel, std::string_view> event_of(NoticeKind kind) {
       return {LogLevel::kWarn, "names"};
     case NoticeKind::kCheckpointFault:
       return {LogLevel::kError, "checkpoint"};
+    case NoticeKind::kVersion:
+      return {LogLevel::kInfo, "version"};
+    case NoticeKind::kDivergence:
+      return {LogLevel::kError, "divergence"};
     case NoticeKind::kDatabase:
       return {LogLevel::kInfo, "database"};
     case NoticeKind::kUnreached:

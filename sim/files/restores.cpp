@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
 #include "io/snapshot/format.h"
 #include "io/storage/bootstrap_note.h"
@@ -107,9 +108,12 @@ void Restores::restore(const Backup& backup) {
 void Restores::restore_merged(const Backup& latest, const Backup& older) {
   const Base& base = latest.end.base;
   DatabaseContent database{base.configuration->cluster_id, base.index, base.term, base.stamp, {}};
+  const auto is_in_database = [&](std::string_view key) {
+    return is_projected(key) || (latest.rows.contains(row_key(RowKind::kProtocol)) && is_access_row(key));
+  };
   Rows rows;
   for (const auto& [key, value] : latest.rows) {
-    if (!is_projected(key)) continue;
+    if (!is_in_database(key)) continue;
     database.rows.emplace_back(key, value);
     rows.emplace(key, value);
   }
@@ -120,7 +124,7 @@ void Restores::restore_merged(const Backup& latest, const Backup& older) {
   if (tape_.chance(700)) {
     options.file = older.file;
     for (const auto& [key, value] : older.rows) {
-      if (!is_projected(key) && kind_of_row(key) != RowKind::kSession) rows.emplace(key, value);
+      if (!is_in_database(key) && kind_of_row(key) != RowKind::kSession) rows.emplace(key, value);
     }
   }
   const auto done = restore_database(std::move(database), "founder", options);

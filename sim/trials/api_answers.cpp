@@ -123,6 +123,7 @@ void ApiAnswerTrials::draw_state() {
   if (tape_.chance(300)) status.responses_refused_to = "somebody";
   status.needs_admin = tape_.chance(300);
   status.protocol = protocol::kNewest;
+  status.is_version_held = tape_.chance(300);
 }
 
 void ApiAnswerTrials::expect_json(const Question& question, int status, const JsonObject& wanted) {
@@ -237,6 +238,8 @@ void ApiAnswerTrials::check_cluster() {
   if (status.needs_admin) known["needs_admin"] = picojson::value(true);
   expect_json({0, "GET", "/api/v1/cluster/status", "", "", ""}, 200, known);
   known["protocol"] = json_integer(status.protocol);
+  known["cluster_version"] = json_integer(status.cluster_version);
+  if (status.is_version_held) known["upgrade_held"] = picojson::value(true);
   known["state_bytes"] = json_integer(status.state_bytes);
   known["state_quota_bytes"] = json_integer(status.state_quota_bytes);
   known["quorum"] = json_integer(status.quorum);

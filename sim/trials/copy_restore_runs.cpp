@@ -37,7 +37,7 @@ class RestoreLog {
   WriteResult take(const RestoreOp& op) {
     ++index_;
     const auto* last = std::get_if<FinishRestoreOp>(&op);
-    if (last == nullptr) return staging_.apply(op, "u1", Index{index_}, stamp_);
+    if (last == nullptr) return staging_.apply(op, "u1", Index{index_}, stamp_, protocol::kNewest);
     WriteResult result;
     result.outcome = staging_.may_finish(*last);
     if (result.outcome == patronus::Outcome::kOk && staging_.last()->stage == RestoreStage::kStaging) {

@@ -18,6 +18,7 @@
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
 #include "core/base/limits.h"
+#include "core/state/kv/access_keys.h"
 #include "io/storage/checkpoint_store.h"
 #include "io/storage/restore_merge.h"
 #include "sim/files/bell.h"
@@ -270,13 +271,13 @@ void CopyRestoreTrials::copies_are_merged() {
   const Host& node = host(any());
   if (!node.is_up()) throw GiveUp{};
   const Store& store = node.node().store();
-  StateContent snapshot{{store.base(), store.hash()}, {}};
+  StateContent snapshot{store.checkpoint_end(), {}};
   const Base& old = snapshot.end.base;
   if (!old.index || !old.configuration || !old.configuration->cluster_id) throw GiveUp{};
   DatabaseContent database{old.configuration->cluster_id, old.index, old.term, old.stamp, {}};
   StoredRows wanted;
   store.for_each_row([&](std::string_view key, const RowValue& value) {
-    const bool is_in_database = is_projected(key);
+    const bool is_in_database = is_projected(key) || is_access_row(key);
     const bool is_session = static_cast<RowKind>(key.front()) == RowKind::kSession;
     if (is_in_database) database.rows.emplace_back(key, value.text());
     // What the snapshot has of these is old, and must not matter.
@@ -300,7 +301,8 @@ void CopyRestoreTrials::copies_are_merged() {
     base.stamp = database.stamp;
     base.configuration_index = database.index;
     base.configuration->members = {{"founder", Incarnation{6}, "", "", MemberState::kVoter}};
-    std::erase_if(wanted, [](const auto& row) { return !is_projected(row.first); });
+    std::erase_if(wanted,
+                  [](const auto& row) { return !is_projected(row.first) && !is_access_row(row.first); });
   }
   std::optional<StateContent> older;
   if (has_snapshot) older = snapshot;

@@ -48,7 +48,7 @@ class KeyTrials final : public WritingTrials {
 
   void a_namespace_is_a_map();
   void keys_vanish_together();
-  void a_restore_leaves_out_what_expires();
+  void a_restore_keeps_lifetimes();
 
   void write_one();
   void repeat_one();
@@ -76,8 +76,7 @@ std::vector<Trials::Trial> KeyTrials::all() {
   return {
       {"a namespace is a map", true, 350, [this] { a_namespace_is_a_map(); }},
       {"keys vanish together", takes_many, 600, [this] { keys_vanish_together(); }},
-      {"a restore leaves out what expires", profile_.restores, 300,
-       [this] { a_restore_leaves_out_what_expires(); }},
+      {"a restore keeps lifetimes", profile_.restores, 300, [this] { a_restore_keeps_lifetimes(); }},
   };
 }
 
@@ -367,8 +366,7 @@ void KeyTrials::keys_vanish_together() {
   if (left > 0 && !is_upset()) fail(std::to_string(left) + " keys outlive their second");
 }
 
-// Keys that expire belong to the time in which they were written.
-void KeyTrials::a_restore_leaves_out_what_expires() {
+void KeyTrials::a_restore_keeps_lifetimes() {
   try {
     restore_and_look();
   } catch (const GiveUp&) {
@@ -399,10 +397,11 @@ void KeyTrials::restore_and_look() {
   KeyStep step{"put", "lasting", "value", std::string(kTextType)};
   const uint64_t written = write_steps({step});
   const std::string snapshot = save();
-  const uint64_t keys = restore(snapshot, "true");
+  uint64_t keys = restore(snapshot, "true");
   step.ttl_seconds = 30;
   step.key = "brief";
   (void)write_steps({step});
+  if (host(node).node().store().version() >= protocol::kRestoredLifetimes) ++keys;
   if (const uint64_t more = restore(save(), "true"); more != keys)
     fail("with one more key that expires, a snapshot brings back " + std::to_string(more) + " keys, not " +
          std::to_string(keys));

@@ -59,7 +59,7 @@ std::unique_ptr<Trials> log_reading_trials(Examination& shared) {
   return std::make_unique<LogReadingTrials>(shared);
 }
 
-// The system's own keys and those that expire don't come back.
+// The system's own keys and those that expire don't come back at version 1.
 LogReadingTrials::Readable LogReadingTrials::make_readable(uint32_t keys) {
   Readable one;
   CheckpointEnd end;
@@ -88,7 +88,7 @@ LogReadingTrials::Readable LogReadingTrials::make_readable(uint32_t keys) {
       if (ns == "_system") continue;
       if (expires_ms == 0) {
         one.staged.emplace_back(ns, key, type, value);
-      } else {
+      } else if (expires_ms > end.base.stamp.lease_ms) {
         ++one.content.left_out.expiring;
         ++one.content.left_out.namespaces[ns];
       }

@@ -156,6 +156,10 @@ auto fields(const MembersResponse& m) {
   const auto& [configuration_index, members] = m;
   return std::tie(configuration_index, members);
 }
+auto fields(const StateReport& m) {
+  const auto& [hashes] = m;
+  return std::tie(hashes);
+}
 auto fields(const NodeReport& m) {
   const auto& [json] = m;
   return std::tie(json);
@@ -264,7 +268,8 @@ std::vector<MessageBody> MessageTrials::of_nodes() {
           LoginFailed{text(limits::kEmailBytesMax), text(limits::kSessionAddressBytesMax)},
           MembersRequest{},
           members,
-          NodeReport{text(limits::kNodeReportBytesMax)}};
+          NodeReport{text(limits::kNodeReportBytesMax)},
+          StateReport{{{Index{number()}, Term{number()}, number()}}}};
 }
 
 PeerIdentity MessageTrials::identity() {
@@ -278,7 +283,7 @@ PeerIdentity MessageTrials::identity() {
                    number(),
                    number()};
   one.id.resize(std::min(one.id.size(), limits::kNodeIdBytesMax));
-  if (tape_.chance(250)) one.protocol = protocol::kNext;
+  if (tape_.chance(250)) one.protocol = protocol::kNewest + 1;
   for (size_t left = size(limits::kFormerClustersKept); left > 0; --left) one.former.push_back(cluster());
   one.epoch = number();
   for (size_t left = size(limits::kEpochProcessesMax); left > 0; --left) one.processes.push_back(number());

@@ -230,7 +230,7 @@ void BelongingTrials::a_cluster_speaks_like_its_oldest() {
       continue;
     }
     PeerIdentity who = NodeAlone::identity(other);
-    if (tape_.chance(300)) who.protocol = protocol::kNext;
+    if (tape_.chance(300)) who.protocol = tape_.chance(500) ? protocol::kOldest : protocol::kNewest + 1;
     met[other.id] = who.protocol;
     one.step(LinkUp{who});
   }

@@ -227,11 +227,10 @@ void RestoreTrials::try_restore(HostId node, const Saved& saved) {
   const bool keeps = tape_.chance(500);
   expect_one_state();
   const SavedItems now = items_to_restore(host(node));
-  const auto count = [](const SavedItems& content, const std::string& kind, bool with_expiring) {
+  const auto count = [](const SavedItems& content, const std::string& kind) {
     return std::to_string(std::count_if(content.begin(), content.end(), [&](const auto& one) {
       const bool is_key = !one.first.starts_with("site ") && !one.first.starts_with("policy ");
-      const bool is_it = kind.empty() ? is_key : one.first.starts_with(kind);
-      return is_it && (with_expiring || !one.second.expires);
+      return kind.empty() ? is_key : one.first.starts_with(kind);
     }));
   };
   const size_t sessions = host(node).node().store().accounts().session_count();
@@ -244,12 +243,12 @@ void RestoreTrials::try_restore(HostId node, const Saved& saved) {
   for (const auto& [member, wanted] : {std::pair{"id", saved.id},
                                        {"same_cluster", std::string("true")},
                                        {"revision", saved.id.substr(0, saved.id.find('-'))},
-                                       {"keys", count(saved.content, "", false)},
-                                       {"sites", count(saved.content, "site ", true)},
-                                       {"policies", count(saved.content, "policy ", true)},
-                                       {"keys_now", count(now, "", true)},
-                                       {"sites_now", count(now, "site ", true)},
-                                       {"policies_now", count(now, "policy ", true)},
+                                       {"keys", count(saved.content, "")},
+                                       {"sites", count(saved.content, "site ")},
+                                       {"policies", count(saved.content, "policy ")},
+                                       {"keys_now", count(now, "")},
+                                       {"sites_now", count(now, "site ")},
+                                       {"policies_now", count(now, "policy ")},
                                        {"sessions_end", std::to_string(keeps ? 0 : sessions - 1)}}) {
     if (const std::string is = json::text_of(told, member); is != wanted)
       fail("before a restore " + std::string(member) + " is " + is + ", not " + wanted);
@@ -262,11 +261,11 @@ SavedItems RestoreTrials::after_restore(const SavedItems& saved, const SavedItem
                                         Counts& counts) {
   SavedItems after;
   for (const auto& [name, item] : saved) {
-    if (item.expires) continue;
     const auto there = now.find(name);
-    const bool is_same = there != now.end() && !there->second.expires && there->second.text == item.text;
+    const bool is_same =
+        there != now.end() && !item.expires && !there->second.expires && there->second.text == item.text;
     ++(is_same ? counts.unchanged : counts.put);
-    after[name] = {item.text, is_same ? there->second.revision : revision, false};
+    after[name] = {item.text, is_same ? there->second.revision : revision, item.expires};
   }
   for (const auto& [name, item] : now) counts.deleted += after.contains(name) ? 0U : 1U;
   return after;

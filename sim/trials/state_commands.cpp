@@ -280,7 +280,8 @@ void CommandTrials::try_versions() const {
       {AccountOp{CorrectTimeOp{1}}, protocol::kOldest},
       {MemberOp{ReinitNodeOp{"n"}}, protocol::kOldest},
       {TableOp{DeleteSiteOp{"s", {}}}, protocol::kOldest},
-      {UpgradeTestOp{}, protocol::kNext}};
+      {MemberOp{ReinitNodeOp{"n", Incarnation{2}}}, protocol::kComparison},
+      {RaiseVersionOp{}, protocol::kNewest}};
   for (const auto& [op, version] : writes) {
     const std::string bytes = encode_command({{Incarnation{1}, 1, 1}, {}, op});
     try_write(op, true, "a write");

@@ -230,7 +230,7 @@ class Pods(Case):
 
     def _update(self) -> None:
         before = self.kubernetes.pods()
-        self.kustomization.edit("newTag: 0.1.0", "newTag: 0.1.1")
+        self.kustomization.edit("newTag: 0.2.0", "newTag: 0.2.1")
         self._apply()
         after = self.kubernetes.pods()
         self.assertFalse(set(before.values()) & set(after.values()), "each pod was replaced")

@@ -13,6 +13,7 @@ import time
 import prometheus
 from case import main
 from certificates import patronusctl
+from client import Client
 from cluster import ROOT, Cluster, Node, clean_environment
 from lost_cluster import LostCluster
 from offsite import S3, S3_SECRETS, Beside, litestream, restore
@@ -48,8 +49,10 @@ class Litestream(LostCluster):
             self.assertIn(reason, refused.stderr)
 
     def test_backup_now_covers_the_keys_of_namespaces(self) -> None:
-        """They come back although no checkpoint or copy of the state was due, and whichever node they were written through."""
+        """They come back although no checkpoint or copy of the state was due, and whichever node they were written through.
+        What happens to tokens after that is as fresh as the database."""
         with Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "10m"}).start() as cluster:
+            revoked = cluster.nodes[0].post("/api/v1/tokens", {"name": "revoked", "role": "viewer"}).json()
             target = f"file://{self.home}/backup"
             self.start_beside(cluster, target, {"PATRONUS_BACKUP_STATE_INTERVAL": "1h"})
             for one in self.beside:
@@ -61,11 +64,20 @@ class Litestream(LostCluster):
                 asked = self.ctl(cluster.nodes[0], "backup", "now")
                 took.append(time.monotonic() - began)
                 self.assertEqual(asked.returncode, 0, asked.stdout + asked.stderr)
+            self.assert_status(cluster.nodes[0].ask("DELETE", f"/api/v1/tokens/{revoked['id']}"), 204)
+            issued = cluster.nodes[0].post("/api/v1/tokens", {"name": "issued", "role": "viewer"}).json()
+            site = {"name": "last", "endpoints": [{"address": "127.0.0.1:7000", "interface_type": "fiber", "cost_per_gb": 0.5}]}
+            self.assert_status(cluster.nodes[0].post("/api/v1/sites", site), 201)
+            self.wait_copied(cluster, {"last"})
             self.lose_everything(cluster)
             found = restore({}, "--from", target, "--data-dir", str(cluster.nodes[0].data), "--node-id", "n1")
             self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
             first = self.lead_from(cluster)
             self.assertEqual(set(first.list_all("demo")), {"key0", "key1", "key2"})
+            for token, status in ((revoked, 401), (issued, 200)):
+                program = Client(first.port)
+                program.token = token["token"]
+                self.assert_status(program.get("demo", "key0"), status)
             self.saw(f"{', '.join(f'{seconds:.1f}' for seconds in took)} s; all keys are back")
 
     def test_states_keep_their_pace_beside_gcs(self) -> None:

@@ -108,6 +108,8 @@ class Failing(Ctl):
             self.assert_status(node.put("app", "large", bytes(1_000_000)), 201)
             self.assert_status(node.put("app", "larger", bytes(1_000_001)), 201)
             self.assert_status(node.put("redis", "sess:1", b"x", ttl_seconds=86_400), 201)
+            lease = node.post("/api/v1/leases", {"ttl_seconds": 3_600}).json()["id"]
+            self.assert_status(node.put("app", "leased", b"x", lease=lease), 201)
             me = self.operator(cluster)
             settings = {"PATRONUS_TOKEN": str(node.token)}
             there = ["--endpoint", cluster.balancer.url, "--ca", str(cluster.authority.certificate)]
@@ -115,11 +117,15 @@ class Failing(Ctl):
                                    env=clean_environment({"HOME": str(me.home), **settings}), cwd=me.home)
             self.assertEqual(saved.returncode, 0, saved.stderr)
             self.assert_status(node.delete("app", "large"), 204)
+            self.assert_status(node.delete("redis", "sess:1"), 204)
+            self.assert_status(node.ask("DELETE", f"/api/v1/leases/{lease}"), 204)
             restore = ["snapshot", "restore", "-", "--into-cluster", "--keep-sessions", *there]
-            plan = self.shown(me.run(*restore, "--dry-run", "-o", "json", stdin=saved.stdout, **settings))
-            self.assertEqual((plan["keys"], plan["keys_left_out"]), (2, 1))
+            plan = self.ok(me.run(*restore, "--dry-run", stdin=saved.stdout, **settings))
+            self.assertIn("keys with a lease return only if it still lives; the snapshot has 1", plan)
             told = self.ok(me.run(*restore, "--yes", stdin=saved.stdout, **settings))
-            self.assertEqual(told.count("1 key with a time to live (TTL) or a lease (1 in redis)"), 2, told)
+            self.assertEqual(told.count("1 key whose lease has ended (1 in app)"), 2, told)
+            self.assert_status(node.get("app", "leased"), 404)
+            self.assertLessEqual(node.ask("GET", "/api/v1/state/redis/sess:1?meta=1").json()["ttl_seconds"], 86_400)
             self.assert_status(node.get("app", "large"), 200)
             self.saw(told.splitlines()[-2])
 

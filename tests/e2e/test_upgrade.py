@@ -1,42 +1,62 @@
 #!/usr/bin/env python3
-"""A rolling upgrade under load, one node at a time. PATRONUSD_FORMER names the former version's program, so that a build of an
-earlier commit can be put to the test; without it, each node is replaced by the same version. The simulator and
-tests/core/node/upgrade_test.cpp test upgrades to another protocol version."""
+"""Holding and finishing an upgrade. PATRONUS_PROTOCOL_MAX makes nodes behave as the earlier version; full_upgrade.py takes the
+earlier release itself."""
 
 from __future__ import annotations
 
-import os
-from pathlib import Path
-
-from case import Case, main
-from cluster import Cluster
+from case import main
+from cluster import Cluster, Node
 from load import Writers, check_stored
+from operators import CONFLICT, Ctl, run_at
 from waiting import wait_for
 
 
-class Upgrade(Case):
-    def test_one_node_after_the_other(self) -> None:
-        former = os.environ.get("PATRONUSD_FORMER")
-        with Cluster() as cluster:
-            for node in cluster.nodes:
-                node.program = Path(former) if former else None
-            cluster.start()
+class Upgrade(Ctl):
+    def restart(self, cluster: Cluster, node: Node, speaks: str) -> None:
+        self.assertEqual(node.terminate(), 0)
+        node.environment["PATRONUS_PROTOCOL_MAX"] = speaks
+        node.start()
+        cluster.wait_ready()
+
+    def test_the_version_rises_when_the_operator_says(self) -> None:
+        with Cluster(settings={"PATRONUS_PROTOCOL_MAX": "1"}).start() as cluster:
+            home = self.operator(cluster).home
+
+            def upgrade(verb: str) -> tuple[int, bool, str]:
+                said = self.shown(run_at(cluster.nodes, home, "upgrade", verb, "-o", "json"))
+                return said["cluster_version"], said["held"], said["state"]
+
             with Writers(cluster) as writers:
-                writers.wait_for_more(100)
+                self.assertEqual(upgrade("hold"), (1, True, "mixed"))
                 # The leader comes last, and hands leadership over.
                 for node in sorted(cluster.nodes, key=lambda one: one.is_leader()):
-                    self.assertEqual(node.terminate(), 0)
-                    node.program = None
-                    node.start()
-                    wait_for(f"{node} to be ready", node.is_ready)
-                    cluster.wait_caught_up()
+                    refused = run_at(cluster.nodes, home, "upgrade", "finish")
+                    self.ok(refused, CONFLICT)
+                    self.assertIn(f"node {node} speaks only version 1", refused.stderr)
+                    self.restart(cluster, node, "2")
                     writers.wait_for_more(100)
+                wait_for("all to be upgraded", lambda: upgrade("status") == (1, True, "held"))
+                self.assertIn("upgrade finish", self.ok(run_at(cluster.nodes, home, "doctor")))
+                table = self.ok(run_at(cluster.nodes, home, "upgrade", "status"))
+                self.assertEqual(upgrade("finish"), (2, False, "done"))
+                writers.wait_for_more(100)
+                # The setting doesn't take back what the node has stored.
+                cluster.wait_ready()
+                self.restart(cluster, cluster.nodes[0], "1")
+                writers.wait_for_more(100)
                 writes = writers.finish()
-            cluster.wait_caught_up()
             for node in cluster.nodes:
                 check_stored(node, writes)
-                self.assertEqual(int(node.status()["protocol"]), 1)
-            self.saw(f"{len(writes)} writes, none lost or refused; the longest pause {1000 * writers.longest_gap():.0f} ms")
+                self.assertEqual(node.status()["cluster_version"], 2)
+            self.saw(f"{len(writes)} writes, none lost or refused; while it was held:\n{table}")
+
+    def test_without_a_hold_it_rises_with_the_last_node(self) -> None:
+        with Cluster(settings={"PATRONUS_PROTOCOL_MAX": "1"}).start() as cluster:
+            for node in cluster.nodes:
+                self.assertEqual(cluster.leader().status()["cluster_version"], 1)
+                self.restart(cluster, node, "2")
+            for node in cluster.nodes:
+                node.wait_logged("the cluster is at version 2")
 
 
 if __name__ == "__main__":

@@ -108,6 +108,7 @@ CAUGHT = [
     ("keep-keys-of-leases", "keys stay after their lease has ended"),
     ("grant-held-lock", "two clients hold one lock"),
     ("no-fencing", "a client that has lost its lock still writes"),
+    ("compare-any-index", "nodes that are at different indexes take each other for wrong"),
     ("append-too-new", "scenario 11: during an upgrade, the old version meets commands that it can't decode"),
     ("forget-lag", "a watch misses the changes that it is woken for"),
     ("skip-first-event", "pages that listen to events miss some"),

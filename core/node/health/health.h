@@ -16,6 +16,7 @@ struct ComponentView {
   std::string reason;  // why it fails; if it is ok, a remark, usually empty
   WallTime since;
   bool tolerated = false;  // it fails, but the node can still be ready
+  std::string code{};      // for programs, if the remedy depends on why it fails; else empty
 
   bool allows_ready() const { return ok || tolerated; }
 };

@@ -23,6 +23,7 @@ inline std::string_view role_text(UserRole role) {
 
 // Creates a user who can log in. The password is in its stored form, made and checked outside the core.
 struct CreateUserOp {
+  static constexpr uint8_t kTag = 0;
   std::string id;
   std::string email;  // unique; compared byte by byte, so the caller normalizes it
   std::string name;
@@ -41,6 +42,7 @@ struct CreateUserOp {
   friend bool operator==(const CreateUserOp&, const CreateUserOp&) = default;
 };
 struct UpdateUserOp {
+  static constexpr uint8_t kTag = 1;
   std::string id;
   std::optional<std::string> email;
   std::optional<std::string> name;
@@ -61,6 +63,7 @@ struct UpdateUserOp {
   friend bool operator==(const UpdateUserOp&, const UpdateUserOp&) = default;
 };
 struct DeleteUserOp {
+  static constexpr uint8_t kTag = 2;
   std::string id;
   std::optional<Index> expected;
 
@@ -72,6 +75,7 @@ struct DeleteUserOp {
 };
 // A user changes their own password. All their sessions end, except `keep_session`.
 struct SetPasswordOp {
+  static constexpr uint8_t kTag = 3;
   std::string user_id;
   std::string password;
   uint64_t expected_version = 0;  // of the password that was checked
@@ -88,6 +92,7 @@ struct SetPasswordOp {
 
 // Opens a session, after a login that was checked against this version of the password.
 struct OpenSessionOp {
+  static constexpr uint8_t kTag = 4;
   std::string id;
   std::string user_id;
   uint64_t password_version = 0;
@@ -113,6 +118,7 @@ struct OpenSessionOp {
 // was even older when it was presented was stolen, and the session ends. A request that was only delayed does
 // no harm.
 struct RefreshSessionOp {
+  static constexpr uint8_t kTag = 5;
   std::string id;
   uint64_t generation = 0;
   int64_t presented_lease_ms = 0;  // see presented_lease_ms() in accounts.h
@@ -125,6 +131,7 @@ struct RefreshSessionOp {
   friend bool operator==(const RefreshSessionOp&, const RefreshSessionOp&) = default;
 };
 struct EndSessionsOp {
+  static constexpr uint8_t kTag = 6;
   std::string user_id;  // only sessions of this user; empty: of any user
   std::string id;       // only this session; empty: all
   std::string but_not;  // except this one
@@ -138,6 +145,7 @@ struct EndSessionsOp {
 };
 // Records that a node's clients used these sessions.
 struct TouchSessionsOp {
+  static constexpr uint8_t kTag = 7;
   std::vector<std::string> ids;
 
   void serialize(auto& ar) { ar(ids, limits::kTouchesPerEntryMax, 4, limits::kAccountIdBytesMax); }
@@ -145,12 +153,14 @@ struct TouchSessionsOp {
 };
 // Ends sessions that have expired by this entry's stamp, a limited number at a time.
 struct ExpireSessionsOp {
+  static constexpr uint8_t kTag = 8;
   void serialize(auto&) {}
   friend bool operator==(const ExpireSessionsOp&, const ExpireSessionsOp&) = default;
 };
 
 // Adds a new key to sign with. The previous key still verifies until everything that it signed has expired.
 struct AddSigningKeyOp {
+  static constexpr uint8_t kTag = 9;
   std::string id;
   std::string public_key;
   std::string wrapped_private_key;
@@ -168,6 +178,7 @@ struct AddSigningKeyOp {
 // Sets the cluster's wall time back at this entry, by about `set_back_ms`. No time of a signing key stays in
 // the future. The leader decides by its own clocks whether and how far the time goes back (Raft::propose).
 struct CorrectTimeOp {
+  static constexpr uint8_t kTag = 10;
   int64_t set_back_ms = 0;
 
   void serialize(auto& ar) {

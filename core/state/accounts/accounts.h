@@ -69,7 +69,6 @@ struct SigningKeys {
 
 class Accounts : public TableComponent<Accounts> {
  public:
-  static constexpr RowKinds kRows{RowKind::kSigningKeys, RowKind::kUser};
   static auto tables(auto& accounts) { return std::tie(accounts.keys_, accounts.sessions_, accounts.users_); }
 
   // Null or nullopt if there is none. Pointers are valid until the next apply().

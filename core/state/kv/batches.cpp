@@ -1,5 +1,7 @@
 // Executes batches (key_ops.h): first all comparisons, then all checks, then the steps.
 #include <algorithm>
+#include <map>
+#include <tuple>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -144,6 +146,7 @@ std::optional<Outcome> Keys::batch_obstacle(const std::string& ns, const std::ve
                                             const KeyWrite& write) const {
   const uint64_t before = looked_;
   size_t added = 0;
+  bool all_are_leased = true;
   size_t deleted = 0;
   for (const ChosenStep& chosen : steps) {
     const BatchStep& step = *chosen.step;
@@ -155,6 +158,7 @@ std::optional<Outcome> Keys::batch_obstacle(const std::string& ns, const std::ve
       const Record* old = keeps ? get(ns, step.key) : nullptr;
       if (keeps && old == nullptr) return Outcome::kNotFound;
       const Blob& value = step.keeps_value ? old->value : step.value;
+      all_are_leased = all_are_leased && (step.keeps_life ? old->lease : step.lease);
       added += put_growth(step.key, value.size(), step.keeps_value ? old->content_type : step.content_type,
                           step.ttl_ms != 0 || step.lease || step.keeps_life);
     }
@@ -171,8 +175,49 @@ std::optional<Outcome> Keys::batch_obstacle(const std::string& ns, const std::ve
   for (const ChosenStep& chosen : steps)
     returned += kStepAnswerBytes + chosen.step->key.size() + returned_by(ns, *chosen.step, steps, deleted);
   if (returned > write.returned_max) return Outcome::kTooLarge;
-  if (added > write.room) return Outcome::kQuotaExceeded;
-  return std::nullopt;
+  const size_t room = is_system_namespace(ns) ? write.room.system
+                      : all_are_leased        ? write.room.leased
+                                              : write.room.ordinary;
+  if (added <= room || (write.room.is_by_growth && growth_by(ns, steps) <= room)) return std::nullopt;
+  return Outcome::kQuotaExceeded;
+}
+
+size_t Keys::growth_by(const std::string& ns, const std::vector<ChosenStep>& steps) const {
+  // The keys that the steps change, as they leave them.
+  std::map<std::string, std::optional<Record>> changed;
+  const auto state_of = [&](const std::string& key) -> std::optional<Record>& {
+    const Record* record = get(ns, key);
+    return changed.try_emplace(key, record == nullptr ? std::nullopt : std::optional(*record)).first->second;
+  };
+  for (const ChosenStep& chosen : steps) {
+    const BatchStep& step = *chosen.step;
+    if (step.kind == StepKind::kPut) {
+      std::optional<Record>& state = state_of(step.key);
+      const Lifetime life = life_of(step.ttl_ms, step.lease);
+      Record made{step.value, step.content_type, {}, {}, 1, life.expires_lease_ms, life.lease};
+      if (state && step.keeps_value)
+        std::tie(made.value, made.content_type) = std::tie(state->value, state->content_type);
+      if (state && step.keeps_life)
+        std::tie(made.expires_lease_ms, made.lease) = std::tie(state->expires_lease_ms, state->lease);
+      state = std::move(made);
+    } else if (step.kind == StepKind::kDelete || step.kind == StepKind::kDeletePrefix) {
+      const std::string end = end_of_keys(step);
+      const KeyRange range{step.key, end};
+      for (auto at = changed.lower_bound(step.key); at != changed.end() && range.contains(at->first); ++at)
+        at->second.reset();
+      for_each(ns, range, limits::kDeletePrefixKeysMax, [&](const std::string& key, const Record&) {
+        changed[key].reset();
+        return true;
+      });
+    }
+  }
+  size_t before = 0;
+  size_t after = 0;
+  for (const auto& [key, state] : changed) {
+    if (const Record* record = get(ns, key)) before += record_cost(key, *record);
+    if (state) after += record_cost(key, *state);
+  }
+  return growth(before, after);
 }
 
 size_t Keys::returned_by(const std::string& ns, const BatchStep& step, const std::vector<ChosenStep>& steps,

@@ -67,6 +67,7 @@ struct Edit {
 // Each edit is done or refused by itself, in this order, and nothing else happens between them. Only one of
 // them may return an old value, so that results stay small.
 struct EditOp {
+  static constexpr uint8_t kTag = 8;
   std::string ns;
   std::vector<Edit> edits;
 

@@ -14,8 +14,8 @@ namespace {
 constexpr std::string_view kValueType = "application/octet-stream";
 constexpr size_t kNumberBytesMax = 20;
 
-// An upper bound of what the edit adds to the state.
-size_t growth(const Edit& edit) {
+// An upper bound of what the edit adds to the state, whatever is there.
+size_t growth_max(const Edit& edit) {
   const size_t expiry = edit.life == EditLife::kLimited ? kExpiryOverheadBytes : 0;
   if (edit.kind == EditKind::kDelete) return 0;
   if (edit.kind == EditKind::kKeep) return expiry;
@@ -38,13 +38,34 @@ WriteResult Keys::apply(const EditOp& op, const KeyWrite& write) {
       std::count_if(edits.begin(), edits.end(), [](const Edit& one) { return one.returns_old; }) <= 1;
   if (!is_valid) return patronus::refused(Outcome::kRefused);
   size_t added = 0;
-  for (const Edit& edit : edits) added += growth(edit);
+  for (const Edit& edit : edits) added += growth_max(edit);
+  if (added > write.room.ordinary && write.room.is_by_growth) {
+    added = 0;
+    for (const Edit& edit : edits) added += growth_by(op.ns, edit);
+  }
   WriteResult result;
   result.edits.reserve(edits.size());
   size_t kept = 0;
   for (const Edit& edit : edits)
-    result.edits.push_back(execute(op.ns, edit, added <= write.room, kept, write));
+    result.edits.push_back(execute(op.ns, edit, added <= write.room.ordinary, kept, write));
   return result;
+}
+
+size_t Keys::growth_by(std::string_view ns, const Edit& edit) const {
+  const Record* record = get(ns, edit.key);
+  if (record == nullptr) return edit.kind == EditKind::kKeep ? 0 : growth_max(edit);
+  if (edit.kind == EditKind::kDelete) return 0;
+  size_t content = record->value.size() + record->content_type.size();
+  if (edit.kind == EditKind::kSet) content = edit.value.size() + kValueType.size();
+  if (edit.kind == EditKind::kAppend) content += edit.value.size();
+  const std::optional<int64_t> number =
+      edit.kind == EditKind::kAdd ? exact_number(record->value.view()) : std::nullopt;
+  if (int64_t sum = 0; number && !__builtin_add_overflow(*number, edit.number, &sum))
+    content = std::to_string(sum).size() + record->content_type.size();
+  const bool had_end = record->expires_lease_ms != 0 || record->lease;
+  // An expiry that is dropped gives no room: the next edit of the same operation could set it again for free.
+  return growth(record->value.size() + record->content_type.size(), content) +
+         (edit.life == EditLife::kLimited && !had_end ? kExpiryOverheadBytes : 0);
 }
 
 EditResult Keys::execute(const std::string& ns, const Edit& edit, bool has_room, size_t& kept,
@@ -62,7 +83,7 @@ EditResult Keys::execute(const std::string& ns, const Edit& edit, bool has_room,
     erase(ns, edit.key, write);
     return result;
   }
-  if (!has_room && growth(edit) > 0) return refused(result, EditOutcome::kQuotaFull);
+  if (!has_room && growth_max(edit) > 0) return refused(result, EditOutcome::kQuotaFull);
   // A short command can store a long value again.
   if (record != nullptr && (edit.kind == EditKind::kKeep || edit.kind == EditKind::kAppend)) {
     kept += record->value.size();

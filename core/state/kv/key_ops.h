@@ -20,6 +20,7 @@ using Expected = std::optional<Index>;
 using LeaseId = Counter<struct LeaseTag>;
 
 struct PutOp {
+  static constexpr uint8_t kTag = 0;
   std::string ns;
   std::string key;
   Blob value;
@@ -39,6 +40,7 @@ struct PutOp {
   friend bool operator==(const PutOp&, const PutOp&) = default;
 };
 struct DeleteOp {
+  static constexpr uint8_t kTag = 1;
   std::string ns;
   std::string key;
   Expected expected;
@@ -136,6 +138,7 @@ struct BatchBranch {
 
 // All comparisons are made before the first step.
 struct BatchOp {
+  static constexpr uint8_t kTag = 2;
   std::string ns;
   std::vector<Compare> compare;
   std::vector<BatchStep> then;

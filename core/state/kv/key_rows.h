@@ -70,7 +70,6 @@ struct KeyRow {
   std::string_view content_type;
   std::string_view value;
 
-  // Its end depends on the cluster's lease time, so a restore doesn't bring it back.
   bool is_temporary() const { return expires_lease_ms != 0 || lease; }
 };
 inline std::optional<KeyRow> decode_key_row(std::string_view bytes) {

@@ -22,6 +22,7 @@
 #include "core/state/kv/lease_ops.h"
 #include "core/state/kv/listing.h"
 #include "core/state/kv/lookup_cache.h"
+#include "core/state/quota.h"
 #include "core/state/restore/staging.h"
 #include "core/state/result.h"
 
@@ -30,7 +31,7 @@ namespace patronus {
 // For operations on keys: the entry, and limits.
 struct KeyWrite {
   Index at;
-  size_t room = 0;          // what is left of the state's quota
+  Room room;
   size_t returned_max = 0;  // an operation that would return more bytes does nothing
   ChangeLog& log;
 };
@@ -76,11 +77,16 @@ class Keys : public CustomComponent {
   WriteResult apply(const LeaseOp& op, const KeyWrite& write);
   WriteResult apply(const EditOp& op, const KeyWrite& write);
 
+  // The most that the edit adds to the state, as its key is now.
+  size_t growth_by(std::string_view ns, const Edit& edit) const;
+
   // When the key expires, or its lease ends, by lease time; 0: never.
   int64_t end_of(const Record& record) const;
 
   // Leases and locks (leases.cpp). nullopt if there is no such lease, or it has ended.
   std::optional<LeaseView> lease(LeaseId id) const;
+  // All that have not ended, in ascending order.
+  std::vector<LeaseId> leases() const;
   // The fencing token under which the lock is held; 0 if nobody holds it.
   FencingToken holder(std::string_view lock) const;
   // True if this place is the first in the lock's queue.
@@ -114,6 +120,9 @@ class Keys : public CustomComponent {
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     const Loading& how);
   std::optional<std::string> key_after(std::string_view key) const;
+  // Tracks the keys of access_keys.h for the dashboard's database; nullopt while they aren't copied.
+  std::optional<RowFeed>& access_feed() { return access_feed_; }
+  bool has_access_changes() const { return access_feed_ && access_feed_->has_changes(); }
 
  private:
   struct Stored {
@@ -148,6 +157,8 @@ class Keys : public CustomComponent {
   // Why the steps can't be executed; nullopt if they can.
   std::optional<Outcome> batch_obstacle(const std::string& ns, const std::vector<ChosenStep>& steps,
                                         const KeyWrite& write) const;
+  // What the steps add to the state, less what they replace and delete.
+  size_t growth_by(const std::string& ns, const std::vector<ChosenStep>& steps) const;
   // An upper bound of the values that a step returns. The batch deletes at most `deleted` keys.
   size_t returned_by(const std::string& ns, const BatchStep& step, const std::vector<ChosenStep>& steps,
                      size_t deleted) const;
@@ -209,6 +220,7 @@ class Keys : public CustomComponent {
   void index(const std::string& ns, const std::string& key, const Record& record);
 
   Namespaces namespaces_;
+  std::optional<RowFeed> access_feed_;
   mutable LookupCache<Namespace> lookups_;  // a copy begins with an empty one
   size_t bytes_ = 0;
   size_t count_ = 0;

@@ -40,6 +40,8 @@ RestoreCounts Keys::become(const Staging& staging, Index at) {
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
       if (row->ns == kStagedTables) break;
+      if (row->lease && lease_record(row->lease) == nullptr && !MUTANT(kRestoreWithoutLease)) continue;
+      const Lifetime life = life_of(row->ttl_ms, row->lease);
       if (is_inside && ns->first != row->ns) leave();
       if (!is_inside) {
         pass_until(&row->ns);
@@ -53,7 +55,7 @@ RestoreCounts Keys::become(const Staging& staging, Index at) {
       if (is_there) {
         const Record& record = slot->second.record;
         const bool is_equal = record.content_type == row->content_type && record.value.view() == row->value;
-        if (is_equal && record.expires_lease_ms == 0 && !record.lease) {
+        if (is_equal && record.expires_lease_ms == life.expires_lease_ms && record.lease == life.lease) {
           ++counts.unchanged;
           ++slot;
           continue;
@@ -61,7 +63,7 @@ RestoreCounts Keys::become(const Staging& staging, Index at) {
       }
       touch(row->ns, row->key);
       if (!is_there) slot = ns->second.emplace_hint(slot, std::string(row->key), Stored{});
-      assign(ns->first, slot, Blob(std::string(row->value)), row->content_type, at, {});
+      assign(ns->first, slot, Blob(std::string(row->value)), row->content_type, at, life);
       ++counts.put;
       ++slot;
     }

@@ -3,6 +3,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/kv/keys.h"
 
@@ -25,6 +26,7 @@ RowValue encoded_key(const Record& record) {
 Keys::Keys(const Keys& other)
     : CustomComponent(other),
       namespaces_(other.namespaces_),
+      access_feed_(other.access_feed_),
       bytes_(other.bytes_),
       count_(other.count_),
       released_(other.released_),
@@ -48,10 +50,13 @@ void Keys::touch(std::string_view ns, std::string_view key) {
   touched_ += kKeySeparator;
   touched_ += key;
   changes_.touch(touched_, *this);
+  if (access_feed_ && decides_access(ns)) access_feed_->touch(touched_, *this);
 }
 
 void Keys::touch(const std::string& ns, Namespace::iterator slot) {
-  if (std::exchange(slot->second.touched, changes_.mark()) != changes_.mark()) touch(ns, slot->first);
+  // The mark knows nothing of copies to the database.
+  if (std::exchange(slot->second.touched, changes_.mark()) != changes_.mark() || decides_access(ns))
+    touch(ns, slot->first);
 }
 
 std::optional<RowValue> Keys::row(std::string_view key) const {

@@ -27,12 +27,16 @@ WriteResult Keys::apply(const PutOp& op, const KeyWrite& write) {
   const bool exists = at.is_taken && !is_expired(at.slot->second.record);
   const Record* record = exists ? &at.slot->second.record : nullptr;
   if (!is_expected(record, op.expected)) return precondition_failed(record);
-  if (put_growth(op.key, op.value.size(), op.content_type, op.ttl_ms != 0) > write.room)
+  const size_t replaced =
+      at.is_taken && write.room.is_by_growth ? record_cost(op.key, at.slot->second.record) : 0;
+  if (growth(replaced, put_growth(op.key, op.value.size(), op.content_type, op.ttl_ms != 0)) >
+      write.room.ordinary)
     return refused(Outcome::kQuotaExceeded);
   WriteResult result;
   result.created = !exists;
   const Lifetime life = life_of(op.ttl_ms);
-  result.record = numbers_of(put_at(at, {op.ns, op.key}, op.value, op.content_type, life, write));
+  const std::string& type = MUTANT(kMisapplyPuts) ? op.ns : op.content_type;
+  result.record = numbers_of(put_at(at, {op.ns, op.key}, op.value, type, life, write));
   return result;
 }
 

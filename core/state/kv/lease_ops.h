@@ -27,6 +27,7 @@ inline constexpr size_t kLockBytesMax = limits::kNamespaceBytesMax + 1 + limits:
 [[nodiscard]] std::optional<std::string> lock_fault(std::string_view lock);
 
 struct GrantLeaseOp {
+  static constexpr uint8_t kTag = 0;
   LeaseId id;
   int64_t ttl_ms = 0;
 
@@ -38,12 +39,14 @@ struct GrantLeaseOp {
   friend bool operator==(const GrantLeaseOp&, const GrantLeaseOp&) = default;
 };
 struct RenewLeaseOp {
+  static constexpr uint8_t kTag = 1;
   LeaseId id;
 
   void serialize(auto& ar) { ar(id); }
   friend bool operator==(const RenewLeaseOp&, const RenewLeaseOp&) = default;
 };
 struct EndLeaseOp {
+  static constexpr uint8_t kTag = 2;
   LeaseId id;
 
   void serialize(auto& ar) { ar(id); }
@@ -52,6 +55,7 @@ struct EndLeaseOp {
 // Takes the lock for this lease if nobody is before it in the queue. Otherwise it queues, or keeps its place
 // if it has one. Renews the lease in both cases. A client that waits must repeat this within kLockPlaceMs.
 struct AcquireLockOp {
+  static constexpr uint8_t kTag = 3;
   std::string lock;
   LeaseId lease;
   int64_t ttl_ms = 0;  // creates the lease, which then belongs to the lock; 0: the lease exists
@@ -68,6 +72,7 @@ struct AcquireLockOp {
 };
 // Releases the lock, or leaves its queue.
 struct ReleaseLockOp {
+  static constexpr uint8_t kTag = 4;
   std::string lock;
   FencingToken token;
   LeaseId lease{};          // the lease that the lock must belong to; 0: any

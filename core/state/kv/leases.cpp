@@ -80,6 +80,15 @@ std::optional<LeaseView> Keys::lease(LeaseId id) const {
   return LeaseView{content_of(*record).ttl_ms, record->expires_lease_ms};
 }
 
+std::vector<LeaseId> Keys::leases() const {
+  std::vector<LeaseId> all;
+  for_each(kLeaseNamespace, {"", kNoEnd}, SIZE_MAX, [&](const std::string& key, const Record&) {
+    all.push_back(lease_id(key).value_or(LeaseId{}));
+    return true;
+  });
+  return all;
+}
+
 // Creates or renews the lease. It ends after `left_ms`.
 void Keys::set_lease(LeaseId id, const Lease& content, int64_t left_ms, const KeyWrite& write) {
   put(kLeaseNamespace, to_hex(id.value), Blob(serialized(content)), "", {lease_ms_ + left_ms, {}}, write);
@@ -88,7 +97,7 @@ void Keys::set_lease(LeaseId id, const Lease& content, int64_t left_ms, const Ke
 WriteResult Keys::execute(const GrantLeaseOp& op, const KeyWrite& write) {
   // An ended lease keeps its id until all its keys are deleted.
   if (find(kLeaseNamespace, to_hex(op.id.value)) != nullptr) return refused(Outcome::kExists);
-  if (limits::kLeaseRoomBytes > write.room) return refused(Outcome::kQuotaExceeded);
+  if (limits::kLeaseRoomBytes > write.room.system) return refused(Outcome::kQuotaExceeded);
   set_lease(op.id, Lease{op.ttl_ms, false}, op.ttl_ms, write);
   return done(to_hex(op.id.value));
 }
@@ -194,7 +203,7 @@ WriteResult Keys::execute(const AcquireLockOp& op, const KeyWrite& write) {
     if (own != nullptr) remove(kLockNamespace, place_key(op.lock, token_of(*own)), write.at, write.log);
     return refused(Outcome::kLockHeld);
   }
-  if (own == nullptr && limits::kLeaseRoomBytes > write.room) return refused(Outcome::kQuotaExceeded);
+  if (own == nullptr && limits::kLeaseRoomBytes > write.room.system) return refused(Outcome::kQuotaExceeded);
   const FencingToken token = own == nullptr ? token_after(last_token(), wall_ms_) : token_of(*own);
   if (own == nullptr) set_last_token(token, write);
   const Lease content = lease == nullptr ? Lease{op.ttl_ms, true} : content_of(*lease);

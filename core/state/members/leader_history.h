@@ -42,7 +42,6 @@ struct History {
 
 class LeaderHistory : public TableComponent<LeaderHistory> {
  public:
-  static constexpr RowKinds kRows{RowKind::kLeaderCounts, RowKind::kLeader};
   static auto tables(auto& history) { return std::tie(history.counts_, history.changes_); }
 
   // Records the entry that opens a term. Ignores it if its payload can't be decoded.

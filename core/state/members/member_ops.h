@@ -2,11 +2,13 @@
 // is wanted. The leader then changes the configuration (core/node/membership.h).
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <variant>
 
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/base/types.h"
 
 namespace patronus {
@@ -18,6 +20,7 @@ namespace patronus {
 // id, that disk was wiped or replaced, and is removed first. With `replaces` equal to `incarnation`, it
 // changes the addresses of a known node.
 struct AdmitNodeOp {
+  static constexpr uint8_t kTag = 0;
   NodeId id;
   Incarnation incarnation;  // 0: any empty node that comes with this id
   std::string peer_address;
@@ -38,6 +41,7 @@ struct AdmitNodeOp {
 };
 // Removes a node for good: its data directory can't come back.
 struct RemoveNodeOp {
+  static constexpr uint8_t kTag = 1;
   NodeId id;
   bool force = false;  // allowed as long as a voter remains
 
@@ -51,11 +55,14 @@ struct RemoveNodeOp {
 
 // The node quarantines its data directory, starts with an empty one, and receives everything from the others.
 struct ReinitNodeOp {
+  static constexpr uint8_t kTag = 2;
   NodeId id;
+  Incarnation diverged{};  // only if the node still has this data directory, whose state differs; 0: any
 
   void serialize(auto& ar) {
     ar(id, limits::kNodeIdBytesMax);
     ar.check(is_node_id(id));
+    ar.added(protocol::kComparison, diverged);
   }
   friend bool operator==(const ReinitNodeOp&, const ReinitNodeOp&) = default;
 };

@@ -44,6 +44,7 @@ WriteResult Members::apply(const MemberOp& op, Index at, const Stamp&) {
 WriteResult Members::execute(const ReinitNodeOp& op, Index) {
   const WantedNode* known = wanted_.find(op.id);
   if (known == nullptr || !known->incarnation) return refused(Outcome::kNotFound);
+  if (op.diverged && op.diverged != known->incarnation) return refused(Outcome::kPreconditionFailed);
   to_rebuild_.put(op.id, known->incarnation);
   return done(op.id);
 }
@@ -145,10 +146,12 @@ void Members::remember_removed(Incarnation incarnation) {
   });
 }
 
-void Members::note_protocol(protocol::Version version) {
-  if (version <= protocol()) return;
-  protocol_.put({}, version);
-  ++version_;
+WriteResult Members::apply(const RaiseVersionOp& op, Index, const Stamp&) {
+  if (op.version > protocol()) {
+    protocol_.put({}, op.version);
+    ++version_;
+  }
+  return {};
 }
 
 void Members::load_base(const Base& base) {

@@ -17,6 +17,7 @@
 #include "core/raft/configuration.h"
 #include "core/state/command.h"
 #include "core/state/members/member_ops.h"
+#include "core/state/members/upgrade_ops.h"
 #include "core/state/row_table.h"
 
 namespace patronus {
@@ -69,7 +70,6 @@ struct FormerClusters {
 
 class Members : public TableComponent<Members> {
  public:
-  static constexpr RowKinds kRows{RowKind::kWanted, RowKind::kProtocol};
   // The configuration is not a row: it is in the base that goes with the rows, and must be loaded before
   // them.
   static auto tables(auto& members) {
@@ -81,6 +81,7 @@ class Members : public TableComponent<Members> {
   // kLimitReached: kMembersMax nodes are wanted already. kPreconditionFailed: the state has another data
   // directory under the id than the one to replace. kRefused: this data directory was removed.
   WriteResult apply(const MemberOp& op, Index at, const Stamp& = {});
+  WriteResult apply(const RaiseVersionOp& op, Index, const Stamp&);
   // Records a committed configuration. The members of the first one become the wanted nodes. So do those of
   // the first configuration of another cluster, which continues this one after it was lost; then it returns
   // true.
@@ -98,11 +99,8 @@ class Members : public TableComponent<Members> {
   bool was_removed(Incarnation incarnation) const;
   // The lost clusters that this one continues, the latest last.
   const std::deque<ClusterId>& former() const { return former_.only().all; }
-  // The lowest protocol version that knows all commands applied so far. Every member speaks it, or its node
-  // couldn't have applied them.
+  // The cluster's version (Store::version).
   protocol::Version protocol() const { return std::max(protocol_.only(), protocol::kOldest); }
-  // A command of this version is applied.
-  void note_protocol(protocol::Version version);
   // The latest committed configuration; it has no members before the first one.
   const Configuration& configuration() const { return configuration_; }
   Index configuration_index() const { return configuration_index_; }

@@ -14,6 +14,7 @@ namespace patronus {
 
 // Begins a restore with a new id. Repeating it with the same id changes nothing.
 struct BeginRestoreOp {
+  static constexpr uint8_t kTag = 0;
   std::string id;
   Index snapshot;  // index and hash identify the snapshot
   uint64_t hash = 0;
@@ -33,6 +34,7 @@ struct BeginRestoreOp {
 // The next rows (core/state/restore/staged_rows.h), in ascending order over all pieces. Pieces are numbered
 // from 1.
 struct StageRowsOp {
+  static constexpr uint8_t kTag = 1;
   std::string id;
   uint64_t sequence = 0;
   Blob rows;
@@ -47,6 +49,7 @@ struct StageRowsOp {
 };
 // Replaces the keys by the staged rows, if there are this many rows with this hash.
 struct FinishRestoreOp {
+  static constexpr uint8_t kTag = 2;
   std::string id;
   uint64_t rows = 0;
   uint64_t hash = 0;  // chained over the rows
@@ -63,6 +66,7 @@ struct FinishRestoreOp {
 };
 // Drops some of the staged rows. A restore that is not done is abandoned by this.
 struct DropStagedOp {
+  static constexpr uint8_t kTag = 3;
   std::string id;
   bool only_if_idle = false;  // don't drop a restore that is in progress
 

@@ -10,6 +10,16 @@
 #include "core/state/rows.h"
 
 namespace patronus {
+namespace {
+
+constexpr uint32_t kLifetimeMark = 0xffffffff;
+
+}  // namespace
+
+size_t StagedRow::cost() const {
+  const size_t ends = (ttl_ms == 0 ? 0U : 1U) + (lease ? 1U : 0U);
+  return key_cost(key.size(), value.size(), content_type.size()) + ends * kExpiryOverheadBytes;
+}
 
 bool is_staged_table_row(std::string_view row_key) {
   if (row_key.empty()) return false;
@@ -19,6 +29,11 @@ bool is_staged_table_row(std::string_view row_key) {
 
 void put_staged(std::string& out, const StagedRow& row) {
   Writer writer(out);
+  if (row.ttl_ms != 0 || row.lease) {
+    writer.u32(kLifetimeMark);
+    writer.i64(row.ttl_ms);
+    writer.u64(row.lease.value);
+  }
   writer.bytes(row.ns);
   writer.bytes(row.key);
   writer.bytes(row.content_type);
@@ -29,11 +44,18 @@ std::optional<StagedRow> StagedReader::next() {
   if (!ok_ || at_ == rows_.size()) return std::nullopt;
   Reader in(rows_.substr(at_));
   StagedRow row;
+  const bool has_lifetime = version_ >= protocol::kRestoredLifetimes && Reader(in).u32() == kLifetimeMark;
+  if (has_lifetime) {
+    (void)in.u32();
+    row.ttl_ms = in.i64();
+    row.lease = LeaseId{in.u64()};
+    if (row.ttl_ms < 0 || row.ttl_ms > limits::kStampMax || (row.ttl_ms == 0 && !row.lease)) in.fail();
+  }
   row.ns = in.bytes(limits::kNamespaceBytesMax);
   row.key = in.bytes(limits::kKeyBytesMax);
   row.content_type = in.bytes(limits::kContentTypeBytesMax);
   row.value = in.bytes(limits::kValueBytesMax);
-  const bool is_sane = row.ns == kStagedTables ? is_staged_table_row(row.key)
+  const bool is_sane = row.ns == kStagedTables ? is_staged_table_row(row.key) && !has_lifetime
                                                : !namespace_fault(row.ns) && !key_fault(row.key);
   ok_ = in.ok() && is_sane;
   if (!ok_) return std::nullopt;
@@ -42,17 +64,17 @@ std::optional<StagedRow> StagedReader::next() {
   return row;
 }
 
-bool StagedSum::add(std::string_view piece) {
+bool StagedSum::add(std::string_view piece, protocol::Version version) {
   StagedSum sum{rows, hash, cost, {}, {}};
   std::pair<std::string_view, std::string_view> last(last_ns, last_key);
-  StagedReader in(piece);
+  StagedReader in(piece, version);
   while (const std::optional<StagedRow> row = in.next()) {
     const std::pair now(row->ns, row->key);
     if (sum.rows > 0 && now <= last) return false;
     last = now;
     ++sum.rows;
     sum.hash = hash64(in.bytes(), sum.hash);
-    sum.cost += key_cost(row->key.size(), row->value.size(), row->content_type.size());
+    sum.cost += row->cost();
   }
   const size_t rows_max = CEILING(kStagedPieceRows, limits::kStagedPieceRowsMax);
   if (!in.ok() || sum.rows == rows || sum.rows - rows > rows_max) return false;

@@ -1,6 +1,7 @@
 // Keys, sites and policies of a snapshot that are restored into the state. Each row has a namespace, a key, a
 // content type and a value; rows are in ascending order of namespace and key. They have no revisions:
-// restored keys continue from the present ones.
+// restored keys continue from the present ones. A key that expires or has a lease begins with a mark, which
+// is no length of a namespace, its remaining time and its lease.
 //
 // The dashboard's tables are in a namespace that clients can't write to, after all others: sites, then
 // policies, each with the key and value of its row (core/state/rows.h).
@@ -10,6 +11,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "core/base/protocol.h"
+#include "core/state/kv/key_ops.h"
 
 namespace patronus {
 
@@ -23,6 +27,11 @@ struct StagedRow {
   std::string_view key;
   std::string_view content_type;
   std::string_view value;
+  int64_t ttl_ms = 0;  // from the entry that finishes the restore; 0: it doesn't expire
+  LeaseId lease{};     // the key is restored only if this lease still lives
+
+  // In the quota.
+  [[nodiscard]] size_t cost() const;
 };
 
 void put_staged(std::string& out, const StagedRow& row);
@@ -30,7 +39,8 @@ void put_staged(std::string& out, const StagedRow& row);
 // Reads rows from bytes that it does not own. Refuses what a client could not have written.
 class StagedReader {
  public:
-  explicit StagedReader(std::string_view rows) : rows_(rows) {}
+  explicit StagedReader(std::string_view rows, protocol::Version version = protocol::kNewest)
+      : rows_(rows), version_(version) {}
 
   // The next row. nullopt at the end, or if the bytes are not a valid row; then ok() is false.
   [[nodiscard]] std::optional<StagedRow> next();
@@ -40,6 +50,7 @@ class StagedReader {
 
  private:
   std::string_view rows_;
+  protocol::Version version_;
   size_t begin_ = 0;
   size_t at_ = 0;
   bool ok_ = true;
@@ -55,7 +66,7 @@ struct StagedSum {
   std::string last_key;
 
   // Adds the rows of the next piece. Returns false and changes nothing if they are invalid or out of order.
-  [[nodiscard]] bool add(std::string_view piece);
+  [[nodiscard]] bool add(std::string_view piece, protocol::Version version = protocol::kNewest);
 
   friend bool operator==(const StagedSum&, const StagedSum&) = default;
 };

@@ -67,8 +67,9 @@ struct PolicyFields {
 };
 
 // Creates or changes a site or policy.
-template <typename Fields>
+template <typename Fields, uint8_t kItsTag>
 struct PutEntityOp {
+  static constexpr uint8_t kTag = kItsTag;
   std::string id;
   bool create = false;  // true: the id must not exist; false: it must
   Fields fields;
@@ -82,8 +83,9 @@ struct PutEntityOp {
   }
   friend bool operator==(const PutEntityOp&, const PutEntityOp&) = default;
 };
-template <typename Fields>
+template <typename Fields, uint8_t kItsTag>
 struct DeleteEntityOp {
+  static constexpr uint8_t kTag = kItsTag;
   std::string id;
   std::optional<Index> expected;
 
@@ -93,10 +95,10 @@ struct DeleteEntityOp {
   }
   friend bool operator==(const DeleteEntityOp&, const DeleteEntityOp&) = default;
 };
-using PutSiteOp = PutEntityOp<SiteFields>;
-using DeleteSiteOp = DeleteEntityOp<SiteFields>;
-using PutPolicyOp = PutEntityOp<PolicyFields>;
-using DeletePolicyOp = DeleteEntityOp<PolicyFields>;
+using PutSiteOp = PutEntityOp<SiteFields, 0>;
+using DeleteSiteOp = DeleteEntityOp<SiteFields, 1>;
+using PutPolicyOp = PutEntityOp<PolicyFields, 2>;
+using DeletePolicyOp = DeleteEntityOp<PolicyFields, 3>;
 
 struct PathKey {
   std::string source_site;
@@ -153,6 +155,7 @@ struct PathVerdict {
   friend bool operator==(const PathVerdict&, const PathVerdict&) = default;
 };
 struct VerdictsOp {
+  static constexpr uint8_t kTag = 4;
   std::vector<EndpointVerdict> endpoints;
   std::vector<PathVerdict> paths;
 

@@ -57,7 +57,6 @@ using PathTable = RowTable<RowKind::kPathState, std::map<PathKey, std::optional<
 
 class Tables : public TableComponent<Tables> {
  public:
-  static constexpr RowKinds kRows{RowKind::kSite, RowKind::kAudit};
   static auto tables(auto& all) {
     return std::tie(all.sites_, all.policies_, all.endpoints_, all.paths_, all.audit_);
   }

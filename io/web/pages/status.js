@@ -150,6 +150,7 @@ export function condition(status, node) {
   if (node.standing === "expected") return ["unknown", "expected, has not joined yet"];
   if (!node.healthy) return ["critical", `down${down_for(status, node)}`];
   if (node.role === "nonmember") return ["critical", "has another disk than the cluster knows"];
+  if (node.diverged) return ["warning", "state differs"];
   if (node.draining) return ["warning", "draining"];
   if (node.log_room === "none" || node.log_room === "low") return ["warning", "disk full"];
   if (!node.voter) return ["warning", node.standing === "leaving" ? "leaving" : "catching up, no vote yet"];

@@ -46,6 +46,7 @@ auto fields(const DiskRolledBack&) { return std::tuple<>(); }
 auto fields(const LoginFailed& m) { return std::tie(m.email, m.address); }
 auto fields(const MembersRequest&) { return std::tuple<>(); }
 auto fields(const MembersResponse& m) { return std::tie(m.configuration_index, m.members); }
+auto fields(const StateReport& m) { return std::tie(m.hashes); }
 auto fields(const NodeReport& m) { return std::tie(m.json); }
 auto fields(const OfferSnapshot& m) { return std::tie(m.snapshot); }
 auto fields(const FetchPart& m) { return std::tie(m.snapshot, m.offset); }
@@ -175,6 +176,8 @@ MessageBody body(size_t kind, Term term) {
                              {{"n1", Incarnation{*rc::gen::arbitrary<uint64_t>()}}, {"n2", Incarnation{5}}}};
     case 23:
       return NodeReport{text()};
+    case 24:
+      return StateReport{{{Index{number()}, Term{number()}, number()}}};
     default:
       return TimeoutNow{*rc::gen::element(LeaderCause::kTransfer, LeaderCause::kDrain, LeaderCause::kForced)};
   }

@@ -11,8 +11,9 @@ using namespace node_a;
 
 class FlushTest : public ::testing::Test {
  protected:
+  // While a member speaks the oldest version, the leader writes nothing by itself.
   FlushTest() {
-    a_.link("b", kB);
+    a_.link("b", kB, protocol::kOldest);
     a_.link("c", kC);
   }
   void follow(const NodeId& leader, Incarnation incarnation, uint64_t term) {

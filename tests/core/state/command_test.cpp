@@ -254,14 +254,20 @@ TEST(CommandCodec, RefusesWhatIsAboveTheLimits) {
 // The first byte is the protocol version that the operation needs.
 TEST(CommandCodec, BeginsWithTheVersionThatKnowsIt) {
   const Origin origin{Incarnation{1}, 1, 1};
-  for (const WriteOp& op : {WriteOp(DeleteOp{"n", "k", {}}), WriteOp(UpgradeTestOp{})}) {
+  const std::pair<WriteOp, protocol::Version> writes[] = {{DeleteOp{"n", "k", {}}, 1},
+                                                          {MemberOp{ReinitNodeOp{"n"}}, 1},
+                                                          {MemberOp{ReinitNodeOp{"n", Incarnation{3}}}, 2},
+                                                          {RaiseVersionOp{2}, 2},
+                                                          {RaiseVersionOp{9}, 9}};
+  for (const auto& [op, version] : writes) {
     std::string bytes = encode_command({origin, std::nullopt, op});
-    EXPECT_EQ(protocol_of_command(bytes), protocol_of(op));
-    EXPECT_TRUE(decode_command(bytes));
+    EXPECT_EQ(protocol_of_command(bytes), version);
+    EXPECT_EQ(decode_command(bytes).value().op, op);
     ++bytes[0];
     EXPECT_FALSE(decode_command(bytes)) << "each command has one encoding";
+    bytes[0] = static_cast<char>(version - 1);
+    EXPECT_FALSE(decode_command(bytes));
   }
-  EXPECT_EQ(protocol_of(UpgradeTestOp{}), protocol::kNext);
   EXPECT_EQ(protocol_of_command("\x0b whatever follows"), 11);
 }
 

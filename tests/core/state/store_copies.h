@@ -14,7 +14,7 @@ namespace patronus::test {
 
 inline std::string snapshot_of(const Store& store) {
   std::string bytes;
-  snapshot::Encoder encoder({store.base(), store.hash()}, bytes);
+  snapshot::Encoder encoder(store.checkpoint_end(), bytes);
   store.for_each_row(
       [&](std::string_view key, const RowValue& value) { encoder.add(key, value.text(), bytes); });
   encoder.finish(bytes);

@@ -173,6 +173,9 @@ void Contract::check_node() {
 void Contract::check_cluster() {
   check("clusterStatus", "GET /api/v1/cluster/status", 200);
   check("clusterHistory", "GET /api/v1/cluster/history", 200);
+  check("upgrade", "GET /api/v1/cluster/upgrade", 200);
+  check("holdUpgrade", "POST /api/v1/cluster/upgrade/hold", 200);
+  check("finishUpgrade", "POST /api/v1/cluster/upgrade/finish", 200);
   check("findings", "GET /api/v1/cluster/findings", 200);
   check("nodes", "GET /api/v1/cluster/nodes", 200);
   check("node", "GET /api/v1/cluster/nodes/a", 200);

@@ -44,7 +44,7 @@ class World {
       }
       return result;
     }
-    return staging.apply(op, "", Index{index}, stamp);
+    return staging.apply(op, "", Index{index}, stamp, protocol::kNewest);
   }
   void feed(RestoreRun& run) {
     if (!run.wants_piece()) return;

@@ -46,6 +46,29 @@ testing::AssertionResult finds(const std::vector<Finding>& findings, Severity se
   return testing::AssertionFailure() << "found only:\n" << all;
 }
 
+TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
+  const auto with = [](const std::string& code, const std::string& tolerated = "false") {
+    Examined one = node("n2", kThree);
+    one.ready = parsed(R"({"components":[{"name":"state","ok":false,"reason":"it differs","code":")" + code +
+                       R"(","tolerated":)" + tolerated + "}]}");
+    return find({node("n1", kThree), one});
+  };
+  EXPECT_TRUE(
+      finds(with("rebuilds"), Severity::kWarning, "n2 is not ready: it differs", "rebuilt by itself"));
+  EXPECT_TRUE(finds(with("waits"), Severity::kCritical, "it differs", "start the nodes"));
+  EXPECT_TRUE(finds(with("mixed_programs"), Severity::kCritical, "it differs", "may be the right one"));
+  EXPECT_TRUE(finds(with("again"), Severity::kCritical, "it differs", "patronusctl node reinit n2"));
+  EXPECT_TRUE(
+      finds(with("no_majority", "true"), Severity::kCritical, "wrong answers", "a majority then shows"));
+}
+
+TEST(Findings, RemindOfAnUpgradeThatIsHeld) {
+  const std::string held = R"(,"upgrade_held":true,"protocol":2,"cluster_version":)";
+  EXPECT_TRUE(
+      finds(find({node("n1", kThree, held + "1")}), Severity::kOk, "held at version 1", "upgrade finish"));
+  EXPECT_TRUE(find({node("n1", kThree, held + "2")}).empty());
+}
+
 TEST(Findings, FindsNothingWhereAllIsWell) {
   EXPECT_TRUE(find({node("n1", kThree), node("n2", kThree), node("n3", kThree)}).empty());
 }

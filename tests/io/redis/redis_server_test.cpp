@@ -412,7 +412,9 @@ TEST_F(RedisServer, ClientsLeaveSomeOfTheQuotaToOthers) {
   while (say("SET k" + std::to_string(written) + " 1") == kOk) ++written;
   EXPECT_GT(written, 0U);
   EXPECT_GT((*node_).store().room(), 700U);
-  EXPECT_TRUE(say("INCR k0").starts_with("-OOM "));
+  EXPECT_TRUE(say("INCRBY k0 9").starts_with("-OOM "));
+  EXPECT_EQ(say("INCR k0"), number(2)) << "it takes no more room";
+  EXPECT_EQ(say("SET k0 7"), kOk);
   EXPECT_EQ(say("EXPIRE k1 60"), number(1));
   EXPECT_EQ(say("DEL k0 k1 k2 k3 k4 k5"), number(6));
   EXPECT_EQ(say("INCR k0"), number(1));

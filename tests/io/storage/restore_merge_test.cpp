@@ -11,6 +11,7 @@
 #include "io/storage/data_directory.h"
 #include "io/storage/limits.h"
 #include "io/storage/restore.h"
+#include "tests/core/state/feeder.h"
 #include "tests/core/state/table_life.h"
 
 namespace patronus::restore_merge_test {
@@ -63,6 +64,28 @@ RC_GTEST_PROP(RestoreMerge, TakesTheDatabasesRowsAndTheOthersFromTheSnapshot, (u
   RC_ASSERT((twin.get("ns", "key1") != nullptr) == key_then.has_value());
   if (key_then) RC_ASSERT(twin.get("ns", "key1")->mod_revision == key_then->mod_revision);
   RC_ASSERT(twin.members().wanted() == store.members().wanted());
+}
+
+TEST(RestoreMerge, TakesTokensFromTheDatabaseIfItsVersionHasThem) {
+  for (const bool is_upgraded : {false, true}) {
+    feeder::Feeder state;
+    const auto write_token = [&](StepKind kind, const std::string& id) {
+      state.write(BatchOp{std::string(kApiTokenNamespace), {}, {feeder::step(kind, id)}, {}});
+    };
+    write_token(StepKind::kPut, "revoked");
+    StateContent snapshot = transfer_copy_of(state.store);
+    if (is_upgraded) state.write(RaiseVersionOp{});
+    write_token(StepKind::kDelete, "revoked");
+    write_token(StepKind::kPut, "new");
+    const auto merged = std::get<StateContent>(
+        merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9}));
+    const auto has = [&](const std::string& id) {
+      return std::ranges::any_of(merged.rows, [&](const auto& row) { return row.first.ends_with(id); });
+    };
+    EXPECT_EQ(has("revoked"), !is_upgraded);
+    EXPECT_EQ(has("new"), is_upgraded);
+    EXPECT_EQ(merged.end.version, state.store.version());
+  }
 }
 
 RC_GTEST_PROP(RestoreMerge, WithoutASnapshotTakesOnlyTheDatabase, (uint64_t seed)) {

@@ -19,7 +19,9 @@ TEST(StagingKeeper, DropsIdleOrFinishedRestoresInPieces) {
   Staging staging;
   Stamp stamp{1000, 1000};
   uint64_t index = 0;
-  const auto apply = [&](RestoreOp op) { return staging.apply(op, "", Index{++index}, stamp); };
+  const auto apply = [&](RestoreOp op) {
+    return staging.apply(op, "", Index{++index}, stamp, protocol::kNewest);
+  };
   StagingKeeper keeper;
   Instant now{1'000'000'000};
   EXPECT_FALSE(keeper.take_drop(staging, stamp.lease_ms, now));

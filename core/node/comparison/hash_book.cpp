@@ -1,0 +1,67 @@
+#include "core/node/comparison/hash_book.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/raft/quorum.h"
+
+namespace patronus {
+
+void HashBook::note(const MemberName& member, std::vector<StateHash> hashes) {
+  Page& page = pages_[member.id];
+  if (page.incarnation != member.incarnation) page = {member.incarnation, {}, {}};
+  page.hashes = std::move(hashes);
+}
+
+// Entries of different terms are different entries. Their states may differ without any fault of apply().
+std::optional<uint64_t> HashBook::hash_at(const NodeId& id, const StateHash& own) const {
+  const auto page = pages_.find(id);
+  if (page == pages_.end()) return std::nullopt;
+  const auto at = std::ranges::find_if(page->second.hashes, [&](const StateHash& one) {
+    return (one.index == own.index || MUTANT(kCompareAnyIndex)) && one.term == own.term;
+  });
+  return at == page->second.hashes.end() ? std::nullopt : std::optional(at->hash);
+}
+
+std::optional<uint64_t> HashBook::of_majority(const Configuration& configuration,
+                                              const StateHash& own) const {
+  for (const Member& member : configuration.members) {
+    const std::optional<uint64_t> hash = hash_at(member.id, own);
+    const auto has_it = [&](const Member& other) { return hash_at(other.id, own) == hash; };
+    if (hash && quorum::has_majority(configuration, has_it)) return hash;
+  }
+  return std::nullopt;
+}
+
+void HashBook::judge(const Configuration& configuration, const NodeId& self) {
+  std::erase_if(pages_, [&](const auto& one) {
+    return one.first != self && !configuration.is_member(one.first, one.second.incarnation);
+  });
+  others_.clear();
+  for (const StateHash& own : pages_.at(self).hashes) {
+    const std::optional<uint64_t> majority = of_majority(configuration, own);
+    for (auto& [id, page] : pages_) {
+      const std::optional<uint64_t> hash = hash_at(id, own);
+      if (!hash) continue;
+      if (majority && own.index >= page.standing.at) page.standing = {own.index, hash != majority};
+      if (hash == own.hash) {
+        others_.erase(id);
+      } else {
+        others_[id] = own.index;
+      }
+    }
+  }
+}
+
+bool HashBook::knows(const MemberName& member) const {
+  const auto page = pages_.find(member.id);
+  return page != pages_.end() && page->second.incarnation == member.incarnation;
+}
+
+HashBook::Standing HashBook::standing(const NodeId& id) const {
+  const auto page = pages_.find(id);
+  return page == pages_.end() ? Standing{} : page->second.standing;
+}
+
+}  // namespace patronus

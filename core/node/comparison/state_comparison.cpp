@@ -1,0 +1,170 @@
+#include "core/node/comparison/state_comparison.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+
+namespace patronus {
+namespace {
+
+StateHash present_hash(const Store& store) { return {store.applied(), store.base().term, store.hash()}; }
+
+bool have_same_names(const std::map<NodeId, Index>& a, const std::map<NodeId, Index>& b) {
+  return std::ranges::equal(a, b,
+                            [](const auto& one, const auto& other) { return one.first == other.first; });
+}
+
+}  // namespace
+
+void StateComparison::applied(const Stamp& before) {
+  const int64_t interval_ms = in_ms(boot_.comparison_interval);
+  if (store_.base().stamp.lease_ms / interval_ms == before.lease_ms / interval_ms) return;
+  agreed_.push_back(present_hash(store_));
+  if (agreed_.size() == limits::kStateHashesMax) agreed_.pop_front();
+  report_soon();
+}
+
+std::vector<StateHash> StateComparison::own_hashes() const {
+  std::vector<StateHash> hashes(agreed_.begin(), agreed_.end());
+  if (hashes.empty() || hashes.back().index != store_.applied()) hashes.push_back(present_hash(store_));
+  return hashes;
+}
+
+void StateComparison::on_report(Now now, const PeerMessage& event, StateReport&& report, Effects& out) {
+  if (!raft_.is_member(event.from, event.incarnation)) return;
+  book_.note({event.from, event.incarnation}, std::move(report.hashes));
+  judge(now, out);
+}
+
+void StateComparison::step(Now now, Effects& out) {
+  if (now.mono >= next_report_ && boot_.protocol >= protocol::kComparison && node_.vouches(now)) {
+    judge(now, out);
+    next_report_ = now.mono + boot_.comparison_interval;
+    const StateReport report{own_hashes()};
+    for (const Member& member : raft_.log().configuration().members) {
+      if (node_.reaches(member.id, member.incarnation)) node_.send(member.id, report, out);
+    }
+  }
+  if (has_doubts() && now.mono >= next_proposal_ && node_.vouches(now)) record_and_heal(now, out);
+}
+
+void StateComparison::judge(Now now, Effects& out) {
+  const Configuration& configuration = raft_.log().configuration();
+  const std::map<NodeId, Index> before = book_.others();
+  book_.note({boot_.id, boot_.incarnation}, own_hashes());
+  book_.judge(configuration, boot_.id);
+  // The others need this node's hash to tell who is right.
+  if (!have_same_names(before, book_.others())) report_soon();
+  std::erase_if(differs_since_, [&](const auto& one) { return !standing(one.first).differs; });
+  for (const Member& member : configuration.members) {
+    const HashBook::Standing found = standing(member.id);
+    if (!found.differs || !differs_since_.try_emplace(member.id, now.mono).second) continue;
+    out.emplace_back(Notice{NoticeKind::kDivergence, "the state of node " + member.id +
+                                                         " differs from that of the majority at entry " +
+                                                         std::to_string(found.at.value)});
+  }
+  const auto own = differs_since_.find(boot_.id);
+  node_.diverged_since = own == differs_since_.end() ? std::nullopt : std::optional(own->second);
+  if (undecided().empty()) {
+    undecided_since_.reset();
+    told_of_dispute_ = false;
+  } else if (!undecided_since_) {
+    undecided_since_ = now.mono;
+  }
+}
+
+std::vector<NodeId> StateComparison::undecided() const {
+  std::vector<NodeId> names;
+  for (const auto& [id, index] : book_.others()) {
+    if (!standing(id).differs && !standing(boot_.id).differs) names.push_back(id);
+  }
+  return names;
+}
+
+std::vector<NodeId> StateComparison::disputed_by(Now now) const {
+  const bool lasts = undecided_since_ && now.mono - *undecided_since_ >= limits::kDisputePatience;
+  return lasts ? undecided() : std::vector<NodeId>();
+}
+
+std::string StateComparison::complaint(Now now) const {
+  if (const HashBook::Standing own = standing(boot_.id); own.differs)
+    return "its state differs from that of the majority at entry " + std::to_string(own.at.value);
+  std::string names;
+  for (const NodeId& id : disputed_by(now)) names += (names.empty() ? "" : ", ") + id;
+  return names.empty() ? names : "its state differs from that of " + names + ", and no state has a majority";
+}
+
+bool StateComparison::is_settled() const {
+  const Members& members = store_.members();
+  const std::vector<Member>& all = raft_.log().configuration().members;
+  return members.to_rebuild().empty() && members.wanted().size() == all.size() &&
+         std::ranges::all_of(all, [&](const Member& member) {
+           // A learner whose state differs gets no vote.
+           const bool stays = member.state == MemberState::kVoter ||
+                              (member.state == MemberState::kLearner && standing(member.id).differs);
+           return stays && members.is_wanted(member.id, member.incarnation) &&
+                  (member.id == boot_.id || node_.reaches(member.id, member.incarnation));
+         });
+}
+
+Healing StateComparison::healing(const NodeId& id) const {
+  const Member* member = raft_.log().configuration().find(id);
+  if (member == nullptr || store_.members().rebuilds_now(id, member->incarnation)) return Healing::kRebuilds;
+  for (const Divergence& one : divergences_in(store_)) {
+    if (one.node == id && one.incarnation != member->incarnation && one.has_majority &&
+        !MUTANT(kRebuildAgain))
+      return Healing::kAgain;
+  }
+  for (const auto& [name, link] : node_.links) {
+    const bool is_other = link.version != node_.version || link.protocol != boot_.protocol;
+    if (is_other && raft_.is_member(name, link.incarnation)) return Healing::kMixedPrograms;
+  }
+  if (is_recorded(store_, {id, member->incarnation, {}, 0, false})) return Healing::kDisputedBefore;
+  return is_settled() && can_record({id, member->incarnation, {}, 0, true}) ? Healing::kRebuilds
+                                                                            : Healing::kWaits;
+}
+
+// At version 1 a full quota has no reserve.
+bool StateComparison::can_record(const Divergence& divergence) const {
+  return store_.rooms().system >= limits::kKiB || is_recorded(store_, divergence);
+}
+
+void StateComparison::record_once(Now now, const Divergence& divergence, Effects& out) {
+  if (!is_recorded(store_, divergence) && can_record(divergence))
+    requests_.submit(now, record(divergence), limits::kDivergenceRetry, out);
+}
+
+// All who know write the record, since the leader may be of a version that doesn't compare.
+void StateComparison::record_and_heal(Now now, Effects& out) {
+  next_proposal_ = now.mono + limits::kDivergenceRetry;
+  if (node_.diverged_since) return;
+  const int64_t wall_ms = raft_.cluster_stamp(now).wall_ms;
+  if (const std::vector<NodeId> names = disputed_by(now); !names.empty()) {
+    if (!std::exchange(told_of_dispute_, true))
+      out.emplace_back(Notice{NoticeKind::kDivergence, "node " + boot_.id + ": " + complaint(now)});
+    record_once(now, {boot_.id, boot_.incarnation, book_.others().at(names.front()), wall_ms, false}, out);
+  }
+  bool may_heal = node_.knows_as_leader() && is_settled();
+  const std::map<NodeId, MemberHealth> health = member_health(raft_, now);
+  for (auto& [id, since] : differs_since_) {
+    const Member* member = raft_.log().configuration().find(id);
+    if (member == nullptr || !book_.knows({id, member->incarnation})) continue;
+    const Divergence divergence{id, member->incarnation, standing(id).at, wall_ms, true};
+    record_once(now, divergence, out);
+    // Its clients need time to leave, from when it knows, which shows in that it declines leadership. A
+    // restart makes it forget.
+    if (!health.contains(id) || !health.at(id).draining) since = next_proposal_;
+    // The record comes first, or the node could be rebuilt twice.
+    const bool is_due =
+        is_recorded(store_, divergence) && now.mono - since >= boot_.leave_grace + limits::kLeaveMargin;
+    if (!may_heal || !is_due || healing(id) != Healing::kRebuilds) continue;
+    const bool names_disk = store_.version() >= protocol::kComparison;
+    requests_.submit(now, MemberOp{ReinitNodeOp{id, names_disk ? member->incarnation : Incarnation{}}},
+                     limits::kDivergenceRetry, out);
+    may_heal = false;
+  }
+}
+
+}  // namespace patronus

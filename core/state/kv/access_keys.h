@@ -1,0 +1,38 @@
+// The keys of the system that decide who has access. They are copied to the dashboard's database with the
+// users, so that backups have them as soon: a restore must not bring back a token that was revoked or used.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/accounts/api_token.h"
+#include "core/state/rows.h"
+
+namespace patronus {
+
+class Keys;
+
+// Tokens of machines that join, and the authority that signs their certificates.
+inline constexpr std::string_view kJoinNamespace = "_join";
+// In ascending order.
+inline constexpr std::array kAccessNamespaces{kJoinNamespace, kApiTokenNamespace};
+
+[[nodiscard]] bool decides_access(std::string_view ns);
+// True if the row is such a key.
+[[nodiscard]] bool is_access_row(std::string_view row_key);
+
+// These keys as a table, for RowFeed.
+class AccessKeys {
+ public:
+  explicit AccessKeys(const Keys& keys) : keys_(keys) {}
+
+  [[nodiscard]] std::optional<RowValue> row(std::string_view key) const;
+  [[nodiscard]] std::optional<std::string> key_after(std::string_view key) const;
+
+ private:
+  const Keys& keys_;
+};
+
+}  // namespace patronus

@@ -1,0 +1,43 @@
+#include "core/state/members/divergences.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "core/state/store.h"
+
+namespace patronus {
+namespace {
+
+std::string key_of_divergence(const Divergence& one) {
+  return one.node + "/" + to_hex(one.incarnation.value) + (one.has_majority ? "" : "/disputed");
+}
+
+}  // namespace
+
+bool is_recorded(const Store& store, const Divergence& divergence) {
+  return store.get(kDivergenceNamespace, key_of_divergence(divergence)) != nullptr;
+}
+
+BatchOp record(const Divergence& divergence) {
+  const std::string key = key_of_divergence(divergence);
+  const Compare is_missing{key, CompareTarget::kExists, CompareRelation::kEqual, 0, {}};
+  const BatchStep put{StepKind::kPut, key, Blob(serialized(divergence)), {}, in_ms(limits::kDivergenceKept)};
+  return {std::string(kDivergenceNamespace), {is_missing}, {put}, std::nullopt};
+}
+
+std::vector<Divergence> divergences_in(const Store& store) {
+  std::vector<Divergence> all;
+  store.kv().for_each(kDivergenceNamespace, {"", kNoEnd}, SIZE_MAX, [&](const auto&, const Record& stored) {
+    if (std::optional<Divergence> one = deserialized<Divergence>(stored.value.view()))
+      all.push_back(std::move(*one));
+    return true;
+  });
+  std::ranges::stable_sort(all, std::greater<>(), &Divergence::index);
+  return all;
+}
+
+}  // namespace patronus

@@ -1,0 +1,38 @@
+// What the log says about upgrades: the cluster's version rises, unless an operator holds it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/protocol.h"
+#include "core/state/kv/key_ops.h"
+
+namespace patronus {
+
+// From this entry on, apply() works as this version does. No earlier version can decode it, so none gets past
+// it. The version never goes back.
+struct RaiseVersionOp {
+  static constexpr uint8_t kTag = 10;
+  protocol::Version version = protocol::kNewest;
+
+  void serialize(auto& ar) {
+    ar(version);
+    ar.check(version > protocol::kOldest && version <= UINT8_MAX);
+    ar.needs(version);
+  }
+  friend bool operator==(const RaiseVersionOp&, const RaiseVersionOp&) = default;
+};
+
+// The hold is a key of the system, because the oldest version must be able to store it.
+inline constexpr std::string_view kUpgradeNamespace = "_upgrade";
+inline constexpr std::string_view kHoldKey = "hold";
+
+// Begins or ends the hold.
+[[nodiscard]] inline BatchOp hold_version(bool holds) {
+  const BatchStep step{holds ? StepKind::kPut : StepKind::kDelete, std::string(kHoldKey), {}, {}};
+  return {std::string(kUpgradeNamespace), {}, {step}, std::nullopt};
+}
+
+}  // namespace patronus

@@ -1,0 +1,25 @@
+// Converts the rows of the first release (d320393). Its snapshots and databases have the same format numbers
+// as those of the second, but some rows differ.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/raft/entry.h"
+
+namespace patronus::first_release {
+
+using Rows = std::vector<std::pair<std::string, std::string>>;  // in ascending order of keys
+
+// True if only that release can have written this row. Each of its snapshots has such a row, and so has each
+// of its databases with a site, a policy or an audit record.
+[[nodiscard]] bool wrote(std::string_view key, std::string_view value);
+
+// Converts them in place, if that release wrote them. `now` is the time of the state. A restore that was
+// under way, and the report of the last one, are dropped. Returns what is wrong with the rows.
+[[nodiscard]] std::optional<std::string> convert(Rows& rows, const Stamp& now);
+
+}  // namespace patronus::first_release

@@ -1,0 +1,177 @@
+// Everything that a protocol version encodes and computes, as lines of text. Like samples.h, it must compile
+// with the sources of every release.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/api/join_records.h"
+#include "tests/core/formats/layout.h"
+#include "tests/core/formats/samples.h"
+
+namespace patronus::formats {
+
+using Lines = std::vector<std::string>;
+
+inline std::string hex(std::string_view bytes) {
+  std::string text = "x";
+  for (const char byte : bytes) text += to_hex(static_cast<uint8_t>(byte)).substr(14);
+  return text;
+}
+
+// A log after which the state has every kind of row. Each entry gives a line with its result and the hash.
+class Story {
+ public:
+  Story([[maybe_unused]] int version, Lines& lines) : lines_(lines) {
+    apply(EntryKind::kConfiguration, encode_configuration({{{1, 2}}, {configuration().members[0]}}));
+    apply(EntryKind::kConfiguration, encode_configuration(configuration()));
+    apply(EntryKind::kLeader, serialized(LeaderRecord{"a", LeaderCause::kCrash, 5}));
+#ifdef HAS_VERSION_2
+    if (version >= 2) write(RaiseVersionOp{2});
+#endif
+    accounts();
+    tables();
+    restore("first", true);
+    keys();
+    tables();
+    restore("second", false);
+    write(MemberOp{AdmitNodeOp{"d", {}, "d:1", "d:2", "admin", {}}});
+    write(MemberOp{RemoveNodeOp{"c", true}});
+    write(MemberOp{ReinitNodeOp{"b"}});
+    // Most of them are refused, each in its own way.
+    for (const auto& [name, op] : operations(version)) write(op);
+    apply(EntryKind::kCommand, "\x01 malformed");
+  }
+
+  Store store;
+
+ private:
+  void apply(EntryKind kind, std::string payload) {
+    const Index index = store.applied().next();
+    const Stamp stamp{static_cast<int64_t>(index.value) * 100,
+                      1'700'000'000'000 + static_cast<int64_t>(index.value)};
+    const WriteResult result = store.apply({index, Term{1}, kind, stamp, Blob(std::move(payload))}).result;
+    std::string line = "entry " + std::to_string(index.value) + " " + hex(encode_result(result));
+    for (const EditResult& edit : result.edits)
+      line += " " + std::to_string(static_cast<int>(edit.outcome)) + ":" + std::to_string(edit.number);
+    lines_.push_back(line + " " + to_hex(store.hash()) + " " + std::to_string(store.bytes()));
+  }
+  void write(WriteOp op, std::optional<IdempotencyKey> key = {}) {
+    ++sequence_;
+    apply(EntryKind::kCommand,
+          encode_command({{Incarnation{11}, sequence_, sequence_}, std::move(key), std::move(op)}));
+  }
+  void accounts() {
+    write(AccountOp{AddSigningKeyOp{"k1", "public1", "private1", ""}});
+    write(AccountOp{AddSigningKeyOp{"k2", "public2", "private2", "k1"}});
+    write(AccountOp{CreateUserOp{"u1", "one@example.org", "One", UserRole::kAdmin, "password1", true}});
+    write(AccountOp{CreateUserOp{"u2", "two@example.org", "Two", UserRole::kViewer, "password2", false}});
+    write(AccountOp{UpdateUserOp{"u2", {}, "Second", UserRole::kOperator, {}, {}, {}}});
+    write(AccountOp{SetPasswordOp{"u1", "password3", 1, ""}});
+    write(AccountOp{OpenSessionOp{"s1", "u1", 2, 600'000, 900'000, "192.0.2.9", "agent"}});
+    write(AccountOp{RefreshSessionOp{"s1", 1, 1'000}});
+    write(AccountOp{TouchSessionsOp{{"s1"}}});
+    write(BatchOp{"_tokens", {}, {{StepKind::kPut, "t1", Blob(encode(api_token())), ""}}, {}});
+  }
+  void tables() {
+    write(TableOp{PutSiteOp{"s1", true, site("one"), {}}});
+    write(TableOp{PutSiteOp{"s2", true, site("two"), {}}});
+    write(TableOp{PutSiteOp{"s2", false, site("second"), {}}});
+    write(TableOp{PutPolicyOp{"p1", true, policy(), {}}});
+    write(TableOp{PutPolicyOp{"p1", false, policy(), {}}});
+    write(TableOp{verdicts()});
+  }
+  void keys() {
+    write(PutOp{"ns", "plain", Blob("one"), "text/plain", {}});
+    write(PutOp{"ns", "plain", Blob("two"), "text/plain", {}}, IdempotencyKey{"u1", "again", 7});
+    write(PutOp{"ns", "brief", Blob("gone"), "", {}, 150});
+    write(PutOp{"ns", "lasting", Blob("stays"), "", {}, 800'000});
+    write(LeaseOp{GrantLeaseOp{LeaseId{5}, 700'000}});
+    write(
+        BatchOp{"ns",
+                {},
+                {{StepKind::kPut, "leased", Blob("x"), "", 0, LeaseId{5}}, {StepKind::kGet, "plain", {}, ""}},
+                {}},
+        IdempotencyKey{"u1", "batch", 8});
+    write(LeaseOp{AcquireLockOp{"ns/lock", LeaseId{5}, 0, false}});
+    write(LeaseOp{AcquireLockOp{"ns/lock", LeaseId{6}, 600'000, true}});
+    write(EditOp{"redis", {{EditKind::kAdd, "count", {}, 41}, {EditKind::kAppend, "count", Blob("0")}}});
+    write(DeleteOp{"ns", "restored", {}});
+  }
+  void restore(const std::string& id, bool finishes) {
+    std::string rows;
+    put_staged(rows, {"ns", "restored", "type", "value"});
+#ifdef HAS_VERSION_2
+    if (store.version() >= 2) put_staged(rows, {"ns", "with-time", "", "value", 500'000});
+#endif
+    StagedSum sum;
+    (void)sum.add(rows);
+    write(RestoreOp{BeginRestoreOp{id, Index{3}, 4, kCluster, sum.rows}});
+    write(RestoreOp{StageRowsOp{id, 1, Blob(rows)}});
+    if (!finishes) return;
+    write(RestoreOp{FinishRestoreOp{id, sum.rows, sum.hash, false}});
+    write(RestoreOp{DropStagedOp{id, false}});
+  }
+
+  Lines& lines_;
+  uint64_t sequence_ = 0;
+};
+
+inline void add_records(int version, Lines& lines) {
+  const auto add = [&]<typename T>(const std::string& name, const T& value) {
+    lines.push_back("record " + name + " " + hex(serialized(value)));
+    lines.push_back("layout " + name + layout_of(value, version));
+  };
+  add("Configuration", configuration());
+  add("HardState", HardState{Term{1}, "voted", kCluster, 2});
+  add("LeaderRecord", LeaderRecord{"leader", LeaderCause::kCrash, 3});
+  add("ApiToken", api_token());
+  add("Lease", Lease{4, true});
+  // Rows have their values in the story.
+  add("WriteResult", WriteResult{});
+  add("User", User{});
+  add("Session", Session{});
+  add("SigningKeys", SigningKeys{});
+  add("LeaderChange", LeaderChange{});
+  add("WantedNode", WantedNode{});
+  add("RemovedNodes", RemovedNodes{});
+  add("FormerClusters", FormerClusters{});
+  add("Restoration", Restoration{});
+  add("AuditRecord", AuditRecord{});
+#ifdef HAS_VERSION_2
+  if (version >= 2) add("Divergence", Divergence{"node", Incarnation{5}, Index{6}, 7, true});
+#endif
+  lines.push_back("record StoredAuthority " +
+                  hex(encode(api::StoredAuthority{"certificate", "key", "roots", "pin", 8})));
+  lines.push_back("record StoredToken " + hex(encode(api::StoredToken{9, "used"})));
+}
+
+inline Lines encodings(int version) {
+  Lines lines{"version " + std::to_string(version), "layout Command" + layout_of(Command{}, version)};
+  for (const auto& [name, op] : operations(version)) {
+    lines.push_back("operation " + name + " " + hex(encode_command(command_with(op))));
+    lines.push_back("layout " + name + layout_of(op, version));
+  }
+  for (const auto& [name, body] : messages(version)) {
+    std::string bytes;
+    encode_message(bytes, {kCluster, Term{4}, body});
+    lines.push_back("message " + name + " " + hex(bytes));
+    lines.push_back("layout " + name + layout_of(body, version));
+  }
+  add_records(version, lines);
+  const Story story(version, lines);
+  std::string base;
+  Writer out(base);
+  encode(out, story.store.base());
+  out.u64(story.store.hash());
+  lines.push_back("state base " + hex(base));
+  story.store.for_each_row([&](std::string_view key, const RowValue& value) {
+    lines.push_back("row " + hex(key) + " " + hex(value.text()));
+  });
+  return lines;
+}
+
+}  // namespace patronus::formats

@@ -1,0 +1,139 @@
+// One of every operation, message and record, with another value in each field. It must compile with the
+// sources of every release, since each writes its own fixture (write_encodings.cpp).
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/node/member_reports.h"
+#include "core/node/message.h"
+#include "core/state/store.h"
+
+#if __has_include("core/state/members/upgrade_ops.h")
+#include "core/state/members/divergences.h"
+#define HAS_VERSION_2
+#endif
+
+namespace patronus::formats {
+
+template <typename T>
+using Named = std::vector<std::pair<std::string, T>>;
+
+inline constexpr ClusterId kCluster{{0x101, 0x102}};
+
+inline Configuration configuration() {
+  return {kCluster,
+          {{"a", Incarnation{11}, "a:1", "a:2", MemberState::kVoter},
+           {"b", Incarnation{12}, "b:1", "b:2", MemberState::kVoter},
+           {"c", Incarnation{13}, "c:1", "c:2", MemberState::kLearner}}};
+}
+inline ApiToken api_token() { return {"name", UserRole::kOperator, {"ns1", "ns2"}, 21, 22, "maker"}; }
+inline SiteFields site(const std::string& name) { return {name, {{"192.0.2.1:7", "lte", 23}}, 24}; }
+inline PolicyFields policy() { return {"policy", true, "s1", "s2", PathPreference::kLoss, 25, 26, 27}; }
+inline VerdictsOp verdicts() {
+  return {{{"s1", "192.0.2.1:7", true, 28}},
+          {{{"s1", "192.0.2.1:7", "s2", "192.0.2.1:7"}, PathStatus::kDegraded, 29, 30, 31, 32}}};
+}
+
+inline Named<WriteOp> operations([[maybe_unused]] int version) {
+  const Compare compare{"ckey", CompareTarget::kModRevision, CompareRelation::kGreater, 33, Blob("cvalue"),
+                        "cend"};
+  // Each pair of its flags differs in one of the two.
+  const BatchStep step{StepKind::kPut, "skey", Blob("svalue"), "stype", 34,   LeaseId{35},
+                       "send",         36,     true,           false,   false};
+  const BatchStep other{StepKind::kGet, "okey", {}, "", 0, {}, "", 0, false, true, false};
+  Named<WriteOp> all{
+      {"PutOp", PutOp{"ns", "key", Blob("value"), "type", Index{37}, 38}},
+      {"DeleteOp", DeleteOp{"ns", "key", Index{39}}},
+      {"BatchOp", BatchOp{"ns", {compare}, {step}, std::vector{other}, {{{compare}, {other}, {step}}}}},
+      {"CreateUserOp", AccountOp{CreateUserOp{"id", "email", "name", UserRole::kOperator, "password", true}}},
+      {"UpdateUserOp",
+       AccountOp{UpdateUserOp{"id", "email", "name", UserRole::kAdmin, false, "password", Index{40}}}},
+      {"DeleteUserOp", AccountOp{DeleteUserOp{"id", Index{41}}}},
+      {"SetPasswordOp", AccountOp{SetPasswordOp{"user", "password", 42, "session"}}},
+      {"OpenSessionOp", AccountOp{OpenSessionOp{"id", "user", 43, 44, 45, "address", "agent"}}},
+      {"RefreshSessionOp", AccountOp{RefreshSessionOp{"id", 46, 47}}},
+      {"EndSessionsOp", AccountOp{EndSessionsOp{"user", "id", "but"}}},
+      {"TouchSessionsOp", AccountOp{TouchSessionsOp{{"one", "two"}}}},
+      {"ExpireSessionsOp", AccountOp{ExpireSessionsOp{}}},
+      {"AddSigningKeyOp", AccountOp{AddSigningKeyOp{"id", "public", "private", "active"}}},
+      {"CorrectTimeOp", AccountOp{CorrectTimeOp{48}}},
+      {"AdmitNodeOp", MemberOp{AdmitNodeOp{"id", Incarnation{49}, "peer", "api", "by", Incarnation{50}}}},
+      {"RemoveNodeOp", MemberOp{RemoveNodeOp{"id", true}}},
+      {"ReinitNodeOp", MemberOp{ReinitNodeOp{"id"}}},
+      {"BeginRestoreOp", RestoreOp{BeginRestoreOp{"id", Index{51}, 52, kCluster, 53}}},
+      {"StageRowsOp", RestoreOp{StageRowsOp{"id", 54, Blob("rows")}}},
+      {"FinishRestoreOp", RestoreOp{FinishRestoreOp{"id", 55, 56, true}}},
+      {"DropStagedOp", RestoreOp{DropStagedOp{"id", true}}},
+      {"PutSiteOp", TableOp{PutSiteOp{"id", true, site("site"), Index{57}}}},
+      {"DeleteSiteOp", TableOp{DeleteSiteOp{"id", Index{58}}}},
+      {"PutPolicyOp", TableOp{PutPolicyOp{"id", false, policy(), Index{59}}}},
+      {"DeletePolicyOp", TableOp{DeletePolicyOp{"id", Index{60}}}},
+      {"VerdictsOp", TableOp{verdicts()}},
+      {"GrantLeaseOp", LeaseOp{GrantLeaseOp{LeaseId{61}, 62}}},
+      {"RenewLeaseOp", LeaseOp{RenewLeaseOp{LeaseId{63}}}},
+      {"EndLeaseOp", LeaseOp{EndLeaseOp{LeaseId{64}}}},
+      {"AcquireLockOp", LeaseOp{AcquireLockOp{"ns/lock", LeaseId{65}, 66, true}}},
+      {"ReleaseLockOp", LeaseOp{ReleaseLockOp{"ns/lock", FencingToken{67}, LeaseId{68}, true}}},
+      {"EditOp", EditOp{"ns",
+                        {{EditKind::kAppend, "key", Blob("value"), 69, EditIf::kLater, EditLife::kEndless, 70,
+                          true}}}}};
+#ifdef HAS_VERSION_2
+  if (version >= 2) {
+    all.emplace_back("ReinitNodeOp", MemberOp{ReinitNodeOp{"id", Incarnation{71}}});
+    all.emplace_back("RaiseVersionOp", RaiseVersionOp{2});
+  }
+#endif
+  return all;
+}
+
+inline Command command_with(WriteOp op) {
+  return {{Incarnation{72}, 74, 73},
+          IdempotencyKey{"iuser", "ikey", 75},
+          std::move(op),
+          Authority{"asession", "auser", UserRole::kOperator},
+          "request"};
+}
+
+inline Named<MessageBody> messages([[maybe_unused]] int version) {
+  const Snapshot snapshot{Index{76}, 77, 1'000'000};
+  const Entry entry{Index{79}, Term{3}, EntryKind::kLeader, {80, 81}, Blob("payload")};
+  const MemberView view{"id", true,  Index{82},      Index{83},
+                        84,   false, LogSpace::kLow, {Incarnation{85}, 86, 87}};
+  const FollowerReport report{88, 89, {Incarnation{90}, 91, 92}, {Incarnation{93}, 94, 95}};
+  Named<MessageBody> all{
+      {"PreVoteRequest", PreVoteRequest{Term{96}, Index{97}, Term{98}}},
+      {"PreVoteResponse", PreVoteResponse{Term{99}, true}},
+      {"VoteRequest", VoteRequest{Index{100}, Term{101}, true}},
+      {"VoteResponse", VoteResponse{true, WallTime{102}}},
+      {"AppendRequest", AppendRequest{Index{78}, Term{2}, Index{103}, {entry}, true}},
+      {"AppendResponse", AppendResponse{true, Index{104}, Index{105}, Index{106}, Term{107}}},
+      {"Heartbeat",
+       Heartbeat{
+           Round{108}, Index{109}, Index{110}, {111, 112}, Instant{113}, Index{114}, encode_views({view})}},
+      {"HeartbeatResponse", HeartbeatResponse{Round{115}, Index{116}, WallTime{117}, Instant{118}, true,
+                                              Index{119}, LogSpace::kPlenty, encode_report(report)}},
+      {"TimeoutNow", TimeoutNow{LeaderCause::kDrain}},
+      {"ForwardWrites", ForwardWrites{{Blob("one"), Blob("two")}}},
+      {"WritesRefused", WritesRefused{Outcome::kFull, {120, 121}}},
+      {"ReadIndexRequest", ReadIndexRequest{122}},
+      {"ReadIndexResponse", ReadIndexResponse{123, Index{124}}},
+      {"TransferRequest", TransferRequest{125, "target", LeaderCause::kForced}},
+      {"TransferRefused", TransferRefused{126, TransferFailure::kLagging}},
+      {"NotMember", NotMember{Index{127}, true}},
+      {"OfferSnapshot", OfferSnapshot{snapshot}},
+      {"FetchPart", FetchPart{snapshot, 131'072}},
+      {"SnapshotPart", SnapshotPart{snapshot, 262'144, Blob("bytes")}},
+      {"DiskRolledBack", DiskRolledBack{}},
+      {"LoginFailed", LoginFailed{"email", "address"}},
+      {"MembersRequest", MembersRequest{}},
+      {"MembersResponse", MembersResponse{Index{128}, {{"id", Incarnation{129}}}}},
+      {"NodeReport", NodeReport{"{}"}}};
+#ifdef HAS_VERSION_2
+  if (version >= 2) all.emplace_back("StateReport", StateReport{{{Index{130}, Term{131}, 132}}});
+#endif
+  return all;
+}
+
+}  // namespace patronus::formats

@@ -1,0 +1,47 @@
+// forge-checkpoint DIRECTORY OLD NEW replaces the end OLD of the keys' values in a stopped node's checkpoint
+// by NEW, and makes hash and checksums fit.
+#include <iostream>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/state/store.h"
+#include "io/storage/checkpoint_store.h"
+#include "io/storage/load_state.h"
+
+namespace patronus {
+namespace {
+
+int forge(const std::string& directory, const std::string& from, const std::string& to) {
+  auto store =
+      std::get<CheckpointStore>(CheckpointStore::open(checkpoint_path(directory), 1024 * limits::kMiB));
+  const auto about = std::get<std::optional<CheckpointInfo>>(store.about());
+  if (!about) return 1;
+  StoreLoader loader(about->end.base);
+  std::vector<Row> forged;
+  const auto failed = store.read([&](std::string_view key, std::string_view stored) {
+    std::string value(stored);
+    if (static_cast<RowKind>(key.front()) == RowKind::kKey && value.ends_with(from)) {
+      value.replace(value.size() - from.size(), from.size(), to);
+      forged.push_back({std::string(key), RowValue{value, {}}});
+    }
+    return loader.add(key, value);
+  });
+  if (failed || forged.empty()) return 1;
+  const auto state = std::get<Store>(std::move(loader).finish(std::nullopt));
+  return store.begin() || store.write(forged) || store.commit(about->incarnation, state.checkpoint_end()) ? 1
+                                                                                                          : 0;
+}
+
+}  // namespace
+}  // namespace patronus
+
+int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape)
+  const std::vector<std::string> words(argv, argv + argc);
+  if (words.size() == 4) return patronus::forge(words[1], words[2], words[3]);
+  std::cerr << "usage: forge-checkpoint DIRECTORY OLD NEW\n";
+  return 2;
+}
