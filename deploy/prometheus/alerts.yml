@@ -53,6 +53,29 @@ groups:
             These nodes belong to different clusters and accept different data. `patronusctl doctor` with an --endpoint for each
             node names the clusters. Stop the nodes of the wrong one, and let them join with empty data directories.
 
+      # A node that is rebuilt by itself differs for some seconds only.
+      - alert: StateDiverged
+        expr: patronus_state_diverged == 1 or patronus_state_disputed == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The state of {{ $labels.instance }} differs from that of other nodes
+          description: >-
+            A program is faulty or a data directory was changed, and that doesn't heal by itself. `patronusctl doctor` says what
+            to do.
+
+      # One node alone may count more: when it is filled again it sees old records come by.
+      - alert: StateDiffered
+        expr: quantile(0.5, delta(patronus_state_divergences[1h])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The state of a node has differed from that of the others within the last hour
+          description: >-
+            `patronusctl history` names the node. If it was rebuilt, its data is kept in a directory named aside-1 or the like.
+            Check the memory and the disk of its machine.
+
       # A rolling restart of seven nodes moves leadership at most seven times. One node alone may count more: when it is filled
       # again it sees old changes of leadership come by.
       - alert: HighFailoverRate

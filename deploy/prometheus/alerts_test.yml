@@ -289,6 +289,33 @@ tests:
           - {labels: 'ALERTS{alertname="CertificateExpires",alertstate="firing",severity="critical",instance="b",cert="peer"}', value: 1}
           - {labels: 'ALERTS{alertname="RevocationListExpires",alertstate="firing",severity="critical",instance="b"}', value: 1}
 
+  - name: a state that differs and heals, one that doesn't, and one without a majority
+    interval: 1m
+    input_series:
+      - {series: 'patronus_state_diverged{instance="a"}', values: 0x4 1 0x20}
+      - {series: 'patronus_state_diverged{instance="b"}', values: 0x9 1x15}
+      - {series: 'patronus_state_disputed{instance="c"}', values: 0x19 1x5}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertname="StateDiverged"}'}
+      - eval_time: 23m
+        expr: ALERTS{alertname="StateDiverged"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="StateDiverged",alertstate="firing",severity="critical",instance="b"}', value: 1}
+          - {labels: 'ALERTS{alertname="StateDiverged",alertstate="firing",severity="critical",instance="c"}', value: 1}
+
+  - name: an old record of a state that differed, a node that is filled again, and a new record
+    interval: 1m
+    input_series:
+      - {series: 'patronus_state_divergences{instance="a"}', values: 1x29 2x9}
+      - {series: 'patronus_state_divergences{instance="b"}', values: 0x9 1x19 2x9}
+      - {series: 'patronus_state_divergences{instance="c"}', values: 1x29 2x9}
+    promql_expr_test:
+      - {eval_time: 20m, expr: 'ALERTS{alertname="StateDiffered"}'}
+      - eval_time: 35m
+        expr: ALERTS{alertname="StateDiffered"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="StateDiffered",alertstate="firing",severity="warning"}', value: 1}
+
   - name: backups that fail, and none at all
     interval: 1m
     input_series:

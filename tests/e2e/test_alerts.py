@@ -19,6 +19,7 @@ from full_disk import SmallDisk
 from monitoring import MonitoredCluster, Prometheus
 from offices import Offices
 from test_clocks import WallClock
+from test_divergence import forge
 from waiting import wait_for
 
 FORCE = "/api/v1/admin/force-election"
@@ -132,6 +133,22 @@ class Alerts(SharedClusterCase):
             alone.kill()
             alone.start()
             wait_for(f"{alone} to lead itself", alone.is_leader)
+
+    def test_states_that_differ(self) -> None:
+        first, node, _ = self.cluster.nodes
+        self.lead(first)
+        self.assert_status(node.put("app", "key", b"true value"), 201)
+        forge(node)
+        node.start()
+        self.prometheus.wait_firing("StateDiffered")
+        wait_for(f"{node} to be rebuilt", lambda: node.is_ready() and node.get("app", "key").body == b"true value")
+        forge(node)
+        node.start()
+        self.prometheus.wait_firing(f"StateDiverged {node}", f"NodeNotReady {node}")
+        self.agree(f"state_diverged {node}")
+        self.assert_status(first.post(f"/api/v1/admin/reinit/{node}"), 202)
+        self.prometheus.wait_firing()
+        self.saw("StateDiffered, StateDiverged")
 
     def test_frequent_failovers(self) -> None:
         self.prometheus.wait_firing("HighFailoverRate", meanwhile=lambda: self.cluster.nodes[0].post(FORCE))
