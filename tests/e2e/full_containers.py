@@ -143,7 +143,8 @@ class Composed(Case):
 
     def is_watched(self) -> bool:
         targets = self.prometheus.ask("GET", "/api/v1/targets").json()["data"]["activeTargets"]
-        return len(targets) == 7 and all(one["health"] == "up" for one in targets)
+        found = sorted((one["labels"]["job"], one["health"]) for one in targets)
+        return found == 3 * [("patronus", "up")] + [("patronus-haproxy", "up")]
 
     def test_a_cluster_by_compose(self) -> None:
         three = ("dashboard1", "dashboard2", "dashboard3")
