@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import functools
 import random
 import time
 
@@ -104,9 +105,16 @@ class NameOfAll(Case):
 
     @staticmethod
     def _wait_answering(cluster: OneName) -> None:
+        """HAProxy prefers nodes with few connections, so one that is busy with writers may be missing from many rounds."""
         expected = {node.name for node in cluster.nodes}
+
+        def all_have_answered(method: str, seen: set[str]) -> bool:
+            latest = answering(cluster.balancer, method)
+            seen |= latest
+            return latest <= expected <= seen
+
         for method in ("GET", "POST"):  # writes go through servers of their own
-            wait_for(f"{expected} to answer {method}", lambda how=method: answering(cluster.balancer, how) == expected)
+            wait_for(f"{expected} to answer {method}", functools.partial(all_have_answered, method, set()))
 
 
 if __name__ == "__main__":
