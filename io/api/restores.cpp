@@ -205,6 +205,7 @@ http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) 
   out.field("keys_now", uint64_t{node_.store().keys()});
   out.field("sites_now", uint64_t{node_.store().tables().sites().size()});
   out.field("policies_now", uint64_t{node_.store().tables().policies().size()});
+  out.field("replaces_tables", true);
   // The caller's own session is kept.
   out.field("sessions_end", uint64_t{asked_->keep_sessions || sessions == 0 ? 0 : sessions - 1}).finish();
   return json_response(200, std::move(body));
@@ -379,6 +380,7 @@ const Object kRestorePlan{"",
                            {"keys_now", kInteger},
                            {"sites_now", kInteger},
                            {"policies_now", kInteger},
+                           {"replaces_tables", kBoolean, "Always true; for programs of the first release."},
                            {"sessions_end", kInteger}}};
 
 Step get_restore(Services& node, Call&, Now) { return node.restore.show(); }

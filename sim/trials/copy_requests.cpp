@@ -150,6 +150,7 @@ void CopyRequestTrials::expect_dry_run(api::RestoreHandler& handler, const Node&
                {"keys_now", std::to_string(node.store().keys())},
                {"sites_now", std::to_string(tables.sites().size())},
                {"policies_now", std::to_string(tables.policies().size())},
+               {"replaces_tables", "true"},
                {"sessions_end", std::to_string(keeps || sessions == 0 ? 0 : sessions - 1)}});
   const std::string age = "\"age_ms\":";
   const size_t at = response.body.find(age);
