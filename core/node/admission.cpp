@@ -152,6 +152,8 @@ void Admission::admit(Now now, JoiningNode& joining_node, Effects& out) {
   }
   if (link->second.incarnation != who.incarnation) return;
   joining_node.next = now.mono + limits::kAdmitAgain;
+  // An answer counts for one proposal. The next one may come long after this disk was replaced and removed.
+  joining_node.known.reset();
   // Each member proposes this. An address that an operator has set for a new node must outlast all these
   // proposals.
   const bool has_set_address = wanted != nullptr && !wanted->incarnation && !wanted->peer_address.empty();

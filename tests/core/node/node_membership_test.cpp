@@ -208,6 +208,23 @@ TEST(ListenPort, AConnectionThatOutlivedItsMachineIsNotAdmitted) {
   EXPECT_TRUE(a.members().is_wanted("d", Incarnation{5}));
 }
 
+TEST(ListenPort, AnOldLinkAdmitsNoNodeASecondTime) {
+  Alone a;
+  a.step(JoiningNodeCame{empty_node("d", Incarnation{4})});
+  a.run(1s);
+  a.step(LinkUp{empty_node("d", Incarnation{4})});
+  a.run(1s);
+  ASSERT_EQ(a.write(RemoveNodeOp{"d", true}).outcome, Outcome::kOk);
+  for (uint64_t other = 100; a.members().was_removed(Incarnation{4}); ++other) {
+    ASSERT_EQ(a.write(AdmitNodeOp{"e", Incarnation{other}, "e:7443", "", "me", {}}).outcome, Outcome::kOk);
+    ASSERT_EQ(a.write(RemoveNodeOp{"e", true}).outcome, Outcome::kOk);
+  }
+  a.redials.clear();
+  a.run(5s);
+  EXPECT_FALSE(a.members().wanted().contains("d"));
+  EXPECT_FALSE(a.redials.empty());
+}
+
 // Two processes use the same id: the second one must not replace the first, and neither may a stream whose
 // machine has no power any more.
 TEST(ListenPort, AHealthyMemberIsNotReplaced) {
