@@ -101,7 +101,7 @@ test: lint-latest build-quick build-asan build-mutants ## check new code, build,
 
 test-full: lint build-nodes dist package build-asan build-mutants build-tsan ## all tests, with the programs for production; needs root
 	@deploy/deps.sh test package-test containers
-	@$(BUILD) asan patronus-sim sim_tests
+	@$(BUILD) asan patronus-sim sim_tests faulty-node forge-checkpoint
 	@python3 tests/e2e/releases.py > /dev/null
 	@$(call run_suite,$(RELEASE),full)
 

@@ -68,10 +68,9 @@ patronus_tests(io/websocket test_headers patronus_websocket)
 patronus_tests(sim test_driver_headers patronus_simulation)
 
 # For end-to-end tests of nodes whose state is wrong, and for fixtures.
-add_executable(faulty-node tools/faulty_node.cpp)
+add_executable(faulty-node EXCLUDE_FROM_ALL tools/faulty_node.cpp)
 target_link_libraries(faulty-node PRIVATE patronus_options patronusd_main patronus_base)
-add_executable(forge-checkpoint tools/forge_checkpoint.cpp)
+add_executable(forge-checkpoint EXCLUDE_FROM_ALL tools/forge_checkpoint.cpp)
 target_link_libraries(forge-checkpoint PRIVATE patronus_options patronus_storage)
 add_executable(write-encodings EXCLUDE_FROM_ALL tools/write_encodings.cpp)
 target_link_libraries(write-encodings PRIVATE patronus_options patronus_driver)
-add_dependencies(unit_tests faulty-node forge-checkpoint)

@@ -113,8 +113,8 @@ foreach(WAY tarball debian_package)
   suite_test(waits install/${WAY} ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k ${WAY})
 endforeach()
 suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh)
-only_in_full(e2e/full_azure e2e/full_django e2e/full_minio e2e/full_patroni e2e/full_traefik e2e/full_upgrade e2e/litestream_told e2e/tsan_failover
-  e2e/tsan_tls install/tarball install/debian_package deploy/full_package)
+only_in_full(e2e/divergence e2e/full_azure e2e/full_django e2e/full_minio e2e/full_patroni e2e/full_traefik e2e/full_upgrade
+  e2e/litestream_told e2e/tsan_failover e2e/tsan_tls install/tarball install/debian_package deploy/full_package)
 # These take minutes, or keep the processors busy. Shorter tests show the same features in `make test`, among them parts of two files.
 only_in_full(e2e/alerts e2e/failover_drills e2e/haproxy_names_under_load e2e/haproxy_under_load e2e/kubernetes e2e/litestream_from_s3
   e2e/pages e2e/pages_keyboard)

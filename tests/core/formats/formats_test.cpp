@@ -13,7 +13,7 @@
 
 #include "core/state/operation_table.h"
 
-namespace patronus::formats::encodings_test {
+namespace patronus::formats::formats_test {
 namespace {
 
 // Its first line has the version.
@@ -107,4 +107,4 @@ TEST(Encodings, NothingLacksASample) {
 }
 
 }  // namespace
-}  // namespace patronus::formats::encodings_test
+}  // namespace patronus::formats::formats_test
