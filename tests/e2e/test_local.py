@@ -179,7 +179,11 @@ class Local(Case):
         def times(event: str) -> int:
             return log.read_text().count(f'"event":"{event}"')
 
-        starts, readies = times("start"), times("ready")
+        def is_ready() -> bool:
+            """The line comes up to a second late, so the former life may still write one."""
+            return '"event":"ready"' in log.read_text().rpartition('"event":"start"')[2]
+
+        starts = times("start")
 
         def asked() -> bool:
             answer = self._logged_in().post(f"/api/v1/admin/reinit/{node}")
@@ -189,7 +193,7 @@ class Local(Case):
 
         wait_for(f"{node} to be told", asked)
         wait_for(f"{node} to start again", lambda: times("start") > starts, START_SECONDS)
-        wait_for(f"{node} to be ready again", lambda: times("ready") > readies, START_SECONDS)
+        wait_for(f"{node} to be ready again", is_ready, START_SECONDS)
 
     def _is_served(self) -> bool:
         return self._client().ask("GET", "/health/ready").status == 200

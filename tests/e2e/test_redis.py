@@ -4,8 +4,10 @@ clients recover by themselves."""
 
 from __future__ import annotations
 
+import math
 import subprocess
 import threading
+import time
 import urllib.error
 import urllib.request
 from pathlib import Path
@@ -104,10 +106,13 @@ class RedisClients(Case):
         return (done.stdout + done.stderr).strip()
 
     def _use_redis_cli(self) -> None:
-        for command, reply in (("SET greeting hello EX 100", "OK"), ("GET greeting", "hello"), ("TTL greeting", "100"),
+        began = time.monotonic()
+        for command, reply in (("SET greeting hello EX 100", "OK"), ("GET greeting", "hello"),
                                ("APPEND greeting !", "6"), ("SELECT 1", "OK"), ("TYPE greeting", "string"),
                                ("LPUSH list x", "ERR unknown command 'LPUSH', with args beginning with: 'list' 'x'")):
             self.assertEqual(self._cli(*command.split()), reply, command)
+        left = int(self._cli("TTL", "greeting"))
+        self.assertIn(left, range(100 - math.ceil(time.monotonic() - began), 101))
         stored = self.cluster.nodes[1].get("redis", "greeting")
         self.assertEqual((stored.status, stored.body), (200, b"hello!"))
         self.assertEqual(self._cli("--scan", "--pattern", "gr*"), "greeting")
