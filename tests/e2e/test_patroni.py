@@ -22,11 +22,11 @@ def patroni_section(cluster: Cluster) -> dict[str, Any]:
 
 
 def position(node: Node) -> str:
-    """The primary's position in its log, as Patroni has written it."""
+    """The primary's position in its log, as Patroni has written it; empty until it has."""
     answer = node.post("/v3/kv/range", {"key": base64.b64encode(b"/service/demo/status").decode()})
     if answer.status != 200:
         raise Unreachable(str(answer))
-    value: str = answer.json()["kvs"][0]["value"]
+    value: str = answer.json().get("kvs", [{"value": ""}])[0]["value"]
     return value
 
 
