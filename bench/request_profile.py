@@ -52,7 +52,7 @@ PARTS = [
     ("API, permissions and requests under way", r"patronus::(api|auth|json|redis|web|HttpServer|ClientRoom|Shares|Streams"
                                                 r"|Watches|Requests|Pending|Sessions?\b|SessionKeeper)"),
     ("metrics", r"patronus::(Metrics|\w*Histogram|history::)"),
-    ("messages between nodes", r"patronus::(peer::|PeerLinks|PeerFilter|(de|en)code_message|.*Message)"),
+    ("messages between nodes", r"patronus::(peer::|PeerLinks|(de|en)code_message|.*Message)"),
     ("the log's format", r"patronus::(wal::|SegmentIndex)"),
     ("consensus", r"patronus::(Raft|Log\b|Log::|Progress|Replication|Quorum|Election|ReadRounds|Invariants|LeaderClock)"),
     ("the state", r"patronus::(Store|Keys|KeyedWrites|Accounts|Members|Deduplication|Tables|Change|History|RowFeed|Checkpointer"

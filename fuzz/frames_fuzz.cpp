@@ -1,52 +1,44 @@
-// An unknown node sends frames to three complete nodes after a valid handshake. The input decides which
-// frames (sim/impostor.h). The nodes must continue to serve, keep their leader, and violate no rule of the
-// simulator's checkers.
+// A node receives messages that were damaged before their checksum was computed. None may break an assertion
+// or use up the terms. Each message of the input begins with its size, its sender and its kind.
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
-#include <cstdio>
-#include <vector>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
 
-#include "sim/violation.h"
-#include "sim/world.h"
+#include "tests/core/node/node_a.h"
 
 namespace {
 
-using namespace patronus;
-using namespace patronus::sim;
-using namespace std::chrono_literals;
+using patronus::Incarnation;
+namespace node_a = patronus::node_a;
 
-Profile quiet() {
-  Profile profile;
-  profile.clients = 1;
-  profile.users = 1;
-  profile.keys = 1;
-  profile.length = 1500ms;
-  profile.election_timeout = 200ms;
-  profile.heartbeat_interval = 40ms;
-  profile.latency_min = 50us;
-  profile.latency_max = 300us;
-  profile.sync_min = 200us;
-  profile.sync_max = 1ms;
-  profile.think_max = 100ms;
-  profile.session_idle = std::chrono::hours(2);
-  profile.segment_bytes = 64 * 1024;
-  profile.trouble_interval = 1s;
-  profile.impostors = true;
-  return profile;
-}
+constexpr size_t kHeadBytes = 3;
+constexpr uint64_t kTermMax = uint64_t{1} << 53U;  // more than the clock allows, see Raft::can_reach()
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer's name
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  Tape tape = Tape::from_decisions({{"impostor", std::vector<uint32_t>(data, data + size)}});
-  World world(tape, quiet(), false);
-  try {
-    world.run();
-  } catch (const Violation& violation) {
-    std::fprintf(stderr, "%s\n", violation.what());
-    __builtin_trap();
+  const std::string bytes(data, data + size);
+  node_a::NodeA node;
+  node.link("b", node_a::kB);
+  for (std::string_view input = bytes; input.size() >= kHeadBytes;) {
+    const std::string_view body = input.substr(kHeadBytes, static_cast<uint8_t>(input[0]));
+    const bool is_member = (input[1] & 1) == 0;
+    std::string payload(1, input[2]);
+    patronus::Writer out(payload);
+    encode(out, node_a::kCluster);
+    payload.append(body);
+    input.remove_prefix(kHeadBytes + body.size());
+    std::optional<patronus::Message> message = patronus::decode_message(payload);
+    if (!message) continue;
+    node.step(patronus::PeerMessage{is_member ? "b" : "x", is_member ? node_a::kB : Incarnation{9},
+                                    std::move(*message)});
+    node.pass(std::chrono::milliseconds(100));
+    if (node->raft().term().value > kTermMax) __builtin_trap();
   }
-  sim::Outcome outcome;
-  world.report(outcome);
-  if (outcome.leaders > 1) __builtin_trap();
   return 0;
 }

@@ -4,6 +4,7 @@
 namespace patronus {
 
 inline constexpr int kExitError = 1;
-inline constexpr int kExitUsage = 2;  // a wrong flag or setting: a supervisor need not start it again
+// A wrong flag or setting, or a copy of a running node: a supervisor need not start it again.
+inline constexpr int kExitUsage = 2;
 
 }  // namespace patronus

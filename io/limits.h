@@ -14,6 +14,7 @@ inline constexpr size_t kFrameBytesMax = 8 * kMiB;
 inline constexpr size_t kVersionBytesMax = 64;
 inline constexpr size_t kPeerOutputBytesMax = 64 * kMiB;  // then the link is reset
 inline constexpr size_t kPeerBufferKept = 64 * kKiB;      // memory that a link keeps between two writes
+inline constexpr size_t kPeerHeldBytesMax = kMiB;         // from a caller that this node has not reached yet
 inline constexpr Duration kDialTimeout = 2s;
 inline constexpr Duration kHandshakeTimeout = 5s;
 inline constexpr Duration kRedialDelayMin = 50ms;
@@ -123,12 +124,13 @@ inline constexpr size_t kTlsComplaintsMax = 64;            // different problems
 inline constexpr size_t kTlsRevokedMax = 10'000;  // revoked certificates; about 50 bytes of the file each
 
 // Event loop and log output.
-inline constexpr Duration kWatchdogTimeout = 10s;     // the event loop must turn at least this often
-inline constexpr Duration kKeyCheckInterval = 500ms;  // between checks of the signing keys, on every node
-inline constexpr size_t kLogQueueBytesMax = kMiB;     // unread lines; further ones are dropped
-inline constexpr size_t kFailuresToldPerSecond = 10;  // failed or slow requests that are logged
-inline constexpr Duration kSlowWrite = 1s;            // a write that took this long is logged
-inline constexpr Duration kLogFlushPatience = 1s;     // to write the remaining lines when the process ends
+inline constexpr Duration kWatchdogTimeout = 10s;      // the event loop must turn at least this often
+inline constexpr Duration kCommitNoteInterval = 20ms;  // between writes of the commit note
+inline constexpr Duration kKeyCheckInterval = 500ms;   // between checks of the signing keys, on every node
+inline constexpr size_t kLogQueueBytesMax = kMiB;      // unread lines; further ones are dropped
+inline constexpr size_t kFailuresToldPerSecond = 10;   // failed or slow requests that are logged
+inline constexpr Duration kSlowWrite = 1s;             // a write that took this long is logged
+inline constexpr Duration kLogFlushPatience = 1s;      // to write the remaining lines when the process ends
 
 // The operator's command line.
 inline constexpr size_t kCtlAnswerBytesMax = 16 * kMiB;

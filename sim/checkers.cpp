@@ -127,11 +127,8 @@ void Checkers::votes(const Host& host, Seen& seen) {
   const NodeId& chosen = raft.hard_state().voted_for;
   if (chosen.empty() || seen.voted == raft.term()) return;
   seen.voted = raft.term();
-  // An impostor may use the name of a removed node, and say anything about its log.
   const auto asked = candidates_.find({raft.term(), chosen});
-  if (chosen == host.name() || asked == candidates_.end() ||
-      members().configuration().find(chosen) == nullptr)
-    return;
+  if (chosen == host.name() || asked == candidates_.end()) return;
   Index last = log.last_index();
   while (last > log.base_index() && *log.term_at(last) >= raft.term()) last = last.prev();
   const LogEnd own{*log.term_at(last), last};

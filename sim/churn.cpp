@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 void World::schedule_churn() {
   events_.after(troubles_.pause(1ms, profile_.churn_interval), [this] {
-    if (!troubled_) return;
+    if (!troubled_ || is_losing_) return;
     if (checkers_.committed() > 0) churn();
     schedule_churn();
   });

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 #include "core/state/checkpoint.h"
 #include "core/wal/recovery.h"
 #include "sim/tape.h"
@@ -60,6 +60,14 @@ class Disk {
 
   // Copies what is durable now. Replaces the previous copy.
   void copy();
+  // Becomes a copy of what is durable on the other disk.
+  void take_copy_of(const Disk& other) {
+    content_ = other.content_;
+    incarnation_ = other.incarnation_;
+  }
+  // The commit note (io/storage/commit_note.h).
+  void note_commit(const EntryId& entry) { content_.commit = entry; }
+  const EntryId& noted_commit() const { return content_.commit; }
   // The disk epochs in the copy; nullopt if there is no copy.
   std::optional<EpochRecord> copied_epochs() const;
   // Replaces the disk's content by the copy, which is then gone.
@@ -119,6 +127,7 @@ class Disk {
     std::vector<Term> durable;
     std::vector<Term> installed_terms;
     EpochRecord epochs;
+    EntryId commit;
     // Where the last batch that was synced begins.
     uint64_t last_segment = 0;
     uint64_t last_offset = 0;

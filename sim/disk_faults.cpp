@@ -132,6 +132,7 @@ void World::roll_back() {
   count("disk rolled back");
   host->crash(true);
   host->roll_back_disk();
+  losses_.forget(id);
   if (trace_.keeps()) trace_.line(events_.now(), host->name(), "gets an old copy of its disk");
   events_.after(troubles_.between(10ms, 1s), [host] { host->start(); });
 }

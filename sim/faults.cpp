@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 void World::schedule_trouble() {
   events_.after(troubles_.pause(1ms, profile_.trouble_interval), [this] {
-    if (!troubled_) return;
+    if (!troubled_ || is_losing_) return;
     make_trouble();
     schedule_trouble();
   });
@@ -30,6 +30,8 @@ void World::make_trouble() {
   add(profile_.power_cuts, &World::cut_power);
   add(profile_.wipes, &World::wipe);
   add(profile_.rollbacks, &World::roll_back);
+  add(profile_.clones, &World::clone);
+  add(profile_.loses && !profile_.rollbacks, &World::take_images);
   add(profile_.freezes, &World::freeze);
   add(profile_.drains, &World::drain);
   add(profile_.refused_redials, &World::refuse_redials);
@@ -253,6 +255,7 @@ void World::heal() {
   network_.speed_up_all();
   network_.set_refusing(false);
   network_.stop_frame_faults();
+  for (auto& [id, clone] : clones_) clone->crash(false);
   for (auto& host : hosts_) {
     host->heal();
     host->thaw();

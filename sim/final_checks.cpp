@@ -226,7 +226,7 @@ bool World::membership_is_settled() const {
       return false;
   }
   for (const auto& host : hosts_) {
-    if (host->is_up() != is_wanted(*host) && !may_stay(*host)) return false;
+    if (host->is_up() != is_wanted(*host)) return false;
     // If the disk was rolled back, that must be detected first.
     if (host->is_up() && host->disk().is_rolled_back()) return false;
     // A removal may still be in a node's log.

@@ -30,8 +30,8 @@ Host::Host(HostId id, const Profile& profile, Events& events, Tape& tape, Networ
       name_(name_of_host(id)),
       profile_(profile),
       events_(events),
-      tape_(tape.track(name_of_host(id))),
-      delays_(tape.track(name_of_host(id) + "-delays")),
+      tape_(tape.track(machine_name(id))),
+      delays_(tape.track(machine_name(id) + "-delays")),
       network_(network),
       trace_(trace),
       observer_(std::move(observer)),
@@ -74,7 +74,7 @@ void Host::distrust(const std::string& reason, const ClusterId& cluster) {
   start();
 }
 
-uint64_t Host::fresh_word() { return hash64(name_, ++words_) ^ tape_.word(); }
+uint64_t Host::fresh_word() { return hash64(machine_name(id_), ++words_) ^ tape_.word(); }
 
 void Host::start() {
   if (is_up()) return;
@@ -162,6 +162,7 @@ void Host::crash(bool power_cut) {
   // unsynced sectors. In both cases any subset of the sectors may remain, and the write was not reported as
   // durable.
   lost = disk_.crash(tape_);
+  if (power_cut && tape_.chance(500)) disk_.note_commit({});
   if (profile_.databases) database_.crash(tape_);
   if (trace_.keeps()) {
     trace_.line(
@@ -335,13 +336,13 @@ void Host::log(const Notice& notice) {
   if (trace_.keeps()) trace_.line(events_.now(), name_, notice.text);
 }
 
-// No node may cause this unless the disk was rolled back or an operator asked for it. Exceptions are empty
-// nodes, which can't recognise an impostor, and those that wait for a cluster that was abandoned.
+// No node may cause this unless the disk was rolled back or an operator asked for it. An exception are nodes
+// that wait for a cluster that was abandoned.
 void Host::quarantine(const std::string& reason, const ClusterId& cluster) {
   const bool is_blank = node().raft().log().configuration().empty();
   const bool is_wished = std::exchange(rebuilds_now_, false);
   const bool is_abandoned = is_blank && disk_.note() && *disk_.note() != cluster;
-  if (!is_wished && !disk_.is_rolled_back() && !is_abandoned && !(profile_.impostors && is_blank))
+  if (!is_wished && !disk_.is_rolled_back() && !is_abandoned && !special_.is_unchecked)
     throw Violation("disk", name_ + " is wrongly told: " + reason);
   if (trace_.keeps()) trace_.line(events_.now(), name_, reason);
   events_.after(kTurn, [this, cluster, is_wished, process = process_] {
@@ -365,7 +366,8 @@ void Host::force_new_cluster(const ClusterId& cluster) {
 }
 
 void Host::stop(const std::string& reason) {
-  if (!driver_->removed() && !special_.may_be_given_up)
+  special_.was_given_up = !driver_->is_copy();
+  if (!driver_->removed() && !special_.may_be_given_up && !special_.is_unchecked)
     throw Violation("stop", name_ + " stopped: " + reason);
   trace_.line(events_.now(), name_, reason);
   on_removed_(*this);

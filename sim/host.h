@@ -38,7 +38,9 @@ inline int64_t draw_wall_skew(Track& tape) {
 inline constexpr int64_t kDayMs = 86'400'000;
 inline constexpr int64_t kWrongDaysMax = 20;
 
-inline NodeId name_of_host(HostId id) { return "n" + std::to_string(id + 1); }
+inline std::string machine_name(HostId id) { return "n" + std::to_string(id + 1); }
+// A clone has the node id of its original.
+inline NodeId name_of_host(HostId id) { return machine_name(original_of(id)); }
 
 // Terms of the entries that a snapshot covers, by the snapshot's index and hash. A node that installs the
 // snapshot has these entries on its disk; the checkers need to know their terms.
@@ -78,8 +80,16 @@ class Host final : private Ports {
   void fail_sync() { fails_sync_ = true; }
   uint64_t failed_syncs() const { return failed_syncs_; }
   void copy_disk() { disk_.copy(); }
+  void take_copy_of(const Host& original) {
+    wipe_disk();
+    disk_.take_copy_of(original.disk_);
+    clock_.set_wall_skew(original.wall_skew_ms());
+  }
+  // As patronusctl node recover does.
+  void recover() { force_new_cluster(ClusterId{{fresh_word() | 1, 1}}); }
   void roll_back_disk() {
     disk_.roll_back();
+    database_.lose();
     set_disk_full(false);
   }
   // Its next processes have an SD-WAN engine, which probes over these lines.
@@ -257,6 +267,7 @@ class Host final : private Ports {
   bool hash_password(auth::PasswordJob&& job) override;
   // host_disk.cpp
   void write_log(wal::Write&& write) override;
+  void note_commit(const EntryId& entry) override { disk_.note_commit(entry); }
   void write_to_disk(wal::Write&& write);
   void compact_log(uint64_t first_kept_segment) override;
   void checkpoint(Checkpoint&& piece) override;

@@ -40,7 +40,7 @@ void Host::project(Project&& piece) {
     if (is_whole) {
       const Index before = database_.index();
       database_.commit();
-      if (database_.index() < before)
+      if (database_.index() < before && !special_.is_unchecked)
         throw Violation("database", name_ + ": its content goes back to entry " +
                                         std::to_string(database_.index().value) + " from " +
                                         std::to_string(before.value));

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::string address_of(HostId id) { return name_of_host(id) + ":7443"; }
+std::string address_of(HostId id) { return machine_name(id) + ":7443"; }
 
 }  // namespace
 
@@ -23,11 +23,11 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.boot.id = name_;
   options.boot.incarnation = recovered.incarnation;
   options.boot.peer_address = address_of(id_);
-  options.boot.api_address = name_ + ":" + std::to_string(api_port_);
+  options.boot.api_address = machine_name(id_) + ":" + std::to_string(api_port_);
   options.boot.election_timeout = profile_.election_timeout;
   options.boot.heartbeat_interval = profile_.heartbeat_interval;
   options.boot.paper_elections = profile_.paper_elections;
-  options.boot.leader_priority = profile_.leader_priorities.at(id_);
+  options.boot.leader_priority = profile_.leader_priorities.at(original_of(id_));
   const uint32_t configured = founded_() ? profile_.nodes + profile_.extras : profile_.nodes;
   options.boot.leave_grace = profile_.leave_grace;
   options.boot.founding_nodes = configured;
@@ -45,6 +45,7 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.boot.has_database = profile_.databases;
   options.boot.seed = fresh_word();
   options.boot.hard = recovered.hard;
+  options.boot.committed = disk_.noted_commit();
   options.boot.state = std::move(state);
   options.boot.persist_bytes_max = std::min(limits::kPersistBytesMax, profile_.segment_bytes / 4);
   options.boot.pace = profile_.checkpoint_pace;
@@ -58,7 +59,8 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   if (profile_.by_name) options.peers_name = name_of_nodes();
   options.boot.founding_by_name = profile_.by_name;
   for (HostId peer = 0; peer < configured && !profile_.by_name; ++peer) {
-    if (peer != id_) options.peers.push_back({name_of_host(peer), address_of(peer)});
+    const HostId machine = special_.cloned_peers.contains(peer) ? kFirstClone + peer : peer;
+    if (peer != original_of(id_)) options.peers.push_back({name_of_host(peer), address_of(machine)});
   }
   options.log_position = recovered.position;
   options.log_segments = recovered.segments;

@@ -173,22 +173,4 @@ void World::draw_clock_rate(Host& host) {
   host.set_clock_rate(rate <= profile_.clock_rate_ppm ? rate : profile_.clock_rate_ppm - rate);
 }
 
-Impostor::Knowledge World::what_members_know() const {
-  Impostor::Knowledge known{checkers_.members().configuration(), {}, {}, {}, {}, {}};
-  for (const auto& host : hosts_) {
-    const Incarnation disk = host->disk().incarnation();
-    // It is a member as long as the configuration contains it.
-    const bool is_out =
-        checkers_.members().was_removed(disk) && !known.configuration.is_member(host->name(), disk);
-    if (is_out) known.out.insert(host->id());
-    if (is_out && !host->is_up()) known.removed.push_back({host->name(), disk});
-    if (!host->is_up() || host->node().raft().term() < known.term) continue;
-    const Raft& raft = host->node().raft();
-    known.term = raft.term();
-    known.last_index = raft.log().last_index();
-    known.last_term = raft.log().last_term();
-  }
-  return known;
-}
-
 }  // namespace patronus::sim

@@ -106,7 +106,7 @@ bool write_views(const Options& options, const Outcome& outcome) {
 
 // Runs one seed with a trace, or one tape, and prints the complete result.
 int run_one(const Options& options) {
-  Tape tape = Tape::from_seed(options.seeds.first, options.seeds.long_worlds ? long_worlds() : Decisions{});
+  Tape tape = Tape::from_seed(options.seeds.first, options.seeds.shape());
   if (!options.tape_file.empty()) {
     std::optional<Decisions> decisions = load_tape(options.tape_file);
     if (!decisions) {
@@ -164,6 +164,8 @@ void add_run_options(CLI::App& app, Options& options) {
                  "run every Nth seed twice, the second time with --check-replay, and compare; 0: none");
   app.add_flag("--check-replay", options.replays,
                "of one seed or tape: check that the recorded events of each node repeat what it did");
+  app.add_flag("--losses", options.seeds.losing_worlds,
+               "only short worlds in which machines are cloned and any disks rolled back");
   app.add_flag("--long", options.seeds.long_worlds,
                "of seeds: five nodes for ten minutes, with faults and a light load");
   app.add_option("--trial", wanted_trial,

@@ -19,6 +19,7 @@ constexpr Duration kQueuedPieceTime = 1ms;
 constexpr size_t kNarrowPiece = 8'192;  // sent at a time through a narrow link
 
 // Position of a frame's type, and the type of messages between nodes.
+constexpr size_t kLengthBytes = 4;
 constexpr size_t kTypeAt = 8;
 constexpr char kMessageType = 2;
 
@@ -113,8 +114,9 @@ void Network::write(HostId host, ConnId conn, std::string bytes) {
   const auto [id, side] = at->second;
   Stream& stream = streams_.at(id);
   if (!stream.established) return;
-  const bool frames = frame_faults_ && stream.listen_port == ListenPort::kPeer && side == 0 &&
-                      stream.greeted && (profile_.frame_loss || profile_.duplication || profile_.reordering);
+  const bool frames =
+      frame_faults_ && stream.listen_port == ListenPort::kPeer && side == 0 && stream.greeted &&
+      (profile_.frame_loss || profile_.duplication || profile_.reordering || profile_.frame_damage);
   if (filter_ && stream.listen_port == ListenPort::kPeer && stream.greeted)
     bytes = filtered(stream, side, bytes);
   if (bytes.empty()) return;
@@ -140,6 +142,13 @@ void Network::send_frames(StreamId id, int from, std::string_view bytes) {
       if (recording_ != nullptr)
         note_frames(streams_.at(id), from, frame, events_.now() + profile_.latency_max, true);
       continue;
+    }
+    // After the length, which TCP's and TLS's own checks protect.
+    if (profile_.frame_damage && frame.size() > kLengthBytes && tape_.chance(3)) {
+      ++frames_damaged_;
+      char& byte = frame[kLengthBytes + tape_.choose(static_cast<uint32_t>(frame.size() - kLengthBytes))];
+      byte = static_cast<char>(byte ^ (1 << tape_.choose(8)));
+      broke_one_ = events_.now();
     }
     const bool overtakes = profile_.reordering && tape_.chance(60);
     frames_overtaken_ += overtakes ? 1 : 0;
@@ -169,7 +178,7 @@ void Network::note_frames(const Stream& stream, int from, std::string_view bytes
                           bool lost) {
   const HostId sender = stream.ends[from].host;
   const HostId receiver = stream.ends[1 - from].host;
-  if (std::max(sender, receiver) >= kFirstClient) return;  // an impostor
+  if (std::max(sender, receiver) >= kFirstClone) return;
   while (bytes.size() > peer::kFrameHeaderBytes) {
     const size_t size = frame_size(bytes);
     if (bytes[kTypeAt] == kMessageType) {

@@ -1,6 +1,6 @@
 // The simulated network: byte streams between nodes and clients, with delays, cuts and resets. A stream keeps
-// its order, as TCP does. With frame faults on, complete frames between nodes are lost, duplicated or
-// reordered, which TCP would not do.
+// its order, as TCP does. With frame faults on, complete frames between nodes are lost, damaged, duplicated
+// or reordered, which TCP would not do.
 #pragma once
 
 #include <cstdint>
@@ -22,9 +22,14 @@
 
 namespace patronus::sim {
 
-// The host at one end of a stream. Nodes are numbered from 0, clients from kFirstClient.
+// The host at one end of a stream. Nodes are numbered from 0, their clones from kFirstClone, clients from
+// kFirstClient.
 using HostId = uint32_t;
+inline constexpr HostId kFirstClone = 500;
 inline constexpr HostId kFirstClient = 1000;
+inline HostId original_of(HostId id) {
+  return id >= kFirstClone && id < kFirstClient ? id - kFirstClone : id;
+}
 
 class Network {
  public:
@@ -106,6 +111,7 @@ class Network {
   void host_died(HostId host, bool told);
 
   uint64_t frames_lost() const { return frames_lost_; }
+  uint64_t frames_damaged() const { return frames_damaged_; }
   uint64_t frames_doubled() const { return frames_doubled_; }
   uint64_t frames_overtaken() const { return frames_overtaken_; }
   uint64_t messages() const { return messages_; }
@@ -180,6 +186,7 @@ class Network {
   bool frame_faults_ = true;
   StreamId next_ = 1;
   uint64_t frames_lost_ = 0;
+  uint64_t frames_damaged_ = 0;
   uint64_t frames_doubled_ = 0;
   uint64_t frames_overtaken_ = 0;
   uint64_t messages_ = 0;

@@ -108,7 +108,7 @@ void draw_features(Track& tape, Profile& p) {
   // With a single voter, its clock is always the reference. Configuration changes may leave just one.
   p.wrong_clock = tape.chance(400) && p.nodes > 1 && !p.churn;
   p.wrong_clocks = tape.chance(300);
-  p.impostors = tape.chance(300);
+  p.frame_damage = tape.chance(300);
   p.joins = tape.chance(300);
   // Trials compare what nodes say about their version.
   p.examined = !p.versions;
@@ -145,6 +145,33 @@ void draw_features(Track& tape, Profile& p) {
   // Production's threads write the files, and they don't know a world's low limits.
   p.files = tape.chance(100) && p.ceilings == Ceilings{} && p.segment_bytes <= 256 * limits::kKiB;
   if (p.files) p.ceilings[static_cast<size_t>(Ceiling::kSegmentBytes)] = p.segment_bytes;
+}
+
+// A clone must not take part while the usual checkers run, so all nodes must know each other's addresses.
+bool allows_clones(const Profile& p) { return !p.churn && !p.by_name && !p.uncapped && wanted_trial.empty(); }
+
+// Nodes of the earlier version compare no logs, and a low limit lets the others compare only the latest
+// terms.
+void let_lose(Profile& p) {
+  p.loses = true;
+  p.versions = false;
+  p.uncapped = false;
+  p.files = false;
+  p.ceilings = {};
+  p.comparison_interval = std::min<Duration>(p.comparison_interval, 2s);
+}
+
+void shorten_for_losses(Track& tape, Profile& p) {
+  let_lose(p);
+  p.clones = allows_clones(p);
+  p.length = tape.between(500ms, 2s);
+  p.clients = 1;
+  p.users = 1;
+  p.lockers = 0;
+  p.think_max = std::max<Duration>(p.think_max, 100ms);
+  for (bool* feature :
+       {&p.examined, &p.trusts_reports, &p.courier, &p.probes, &p.tables, &p.watches, &p.joins})
+    *feature = false;
 }
 
 Profile draw_short(Track& tape) {
@@ -203,11 +230,20 @@ Profile draw_short(Track& tape) {
 Profile draw_profile(Tape& tape) {
   Track& track = tape.track("profile");
   Profile profile = draw_short(track);
-  if (tape.given(kShape).choose(2) == 1) stretch(track, profile);
+  const uint32_t shape = tape.given(kShape).choose(3);
+  if (shape == 1) {
+    stretch(track, profile);
+  } else if (shape == 2 || (wanted_trial.empty() && track.chance(100))) {
+    shorten_for_losses(track, profile);
+  } else {
+    profile.clones = allows_clones(profile) && track.chance(400);
+  }
   return profile;
 }
 
 Decisions long_worlds() { return {{kShape, {1}}}; }
+
+Decisions losing_worlds() { return {{kShape, {2}}}; }
 
 std::string Profile::describe() const {
   std::string text = std::to_string(nodes) + " nodes and " + std::to_string(extras) + " more, " +
@@ -258,7 +294,9 @@ std::string Profile::describe() const {
   name(restores, "restores");
   name(databases, "databases");
   name(trusts_reports, "trusted-reports");
-  name(impostors, "impostors");
+  name(frame_damage, "damage");
+  name(clones, "clones");
+  name(loses, "loses");
   name(joins, "joins");
   name(certificates, "certificates");
   name(courier, "courier");

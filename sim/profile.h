@@ -95,10 +95,12 @@ struct Profile {
   bool few_responses = false;
   // Responses are kept for less time than clients retry, so clients don't retry.
   bool short_responses = false;
-  bool impostors = false;  // a node that is not a member sends harmful messages
-  bool joins = false;      // machines join with join tokens
-  bool tables = false;     // a client creates, changes and deletes sites and policies
-  bool probes = false;     // nodes measure the lines of sites all the time, not only in trials
+  bool frame_damage = false;
+  bool clones = false;  // copies of machines run at other addresses for a while
+  bool loses = false;   // in a last phase any disks are rolled back, and clones may take part
+  bool joins = false;   // machines join with join tokens
+  bool tables = false;  // a client creates, changes and deletes sites and policies
+  bool probes = false;  // nodes measure the lines of sites all the time, not only in trials
   Duration probe_interval = std::chrono::milliseconds(100);
   // Each rare turn happens about once in this many calls; 0: never, except by itself.
   std::array<uint32_t, kRareTurns> rare_turns{};
@@ -141,5 +143,7 @@ inline std::string wanted_trial;
 [[nodiscard]] Profile draw_profile(Tape& tape);
 // The decisions of that track for long worlds.
 [[nodiscard]] Decisions long_worlds();
+// And for short worlds that are all about clones and rolled-back disks.
+[[nodiscard]] Decisions losing_worlds();
 
 }  // namespace patronus::sim

@@ -87,7 +87,9 @@ uint64_t fingerprint() {
 }
 
 // Seeds that another build ran, or that ran with other options, don't count as done.
-uint64_t program_of(const SeedRange& range) { return fingerprint() + (range.long_worlds ? 1 : 0); }
+uint64_t program_of(const SeedRange& range) {
+  return fingerprint() + (range.long_worlds ? 1 : range.losing_worlds ? 2 : 0);
+}
 
 // The seed from which an interrupted run of this program continues; the first seed if the file doesn't name
 // one.
@@ -120,7 +122,7 @@ Totals run_seeds(SeedRange range) {
   Totals totals;
   std::mutex mutex;
   const uint64_t program = range.resume.empty() ? 0 : program_of(range);
-  const Decisions given = range.long_worlds ? long_worlds() : Decisions{};
+  const Decisions given = range.shape();
   Done done(range.first);
   std::atomic<uint64_t> next{range.first};
   std::atomic<bool> stop{false};
@@ -160,6 +162,10 @@ Totals run_seeds(SeedRange range) {
   write_resume(range, program, done.next());
   if (range.last > range.first) std::fprintf(stderr, "\n");
   return totals;
+}
+
+Decisions SeedRange::shape() const {
+  return long_worlds ? sim::long_worlds() : losing_worlds ? sim::losing_worlds() : Decisions{};
 }
 
 }  // namespace patronus::sim

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "sim/tape.h"
 #include "sim/totals.h"
 
 namespace patronus::sim {
@@ -14,6 +15,10 @@ struct SeedRange {
   uint32_t jobs = 1;          // threads
   uint64_t twice_every = 50;  // every how many seeds one is run twice and compared; 0: none
   bool long_worlds = false;
+  bool losing_worlds = false;
+
+  // The decisions that make worlds of that kind.
+  Decisions shape() const;
   bool stop_at_first = false;  // violation
   std::string keep_failures;   // the directory for the tapes of seeds that fail; empty: none are kept
   // The file that says from which seed an interrupted run of the same program continues; empty: none. It is

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "io/api/joins.h"
@@ -15,11 +16,15 @@ struct Special {
   std::optional<api::NodeAuthority> authority{};  // PATRONUS_NODE_CA
   std::string trusted_proxies{};                  // PATRONUS_TRUSTED_PROXIES, for machines that join
   bool lists_revocations = true;                  // PATRONUS_TLS_CRL
+  std::set<uint32_t> cloned_peers{};              // whose clones it dials instead
   // At once.
   bool speaks_https = true;
   bool may_be_given_up = false;    // its cluster may be abandoned; then it stops
+  bool is_unchecked = false;       // it may stop or quarantine its disk for any reason
   uint32_t failing_snapshots = 0;  // this many can't be made
 
+  // It has stopped because it was removed or its cluster was abandoned.
+  bool was_given_up = false;
   // How often its disk was too full for a part of another node's state.
   uint64_t parts_refused = 0;
 };

@@ -57,7 +57,8 @@ constexpr std::array<Words, kMessageKinds> kWords{
      {"question who the members are", "questions who the members are"},
      {"", "", 21},
      {"report of health", "reports of health"},
-     {"report of hashes", "reports of hashes"}}};
+     {"report of hashes", "reports of hashes"},
+     {"report of the log", "reports of the log"}}};
 
 std::string counted(uint64_t count, std::string_view one, std::string_view many) {
   return std::to_string(count) + " " + std::string(count == 1 ? one : many);

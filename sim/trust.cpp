@@ -61,11 +61,6 @@ void World::demand_write_through(const Host& host) {
 }
 
 void World::trust_reports() {
-  // An operator has switched off what he removed. Two such nodes that go on could keep a third one with an
-  // empty disk from following a leader that has a new disk too (seed 12194).
-  for (const auto& host : hosts_) {
-    if (host->is_up() && !checkers_.members().wanted().contains(host->name())) host->crash(false);
-  }
   for (const auto& host : hosts_) host->take_in_again();
   const std::vector<Host*> hosts = wanted_hosts();
   wait_until_ready(hosts);
@@ -109,17 +104,6 @@ void World::replace_disks(const std::vector<Host*>& hosts) {
     wait_until_ready({host});
   }
   for (const Host* host : hosts) demand_write_through(*host);
-}
-
-// A removed node exits once a majority of the voters that it knows says so. If the cluster has shrunk since,
-// too few may be left; then the node stays up, unready.
-bool World::may_stay(const Host& removed) const {
-  if (!removed.is_up()) return false;
-  const Configuration& known = removed.node().raft().log().configuration();
-  const size_t needed = std::max<size_t>(2, quorum::majority(known.voters()));
-  const auto members = std::count_if(hosts_.begin(), hosts_.end(),
-                                     [&](const auto& host) { return host->is_up() && is_wanted(*host); });
-  return static_cast<size_t>(members) < needed;
 }
 
 }  // namespace patronus::sim

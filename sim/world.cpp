@@ -20,7 +20,8 @@ namespace {
 }  // namespace
 
 World::World(Tape& tape, const Profile& profile, bool keep_trace)
-    : tape_(tape.track("world")),
+    : whole_tape_(tape),
+      tape_(tape.track("world")),
       troubles_(tape.track("troubles")),
       trace_(keep_trace),
       profile_(profile),
@@ -41,7 +42,6 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
       courier_(profile_, events_, tape, network_, trace_),
       examiner_(profile_, events_, tape, network_, trace_,
                 {[this] { return wanted_hosts(); }, [this] { wait_until_ready(wanted_hosts()); }}),
-      impostor_(profile_, events_, tape, network_, trace_, [this] { return what_members_know(); }),
       checkers_(hosts_, events_, profile_.responses, [this] { planner_.restored(); }),
       locks_(profile_, [this]() -> const Keys& { return checkers_.keys(); }),
       changes_(profile_, hosts_),
@@ -59,6 +59,8 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
                       raft.log().last_index().value * 65'537 + raft.commit().value);
           if (trace_.keeps()) record(host);
           if (onlooker_) onlooker_(hosts_);
+          if (profile_.loses) losses_.after_step(host);
+          if (is_losing_) return;
           checkers_.after_step(host);
           locks_.after_step(host, events_.now());
           changes_.after_step(host);
@@ -73,6 +75,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
         },
         [this] { return checkers_.committed() > 0; },
         [this](const Host& host) {
+          if (is_losing_) return;
           checkers_.after_removal(host);
           count("removed");
         },
@@ -151,7 +154,6 @@ void World::start_clients() {
   planner_.start();
   joiner_.start();
   courier_.start();
-  impostor_.start();
 }
 
 // Idle clients read at once: a leader that doesn't know yet what is committed must not answer.
@@ -189,58 +191,51 @@ void World::run() {
   no_flapping();
   too_hard_ = checkers_.at_end(history_);
   for (const auto& host : hosts_) host->finish_files();
+  if (profile_.loses) lose_disks();
 }
 
 std::optional<ConnId> World::on_accept(HostId host, ListenPort listen_port) {
-  return host == kImpostorHost ? impostor_.accept() : hosts_[host]->accept(listen_port);
+  return machine(host).accept(listen_port);
 }
 
 void World::on_dialled(HostId host, ConnId conn) {
-  if (host == kImpostorHost) {
-    impostor_.dialled(conn);
-  } else if (host >= kFirstSession) {
+  if (host >= kFirstSession) {
     tab(host).dialled(conn);
   } else if (host >= kFirstClient) {
     clients_[host - kFirstClient]->dialled(conn);
   } else {
-    hosts_[host]->dialled(conn);
+    machine(host).dialled(conn);
   }
 }
 
 void World::on_bytes(HostId host, ConnId conn, std::string bytes) {
-  if (host == kImpostorHost) {
-    impostor_.received(conn, bytes);
-  } else if (host >= kFirstSession) {
+  if (host >= kFirstSession) {
     tab(host).received(conn, std::move(bytes));
   } else if (host >= kFirstClient) {
     clients_[host - kFirstClient]->received(conn, bytes);
   } else {
-    hosts_[host]->received(conn, std::move(bytes));
+    machine(host).received(conn, std::move(bytes));
   }
 }
 
 void World::on_end_of_input(HostId host, ConnId conn) {
-  if (host == kImpostorHost) {
-    impostor_.ended(conn);
-  } else if (host >= kFirstSession) {
+  if (host >= kFirstSession) {
     tab(host).ended(conn);
   } else if (host >= kFirstClient) {
     network_.close(host, conn);
     clients_[host - kFirstClient]->ended(conn);
   } else {
-    hosts_[host]->end_of_input(conn);
+    machine(host).end_of_input(conn);
   }
 }
 
 void World::on_ended(HostId host, ConnId conn, LinkEnd how) {
-  if (host == kImpostorHost) {
-    impostor_.ended(conn);
-  } else if (host >= kFirstSession) {
+  if (host >= kFirstSession) {
     tab(host).ended(conn);
   } else if (host >= kFirstClient) {
     clients_[host - kFirstClient]->ended(conn);
   } else {
-    hosts_[host]->ended(conn, how);
+    machine(host).ended(conn, how);
   }
 }
 
@@ -280,7 +275,6 @@ void World::report(Outcome& outcome) const {
 // How often each fault happened, and each thing that clients did.
 void World::report_counts(Outcome& outcome) const {
   outcome.faults = faults_;
-  if (impostor_.frames() > 0) outcome.faults["impostor frame"] = impostor_.frames();
   if (operator_.moved() > 0) outcome.faults["leadership moved"] = operator_.moved();
   if (checkers_.transfers() > 0) outcome.faults["handed over"] = checkers_.transfers();
   if (operator_.refused() > 0) outcome.faults["move refused"] = operator_.refused();
@@ -322,6 +316,7 @@ void World::report_counts(Outcome& outcome) const {
   }
   rare_.report(outcome.faults);
   outcome.faults["frame lost"] = network_.frames_lost();
+  outcome.faults["frame damaged"] = network_.frames_damaged();
   outcome.faults["frame doubled"] = network_.frames_doubled();
   outcome.faults["frame overtaken"] = network_.frames_overtaken();
 }

@@ -20,11 +20,11 @@
 #include "sim/examiner.h"
 #include "sim/health_checker.h"
 #include "sim/host.h"
-#include "sim/impostor.h"
 #include "sim/joiner.h"
 #include "sim/lines.h"
 #include "sim/lock_checker.h"
 #include "sim/locker.h"
+#include "sim/loss_checker.h"
 #include "sim/memory_checker.h"
 #include "sim/network.h"
 #include "sim/operator.h"
@@ -100,7 +100,7 @@ class World final : private Network::Hosts {
   void on_bytes(HostId host, ConnId conn, std::string bytes) override;
   void on_end_of_input(HostId host, ConnId conn) override;
   void on_ended(HostId host, ConnId conn, LinkEnd how) override;
-  bool is_up(HostId host) const override { return host == kImpostorHost || hosts_[host]->is_up(); }
+  bool is_up(HostId host) const override;
 
   void report_counts(Outcome& outcome) const;
   void record(const Host& host);
@@ -149,6 +149,18 @@ class World final : private Network::Hosts {
   bool removal_is_under_way() const;
   size_t lost_disks(const Voters& voters, HostId host) const;
   std::vector<Voters> voters_in_question(HostId host) const;
+  // copied_disks.cpp
+  Host& machine(HostId id) const;
+  Host& clone_of(const Host& original);
+  void clone();
+  void take_images();
+  void roll_back_any();
+  void replace_by_clone();
+  void lose_disks();
+  void pass(Duration time);
+  bool is_whole_again() const;
+  void follow_one_finding();
+  void follow_findings();
   // churn.cpp
   void schedule_churn();
   void churn();
@@ -172,7 +184,6 @@ class World final : private Network::Hosts {
 
   // final_checks.cpp
   // Settled: all wanted members are voters, there are no other members, and removed nodes have exited.
-  bool may_stay(const Host& removed) const;
   bool membership_is_settled() const;
   bool is_wanted(const Host& host) const;
   std::string describe_members() const;
@@ -210,8 +221,8 @@ class World final : private Network::Hosts {
     return users_[(host - kFirstSession) / 2]->tab((host - kFirstSession) % 2);
   }
   std::string setup_token() const;
-  Impostor::Knowledge what_members_know() const;
 
+  Tape& whole_tape_;
   Track& tape_;
   Track& troubles_;
   Trace trace_;
@@ -225,6 +236,7 @@ class World final : private Network::Hosts {
   Lines lines_;
   SnapshotTerms snapshot_terms_;
   std::vector<std::unique_ptr<Host>> hosts_;
+  std::map<HostId, std::unique_ptr<Host>> clones_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<SessionClient>> users_;
   std::vector<std::unique_ptr<Locker>> lockers_;
@@ -236,7 +248,6 @@ class World final : private Network::Hosts {
   Joiner joiner_;
   Courier courier_;
   Examiner examiner_;
-  Impostor impostor_;
   OpHistory history_;
   uint64_t next_value_ = 0;
   Onlooker onlooker_;
@@ -247,6 +258,7 @@ class World final : private Network::Hosts {
   HealthChecker readiness_;
   MemoryChecker memory_;
   CalmChecker calm_;
+  LossChecker losses_;
   StateCounts states_;
   std::map<std::string, uint64_t> faults_;
   std::map<NodeId, Instant> doomed_;  // removals that were requested, and when last
@@ -255,6 +267,7 @@ class World final : private Network::Hosts {
   Term asked_;
   Index struck_commit_;
   bool troubled_ = true;
+  bool is_losing_ = false;        // see lose_disks()
   bool has_wrong_clock_ = false;  // by days
   uint64_t too_hard_ = 0;
 };

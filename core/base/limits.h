@@ -34,23 +34,17 @@ inline constexpr size_t kDiskEpochsMax = 128;       // data directories whose ep
 inline constexpr size_t kEpochProcessesMax = 16;    // remembered processes of one epoch
 // What the user of consensus stores beside term and vote: disk epochs.
 inline constexpr size_t kUserRecordBytesMax = 8 + 1 + 4 + 8 * kEpochProcessesMax + 24 * kMembersMax;
-inline constexpr Duration kEpochInterval = 60s;          // copies that are older than this are detected
-inline constexpr Duration kDiskRolledBackInterval = 1s;  // between messages that tell a node of its rollback
-inline constexpr size_t kPeerTargetsMax = 32;            // nodes dialled besides the configured ones
-inline constexpr uint64_t kTermStepMax = 64;             // by which one node alone can always raise the term
-inline constexpr uint64_t kTermsPerMs = 1 << 10;         // since 1970; no correct cluster has had as many
-inline constexpr int64_t kTermClockMinMs = 1LL << 40;    // the year 2004, for machines without a clock
-inline constexpr size_t kPeerReportsMax = 64;            // nodes whose reports about the members are kept
-inline constexpr Duration kPeerReportsValid = 30s;       // how long such a report counts
-inline constexpr Duration kMembersAskPatience = 5s;      // how long a new link is asked for the members
-inline constexpr Duration kMembersAskInterval = 50ms;    // between requests to all nodes for the members
-inline constexpr int64_t kUnknownNodePatienceTimeouts =
-    3;  // election timeouts until a new node follows an unknown leader
+inline constexpr Duration kEpochInterval = 60s;           // copies that are older than this are detected
+inline constexpr Duration kDiskRolledBackInterval = 1s;   // between messages that tell a node of its rollback
+inline constexpr size_t kPeerTargetsMax = 32;             // nodes dialled besides the configured ones
+inline constexpr uint64_t kTermStepMax = 64;              // by which one node alone can always raise the term
+inline constexpr uint64_t kTermsPerMs = 1 << 10;          // since 1970; no correct cluster has had as many
+inline constexpr int64_t kTermClockMinMs = 1LL << 40;     // the year 2004, for machines without a clock
+inline constexpr Duration kContradictionInterval = 1s;    // between log reports while logs contradict
 inline constexpr size_t kNodeReportBytesMax = 32 * kKiB;  // a longer one is not sent
 inline constexpr size_t kPeerConnectionsMax = 64;
 inline constexpr Duration kOtherAddressPatience = 20s;  // until a node with another address counts as moved
 inline constexpr Duration kLeaveMargin = 500ms;         // to answer open requests before a node is removed
-inline constexpr Duration kRefusedPeerInterval = 60s;   // between log lines about one node's refused messages
 
 // Replicated state.
 inline constexpr size_t kNamespaceBytesMax = 63;

@@ -22,5 +22,7 @@ inline constexpr Version kComparison = 2;         // nodes compare their states
 inline constexpr Version kRestoredLifetimes = 2;  // a restore keeps keys that expire or have a lease
 inline constexpr Version kAccessInDatabase = 2;   // the dashboard's database has the tokens
 inline constexpr Version kQuotaByGrowth = 2;      // a full quota refuses only growth, and has a reserve
+inline constexpr Version kLogReports = 2;         // nodes compare their logs
+inline constexpr Version kRefusals = 2;           // a node tells a copy or a revoked node why it is refused
 
 }  // namespace patronus::protocol

@@ -84,6 +84,16 @@ bool NodeContext::vouches(Now now) const {
   return freshness.ever() && now.mono - freshness.as_of() <= 2 * raft.election_timeout();
 }
 
+std::optional<Contradiction> NodeContext::contradiction_with(const NodeId& id) const {
+  if (const auto seen = contradictions.find(id); seen != contradictions.end()) return seen->second;
+  const Member* member = raft.log().configuration().find(id);
+  return member == nullptr ? std::nullopt : recorded(store, id, member->incarnation);
+}
+
+bool NodeContext::is_contradicted(Now now) const {
+  return !contradictions.empty() && (heard_leader(now).empty() || contradictions.contains(raft.leader()));
+}
+
 bool NodeContext::knows_as_leader() const {
   return raft.is_leader() && !raft.is_transferring() && store.applied() >= raft.commit() &&
          raft.freshness().ever();

@@ -11,6 +11,7 @@
 #include "core/node/event.h"
 #include "core/node/member_reports.h"
 #include "core/raft/raft.h"
+#include "core/state/members/contradictions.h"
 #include "core/state/store.h"
 
 namespace patronus {
@@ -43,9 +44,14 @@ struct NodeContext {
   protocol::Version needed_protocol() const;
   // True if this node can't serve from its state, so it leaves leadership to others.
   bool is_unable() const { return is_stuck || diverged_since; }
-  // True if this node's state differs from the majority's, and load balancers have had time to notice.
+  // How this member's log contradicts this node's, as seen or as recorded; nullopt if it doesn't.
+  std::optional<Contradiction> contradiction_with(const NodeId& id) const;
+  // True if another node's log contradicts this node's, and no leader agrees with this one.
+  bool is_contradicted(Now now) const;
+  // True then, or if this node's state differs from the majority's and load balancers have had time to
+  // notice.
   bool refuses_clients(Now now) const {
-    return diverged_since && now.mono - *diverged_since >= boot.leave_grace;
+    return (diverged_since && now.mono - *diverged_since >= boot.leave_grace) || is_contradicted(now);
   }
   // False if this node must not decide anything about its cluster any more.
   bool may_decide() const { return !stops && !quarantines && !is_abandoned; }
@@ -61,6 +67,7 @@ struct NodeContext {
   Store store;
   std::map<NodeId, Link> links;
   std::map<Incarnation, protocol::Version> protocols;  // of members, as they said when they connected
+  std::map<NodeId, Contradiction> contradictions;      // nodes that are ignored because of their logs
   // The leader to which all pending requests were sent. Empty if they must be sent again.
   NodeId known_leader;
   Term known_term;

@@ -4,6 +4,8 @@ namespace patronus {
 
 void Effects::push_back(Effect effect) { list_.push_back(std::move(effect)); }
 
+void Effects::push_front(Effect effect) { list_.insert(list_.begin(), std::move(effect)); }
+
 void Effects::clear() { list_.clear(); }
 
 void Effects::persist(Persist&& write) { list_.emplace_back(std::move(write)); }

@@ -133,6 +133,7 @@ class Effects final : public RaftOutput {
     list_.emplace_back(std::forward<Parts>(parts)...);
   }
   void push_back(Effect effect);
+  void push_front(Effect effect);
   auto begin() { return list_.begin(); }
   auto end() { return list_.end(); }
   auto begin() const { return list_.begin(); }

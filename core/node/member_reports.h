@@ -10,7 +10,7 @@
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 #include "core/raft/raft.h"
 
 namespace patronus {

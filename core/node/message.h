@@ -148,8 +148,7 @@ struct LoginFailed {
   }
 };
 
-// Asks who the members are by the receiver's log. The sender's own log may be behind
-// (core/node/peer_filter.cpp).
+// Asks who the members are by the receiver's log. Only nodes of release 20a673b send it.
 struct MembersRequest {
   static constexpr uint8_t kTag = 21;
   void serialize(auto&) {}
@@ -209,6 +208,38 @@ struct StateReport {
   void serialize(auto& ar) { ar(hashes, limits::kStateHashesMax, 24); }
 };
 
+// The entry with which a leader began its term.
+struct TermStart {
+  Index index;
+  Term term;
+  uint64_t hash = 0;  // of the leader's id and the entry's stamp
+
+  void serialize(auto& ar) {
+    ar(index);
+    ar(term);
+    ar(hash);
+  }
+  friend bool operator==(const TermStart&, const TermStart&) = default;
+};
+// An outline of the sender's log (core/node/belonging/log_comparison.h).
+struct LogReport {
+  static constexpr uint8_t kTag = 25;
+  static constexpr protocol::Version kSince = protocol::kLogReports;
+  Index commit;
+  Term commit_term;
+  bool leads = false;
+  bool rebuild = false;          // an operator wants the receiver's data directory to be rebuilt
+  std::vector<TermStart> terms;  // the latest ones, committed or not, the oldest first
+
+  void serialize(auto& ar) {
+    ar(commit);
+    ar(commit_term);
+    ar(leads);
+    ar(rebuild);
+    ar(terms, limits::kHistoryLeadersMax, 24);
+  }
+};
+
 // Messages of consensus come first, in the order of RaftBody. One with a kSince is sent only to nodes that
 // speak that version.
 using MessageBody =
@@ -216,7 +247,7 @@ using MessageBody =
                  Heartbeat, HeartbeatResponse, TimeoutNow, ForwardWrites, WritesRefused, ReadIndexRequest,
                  ReadIndexResponse, TransferRequest, TransferRefused, NotMember, OfferSnapshot, FetchPart,
                  SnapshotPart, DiskRolledBack, LoginFailed, MembersRequest, MembersResponse, NodeReport,
-                 StateReport>;
+                 StateReport, LogReport>;
 
 struct Message {
   ClusterId cluster_id;

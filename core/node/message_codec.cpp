@@ -67,7 +67,8 @@ std::string_view message_kind_name(size_t kind) {
       "AppendResponse", "Heartbeat",        "HeartbeatResponse", "TimeoutNow",      "ForwardWrites",
       "WritesRefused",  "ReadIndexRequest", "ReadIndexResponse", "TransferRequest", "TransferRefused",
       "NotMember",      "OfferSnapshot",    "FetchPart",         "SnapshotPart",    "DiskRolledBack",
-      "LoginFailed",    "MembersRequest",   "MembersResponse",   "NodeReport",      "StateReport"};
+      "LoginFailed",    "MembersRequest",   "MembersResponse",   "NodeReport",      "StateReport",
+      "LogReport"};
   static_assert(std::size(kNames) == std::variant_size_v<MessageBody>);
   return kind < kMessageKinds ? kNames[kind] : "";
 }

@@ -62,13 +62,14 @@ template <typename Self>
 auto Node::duties(Self& node) {
   using std::ref;
   return std::make_tuple(part<&Node::try_bootstrap>(node), ref(node.leadership_), ref(node.requests_),
-                         ref(node.peer_filter_), part<&Node::apply_committed, &Node::next_apply>(node),
+                         part<&Node::apply_committed, &Node::next_apply>(node),
                          part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.database_),
                          ref(node.state_transfer_), ref(node.rollback_guard_),
                          part<&Requests::serve_reads>(node.requests_), ref(node.upkeep_),
-                         ref(node.comparison_), part<&Node::drain_if_leaving>(node), ref(node.departure_),
-                         ref(node.admission_), ref(node.reconfiguration_),
-                         part<&Requests::retry_and_expire>(node.requests_), ref(node.transfer_requests_));
+                         ref(node.comparison_), ref(node.log_comparison_),
+                         part<&Node::drain_if_leaving>(node), ref(node.departure_), ref(node.admission_),
+                         ref(node.reconfiguration_), part<&Requests::retry_and_expire>(node.requests_),
+                         ref(node.transfer_requests_));
 }
 
 Node::Node(Boot boot, std::string version, Now now)
@@ -79,8 +80,7 @@ Node::Node(Boot boot, std::string version, Now now)
       checkpointer_(context_.boot.pace, store().applied()),
       undecodable_(context_),
       rollback_guard_(context_, now),
-      peer_filter_(context_, rollback_guard_),
-      departure_(context_, peer_filter_),
+      departure_(context_),
       database_(context_, health_),
       leadership_(context_, database_),
       transfer_requests_(context_),
@@ -89,7 +89,8 @@ Node::Node(Boot boot, std::string version, Now now)
       requests_(context_, reconfiguration_),
       upkeep_(context_, requests_),
       admission_(context_, requests_),
-      comparison_(context_, requests_) {
+      comparison_(context_, requests_),
+      log_comparison_(context_, requests_) {
   context_.store.set_response_limits(context_.boot.responses);
   for (const char* component : {"wal", "keys", "clients"}) health_.add(component, now);
   if (context_.boot.probes) health_.add("sdwan", now, limits::kEngineSilenceMax);
@@ -160,7 +161,6 @@ void Node::handle(Now now, Event&& event, Effects& out) {
       },
       [&](PeerGone& e) { context_.raft.peer_gone(now, e.peer, e.on_purpose, out); },
       [&](JoiningNodeCame& e) {
-        rollback_guard_.met(e.joining_node, false, out);
         bootstrap_.came(e.joining_node.id);
         admission_.came(now, e.joining_node);
       },
@@ -220,14 +220,14 @@ void Node::drain_if_leaving(Now now, Effects& out) {
 void Node::on_link_up(Now now, PeerIdentity&& peer, Effects& out) {
   const NodeId id = peer.id;
   const Incarnation incarnation = peer.incarnation;
-  rollback_guard_.met(peer, true, out);
+  rollback_guard_.met(peer, out);
+  log_comparison_.linked(peer);
   bootstrap_.link_up(peer);
   context_.link_up(now, std::move(peer));
   admission_.linked(now, id);
   comparison_.report_soon();
-  peer_filter_.ask_again(now);
   if (!raft().log().configuration().empty() && !raft().is_member(id, incarnation) &&
-      peer_filter_.reports().may_log(PeerReports::Subject::kUnknownNode, id, now.mono)) {
+      std::exchange(last_nonmember_, incarnation) != incarnation) {
     out.emplace_back(
         Notice{NoticeKind::kFaultyPeer,
                "node " + id + " is not a member under its data directory " + to_hex(incarnation.value)});
@@ -238,10 +238,16 @@ void Node::on_link_up(Now now, PeerIdentity&& peer, Effects& out) {
 }
 
 void Node::on_message(Now now, PeerMessage& event, Effects& out) {
-  if (rollback_guard_.ignores(now, event.from, event.incarnation, out) ||
-      !peer_filter_.accepts(now, event, out))
-    return;
+  if (is_from_outside(context_, event)) return;
   MessageBody& body = event.message.body;
+  // A contradiction counts before a rollback: then an operator chooses which data is given up.
+  if (const auto* report = std::get_if<LogReport>(&body)) {
+    log_comparison_.on_report(now, event, *report, out);
+    return rollback_guard_.hear(event, *report, out);
+  }
+  if (log_comparison_.ignores(now, event, out) ||
+      rollback_guard_.ignores(now, event.from, event.incarnation, out))
+    return;
   if (is_of_the_node(body)) return on_own_message(now, event, out);
   const bool is_heartbeat = std::holds_alternative<Heartbeat>(body);
   // The response must not overtake earlier writes, or they would count as lost (Requests::retry_lost).
@@ -264,13 +270,11 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
   MessageBody& body = event.message.body;
   if (const auto* said = std::get_if<NotMember>(&body))
     return departure_.on_not_member(now, event, *said, out);
-  if (std::holds_alternative<DiskRolledBack>(body)) return departure_.on_disk_rolled_back(now, event, out);
-  if (std::holds_alternative<MembersRequest>(body)) return peer_filter_.on_members_request(event, out);
-  if (auto* list = std::get_if<MembersResponse>(&body)) {
-    std::optional<PeerMessage> confirmed = peer_filter_.on_members_response(now, event, std::move(*list));
-    if (confirmed) on_message(now, *confirmed, out);
-    return;
+  if (std::holds_alternative<DiskRolledBack>(body)) {
+    log_comparison_.report_soon();
+    return departure_.on_disk_rolled_back(now, event, out);
   }
+  if (std::holds_alternative<MembersRequest>(body)) return list_members(context_, event.from, out);
   // on_part() checks that this node has asked the sender, which may no longer lead, or be unknown to this
   // node.
   if (auto* part = std::get_if<SnapshotPart>(&body))

@@ -8,20 +8,21 @@
 #include <string>
 #include <vector>
 
-#include "core/node/admission.h"
+#include "core/node/belonging/admission.h"
+#include "core/node/belonging/departure.h"
+#include "core/node/belonging/log_comparison.h"
+#include "core/node/belonging/rollback_guard.h"
+#include "core/node/belonging/senders.h"
 #include "core/node/boot.h"
 #include "core/node/bootstrap.h"
 #include "core/node/checkpointer.h"
 #include "core/node/comparison/state_comparison.h"
 #include "core/node/context.h"
 #include "core/node/database_copy.h"
-#include "core/node/departure.h"
 #include "core/node/health/health.h"
 #include "core/node/leadership.h"
-#include "core/node/peer_filter.h"
 #include "core/node/reconfiguration.h"
 #include "core/node/requests.h"
-#include "core/node/rollback_guard.h"
 #include "core/node/state_transfer.h"
 #include "core/node/transfer_requests.h"
 #include "core/node/undecodable.h"
@@ -51,7 +52,7 @@ class Node {
   PeerIdentity identity() const { return context_.identity(); }
   // False if the message is only for members, and this data directory is not a member's.
   bool may_send_to(const PeerIdentity& peer, const Message& message) const {
-    return peer_filter_.may_send_to(peer, message);
+    return may_send(context_, peer, message);
   }
   // Nodes to dial besides the configured ones: members, admitted nodes, and nodes that must be told that they
   // don't belong to the cluster. At most kPeerTargetsMax.
@@ -106,8 +107,6 @@ class Node {
   const Bootstrap& bootstrap() const { return bootstrap_; }
   const Undecodable& undecodable() const { return undecodable_; }
   const StateComparison& comparison() const { return comparison_; }
-  const PeerFilter& peer_filter() const { return peer_filter_; }
-  const Departure& departure() const { return departure_; }
   const DatabaseCopy& database() const { return database_; }
   const TransferRequests& transfer_requests() const { return transfer_requests_; }
   // Another node with this node's id; the text is empty if there is none.
@@ -145,6 +144,7 @@ class Node {
   Random random_;
   Bootstrap bootstrap_;
   Namesake namesake_;
+  Incarnation last_nonmember_;  // that the log has named
   Health health_;
   Index last_index_at_start_;  // of the log
   Checkpointer checkpointer_;
@@ -152,7 +152,6 @@ class Node {
   // The duties. Each knows the context, and at most one of those above it.
   Undecodable undecodable_;
   RollbackGuard rollback_guard_;
-  PeerFilter peer_filter_;
   Departure departure_;
   DatabaseCopy database_;
   Leadership leadership_;
@@ -163,6 +162,7 @@ class Node {
   Upkeep upkeep_;
   Admission admission_;
   StateComparison comparison_;
+  LogComparison log_comparison_;
 };
 
 }  // namespace patronus

@@ -50,6 +50,12 @@ struct Entry {
   friend bool operator==(const Entry&, const Entry&) = default;
 };
 
+// Names an entry: logs that have the same index and term have the same entry there.
+struct EntryId {
+  Index index;
+  Term term;
+};
+
 // What Raft stores besides the log. It must be on disk before any effect of it is visible.
 struct HardState {
   Term term;

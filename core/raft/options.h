@@ -29,6 +29,8 @@ struct RaftOptions {
   size_t persist_bytes_max = limits::kPersistBytesMax;  // a long append is written in pieces of this size
   LogReserve log_reserve = patronus::log_reserve(limits::kWalSegmentBytes);
   HardState hard;  // as recovered from disk
+  // An entry that an earlier process knew to be committed. It is ignored unless the log has it.
+  EntryId committed{};
   // All entries after the last checkpoint, without a gap, and perhaps some before it.
   std::vector<Entry> entries;
 };

@@ -29,6 +29,8 @@ Raft::Raft(const RaftOptions& options, const Base& base, Now now, const Heartbea
   PATRONUS_ASSERT(log_.last_term() <= hard_.term, "recovery never gives a term below the log's");
   PATRONUS_ASSERT(heartbeat_interval_ * 5 <= election_timeout(),
                   "the shell checks timing before it boots the core");
+  if (log_.term_at(options.committed.index) == options.committed.term && !MUTANT(kForgetCommit))
+    advance_commit(options.committed.index);
 }
 
 const NodeId& Raft::leader() const {
@@ -58,7 +60,7 @@ void Raft::tick(Now now, RaftOutput& out) {
     if (is_leader()) retire(now, out);
     return;
   }
-  if (now.mono < timer_.deadline() || !may_campaign() || is_abstaining()) return;
+  if (now.mono < timer_.deadline() || !starts_elections()) return;
   const auto* candidate = std::get_if<Candidate>(&role_);
   if (candidate != nullptr) {
     start_vote(now, !MUTANT(kSkipPreVote) && timer_.uses_pre_votes(), candidate->cause,
@@ -74,7 +76,7 @@ Instant Raft::deadline() const {
   if (const auto* leader = std::get_if<Leader>(&role_)) {
     return leader->transfer ? std::min(leader->next_tick, leader->transfer->deadline) : leader->next_tick;
   }
-  return may_campaign() && !is_abstaining() ? timer_.deadline() : Instant::never();
+  return starts_elections() ? timer_.deadline() : Instant::never();
 }
 
 bool Raft::needs_flush() const {

@@ -194,6 +194,8 @@ class Raft {
   // This node's cluster was abandoned. Until it hears a leader after all, it neither starts elections nor
   // grants votes.
   void abstain() { abstains_ = true; }
+  // While this is on, the election timer starts no election.
+  void hold_back(bool on) { holds_back_ = on; }
   // The disk write that must be durable before this node sends a message; at least `after`.
   PersistId gate(PersistId after = {}) const;
 
@@ -254,6 +256,7 @@ class Raft {
   void become_leader(Now now, LeaderCause cause, RaftOutput& out);
   bool leader_is_near(Now now) const;
   bool is_abstaining() const { return abstains_ && !had_leader_contact(); }
+  bool starts_elections() const { return may_campaign() && !is_abstaining() && !holds_back_; }
   // False if the term is so far ahead that one node alone can't make this node adopt it.
   [[nodiscard]] bool can_reach(Now now, const NodeId& from, Term term);
   void on(Now now, const NodeId& from, Incarnation incarnation, const PreVoteRequest& m, RaftOutput& out);
@@ -344,6 +347,7 @@ class Raft {
   Freshness freshness_;
   FollowerClock clock_;
   bool abstains_ = false;
+  bool holds_back_ = false;
   bool draining_ = false;
   FreeLogSpace space_;
   std::vector<Incarnation> rolled_back_disks_;

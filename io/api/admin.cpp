@@ -131,6 +131,7 @@ const Object kRecoveryInfo{
      {"voters", kInteger},
      {"voter", kBoolean},
      {"lost", kBoolean, "No leader was heard for long enough to take the majority for lost."},
+     {"contradicted", optional(kBoolean), "Another node's log contradicts this node's. Missing otherwise."},
      {"silence_ms", kInteger}}};
 const Object kRecoveryRequest{"", {{"cluster_id", kText}, {"last_term", kInteger}, {"last_index", kInteger}}};
 

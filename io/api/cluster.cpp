@@ -23,6 +23,11 @@ void put_node(json::Writer& out, const NodeView& node) {
   out.field("applied_index", node.applied.value).field("lag_entries", node.lag_entries);
   out.field("version", node.version).field("draining", node.draining);
   if (node.diverged) out.field("diverged", true);
+  if (node.contradiction) {
+    out.key("contradicts").begin_object().field("first", node.contradiction->first.value);
+    out.field("last", node.contradiction->last.value).field("own_last", node.own_last.value);
+    out.field("recorded", node.is_recorded).end();
+  }
   out.field("log_room", log_space_name(node.room)).field("if_lost", if_lost_name(node.if_lost));
 }
 
@@ -61,6 +66,8 @@ const Object kClusterStatus{
      {"upgrade_held", optional(kBoolean), "An operator keeps that version from rising. Missing otherwise."},
      {"signs_certificates", optional(kBoolean),
       "The cluster signs the certificates of its nodes itself, after patronusctl setup. Missing otherwise."},
+     {"removed_with_certificate", optional(list_of(kText)),
+      "Removed nodes whose certificate is still valid. Missing if there are none."},
      {"quorum", optional(kInteger)},
      {"failure_tolerance", optional(kInteger), "How many more healthy voters can be lost now."},
      {"commit_index", optional(kInteger)},
@@ -103,6 +110,11 @@ std::string cluster_json(const Status& status, bool in_full) {
   out.field("protocol", uint64_t{status.protocol}).field("cluster_version", uint64_t{status.cluster_version});
   if (status.is_version_held) out.field("upgrade_held", true);
   if (status.signs_certificates) out.field("signs_certificates", true);
+  if (!status.removed_with_certificate.empty()) {
+    out.begin_array("removed_with_certificate");
+    for (const NodeId& id : status.removed_with_certificate) out.value(id);
+    out.end();
+  }
   out.field("quorum", status.quorum);
   out.field("failure_tolerance", status.failure_tolerance);
   out.field("commit_index", status.commit.value).field("applied_index", status.applied.value);

@@ -10,6 +10,12 @@
 
 namespace patronus::api {
 
+inline const Object kContradiction{
+    "",
+    {{"first", kInteger, "The first revision that differs."},
+     {"last", kInteger, "The last one that this node has committed."},
+     {"own_last", kInteger, "The last one that the responding node has committed."},
+     {"recorded", kBoolean, "A majority with the responding node's log has recorded it."}}};
 inline const Object kNode{
     "Node",
     {{"id", kText},
@@ -24,6 +30,8 @@ inline const Object kNode{
      {"version", kText},
      {"draining", kBoolean},
      {"diverged", optional(kBoolean), "Its state differs from the majority's. Missing otherwise."},
+     {"contradicts", optional(object(kContradiction)),
+      "Its log contradicts that of the responding node. Missing otherwise."},
      {"log_room", one_of("none low unknown plenty")},
      {"if_lost", one_of("continues no_spare stops"),
       "What happens if this node fails now: writes continue and another node may fail; they continue, but no "

@@ -6,6 +6,7 @@
 #include "io/api/body.h"
 #include "io/api/call.h"
 #include "io/api/cluster.h"
+#include "io/api/node_keys.h"
 #include "io/api/operations.h"
 #include "io/api/parameters.h"
 #include "io/api/responses.h"
@@ -61,6 +62,7 @@ Step get_node(Services& node, Call& call, Now now) {
 const Object kNodeChange{"NodeChange",
                          {{"id", kText},
                           {"wanted", kBoolean, "False: the node was removed."},
+                          {"revoked", optional(kBoolean), "Its certificates are on the deny list."},
                           {"dry_run", optional(kBoolean)},
                           {"see", kText}}};
 
@@ -69,6 +71,7 @@ struct NodeChange {
   int status = 202;
   bool is_removal = false;
   bool is_dry_run = false;
+  bool revokes = false;
 };
 
 Step change_result(const NodeChange& change, const WriteResult& result) {
@@ -90,6 +93,7 @@ Step change_result(const NodeChange& change, const WriteResult& result) {
   std::string body;
   json::Writer out(body);
   out.begin_object().field("id", change.id).field("wanted", !change.is_removal);
+  if (change.revokes) out.field("revoked", true);
   if (change.is_dry_run) out.field("dry_run", true);
   out.field("see", "/api/v1/cluster/nodes").finish();
   return json_response(change.is_dry_run ? 200 : change.status, std::move(body));
@@ -137,15 +141,46 @@ std::variant<std::string, Problem> node_id_of(const http::Request& request) {
   return id;
 }
 
+// The node is removed first, so that a removal that is refused revokes nothing. It may have been removed
+// before.
+Step remove_and_revoke(Services& node, const Call& call, Now now, const RemoveNodeOp& op,
+                       const NodeChange& change) {
+  const Store& store = node.node.store();
+  const bool is_wanted = store.members().wanted(op.id) != nullptr;
+  if (store.version() < protocol::kRefusals) return write_problem(refused(Outcome::kTooOld));
+  if (!revoke_node_keys(store, op.id)) {
+    if (!is_wanted) return change_result(change, refused(Outcome::kNotFound));
+    return Problem::conflict(
+        "unknown_certificate",
+        "the cluster knows no certificate of node " + op.id +
+            ", which has not run with one; remove it without revoking, and use patronusctl "
+            "tls revoke if it has a certificate");
+  }
+  if (change.is_dry_run)
+    return is_wanted ? change_member(node, call, now, op, change) : change_result(change, WriteResult{});
+  return write_for(
+      call, MemberOp(op), [&store, caller = *call.caller, change](const WriteResult& removal, Now) -> Step {
+        if (removal.outcome != Outcome::kOk && removal.outcome != Outcome::kNotFound)
+          return change_result(change, removal);
+        std::optional<BatchOp> revocation = revoke_node_keys(store, change.id);
+        if (!revocation) return change_result(change, removal);  // its certificates have just expired
+        return Write{write_by(caller, std::move(*revocation)),
+                     [change](const WriteResult& result, Now) { return change_result(change, result); }};
+      });
+}
+
 Step remove_node(Services& node, Call& call, Now now) {
   Problem problem;
   std::variant<std::string, Problem> id = node_id_of(call.request);
   if (auto* wrong = std::get_if<Problem>(&id)) return std::move(*wrong);
   const std::optional<bool> force = flag(call.request, "force", problem);
   const std::optional<bool> dry_run = flag(call.request, "dry_run", problem);
-  if (!force || !dry_run) return problem;
-  return change_member(node, call, now, RemoveNodeOp{std::get<std::string>(id), *force},
-                       {std::get<std::string>(id), 200, true, *dry_run});
+  const std::optional<bool> revoke = flag(call.request, "revoke", problem);
+  if (!force || !dry_run || !revoke) return problem;
+  const RemoveNodeOp op{std::get<std::string>(id), *force};
+  const NodeChange change{op.id, 200, true, *dry_run, *revoke};
+  return *revoke ? remove_and_revoke(node, call, now, op, change)
+                 : change_member(node, call, now, op, change);
 }
 
 Step reinit_node(Services& node, Call& call, Now now) {
@@ -209,6 +244,8 @@ const Operation kMemberOperations[] = {
           {"force", kFlag,
            "1: at once, without time to drain, and even if other nodes are leaving too and the remaining "
            "healthy voters would in the end be no majority. Never if they would be none at once."},
+          {"revoke", kFlag,
+           "1: all nodes refuse its certificates from then on. Also for a node that was removed before."},
           kDryRun},
      .headers = {kIdempotencyKey},
      .results = {{200, "Being removed; it stops when that is done.", object(kNodeChange)}},

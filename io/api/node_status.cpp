@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/raft/quorum.h"
 #include "io/api/join_records.h"
+#include "io/api/node_keys.h"
 
 namespace patronus {
 namespace {
@@ -72,6 +73,16 @@ std::optional<ComponentView> state_component(const Node& node, Now now) {
                        WallTime{now.wall.unix_ms - in_ms(now.mono - *since)},
                        false,
                        healing_code(node.comparison().healing(node.context().boot.id))};
+}
+
+std::optional<ComponentView> log_component(const NodeContext& node, Now now) {
+  if (!node.is_contradicted(now)) return std::nullopt;
+  const auto& [id, found] = *node.contradictions.begin();
+  return ComponentView{"log", false,
+                       "it has revisions " + std::to_string(found.first.value) + " to " +
+                           std::to_string(std::max(found.first, node.raft.commit()).value) +
+                           ", which the log of node " + id + " contradicts",
+                       found.since};
 }
 
 void fill_nodes(const NodeContext& node, Now now, Status& status) {
@@ -194,8 +205,7 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   const Duration patience = 2 * raft.election_timeout() + limits::kElectionWindowMax;
   const Duration silence = raft.is_leader() ? Duration{0} : now.mono - raft.last_leader_contact();
   const auto search = [&] {
-    return (node.bootstrap().search().empty() ? "" : "; " + node.bootstrap().search()) +
-           node.departure().said_removed_by(now) + node.peer_filter().ignored(now);
+    return node.bootstrap().search().empty() ? "" : "; " + node.bootstrap().search();
   };
   ComponentView leader{"leader", true, "", WallTime{now.wall.unix_ms - in_ms(silence)}};
   if (!raft.hard_state().cluster_id) {
@@ -229,6 +239,7 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   views.push_back(vote_component(node.context(), now));
   views.push_back(clock_component(node.context(), now));
   if (std::optional<ComponentView> state = state_component(node, now)) views.push_back(std::move(*state));
+  if (std::optional<ComponentView> log = log_component(node.context(), now)) views.push_back(std::move(*log));
   if (!node.namesake().text.empty())
     views.push_back({"identity", false, node.namesake().text, node.namesake().since, true});
   return views;
@@ -251,6 +262,11 @@ Status status_of(const Node& node, Now now) {
   fill_nodes(node.context(), now, status);
   for (NodeView& view : status.nodes) {
     view.diverged = node.comparison().standing(view.id).differs;
+    view.contradiction = node.context().contradiction_with(view.id);
+    if (view.contradiction) {
+      view.is_recorded = recorded(store, view.id, view.contradiction->incarnation).has_value();
+      view.own_last = std::max(view.contradiction->first, raft.commit());
+    }
     // It tells the leader that it drains, so that it isn't given leadership.
     if (view.diverged && view.id != status.id) view.draining = false;
   }
@@ -271,6 +287,7 @@ Status status_of(const Node& node, Now now) {
   status.sessions = store.accounts().session_count();
   status.needs_admin = status.cluster_id && store.accounts().user_count() == 0;
   status.signs_certificates = store.get(kJoinNamespace, api::kAuthorityKey) != nullptr;
+  status.removed_with_certificate = api::removed_with_valid_keys(store, now.wall.unix_ms / 1000);
   status.log_bytes = raft.log().bytes();
   status.room = raft.room();
   status.protocol = node.cluster_protocol();
@@ -301,6 +318,8 @@ RecoveryInfo recovery_info_of(const Node& node, Now now) {
   info.is_voter = raft.is_voter();
   info.silence = raft.is_leader() ? Duration{0} : now.mono - raft.last_leader_contact();
   info.is_lost = info.voters > 0 && info.silence > 2 * raft.election_timeout();
+  info.is_contradicted = node.context().is_contradicted(now);
+  info.is_lost = info.is_lost || info.is_contradicted;
   return info;
 }
 

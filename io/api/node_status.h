@@ -38,7 +38,10 @@ struct NodeView {
   bool draining = false;
   LogSpace room = LogSpace::kUnknown;
   IfLost if_lost = IfLost::kStops;
-  bool diverged = false;  // its state differs from the majority's
+  bool diverged = false;                         // its state differs from the majority's
+  std::optional<Contradiction> contradiction{};  // of its log and this node's
+  bool is_recorded = false;  // the contradiction, in this node's state: a majority has this node's log
+  Index own_last{};          // with a contradiction: this node's commit index, and at least its first index
 };
 
 // Everything in it is of the same moment.
@@ -72,6 +75,7 @@ struct Status {
   size_t sessions = 0;
   bool needs_admin = false;         // there is no user yet, so the first administrator can be created
   bool signs_certificates = false;  // the cluster has an authority for nodes, as patronusctl setup creates it
+  std::vector<NodeId> removed_with_certificate;  // that is still valid
   size_t log_bytes = 0;
   LogSpace room = LogSpace::kUnknown;
   Index log_first;           // the first entry that the log still has
@@ -102,9 +106,10 @@ struct RecoveryInfo {
   Index committed;
   size_t voters = 0;
   bool is_voter = false;
-  bool is_settled = false;  // the whole log of this node is on its disk
-  bool is_lost = false;     // no leader for longer than an election takes
-  Duration silence{};       // since the last contact with a leader, or since this node started
+  bool is_settled = false;       // the whole log of this node is on its disk
+  bool is_lost = false;          // no leader for longer than an election takes
+  bool is_contradicted = false;  // see NodeContext
+  Duration silence{};            // since the last contact with a leader, or since this node started
 };
 [[nodiscard]] RecoveryInfo recovery_info_of(const Node& node, Now now);
 

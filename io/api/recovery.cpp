@@ -74,6 +74,7 @@ http::Response recovery_response(const NodeId& self, const RecoveryInfo& remains
   out.field("last_term", remains.last_term.value).field("last_index", remains.last_index.value);
   out.field("committed_index", remains.committed.value).field("voters", remains.voters);
   out.field("voter", remains.is_voter).field("lost", remains.is_lost);
+  if (remains.is_contradicted) out.field("contradicted", true);
   out.field("silence_ms", in_ms(remains.silence)).finish();
   return json_response(begun ? 202 : 200, std::move(body));
 }

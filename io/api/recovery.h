@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "core/node/node.h"
+#include "io/api/node_status.h"
 #include "io/api/problem.h"
 #include "io/auth/crypto.h"
 #include "io/http/message.h"

@@ -56,6 +56,16 @@ void Driver::continue_drain() {
   ports_.stop(*removed_);
 }
 
+// A node that serves with a majority goes on: the refusing node may itself belong to a cluster of copies.
+void Driver::on_refused(peer::Refusal why, const std::string& text) {
+  if (stopped_ || removed_ || node_.vouches(now_)) return;
+  if (why == peer::Refusal::kRevoked) leave_as_removed(text);
+  if (why != peer::Refusal::kCopy) return;
+  is_copy_ = true;
+  stopped_ = true;
+  ports_.stop(text);
+}
+
 // The core has just failed all pending requests. Their clients get that answer before the connections close;
 // new clients find the listener closed. A drain that is already running continues, but no longer than
 // kRemovedPatience.

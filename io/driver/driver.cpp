@@ -307,6 +307,13 @@ void Driver::check_log_health() {
   }
 }
 
+void Driver::note_commit() {
+  const Raft& raft = node_.raft();
+  if (raft.applicable() <= noted_commit_) return;
+  noted_commit_ = raft.applicable();
+  ports_.note_commit({noted_commit_, raft.log().term_at(noted_commit_).value_or(Term{})});
+}
+
 void Driver::force_new_cluster() {
   const std::string bytes = crypto_->random(16);
   Reader words(bytes);
@@ -377,6 +384,8 @@ void Driver::flush() {
   flush_node();
   links_.flush(now_.mono);
   write_log();
+  note_commit();
+  follow_deny_list();
   if (const std::optional<ClusterId> cluster = std::exchange(forces_new_cluster_, std::nullopt);
       cluster && !stopped_) {
     stopped_ = true;

@@ -147,6 +147,9 @@ class Driver final : private PeerLinks::Listener,
   // This node has stopped because it was removed from the cluster.
   bool removed() const { return removed_ && stopped_; }
 
+  // This node has stopped because another running node has its data directory.
+  bool is_copy() const { return is_copy_; }
+
   // Submits a write that no client waits for.
   void submit(WriteOp&& op, Duration patience);
 
@@ -175,6 +178,8 @@ class Driver final : private PeerLinks::Listener,
   void on_joining_node_left(const NodeId& joining_node) override { step(JoiningNodeLeft{joining_node}); }
   void on_peer_message(const PeerIdentity& from, Message&& message) override;
   void on_relayed(const PeerIdentity& from, std::string_view bytes) override;
+  bool is_revoked(const NodeId& id, const std::string& key) const override;
+  void on_refused(peer::Refusal why, const std::string& text) override;
   // HttpServer::Listener, and redis::Server::Listener
   bool relay(const NodeId& to, std::string_view bytes) override { return links_.relay(to, bytes); }
   void on_core_request(api::CoreRequest&& request) override;
@@ -208,6 +213,7 @@ class Driver final : private PeerLinks::Listener,
   void write_log();
   std::optional<size_t> log_space() const;
   void check_log_health();
+  void note_commit();
   void update_peer_targets();
   void report_search();
   // copies.cpp
@@ -221,6 +227,8 @@ class Driver final : private PeerLinks::Listener,
   // keys.cpp: adds what the state lacks.
   void keep_signing_key();
   void keep_node_authority();
+  void keep_node_key();
+  void follow_deny_list();
   // clients.cpp
   // Tells the node whether clients use up a limit.
   void follow_shortage();
@@ -270,6 +278,9 @@ class Driver final : private PeerLinks::Listener,
   bool boot_is_durable_ = false;  // no peer is dialled or accepted before: peers remember the boot count
   bool stopped_ = false;
   std::optional<std::string> removed_;  // the reason to give when the process stops
+  bool is_copy_ = false;
+  Index noted_commit_;
+  std::pair<size_t, uint64_t> deny_list_version_;  // changes if the deny list may have
   Node::TargetsVersion targets_;
   bool may_be_listed_;
   PeersSought sought_;  // as last reported to the node

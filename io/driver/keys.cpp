@@ -1,8 +1,10 @@
-// Records that a node writes into the state by itself: the key that signs tokens, and the authority that
-// signs certificates of joining nodes.
+// Records that a node writes into the state by itself: the key that signs tokens, the authority that
+// signs certificates of joining nodes, and the key of its own certificate.
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/state/kv/access_keys.h"
+#include "io/api/node_keys.h"
 #include "io/driver/driver.h"
 #include "io/limits.h"
 
@@ -25,6 +27,8 @@ void Driver::keep_signing_key() {
     }
   }
   keep_node_authority();
+  keep_node_key();
+  deny_list_version_ = {};
   if (!node_.raft().is_leader()) return;
   if (std::optional<AddSigningKeyOp> key = http_.services().logins.missing_key()) {
     step(ClientWrite{RequestId{}, AccountOp{std::move(*key)}, std::nullopt, now_.mono + limits::kExpiryRetry,
@@ -39,6 +43,26 @@ void Driver::keep_node_authority() {
     step(ClientWrite{RequestId{}, std::move(*authority), std::nullopt, now_.mono + limits::kExpiryRetry,
                      std::nullopt});
   }
+}
+
+void Driver::keep_node_key() {
+  if (!process_.peer_key || !node_.context().is_member()) return;
+  if (std::optional<BatchOp> record =
+          api::missing_node_key(node_.store(), node_.context().boot.id, process_.peer_key->name,
+                                process_.peer_key->not_after, node_.cluster_stamp(now_).wall_ms / 1000)) {
+    step(ClientWrite{RequestId{}, std::move(*record), std::nullopt, now_.mono + limits::kExpiryRetry,
+                     std::nullopt});
+  }
+}
+
+bool Driver::is_revoked(const NodeId& id, const std::string& key) const {
+  return api::is_revoked_key(node_.store(), node_.raft().log().configuration(), id, key);
+}
+
+void Driver::follow_deny_list() {
+  if (!process_.peer_key) return;
+  const std::pair version{node_.store().kv().count(kJoinNamespace), node_.store().members().version()};
+  if (std::exchange(deny_list_version_, version) != version) links_.refuse_revoked(now_.mono);
 }
 
 }  // namespace patronus

@@ -68,11 +68,15 @@ class Ports {
   virtual bool has_arrivals(ListenPort) const { return false; }
   // The node id that the other end's certificate proves; nullopt without TLS.
   virtual std::optional<NodeId> proven_identity(ConnId) const { return std::nullopt; }
+  // The name of the key in that certificate (io/api/node_keys.h); empty without TLS.
+  virtual std::string proven_key(ConnId) const { return ""; }
 
   // Writes and syncs; Driver::log_written() follows. At most one write runs at a time. A failure stops the
   // process.
   virtual void write_log(wal::Write&& write) = 0;
 
+  // This entry is committed and on this disk. Stores that soon, without a sync, for RaftOptions::committed.
+  virtual void note_commit(const EntryId&) {}
   // Log segments before this one are no longer needed.
   virtual void compact_log(uint64_t first_kept_segment) = 0;
   // Writes a piece of a checkpoint to the checkpoint store. Driver::checkpoint_taken() follows; for the last

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "io/findings/belonging.h"
 #include "io/findings/certificates.h"
 #include "io/findings/help.h"
 #include "io/findings/resources.h"
@@ -18,6 +19,8 @@ namespace {
 using json::array_of;
 using json::is_true;
 using json::text_of;
+
+constexpr const char* kRecover = "patronusctl node recover --skip-unreachable --yes";
 
 uint64_t number(const picojson::value& object, const std::string& member) {
   return std::strtoull(text_of(object, member).c_str(), nullptr, 10);
@@ -43,6 +46,9 @@ class Diagnosis {
   std::vector<Finding> run() {
     look_at_places();
     look_at_clusters();
+    for (const Examined& one : examined_) {
+      if (&one.status == status_) is_contradicted_ = look_at_contradictions(one.node, one.status, findings_);
+    }
     look_at_leadership();
     for (const Examined& one : examined_) {
       if (one.certificate_expired || one.certificate_days.value_or(0) < 0)
@@ -57,6 +63,7 @@ class Diagnosis {
       look_at_members();
       look_at_outlook();
       look_at_quota(*status_, findings_);
+      look_at_removed_nodes(*status_, findings_);
     }
     if (status_ == nullptr && has_leader_) look_at_public_status();
     look_at_backups(examined_, findings_);
@@ -142,6 +149,7 @@ class Diagnosis {
     }
     if (healthy || answering == 0) return;
     has_leader_ = false;
+    if (is_contradicted_) return;
     const bool is_full = std::any_of(examined_.begin(), examined_.end(), [](const Examined& one) {
       return text_of(one.status, "writes") == "disks_full";
     });
@@ -168,8 +176,8 @@ class Diagnosis {
           "nobody can write, and no leader can be elected: that takes " + plural(quorum, "node") +
               " with their data, and only " + std::to_string(with_disks) + " can still have it",
           {"give them their data directories back. If those are lost for good, let one node go on alone; "
-           "this shows first what would be lost",
-           "patronusctl node recover", true});
+           "without --yes, this only shows what would be lost",
+           kRecover, true});
       return;
     }
     const std::string text = "nobody can write, because there is no leader: " + plural(answering, "node") +
@@ -177,14 +185,16 @@ class Diagnosis {
     if (quorum != 0 && answering >= quorum) {
       add(Severity::kCritical, "no_quorum", "", text + ", which is enough to elect one",
           {"wait a few seconds. If there is still no leader, check that the nodes reach each other, by "
-           "default on port 7443"});
+           "default on port 7443. If they do, their disks don't fit together: let one node go on alone; "
+           "without --yes, this only shows what would be lost",
+           kRecover, true});
       return;
     }
     add(Severity::kCritical, "no_quorum", "",
         text + (quorum == 0 ? "" : ", and " + std::to_string(quorum) + " are needed"),
         {"start the nodes that are down. Only if their disks are lost for good, let one node go on alone; "
-         "this shows first what would be lost",
-         "patronusctl node recover", true});
+         "without --yes, this only shows what would be lost",
+         kRecover, true});
   }
 
   void look_at_public_status() {
@@ -205,6 +215,11 @@ class Diagnosis {
         add(Severity::kWarning, "clock", one.node, "node " + one.node + ": " + reason,
             {"set the clock of its machine, and keep it right with chrony or systemd-timesyncd; the node "
              "notices it by itself"});
+      } else if (name == "log") {
+        add(Severity::kCritical, "log_contradicted", one.node,
+            "node " + one.node + " serves nobody: " + reason,
+            {"run `patronusctl doctor` with a login or the cluster secret, and that node as --endpoint, to "
+             "see the choices"});
       } else if (name == "state") {
         look_at_state(one.node, component, findings_);
       } else if (name == "identity") {
@@ -212,7 +227,7 @@ class Diagnosis {
         if (namesakes_.insert(reason).second)
           add(Severity::kWarning, "same_id", "", reason.substr(0, reason.find(';')),
               {"stop the wrong one, and start it again with a PATRONUS_NODE_ID of its own and an empty data "
-               "directory"});
+               "directory. Copies of machines become a cluster of their own with `patronusctl node fork`"});
       } else if (is_true(component, "tolerated")) {
         add(Severity::kWarning, "impaired", one.node,
             "node " + one.node + " serves clients, but its component " + name + " fails: " + reason,
@@ -228,6 +243,9 @@ class Diagnosis {
 
   // For these causes there is a finding with more details.
   bool is_reported_otherwise(const Examined& one, const std::string& component) const {
+    const bool is_named =
+        std::ranges::any_of(findings_, [](const Finding& found) { return found.code == "log_contradicted"; });
+    if (is_named && (component == "log" || component == "leader")) return true;
     if (component == "leader")
       return !has_leader_ || (one.status.is<picojson::object>() && !has_cluster(one));
     const picojson::value* member = component == "vote" ? listed(one.node) : nullptr;
@@ -259,6 +277,7 @@ class Diagnosis {
            "patronusctl node remove " + id});
       return;
     }
+    if (node.contains("contradicts")) return;
     if (has_other_disk(node))
       add(Severity::kWarning, "other_disk", id,
           "node " + id + " has another data directory than the one that the cluster knows",
@@ -336,6 +355,7 @@ class Diagnosis {
   const std::vector<Examined>& examined_;
   const picojson::value* status_;  // null if no node has told everything
   bool has_leader_ = true;
+  bool is_contradicted_ = false;
   std::set<std::string> expired_;    // nodes with expired certificates
   std::set<std::string> namesakes_;  // what was said about nodes with the same id
   std::vector<Finding> findings_;

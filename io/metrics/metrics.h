@@ -71,6 +71,11 @@ struct ProcessFigures {
   std::vector<std::pair<std::string, double>> certificates_end;  // expiry times by name, in Unix seconds
   std::optional<double> revocations_end;  // when the revocation list must be updated, in Unix seconds
   double tls_failures = 0;
+  struct PeerKey {
+    std::string name;  // see io/api/node_keys.h
+    int64_t not_after = 0;
+  };
+  std::optional<PeerKey> peer_key;  // of the certificate that this node shows to other nodes
   struct Database {
     double bytes = 0;
     double transactions = 0;

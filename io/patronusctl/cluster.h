@@ -60,7 +60,12 @@ class Cluster {
   [[nodiscard]] HttpReply ask_diagnostic(const std::string& path);
   // Adds these credentials to a request, after ask_status().
   [[nodiscard]] Question diagnostic(const std::string& path) const;
-  void use_cluster_secret(std::string secret) { cluster_secret_ = std::move(secret); }
+  void use_cluster_secret(std::string secret, std::string file) {
+    cluster_secret_ = std::move(secret);
+    secret_file_ = std::move(file);
+  }
+  // Empty unless the user has named one.
+  const std::string& secret_file() const { return secret_file_; }
   // Asks exactly one node, by its address; a drain, for example, is only for that node.
   [[nodiscard]] HttpReply ask_node(const std::string& address, const Question& question);
 
@@ -112,7 +117,8 @@ class Cluster {
   bool yes_ = false;
   bool is_refused_ = false;
   std::string cluster_secret_;  // may be empty
-  std::string proof_;           // the Authorization of diagnostic requests, if it isn't the access token
+  std::string secret_file_;
+  std::string proof_;  // the Authorization of diagnostic requests, if it isn't the access token
   std::optional<StoredSession> session_;
   std::optional<HttpClient> http_;
   std::optional<Outlook> outlook_;

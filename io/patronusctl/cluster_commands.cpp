@@ -213,20 +213,28 @@ int add_node(Cluster& cluster, const std::string& id, const std::string& address
   return kOk;
 }
 
-int remove_node(Cluster& cluster, const std::string& id, bool force, bool dry_run) {
+int remove_node(Cluster& cluster, const std::string& id, bool force, bool revoke, bool dry_run) {
   const HttpReply found = cluster.ask(get("/api/v1/cluster/nodes/" + percent_encoded(id)));
-  if (found.status != 200) return explain(found);
-  print_stake(cluster, "before");
-  if (!dry_run && !may_go_on(cluster, "take node " + id + " out for good")) return kUsage;
+  const bool only_revokes = revoke && found.status == 404;
+  if (found.status != 200 && !only_revokes) return explain(found);
+  if (!only_revokes) print_stake(cluster, "before");
+  const std::string step =
+      only_revokes ? "revoke the certificates of node " + id : "take node " + id + " out";
+  if (!dry_run && !may_go_on(cluster, step + " for good")) return kUsage;
   Question question;
   question.method = "DELETE";
   question.path = "/api/v1/cluster/nodes/" + percent_encoded(id) + "?force=" + (force ? "1" : "0") +
-                  (dry_run ? "&dry_run=1" : "");
+                  (revoke ? "&revoke=1" : "") + (dry_run ? "&dry_run=1" : "");
   const HttpReply reply = cluster.ask(question);
   if (reply.status != 200) return explain(reply);
   if (dry_run) {
-    print_plan(cluster, "take node " + id + " out" + (force ? " at once" : ""));
+    print_plan(cluster, step + (force ? " at once" : "") +
+                            (revoke && !only_revokes ? ", and revoke its certificates" : ""));
     return kOk;
+  }
+  if (revoke && cluster.format() != Format::kJson) {
+    print_line("the certificates of node " + id + " are revoked: no node accepts them any more");
+    if (only_revokes) return kOk;
   }
   if (cluster.format() == Format::kJson) {
     print_json(reply);
@@ -237,6 +245,12 @@ int remove_node(Cluster& cluster, const std::string& id, bool force, bool dry_ru
       " is taken out: it stops by itself when the others have agreed, and its data directory may then be "
       "deleted");
   await_status(cluster, [&](const picojson::value& status) { return find_node(status, id) == nullptr; });
+  const picojson::value status = json_of(cluster.ask_status());
+  for (const picojson::value& valid : array_of(status, "removed_with_certificate")) {
+    if (!revoke && valid.to_str() == id)
+      print_line("its certificate is still valid; to keep its machine out: patronusctl node remove " + id +
+                 " --revoke");
+  }
   print_stake(cluster, "after");
   return kOk;
 }
@@ -317,6 +331,7 @@ struct ClusterGiven {
   std::string node;
   std::string address;
   bool force = false;
+  bool revoke = false;
   bool dry_run = false;
   bool watch = false;
 };
@@ -359,9 +374,11 @@ void add_cluster_commands(CLI::App& app, const Connection& connection, std::func
   verb = node->add_subcommand("remove", "Takes a node out for good; its data directory does not come back.");
   verb->add_option("NODE", given->node, "its id")->required();
   verb->add_flag("--force", given->force, "at once, without draining, whoever else is to leave");
+  verb->add_flag("--revoke", given->revoke,
+                 "all nodes refuse its certificates; also for a node that was removed before");
   dry(verb);
   does(verb, [](Cluster& cluster, const ClusterGiven& g) {
-    return remove_node(cluster, g.node, g.force, g.dry_run);
+    return remove_node(cluster, g.node, g.force, g.revoke, g.dry_run);
   });
   verb = node->add_subcommand(
       "reinit",

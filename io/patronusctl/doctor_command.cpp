@@ -1,4 +1,5 @@
 // patronusctl doctor: asks all nodes that it finds, and prints problems and remedies.
+#include "io/patronusctl/certificates/cluster_secret.h"
 #include "io/patronusctl/commands.h"
 
 #include <algorithm>
@@ -156,9 +157,16 @@ std::string directory_with(const char* file, const std::string& ca) {
   return "tls";
 }
 
+std::string secret_option(const Cluster& cluster) {
+  if (!cluster.secret_file().empty()) return " --cluster-secret-file " + shell_quoted(cluster.secret_file());
+  if (has_cluster_secret()) return "";
+  return " --cluster-secret-file " + directory_with("cluster-secret", cluster.ca()) + "/cluster-secret";
+}
+
 // Completes commands in a message so that they can be run as they are: adds the program and the connection
 // options as the user typed them, and the directories with keys and secrets.
-std::string as_typed(const std::string& text, const Connection& connection, const std::string& ca) {
+std::string as_typed(const std::string& text, const Connection& connection, const Cluster& cluster) {
+  const std::string ca = cluster.ca();
   constexpr std::string_view kProgram = "patronusctl ";
   std::string typed;
   size_t from = 0;
@@ -173,8 +181,7 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
     for (const auto& [verb, option] :
          {std::pair<std::string_view, std::string>{"tls renew", " --dir " + directory_with("ca.key", ca)},
           {"tls crl", " --dir " + directory_with("ca.key", ca)},
-          {"node recover",
-           " --cluster-secret-file " + directory_with("cluster-secret", ca) + "/cluster-secret"}}) {
+          {"node recover", secret_option(cluster)}}) {
       if (!rest.starts_with(verb)) continue;
       typed += std::string(verb) + option;
       from += verb.size();
@@ -187,8 +194,8 @@ int doctor(Cluster& cluster, const Connection& connection) {
   const std::vector<Examined> examined = examine_all(cluster, connection);
   std::vector<Finding> found = findings::find(examined);
   for (Finding& finding : found) {
-    finding.remedy = as_typed(finding.remedy, connection, cluster.ca());
-    finding.command = as_typed(finding.command, connection, cluster.ca());
+    finding.remedy = as_typed(finding.remedy, connection, cluster);
+    finding.command = as_typed(finding.command, connection, cluster);
   }
   Severity worst = Severity::kOk;
   for (const Finding& finding : found) worst = std::max(worst, finding.severity);

@@ -24,6 +24,7 @@ constexpr auto kLeadPatience = 60s;
 struct RecoverGiven {
   std::string secret_file;
   std::string node;
+  bool skips_unreachable = false;
 };
 
 // A node that still answers.
@@ -92,6 +93,14 @@ void print_json_of(const std::vector<Survivor>& survivors, const Survivor& best)
 void print_loss(const Survivor& best) {
   const uint64_t end = best.number("last_index");
   const uint64_t committed = best.number("committed_index");
+  if (best.is("contradicted")) {
+    print_line("node " + best.text("node") + " has entries up to " + std::to_string(end) +
+               " that the other nodes have lost");
+    print_line(
+        "what is lost: all that the other nodes have written since; they keep it in aside-1 in their data "
+        "directories");
+    return;
+  }
   print_line("node " + best.text("node") + " holds the most: entries up to " + std::to_string(end) +
              " of term " + best.text("last_term"));
   if (committed > end) {
@@ -137,11 +146,14 @@ int begin(const Connection& connection, const Survivor& best, auth::Crypto& cryp
     if (text_of(now, "cluster_id") != best.text("cluster_id") && text_of(now, "healthy") == "true") {
       tell(connection, "node " + text_of(now, "leader") + " leads cluster " + text_of(now, "cluster_id") +
                            ", which goes on from cluster " + best.text("cluster_id"));
-      tell(connection,
-           "the other nodes, those that are back and those that were lost, belong to the cluster that is "
-           "given up and "
-           "stop when they hear of this one: move their data directories away, start them again, and they "
-           "join");
+      tell(connection, best.is("contradicted")
+                           ? "the nodes that contradict it set their data aside and join it by themselves"
+                           : "the other nodes, those that are back and those that were lost, belong to the "
+                             "cluster that is "
+                             "given up and "
+                             "stop when they hear of this one: move their data directories away, start them "
+                             "again, and they "
+                             "join");
       return kOk;
     }
     std::this_thread::sleep_for(200ms);
@@ -202,7 +214,9 @@ int recover(const Connection& connection, const RecoverGiven& given) {
         "these nodes do not belong to one cluster; name by --endpoint only those of the one that is lost");
     return kConflict;
   }
-  if (!is_lost) {
+  // The others have a leader, but the operator prefers this node's log to theirs.
+  const bool is_chosen = !given.node.empty() && best->is("contradicted");
+  if (!is_lost && !is_chosen) {
     print_error("a majority may still be there: a leader is heard, or was a moment ago");
     return kConflict;
   }
@@ -211,10 +225,11 @@ int recover(const Connection& connection, const RecoverGiven& given) {
                          " goes on alone, and all others are given up. Be sure that they do not run");
     return kOk;
   }
-  if (given.node.empty() && survivors.size() + empty < connection.endpoints.size()) {
+  if (given.node.empty() && !given.skips_unreachable &&
+      survivors.size() + empty < connection.endpoints.size()) {
     print_error(
         "not every node that you named has answered, and one that hasn't may have more; try again, leave out "
-        "those that are lost, or name by --node the one to go on from");
+        "those that are lost (--skip-unreachable), or name by --node the one to go on from");
     return kError;
   }
   return begin(connection, *best, crypto);
@@ -233,6 +248,7 @@ void add_recover_command(CLI::App& app, const Connection& connection, std::funct
       "--cluster-secret-file", given->secret_file,
       "the file that patronusctl tls init creates [PATRONUS_CLUSTER_SECRET, or that of this machine's node]");
   verb->add_option("--node", given->node, "go on from this one instead");
+  verb->add_flag("--skip-unreachable", given->skips_unreachable, "give up the nodes that don't answer");
   verb->callback(
       [&connection, &run, given] { run = [&connection, given] { return recover(connection, *given); }; });
 }

@@ -40,7 +40,7 @@ void let_diagnose(CLI::App* verb, const Connection& connection, std::function<in
     if (!file->empty() || has_cluster_secret()) {
       std::optional<std::string> secret = read_cluster_secret(*file);
       if (!secret && !file->empty()) return kUsage;
-      cluster.use_cluster_secret(std::move(secret).value_or(""));
+      cluster.use_cluster_secret(std::move(secret).value_or(""), *file);
     }
     return act(cluster);
   });

@@ -46,22 +46,26 @@ PeerLinks::Slot* PeerLinks::slot_of(const PeerAddress& peer) {
 
 void PeerLinks::set_targets(std::vector<PeerAddress> targets, Instant now) {
   drop_obsolete(targets, now);
+  // All addresses of a node belong to one slot, so that further ones are tried only if the first one fails.
+  std::map<NodeId, Slot*> slot_by_id;
   std::map<const Slot*, std::vector<std::string>> places;
-  for (PeerAddress& target : targets) {
-    Slot* known = slot_of(target);
-    if (known == nullptr) {
-      add(std::move(target), Origin::kTarget, now);
-      places[&slots_.rbegin()->second];
-      continue;
+  for (const PeerAddress& target : targets) {
+    Slot*& slot = slot_by_id[target.id];
+    if (slot == nullptr) slot = slot_of(target);
+    if (slot == nullptr) {
+      add(target, Origin::kTarget, now);
+      slot = &slots_.rbegin()->second;
     }
-    const bool is_first = places.find(known) == places.end();
-    if (is_first && known->origin == Origin::kTarget) known->peer.address = target.address;
-    std::vector<std::string>& others = places[known];
-    if (target.address != known->peer.address) others.push_back(std::move(target.address));
+    if (!places.contains(slot) && slot->origin == Origin::kTarget) slot->peer.address = target.address;
+    std::vector<std::string>& others = places[slot];
+    if (target.address != slot->peer.address) others.push_back(target.address);
   }
   for (auto& [index, slot] : slots_) {
     const auto at = places.find(&slot);
-    if (at != places.end()) slot.other_addresses = std::move(at->second);
+    if (at == places.end()) continue;
+    const auto chosen = std::ranges::find(at->second, place_of(slot));
+    slot.next_place = chosen == at->second.end() ? 0 : static_cast<size_t>(chosen - at->second.begin()) + 1;
+    slot.other_addresses = std::move(at->second);
   }
 }
 
@@ -119,6 +123,7 @@ void PeerLinks::rest(Slot& slot, const NodeId& met, Instant now) {
   if (slot.origin == Origin::kListed && slot.refused_it.admit(complaint, now))
     ports_.log({NoticeKind::kFaultyPeer, complaint});
   slot.seen = met;
+  slot.missed_since = now;
   slot.look_again = now + limits::kNameRest;
   slot.is_self = false;
   slot.lost.clear();  // the node was met, so its process has not ended
@@ -140,10 +145,16 @@ void PeerLinks::dial(Slot& slot, size_t index, Instant now) {
 bool PeerLinks::accept(ConnId conn, Instant now, const std::string& from) {
   if (BUGGIFY(kPeersFull)) return false;
   if (streams_.size() >= limits::kPeerConnectionsMax) {
-    // A hello normally takes milliseconds, so close the oldest stream that hasn't sent one.
-    const auto silent = std::find_if(streams_.begin(), streams_.end(), [](const auto& one) {
+    // A hello normally takes milliseconds, so close the oldest stream that hasn't sent one. If all have,
+    // close the oldest whose process wasn't reached.
+    auto silent = std::find_if(streams_.begin(), streams_.end(), [](const auto& one) {
       return one.second.slot == kAccepted && !one.second.session.established();
     });
+    if (silent == streams_.end()) {
+      silent = std::find_if(streams_.begin(), streams_.end(), [](const auto& one) {
+        return one.second.slot == kAccepted && !one.second.is_verified;
+      });
+    }
     if (silent == streams_.end()) return false;
     drop(silent->first, LinkEnd::kTimeout, now);
   }
@@ -173,25 +184,20 @@ void PeerLinks::received(ConnId conn, std::string_view bytes, Instant now) {
   peer::Session& session = at->second.session;
   const size_t slot = at->second.slot;
   session.feed(bytes);
-  std::string failure = failure_of(conn, at->second);
-  if (failure.empty() && session.established() && slot == kAccepted && !at->second.visits)
-    failure = rival_of(conn, at->second, now);
+  const bool was_identified = at->second.identified;
+  const std::string failure = failure_of(conn, at->second);
   if (session.established() && failure.empty()) {
-    const PeerIdentity& from = session.peer();
-    if (slot == kAccepted) {
-      retire_older(conn, from.id, now);
-      if (!std::exchange(at->second.visits, true)) {
-        if (name_ && !is_linked(from.id)) name_->hurry();
-        dial_namesakes(now);
-        redial_if_replaced(conn, from, now);
-        listener_.on_joining_node(from);
-      }
-    }
-    for (Message& message : session.take_messages()) listener_.on_peer_message(from, std::move(message));
-    for (const std::string& relayed : session.take_relayed()) listener_.on_relayed(from, relayed);
-    if (slot != kAccepted && slots_.at(slot).state == State::kDialling &&
-        !announce(slots_.at(slot), session, now))
+    if (!was_identified && refuse_if_revoked(conn, now)) return;
+    if (slot != kAccepted) {
+      if (slots_.at(slot).state == State::kDialling && !announce(slots_.at(slot), session, now)) return;
+    } else if (!at->second.visits && !welcome(conn, now)) {
       return;
+    } else if (at->second.is_verified) {
+      deliver(at->second);
+    } else if ((at->second.held_bytes += bytes.size()) > limits::kPeerHeldBytesMax) {
+      session.drop_messages();
+      at->second.held_bytes = 0;
+    }
   }
   if (!failure.empty()) {
     if (slot != kAccepted && session.successor() && proves(conn, session.successor()->id))
@@ -223,7 +229,10 @@ void PeerLinks::refuse(ConnId conn, const Stream& stream, const std::string& fai
       ports_.log({NoticeKind::kFaultyPeer, complaint});
     slot.is_self = met_itself;
     slot.delay = met_itself ? limits::kNameRest : limits::kRedialDelayMax;
+    const std::optional<peer::Refusal> refusal = stream.session.refusal();
     if (stream.session.met_namesake()) note_namesake(&slot, complaint, now);
+    if (refusal && refusal != peer::Refusal::kRevoked) note_namesake(nullptr, complaint, now);
+    if (refusal) listener_.on_refused(*refusal, complaint);
   }
   drop(conn, LinkEnd::kProtocol, now);
 }
@@ -244,17 +253,7 @@ std::string PeerLinks::failure_of(ConnId conn, Stream& stream) const {
   return "";
 }
 
-// A node that connects again has abandoned its former stream, even if that end hasn't arrived here yet.
-void PeerLinks::retire_older(ConnId conn, const NodeId& peer, Instant now) {
-  const auto end = streams_.lower_bound(conn);
-  const auto older = std::find_if(streams_.begin(), end, [&](const auto& other) {
-    const Stream& stream = other.second;
-    return stream.slot == kAccepted && stream.session.established() && stream.session.peer().id == peer;
-  });
-  if (older != end) drop(older->first, LinkEnd::kReset, now);
-}
-
-// Returns false if the stream was dropped because the node is already linked.
+// Returns false if the stream was dropped: the node is already linked, or must be dialled again.
 bool PeerLinks::announce(Slot& slot, const peer::Session& session, Instant now) {
   if (is_linked(session.peer().id, &slot)) {
     rest(slot, session.peer().id, now);
@@ -271,7 +270,11 @@ bool PeerLinks::announce(Slot& slot, const peer::Session& session, Instant now) 
   slot.lost.clear();
   stop_probing(slot.announced, now);
   listener_.on_link_up(session.peer());
-  return true;
+  const ConnId link = slot.conn;
+  for (const ConnId caller : callers_named(slot.announced)) {
+    if (owns(caller)) verify(caller, now);
+  }
+  return owns(link);
 }
 
 void PeerLinks::ended(ConnId conn, LinkEnd how, Instant now) {
@@ -285,13 +288,13 @@ void PeerLinks::drop(ConnId conn, LinkEnd how, Instant now) {
   const auto at = streams_.find(conn);
   if (at == streams_.end()) return;
   const size_t index = at->second.slot;
-  const NodeId from = at->second.session.established() ? at->second.session.peer().id : NodeId{};
   const bool visited = at->second.visits;
+  const NodeId from = visited ? at->second.session.peer().id : NodeId{};
   streams_.erase(at);
   ports_.close(conn);
   if (index == kAccepted) {
     report_gone(from);
-    if (visited) report_left(from);
+    if (visited) report_left(conn, from);
     return;
   }
   Slot& slot = slots_.at(index);
@@ -318,14 +321,6 @@ void PeerLinks::drop(ConnId conn, LinkEnd how, Instant now) {
   slot.missed_since = now;
   begin_probing(slot, lost, how, now);
   listener_.on_link_lost(lost, how);
-}
-
-void PeerLinks::report_left(const NodeId& joining_node) {
-  const bool still_there = std::any_of(streams_.begin(), streams_.end(), [&](const auto& other) {
-    return other.second.visits && other.second.session.established() &&
-           other.second.session.peer().id == joining_node;
-  });
-  if (!still_there) listener_.on_joining_node_left(joining_node);
 }
 
 // The node was reached by one address, so it isn't lost at another. Dialling that one too would make the
@@ -371,7 +366,7 @@ void PeerLinks::report_gone(NodeId peer) {
   if (peer.empty()) return;
   const bool speaks = std::any_of(streams_.begin(), streams_.end(), [&](const auto& other) {
     const Stream& stream = other.second;
-    return stream.slot == kAccepted && stream.session.established() && stream.session.peer().id == peer;
+    return stream.is_verified && stream.session.peer().id == peer;
   });
   if (speaks) return;
   for (auto& [index, slot] : slots_) {
@@ -390,6 +385,7 @@ void PeerLinks::wake(Instant now) {
       drop(slot.conn, LinkEnd::kTimeout, now);
     } else if (slot.state == State::kIdle && rests(slot, now)) {
       slot.at = now + limits::kRedialDelayMax;
+      slot.missed_since = now;
     } else if (slot.state == State::kIdle) {
       dial(slot, index, now);
     }

@@ -41,6 +41,10 @@ class PeerLinks {
     virtual void on_peer_message(const PeerIdentity& from, Message&& message) = 0;
     // What the other node has passed to relay().
     virtual void on_relayed(const PeerIdentity&, std::string_view) {}
+    // True if this key of the node's certificate (Ports::proven_key) is on the deny list.
+    virtual bool is_revoked(const NodeId&, const std::string&) const { return false; }
+    // A node that this node has dialled refuses it. The text says who and why.
+    virtual void on_refused(peer::Refusal, const std::string&) {}
   };
 
   // `peers` lists the nodes; with `name`, the addresses behind that DNS name are dialled instead.
@@ -83,6 +87,8 @@ class PeerLinks {
   // from then on was said after this call.
   void redial(const NodeId& peer, Instant now);
   void say_goodbye();
+  // Closes the streams of nodes whose keys are on the deny list.
+  void refuse_revoked(Instant now);
 
  private:
   enum class State : uint8_t { kIdle, kDialling, kOpen };
@@ -128,15 +134,12 @@ class PeerLinks {
     bool visits = false;      // accepted, and the node was reported by on_joining_node()
     bool identified = false;  // the node's id matches its certificate, if there is one
     std::string from{};       // address of an accepted stream, if known
+    // For an accepted stream (links_callers.cpp):
+    bool is_verified = false;  // the link to its node has led to the same process, so its messages count
+    size_t held_bytes = 0;     // received before that
+    std::optional<Process> rival{};  // another process that the link led to when this stream was open
   };
   static constexpr size_t kAccepted = SIZE_MAX;
-  // Processes that have dialled this node with the same node id: the latest and the one before.
-  struct Caller {
-    Process current;
-    Process former;
-    ConnId conn = 0;    // of `current`
-    std::string place;  // of `current`, as text
-  };
 
   void add(PeerAddress peer, Origin origin, Instant now);
   void dial(Slot& slot, size_t index, Instant now);
@@ -153,16 +156,21 @@ class PeerLinks {
   // links_complaints.cpp
   void note_namesake(Slot* slot, const std::string& complaint, Instant now);
   void dial_namesakes(Instant now);
-  void redial_if_replaced(ConnId conn, const PeerIdentity& caller, Instant now);
-  std::string rival_of(ConnId conn, const Stream& stream, Instant now);
   void complain_unreached(Slot& slot, LinkEnd how, Instant now);
   void note_reached(Slot& slot);
   std::string listed_twice() const;
+  // links_callers.cpp
+  std::vector<ConnId> callers_named(const NodeId& id) const;
+  [[nodiscard]] bool welcome(ConnId conn, Instant now);
+  void verify(ConnId conn, Instant now);
+  void deliver(Stream& stream);
+  void refuse_duplicate(ConnId conn, const Slot& link, Instant now);
+  [[nodiscard]] bool refuse_if_revoked(ConnId conn, Instant now);
+  void report_left(ConnId conn, const NodeId& id);
   // links_name.cpp
   void pursue_name(Instant now);
   void drop_unnamed(Instant now);
   bool is_settled(const Slot& slot, Instant now) const;
-  void report_left(const NodeId& joining_node);
   void drop(ConnId conn, LinkEnd how, Instant now);
   void stop_probing(const NodeId& met, Instant now);
   void begin_probing(Slot& slot, const NodeId& lost, LinkEnd how, Instant now);
@@ -170,7 +178,6 @@ class PeerLinks {
   // Reports that the peer's process has ended, if that is certain.
   void report_gone(NodeId peer);
   bool announce(Slot& slot, const peer::Session& session, Instant now);
-  void retire_older(ConnId conn, const NodeId& peer, Instant now);
   // links_sending.cpp
   // Null if there is no link to that node.
   const Slot* open_slot(const NodeId& to) const;
@@ -185,7 +192,7 @@ class PeerLinks {
   std::map<ConnId, Stream> streams_;
   std::optional<PeerName> name_;
   Complaints unknown_nodes_;
-  std::map<NodeId, Caller> callers_;
+  std::map<Process, Process> duplicates_;  // callers that were refused, and the process that had their id
   std::string namesake_;
   Instant namesake_at_;
   bool has_output_ = false;  // something was queued since the last flush

@@ -72,35 +72,6 @@ void PeerLinks::dial_namesakes(Instant now) {
   }
 }
 
-// Why a node that dialled is refused: another one runs with the same id. A restarted node is a new process,
-// and the former process never returns. If it does, two nodes are running, and each would end the other's
-// stream without pause. Accept the one that this node has dialled itself, otherwise the latest.
-std::string PeerLinks::rival_of(ConnId conn, const Stream& stream, Instant now) {
-  const PeerIdentity& peer = stream.session.peer();
-  if (callers_.size() > limits::kPeerConnectionsMax) callers_.clear();
-  Caller& known = callers_[peer.id];
-  const Process process = process_of(peer);
-  // Cloned machines have the same settings, so the configured address may not tell them apart.
-  const std::string place = peer.api_address + (stream.from.empty() ? "" : " on " + stream.from);
-  if (conn < known.conn) return "";  // older than the latest stream; its data arrives only now
-  if (process == known.former && process != known.current && streams_.contains(known.conn)) {
-    // Its link may have been closed to find out which of the two answers there.
-    const bool is_dialled = std::any_of(slots_.begin(), slots_.end(),
-                                        [&](const auto& one) { return one.second.reached == process; });
-    const std::string twice = "node " + peer.id + " runs twice, at " + std::min(known.place, place) +
-                              " and at " + std::max(known.place, place) +
-                              "; give each node a PATRONUS_NODE_ID of its own";
-    note_namesake(nullptr, twice, now);
-    if (!is_dialled) return "is refused: " + twice;
-  }
-  if (process != known.current) {
-    known.former = std::exchange(known.current, process);
-    known.place = place;
-  }
-  known.conn = conn;
-  return "";
-}
-
 std::string PeerLinks::namesake(Instant now) const {
   return !namesake_.empty() && now - namesake_at_ < 2 * limits::kNamesakeDelayMax ? namesake_ : std::string();
 }

@@ -5,16 +5,6 @@
 
 namespace patronus {
 
-// The caller is another process than the one that this node has dialled. The old stream may stay open for
-// minutes, for example if the machine lost power or has a new address, so replace it now.
-void PeerLinks::redial_if_replaced(ConnId conn, const PeerIdentity& caller, Instant now) {
-  const bool is_replaced = std::any_of(slots_.begin(), slots_.end(), [&](const auto& one) {
-    const Slot& slot = one.second;
-    return slot.announced == caller.id && slot.conn < conn && slot.reached != process_of(caller);
-  });
-  if (is_replaced) redial(caller.id, now);
-}
-
 void PeerLinks::redial(const NodeId& peer, Instant now) {
   std::vector<ConnId> old;
   for (auto& [index, slot] : slots_) {

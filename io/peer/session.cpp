@@ -14,6 +14,7 @@ namespace {
 
 constexpr uint32_t kMagic = 0x4e525450;  // "PTRN"
 constexpr size_t kHelloBytesMax = 2048;
+constexpr size_t kRefusalBytesMax = 1024;
 
 }  // namespace
 
@@ -101,13 +102,16 @@ size_t Session::read_frames(std::string_view input) {
 }
 
 void Session::on_frame(FrameType type, std::string_view payload) {
-  if (!peer_ && type != FrameType::kHello) {
+  if (!peer_ && type != FrameType::kHello && type != FrameType::kRefusal) {
     fail("something else than a hello came first");
     return;
   }
   switch (type) {
     case FrameType::kHello:
       on_hello(payload);
+      return;
+    case FrameType::kRefusal:
+      on_refusal(payload);
       return;
     case FrameType::kGoodbye:
       said_goodbye_ = true;
@@ -183,6 +187,25 @@ void Session::on_hello(std::string_view payload) {
   }
 }
 
+void Session::on_refusal(std::string_view payload) {
+  Reader in(payload);
+  const auto why = static_cast<Refusal>(in.u8());
+  const std::string text = in.text(kRefusalBytesMax);
+  if (!in.ok() || side_ == Side::kAcceptor) return fail("a refusal that can't be read");
+  refusal_ = why;
+  fail("refuses this node: " + text);
+}
+
+void Session::refuse(Refusal why, std::string_view text) {
+  output_.clear();
+  if (std::min(self_.protocol, peer_->protocol) < protocol::kRefusals) return;
+  frame(FrameType::kRefusal, [&](std::string& bytes) {
+    Writer out(bytes);
+    out.u8(static_cast<uint8_t>(why));
+    out.bytes(text.substr(0, kRefusalBytesMax));
+  });
+}
+
 // Another process may use a copy of this node's data directory.
 void Session::meet_namesake(const PeerIdentity& peer) {
   met_itself_ =
@@ -241,6 +264,12 @@ void Session::reuse(std::string&& written) {
   if (!output_.empty() || written.capacity() > limits::kPeerBufferKept) return;
   written.clear();
   output_ = std::move(written);
+}
+
+void Session::drop_messages() {
+  std::erase_if(messages_, [](const Message& one) { return !std::holds_alternative<LogReport>(one.body); });
+  if (!messages_.empty()) messages_.erase(messages_.begin(), messages_.end() - 1);
+  relayed_.clear();
 }
 
 std::vector<Message> Session::take_messages() { return std::exchange(messages_, {}); }

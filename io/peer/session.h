@@ -20,6 +20,13 @@ inline constexpr size_t kFrameHeaderBytes = 9;
 
 enum class Side : uint8_t { kDialler, kAcceptor };
 
+// Why the accepting end refuses a node of its own cluster. The numbers are permanent.
+enum class Refusal : uint8_t {
+  kSameId = 1,   // another running node has its id
+  kCopy = 2,     // another running node has its id and its data directory
+  kRevoked = 3,  // its certificate is on the deny list
+};
+
 class Session {
  public:
   // `expected` is the id of the node to reach; empty if it isn't known in advance.
@@ -41,6 +48,8 @@ class Session {
   void send(const Message& message);
   // Messages that have arrived completely, in order.
   [[nodiscard]] std::vector<Message> take_messages();
+  // Frees what has arrived; senders repeat it. The latest LogReport stays, since what follows relies on it.
+  void drop_messages();
 
   // Like send() and take_messages(), for bytes that only the nodes' HTTP servers understand (io/api/relay.h).
   void relay(std::string_view bytes);
@@ -50,6 +59,12 @@ class Session {
   void goodbye();
   // The other end has left on purpose.
   bool said_goodbye() const { return said_goodbye_; }
+
+  // The accepting end tells the other one why it closes the connection, instead of a hello that it hasn't
+  // sent yet. Nodes of earlier versions are told nothing.
+  void refuse(Refusal why, std::string_view text);
+  // After a failure: why the other end has refused this node. failure() has its text.
+  std::optional<Refusal> refusal() const { return refusal_; }
 
   // Why the connection must be closed; empty if it is fine.
   const std::string& failure() const { return failure_; }
@@ -63,12 +78,13 @@ class Session {
   Instant deadline() const { return established() ? Instant::never() : handshake_deadline_; }
 
  private:
-  enum class FrameType : uint8_t { kHello = 1, kMessage = 2, kGoodbye = 3, kRelay = 4 };
+  enum class FrameType : uint8_t { kHello = 1, kMessage = 2, kGoodbye = 3, kRelay = 4, kRefusal = 5 };
 
   size_t read_frames(std::string_view input);
   void queue_hello();
   void on_frame(FrameType type, std::string_view payload);
   void on_hello(std::string_view payload);
+  void on_refusal(std::string_view payload);
   void meet_namesake(const PeerIdentity& peer);
   void refuse_cluster(PeerIdentity&& peer);
   void fail(std::string why);
@@ -84,6 +100,7 @@ class Session {
   bool met_itself_ = false;
   bool met_namesake_ = false;
   std::optional<PeerIdentity> successor_;
+  std::optional<Refusal> refusal_;
   std::string failure_;
   Instant handshake_deadline_;
   std::string input_;

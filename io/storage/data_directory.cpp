@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/transfer_files.h"
 

@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
 #include "core/raft/entry.h"
+#include "io/storage/commit_note.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
 #include "io/storage/load_state.h"
@@ -83,7 +84,8 @@ std::variant<std::optional<Note>, std::string> read_note(const std::string& dire
 // Whether a node created this file. Others stay where they are.
 bool is_moved(const std::string& name) {
   return (name.starts_with("wal-") && name.ends_with(".seg")) || name == "next.tmp" ||
-         name.starts_with("image.") || name.starts_with("artefact.") || name == "founds";
+         name.starts_with("image.") || name.starts_with("artefact.") || name == "founds" ||
+         name == kCommitNoteName;
 }
 
 std::optional<std::string> move_all(const std::string& directory, const std::string& aside) {

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <array>
 
 #include <array>
 #include <ctime>
@@ -96,6 +97,17 @@ CertificateInfo describe(const X509* certificate) {
   // The cast is safe: the call only fills a cache in the certificate.
   info.is_authority = X509_check_ca(const_cast<X509*>(certificate)) == 1;
   return info;
+}
+
+std::string key_name(const X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  if (certificate == nullptr || X509_pubkey_digest(certificate, EVP_sha256(), digest.data(), &size) != 1)
+    return "";
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string name;
+  for (unsigned i = 0; i < size; ++i) name += {kDigits[digest[i] / 16U], kDigits[digest[i] % 16U]};
+  return name;
 }
 
 int64_t not_after(const X509* certificate) { return seconds_of(X509_get0_notAfter(certificate)); }

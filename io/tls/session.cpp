@@ -69,6 +69,7 @@ struct Session::Access {
     }
     if (accepted == 1 && X509_STORE_CTX_get_error_depth(store) == 0) {
       self->peer_node_ = node_of(certificate);
+      self->peer_key_ = key_name(certificate);
       if (!self->peer_node_) {
         X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
         accepted = 0;

@@ -54,6 +54,8 @@ class Session {
   const std::string& failure() const { return failure_; }
   // The node id in the other end's certificate; empty if no certificate was required.
   const std::optional<NodeId>& peer_node() const { return peer_node_; }
+  // key_name() of that certificate.
+  const std::string& peer_key() const { return peer_key_; }
 
  private:
   struct Access;  // for OpenSSL's callbacks
@@ -72,6 +74,7 @@ class Session {
   std::string failure_;
   std::string refusal_;  // why a certificate was refused
   std::optional<NodeId> peer_node_;
+  std::string peer_key_;
   std::string_view input_;  // set only inside receive()
   std::string plaintext_;
   std::string output_;

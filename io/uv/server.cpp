@@ -7,8 +7,10 @@
 #include "core/base/limits.h"
 #include "io/auth/openssl_crypto.h"
 #include "io/base/short_slice.h"
+#include "io/exit_codes.h"
 #include "io/limits.h"
 #include "io/storage/bootstrap_note.h"
+#include "io/storage/commit_note.h"
 #include "io/storage/limits.h"
 #include "io/uv/address_file.h"
 #include "io/uv/log.h"
@@ -120,6 +122,7 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   writer_ =
       std::make_unique<LogWriter>(directory_.path, recovered.incarnation, recovered.position,
                                   first_segment(recovered), [this] { uv_async_send(log_done_->get()); });
+  commits_ = std::make_unique<CommitWriter>(loop_.get(), directory_.path, recovered.incarnation);
   checkpoint_store_ = std::make_unique<CheckpointWriter>(
       checkpoint_path(directory_.path), limits::kCheckpointMapBytes, std::move(data.state.checkpoint_store),
       recovered.incarnation, limits::kCheckpointRetry, [this] { uv_async_send(checkpoint_done_->get()); });
@@ -130,6 +133,7 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   Ports& ports = *this;
   DriverOptions options = driver_options(config_, std::move(directory_.recovered),
                                          std::move(data.state.store), seed, std::move(version));
+  options.boot.committed = read_commit_note(directory_.path, options.boot.incarnation);
   options.boot.state_refused = data.state_refused;
   options.boot.rebuilds = data.rebuild.has_value();
   if (data.rebuild) options.boot.lost_cluster = data.rebuild->cluster;
@@ -212,6 +216,7 @@ int Server::run() {
   // First destroy the objects with threads, since their notifications use the loop.
   prober_.reset();
   writer_.reset();
+  commits_.reset();
   checkpoint_store_.reset();
   database_.reset();
   transfers_of_state_.reset();
@@ -305,7 +310,7 @@ void Server::stop(const std::string& reason) {
   log_line(removed ? LogLevel::kWarn : LogLevel::kError, removed ? "removed" : "fatal", reason);
   flush_log();
   service_.stopping(kCloseMargin, reason);
-  if (!removed) exit_code_ = 1;
+  if (!removed) exit_code_ = driver_->is_copy() ? kExitUsage : kExitError;
   loop_.stop();
 }
 

@@ -19,6 +19,7 @@
 #include "io/uv/backup_mailbox.h"
 #include "io/uv/certificate_reloader.h"
 #include "io/uv/certificates.h"
+#include "io/uv/commit_writer.h"
 #include "io/uv/loop.h"
 #include "io/uv/prober.h"
 #include "io/uv/service_notifier.h"
@@ -61,6 +62,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::optional<NodeId> proven_identity(ConnId conn) const override {
     return streams_->proven_identity(conn);
   }
+  std::string proven_key(ConnId conn) const override { return streams_->proven_key(conn); }
+  void note_commit(const EntryId& entry) override { commits_->note(entry); }
   bool ask_backup(const backup::Requests& requests) override;
   bool hash_password(auth::PasswordJob&& job) override { return passwords_->submit(std::move(job)); }
   void write_log(wal::Write&& write) override;
@@ -154,6 +157,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<CertificateReloader> reloader_;
   std::shared_ptr<BackupMailbox> backup_;  // null without a database
   std::unique_ptr<LogWriter> writer_;
+  std::unique_ptr<CommitWriter> commits_;
   std::unique_ptr<CheckpointWriter> checkpoint_store_;
   CheckpointThrottle throttle_;
   std::unique_ptr<DatabaseWriter> database_;  // null without a database

@@ -66,6 +66,8 @@ void Server::add_tls_figures(ProcessFigures& figures) const {
        {std::pair("https", streams_->https()), std::pair("peer", streams_->peers())}) {
     if (context) figures.certificates_end.emplace_back(name, static_cast<double>(context->not_after()));
   }
+  if (const TlsStreams::Context& own = streams_->peers())
+    figures.peer_key = {tls::key_name(own->certificate()), own->not_after()};
   if (const TlsStreams::Revocations& lists = streams_->revocations()) {
     figures.revocations_end = static_cast<double>(lists->next_update());
   }

@@ -317,6 +317,11 @@ std::optional<NodeId> TlsStreams::proven_identity(ConnId conn) const {
   return at->second->session.peer_node().value_or(NodeId{});
 }
 
+std::string TlsStreams::proven_key(ConnId conn) const {
+  const auto at = streams_.find(conn);
+  return at == streams_.end() ? "" : at->second->session.peer_key();
+}
+
 // ---- Handshake limits.
 
 // Drops the oldest handshake of the address that has the most. A flood thus drops its own handshakes, and a

@@ -67,6 +67,7 @@ class TlsStreams final : private TcpStreams::Listener {
   // Implements Ports::has_arrivals().
   bool has_arrivals(ListenPort listen_port) const;
   [[nodiscard]] std::optional<NodeId> proven_identity(ConnId conn) const;
+  [[nodiscard]] std::string proven_key(ConnId conn) const;
 
   // Streams with a TLS error since the start.
   uint64_t failures() const { return failures_; }

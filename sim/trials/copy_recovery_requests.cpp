@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 void CopyRequestTrials::recovery_requests() {
   SimCrypto crypto("a secret", 1);
-  RecoveryInfo remains{ClusterId{{7, 8}}, Term{5}, Index{90}, Index{80}, 3, true, true, true, 9s};
+  RecoveryInfo remains{ClusterId{{7, 8}}, Term{5}, Index{90}, Index{80}, 3, true, true, true, false, 9s};
   const std::string cluster = remains.cluster_id.hex();
   const auto result = [&](http::Method method, const std::string& token, const std::string& body) {
     http::Request request = json_request(method, body);
@@ -61,6 +61,7 @@ void CopyRequestTrials::recovery_answers() {
                              tape_.chance(500),
                              tape_.chance(500),
                              tape_.chance(500),
+                             false,
                              std::chrono::milliseconds(tape_.choose(9'000))};
   for (const bool has_begun : {false, true}) {
     expect_told(api::recovery_response("n7", remains, has_begun), has_begun ? 202 : 200,

@@ -179,9 +179,10 @@ void LinkCaseTrials::a_shared_id_is_told_while_it_is_shared() {
 // A copy of a machine differs from it only in one thing. Restarts are no copies: the former process never
 // comes back.
 void LinkCaseTrials::clones_are_told_apart(Difference difference) {
-  LinkBench bench({}, tape_.chance(500));
+  LinkBench bench({{"b", "b:7443"}}, tape_.chance(500));
+  put_node(bench, "b");
   bench.begin();
-  PeerIdentity one = bench_identity("b");
+  const PeerIdentity one = bench_identity("b");
   PeerIdentity other = one;
   if (difference == Difference::kProcess) ++other.process;
   if (difference == Difference::kStart) ++other.boot;
@@ -193,18 +194,19 @@ void LinkCaseTrials::clones_are_told_apart(Difference difference) {
     if (!bench.is_open(next) || bench.is_open(last)) fail("a node that dials again is refused");
     last = next;
   }
-  const ConnId second = bench.call(other);
-  if (!bench.is_open(second) || bench.is_open(last)) fail("a new process of a node is refused");
-  expect_namesake(bench, false, "after a restart");
   for (int i = 0; i < 3; ++i) {
-    if (bench.is_open(bench.call(one))) fail("of two machines with the same id, both are accepted");
-    if (!bench.is_open(second)) fail("a copy of a machine ends the stream of the other one");
-    expect_namesake(bench, true, "when a copy runs");
+    const ConnId second = bench.call(other);
     bench.pass(tape_.between(1ms, 5s));
+    if (bench.is_open(second)) fail("of two machines with the same id, both are accepted");
+    if (!bench.is_open(last) || !bench.is_linked("b")) fail("a copy of a machine displaces the original");
+    expect_namesake(bench, true, "when a copy runs");
   }
-  // When one of the two is off, the other one is welcome.
-  bench.hang_up(second);
-  if (!bench.is_open(bench.call(one))) fail("a node is refused because of a copy that is off");
+  // When the other one answers at the address, it is the node.
+  bench.places["b:7443"].node = other;
+  bench.cut("b", LinkEnd::kReset);
+  const ConnId second = bench.call(other);
+  bench.pass(10ms);
+  if (!bench.is_open(second) || bench.is_open(last)) fail("a node is refused because of a copy that is off");
   bench.pass(2 * limits::kNamesakeDelayMax);
   expect_namesake(bench, false, "long after the copy was off");
 }

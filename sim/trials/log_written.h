@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 #include "core/raft/output.h"
 #include "core/wal/format.h"
 #include "core/wal/recovery.h"

@@ -160,6 +160,10 @@ auto fields(const StateReport& m) {
   const auto& [hashes] = m;
   return std::tie(hashes);
 }
+auto fields(const LogReport& m) {
+  const auto& [commit, commit_term, leads, rebuild, terms] = m;
+  return std::tie(commit, commit_term, leads, rebuild, terms);
+}
 auto fields(const NodeReport& m) {
   const auto& [json] = m;
   return std::tie(json);
@@ -254,22 +258,25 @@ std::vector<MessageBody> MessageTrials::of_nodes() {
     members.members.push_back({name(), Incarnation{number()}});
   const Snapshot wanted = snapshot();
   const Snapshot sent = snapshot();
-  return {writes,
-          refused,
-          ReadIndexRequest{number()},
-          ReadIndexResponse{number(), Index{number()}},
-          TransferRequest{number(), flag() ? name() : NodeId{}, one_up_to(LeaderCause::kForced)},
-          TransferRefused{number(), one_up_to(TransferFailure::kNobody)},
-          NotMember{Index{number()}, flag()},
-          OfferSnapshot{snapshot()},
-          FetchPart{wanted, offset_in(wanted)},
-          SnapshotPart{sent, offset_in(sent), Blob(text(limits::kTransferPartBytes))},
-          DiskRolledBack{},
-          LoginFailed{text(limits::kEmailBytesMax), text(limits::kSessionAddressBytesMax)},
-          MembersRequest{},
-          members,
-          NodeReport{text(limits::kNodeReportBytesMax)},
-          StateReport{{{Index{number()}, Term{number()}, number()}}}};
+  return {
+      writes,
+      refused,
+      ReadIndexRequest{number()},
+      ReadIndexResponse{number(), Index{number()}},
+      TransferRequest{number(), flag() ? name() : NodeId{}, one_up_to(LeaderCause::kForced)},
+      TransferRefused{number(), one_up_to(TransferFailure::kNobody)},
+      NotMember{Index{number()}, flag()},
+      OfferSnapshot{snapshot()},
+      FetchPart{wanted, offset_in(wanted)},
+      SnapshotPart{sent, offset_in(sent), Blob(text(limits::kTransferPartBytes))},
+      DiskRolledBack{},
+      LoginFailed{text(limits::kEmailBytesMax), text(limits::kSessionAddressBytesMax)},
+      MembersRequest{},
+      members,
+      NodeReport{text(limits::kNodeReportBytesMax)},
+      StateReport{{{Index{number()}, Term{number()}, number()}}},
+      LogReport{
+          Index{number()}, Term{number()}, flag(), flag(), {{Index{number()}, Term{number()}, number()}}}};
 }
 
 PeerIdentity MessageTrials::identity() {

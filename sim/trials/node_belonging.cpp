@@ -23,7 +23,7 @@ class BelongingTrials final : public Trials {
   std::vector<Trial> all() override {
     return quick({{"a node alone knows where it belongs", true, 120, [this] {
                      for (int i = 0; i < 4; ++i) {
-                       enough_nodes_are_believed();
+                       a_removal_is_believed();
                        one_of_two_goes_on_when_it_may();
                        a_cluster_speaks_like_its_oldest();
                        who_is_led_does_not_give_up();
@@ -34,7 +34,7 @@ class BelongingTrials final : public Trials {
   }
 
  private:
-  void enough_nodes_are_believed();
+  void a_removal_is_believed();
   void one_of_two_goes_on_when_it_may();
   void a_node_is_as_ready_as_its_parts();
   void a_cluster_speaks_like_its_oldest();
@@ -64,13 +64,12 @@ std::unique_ptr<Trials> node_belonging_trials(Examination& shared) {
   return std::make_unique<BelongingTrials>(shared);
 }
 
-// A node stops for good when as many as a majority say that it was removed, within half a minute. As long as
-// it hears its leader, it knows better.
-void BelongingTrials::enough_nodes_are_believed() {
+// A node stops for good when another one says that it was removed. As long as it hears its leader, it knows
+// better.
+void BelongingTrials::a_removal_is_believed() {
   const std::vector<Member> members = NodeAlone::voters(3 + draw(4));
   NodeAlone one(members);
   one.step(LinkUp{NodeAlone::identity(members[1])});
-  std::map<NodeId, Instant> claims;
   std::optional<Instant> heard;
   for (int i = 0; i < 25; ++i) {
     if (tape_.chance(200)) {
@@ -84,19 +83,13 @@ void BelongingTrials::enough_nodes_are_believed() {
     const Index known{tape_.chance(700) ? 9U : 1U};  // the node itself knows the configuration of entry 1
     const Now now = one.now();
     one.hear(by, NotMember{known, is_final});
-    if (is_final || (!is_stranger && known > Index{1})) claims[by.id] = now.mono;
-    const auto valid =
-        static_cast<size_t>(std::count_if(claims.begin(), claims.end(), [&](const auto& claim) {
-          return now.mono - claim.second < limits::kPeerReportsValid;
-        }));
     const bool counts = is_final || (!is_stranger && known > Index{1});
     const bool is_led = heard && now.mono - *heard <= 2 * NodeAlone::kElectionTimeout;
-    const bool must_stop = counts && !is_led && valid >= members.size() / 2 + 1;
+    const bool must_stop = counts && !is_led;
     const bool has_stopped = one.count<Removed>() > 0;
     if (has_stopped != must_stop)
-      fail("that a node was removed is claimed by " + std::to_string(valid) + " others, its cluster has " +
-           std::to_string(members.size()) + " voters, it is " + (is_led ? "" : "not ") + "led, and it " +
-           (has_stopped ? "stops" : "goes on"));
+      fail(std::string("a node is told that it was removed, it is ") + (is_led ? "" : "not ") +
+           "led, and it " + (has_stopped ? "stops" : "goes on"));
     if (has_stopped) return;
     one.pass(tape_.chance(300) ? tape_.between(1s, 20s) : tape_.between(0ms, 900ms));
   }

@@ -1,6 +1,6 @@
-// Trials about the small classes of a node that judge something: which component fails, which members to
-// believe, when to transfer leadership, how fast a disk is. Each is compared with a search through all its
-// inputs. They need neither nodes nor time.
+// Trials about the small classes of a node that judge something: which component fails, when to transfer
+// leadership, how fast a disk is. Each is compared with a search through all its inputs. They need neither
+// nodes nor time.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -10,10 +10,9 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/node/disk_epochs.h"
+#include "core/node/belonging/disk_epochs.h"
 #include "core/node/health/disk_pace.h"
 #include "core/node/health/health.h"
-#include "core/node/peer_reports.h"
 #include "core/node/transfer_policy.h"
 #include "sim/trials/trials.h"
 
@@ -29,7 +28,6 @@ class JudgeTrials final : public Trials {
   std::vector<Trial> all() override {
     return quick({{"the judges in a node are right", true, 120, [this] {
                      parts_are_judged_by_their_reports();
-                     what_others_say_is_counted();
                      a_preferred_node_leads_in_the_end();
                      a_slow_disk_hands_over();
                      room_goes_before_preference();
@@ -52,17 +50,6 @@ class JudgeTrials final : public Trials {
   void check_part(const Part& part, Now added, const std::vector<PartReport>& reports, Now now,
                   const ComponentView& view) const;
 
-  // What nodes have said about others, each with its time.
-  struct Hearsay {
-    std::map<NodeId, std::pair<Instant, std::pair<MemberName, MembersResponse>>> lists{};
-    std::map<std::pair<NodeId, PeerReports::Claim>, Instant> claims{};
-    std::map<NodeId, std::pair<Instant, Instant>> refused{};  // since when, and the last time
-    std::map<std::pair<NodeId, PeerReports::Subject>, Instant> logged{};
-  };
-  void what_others_say_is_counted();
-  void tell_something(PeerReports& reports, Hearsay& heard, Instant now);
-  void check_hearsay(const PeerReports& reports, const Hearsay& heard, Instant now);
-
   void a_preferred_node_leads_in_the_end();
   void a_slow_disk_hands_over();
   void room_goes_before_preference();
@@ -70,14 +57,11 @@ class JudgeTrials final : public Trials {
   void only_old_copies_are_distrusted();
 
   size_t draw(size_t bound) { return tape_.choose(static_cast<uint32_t>(bound)); }
-  MemberName somebody() { return {"n" + std::to_string(1 + draw(5)), Incarnation{1 + draw(2)}}; }
 };
 
 constexpr Duration kJudgeTimeout = 1s;
 constexpr Duration kJudgePatience = limits::kTransferPatienceTimeouts * kJudgeTimeout;
 constexpr Instant kJudgeBegin{1'000'000'000};
-
-bool is_recent_report(Instant at, Instant now) { return now - at < limits::kPeerReportsValid; }
 
 }  // namespace
 
@@ -144,115 +128,6 @@ void JudgeTrials::parts_are_judged_by_their_reports() {
     const std::vector<ComponentView> views = health.view(now);
     if (views.size() != parts.size()) fail("there are more or fewer parts than were added");
     for (size_t at = 0; at < parts.size(); ++at) check_part(parts[at], added, reports[at], now, views[at]);
-  }
-}
-
-void JudgeTrials::tell_something(PeerReports& reports, Hearsay& heard, Instant now) {
-  const MemberName by = somebody();
-  const auto claim = tape_.chance(500) ? PeerReports::Claim::kRemoved : PeerReports::Claim::kDiskRolledBack;
-  switch (draw(4)) {
-    case 0: {
-      MembersResponse list{Index{1 + draw(4)}, {}};
-      for (size_t left = draw(5); left > 0; --left) list.members.push_back(somebody());
-      heard.lists[by.id] = {now, {by, list}};
-      return reports.lists(by, list, now);
-    }
-    case 1:
-      heard.claims[{by.id, claim}] = now;
-      return reports.claims(by.id, claim, now);
-    case 2: {
-      const auto [at, is_new] = heard.refused.try_emplace(by.id, now, now);
-      if (!is_recent_report(at->second.second, now)) at->second.first = now;
-      at->second.second = now;
-      if (reports.refused_since(by.id, now) != at->second.first)
-        fail("a node does not know since when it ignores another one");
-      return;
-    }
-    default: {
-      const auto subject = static_cast<PeerReports::Subject>(draw(3));
-      const auto at = heard.logged.find({by.id, subject});
-      const bool may = at == heard.logged.end() || now - at->second >= limits::kRefusedPeerInterval;
-      if (reports.may_log(subject, by.id, now) != may)
-        fail("a node repeats a line of its log too soon, or leaves one out");
-      if (may) heard.logged[{by.id, subject}] = now;
-    }
-  }
-}
-
-void JudgeTrials::check_hearsay(const PeerReports& reports, const Hearsay& heard, Instant now) {
-  const MemberName who = somebody();
-  const Instant since = now - tape_.between(0ms, 40s);
-  const std::optional<Index> later_than =
-      tape_.chance(500) ? std::optional(Index{1 + draw(4)}) : std::nullopt;
-  size_t in_favour = 0;
-  size_t against = 0;
-  bool has_lists = false;
-  bool has_another = false;
-  bool is_confirmed = false;
-  for (const auto& [by, said] : heard.lists) {
-    const auto& [name, list] = said.second;
-    const auto names = [&list](const MemberName& one) {
-      return std::find(list.members.begin(), list.members.end(), one) != list.members.end();
-    };
-    const bool counts = is_recent_report(said.first, now);
-    has_lists = has_lists || counts;
-    if (by == who.id) continue;
-    has_another = has_another || (counts && names(name));
-    is_confirmed = is_confirmed || (said.first >= since && names(who));
-    if (counts && names(who)) ++in_favour;
-    if (counts && !names(who) && (!later_than || list.configuration_index > *later_than)) ++against;
-  }
-  const PeerReports::Opinions told = reports.on(who, later_than, now);
-  const auto listed = heard.lists.find(who.id);
-  const bool has_list_of = listed != heard.lists.end() && is_recent_report(listed->second.first, now);
-  if (told.in_favour != in_favour || told.against != against || reports.has_lists(now) != has_lists ||
-      reports.has_list_of(who.id, now) != has_list_of ||
-      reports.has_list_of_member(who.id, now) != has_another ||
-      reports.is_confirmed(who, since) != is_confirmed)
-    fail("a node counts " + std::to_string(told.in_favour) + " for another and " +
-         std::to_string(told.against) + " against it, instead of " + std::to_string(in_favour) + " and " +
-         std::to_string(against) + ", or forgets who has said so");
-
-  PeerReports::Names refused;
-  for (const auto& [id, times] : heard.refused) {
-    if (is_recent_report(times.second, now)) refused.insert(id);
-  }
-  if (reports.refused(now) != refused) fail("a node does not know whom it ignores");
-  const PeerReports::Names known{"n1", "n2"};
-  for (const auto claim : {PeerReports::Claim::kRemoved, PeerReports::Claim::kDiskRolledBack}) {
-    PeerReports::Names names;
-    size_t of_known = 0;
-    for (const auto& [what, at] : heard.claims) {
-      if (what.second != claim || !is_recent_report(at, now)) continue;
-      names.insert(what.first);
-      if (known.contains(what.first)) ++of_known;
-    }
-    const auto last = heard.claims.find({who.id, claim});
-    const std::optional<Instant> claimed =
-        last == heard.claims.end() ? std::nullopt : std::optional(last->second);
-    if (reports.that_claim(claim, now) != names || reports.claimed_at(who.id, claim) != claimed)
-      fail("a node does not know who claims something about it");
-    for (size_t needed = 1; needed <= 4; ++needed) {
-      const bool is_enough = of_known >= needed || (names.size() >= needed && names.size() >= 2);
-      if (reports.agree(claim, needed, known, now) != is_enough)
-        fail(std::to_string(names.size()) + " nodes claim something, " + std::to_string(of_known) +
-             " of them are known, it takes " + std::to_string(needed) + ", and that is " +
-             (is_enough ? "not " : "") + "believed");
-    }
-  }
-}
-
-void JudgeTrials::what_others_say_is_counted() {
-  PeerReports reports;
-  Hearsay heard;
-  Instant now = kJudgeBegin + 100s;
-  for (int i = 0; i < 80; ++i) {
-    tell_something(reports, heard, now);
-    check_hearsay(reports, heard, now);
-    // Reports count for half a minute.
-    if (tape_.chance(300))
-      now = now + (tape_.chance(200) ? limits::kPeerReportsValid : tape_.between(1ms, 12s));
-    check_hearsay(reports, heard, now);
   }
 }
 
@@ -374,7 +249,7 @@ void JudgeTrials::only_old_copies_are_distrusted() {
   disk.processes = {process};
   std::vector<PeerIdentity> past{disk};
   DiskEpochs epochs{{}};
-  if (epochs.note(disk, true)) fail("a disk that nobody knew is distrusted");
+  if (epochs.note(disk)) fail("a disk that nobody knew is distrusted");
   for (size_t left = 2 + draw(12); left > 0; --left) {
     const bool starts_anew = tape_.chance(500);
     if (starts_anew) ++process;
@@ -393,27 +268,27 @@ void JudgeTrials::only_old_copies_are_distrusted() {
     // Another node tells of it, or a connection has outlived its process.
     if (tape_.chance(500)) {
       (void)epochs.hear({kDisk, earlier.epoch, earlier.processes.back()});
-    } else if (tape_.chance(500)) {
-      (void)epochs.note(earlier, false);
+    } else if (tape_.chance(500) && !epochs.is_suspected(kDisk)) {
+      (void)epochs.note(earlier);
     }
     if (epochs.known(kDisk) != before && epochs.version() == version)
       fail("what was learnt about a disk is not written down");
     if (epochs.rolled_back(kDisk)) fail("a disk is distrusted because of old news");
     if (tape_.chance(400)) continue;
-    if (epochs.note(disk, true) || epochs.is_suspected(kDisk) || epochs.rolled_back(kDisk))
+    if (epochs.note(disk) || epochs.is_suspected(kDisk) || epochs.rolled_back(kDisk))
       fail("a disk that has just been asked is distrusted");
     if (epochs.known(kDisk) != DiskEpoch{kDisk, disk.epoch, process})
       fail("it is not known how far a disk is");
   }
-  (void)epochs.note(disk, true);
+  (void)epochs.note(disk);
   // What is known outlives the process that knows it.
   DiskEpochs later{{*epochs.known(kDisk)}};
   PeerIdentity copy = past[draw(past.size() - 1)];
   copy.processes.push_back(++process);
   for (DiskEpochs* one : {&epochs, &later}) {
-    if (!one->note(copy, true) || !one->is_suspected(kDisk)) fail("an old copy of a disk is not asked again");
-    if (one->note(copy, true) || !one->rolled_back(kDisk)) fail("an old copy of a disk is not found out");
-    (void)one->note(disk, true);
+    if (!one->note(copy) || !one->is_suspected(kDisk)) fail("an old copy of a disk is not asked again");
+    if (one->note(copy) || !one->rolled_back(kDisk)) fail("an old copy of a disk is not found out");
+    (void)one->note(disk);
     if (!one->rolled_back(kDisk) || one->is_suspected(kDisk)) fail("an old copy of a disk is trusted again");
   }
 }

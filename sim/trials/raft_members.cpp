@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/belonging/survivor.h"
 #include "core/node/membership.h"
-#include "core/node/survivor.h"
 #include "core/raft/quorum.h"
 #include "sim/trials/raft_alone.h"
 

@@ -246,7 +246,7 @@ class SessionEnds(WithToken):
 
 class RemovedNode(Attack):
     """Was a member, and still speaks to the nodes: it leads and asks for votes in any term, sends commands that nobody
-    knows, and says that others were removed or have an old disk. Every other time it has a new data directory."""
+    knows, and says that others were removed or have an old disk."""
 
     per_second = 20.0
 
@@ -258,9 +258,7 @@ class RemovedNode(Attack):
     def attack(self, _port: int) -> None:
         self.turn += 1
         port = self.targets.peer_ports[self.turn % len(self.targets.peer_ports)]
-        old = self.targets.removed_incarnation
-        incarnation = random.choice([old, random.getrandbits(63) | 1, *self.members.values()])
-        own = peer.Identity(self.targets.removed_name, incarnation, (0, 0))
+        own = peer.Identity(self.targets.removed_name, self.targets.removed_incarnation, (0, 0))
         with connect(port) as connection:
             met = peer.meet(connection, own, life=random.choice([0, 1_000_000]))
             if met is None:

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 # Where those are used. Whatever they use is pinned, also if it is defined elsewhere.
-USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/node/member_reports.h", "core/node/epoch_store.h",
+USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/node/member_reports.h", "core/node/belonging/epoch_store.h",
          "core/raft/message.*", "core/raft/entry.h", "core/raft/configuration.h", "core/raft/leader_record.h",
          "core/raft/log_space.h", "core/raft/transfer_failure.h", "core/snapshot/snapshot.h")
 # These only concern reads, or a node's own work.

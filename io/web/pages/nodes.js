@@ -51,10 +51,11 @@ function remove(node) {
       ["Majority", majority(voters), majority(left.length)],
       ["Nodes that may fail", status.failure_tolerance, Math.max(0, spare)],
     ],
+    fields: [{ name: "revoke", label: "Revoke its certificate, so that the machine can't join again", type: "checkbox" }],
     command: `patronusctl node remove ${node.id}`,
     check: () => request("DELETE", `${path}?dry_run=1`, { keyed: false }),
-    run: async () => {
-      await write("DELETE", path);
+    run: async ({ revoke }) => {
+      await write("DELETE", revoke ? `${path}?revoke=1` : path);
       return h("p", {}, `${node.id} leaves the cluster. It disappears from the list when it has stopped.`);
     },
   });

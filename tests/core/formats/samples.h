@@ -132,6 +132,9 @@ inline Named<MessageBody> messages([[maybe_unused]] int version) {
       {"NodeReport", NodeReport{"{}"}}};
 #ifdef HAS_VERSION_2
   if (version >= 2) all.emplace_back("StateReport", StateReport{{{Index{130}, Term{131}, 132}}});
+  if (version >= 2)
+    all.emplace_back("LogReport",
+                     LogReport{Index{133}, Term{134}, true, false, {{Index{135}, Term{136}, 137}}});
 #endif
   return all;
 }

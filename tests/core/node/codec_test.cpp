@@ -47,6 +47,7 @@ auto fields(const LoginFailed& m) { return std::tie(m.email, m.address); }
 auto fields(const MembersRequest&) { return std::tuple<>(); }
 auto fields(const MembersResponse& m) { return std::tie(m.configuration_index, m.members); }
 auto fields(const StateReport& m) { return std::tie(m.hashes); }
+auto fields(const LogReport& m) { return std::tie(m.commit, m.commit_term, m.leads, m.rebuild, m.terms); }
 auto fields(const NodeReport& m) { return std::tie(m.json); }
 auto fields(const OfferSnapshot& m) { return std::tie(m.snapshot); }
 auto fields(const FetchPart& m) { return std::tie(m.snapshot, m.offset); }
@@ -178,6 +179,9 @@ MessageBody body(size_t kind, Term term) {
       return NodeReport{text()};
     case 24:
       return StateReport{{{Index{number()}, Term{number()}, number()}}};
+    case 25:
+      return LogReport{
+          Index{number()}, Term{number()}, true, false, {{Index{number()}, Term{number()}, number()}}};
     default:
       return TimeoutNow{*rc::gen::element(LeaderCause::kTransfer, LeaderCause::kDrain, LeaderCause::kForced)};
   }

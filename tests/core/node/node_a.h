@@ -67,10 +67,6 @@ class NodeA {
   void hear(const NodeId& from, Incarnation incarnation, uint64_t term, MessageBody body) {
     step(PeerMessage{from, incarnation, {kCluster, Term{term}, std::move(body)}});
   }
-  // Reports the members, as if "a" had asked.
-  void list(const NodeId& from, std::vector<MemberName> members, uint64_t index = 9) {
-    hear(from, Incarnation{77}, 1, MembersResponse{Index{index}, std::move(members)});
-  }
   void link(const NodeId& id, Incarnation incarnation, protocol::Version speaks = protocol::kNewest) {
     step(LinkUp{identity(id, incarnation, speaks)});
   }
@@ -93,7 +89,7 @@ class NodeA {
   std::vector<Send> sent;
   size_t removed = 0;
   size_t stopped = 0;
-  size_t redials = 0;
+  size_t quarantined = 0;
   std::vector<std::string> notices;
   std::vector<Outcome> refused;  // of writes
 
@@ -126,7 +122,7 @@ class NodeA {
       }
       if (std::holds_alternative<Removed>(effect)) ++removed;
       if (std::holds_alternative<Stop>(effect)) ++stopped;
-      if (std::holds_alternative<Redial>(effect)) ++redials;
+      if (std::holds_alternative<Quarantine>(effect)) ++quarantined;
     }
     for (const PersistId id : writes) step(WriteDone{id});
   }

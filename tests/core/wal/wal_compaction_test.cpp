@@ -13,7 +13,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/limits.h"
 #include "core/base/random.h"
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 #include "core/wal/format.h"
 #include "core/wal/judgement.h"
 #include "core/wal/recovery.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 #include "core/wal/format.h"
 #include "core/wal/recovery.h"
 #include "tests/core/wal/wal_history.h"

@@ -42,6 +42,9 @@ class Links : private IdlePorts, private PeerLinks::Listener {
   std::vector<std::string> visits;  // +id: connected, -id: disconnected
   std::vector<NodeId> lost;
   size_t look_ups = 0;
+  std::string key;      // of all certificates
+  std::string revoked;  // a key
+  ConnId next_conn = 1;
 
  private:
   void dial(ConnId conn, const std::string& address, size_t attempt) override {
@@ -59,11 +62,13 @@ class Links : private IdlePorts, private PeerLinks::Listener {
     const auto at = proven.find(conn);
     return at == proven.end() ? std::nullopt : std::optional(at->second);
   }
+  std::string proven_key(ConnId) const override { return key; }
+  bool is_revoked(const NodeId&, const std::string& one) const override { return one == revoked; }
   void log(const Notice& notice) override { lines.push_back(notice.text); }
 
   PeerIdentity own_identity() const override { return self_; }
   bool may_send_to(const PeerIdentity&, const Message&) const override { return true; }
-  ConnId new_conn(ListenPort) override { return next_conn_++; }
+  ConnId new_conn(ListenPort) override { return next_conn++; }
   void on_link_up(const PeerIdentity& peer) override { up.push_back(peer.id); }
   void on_link_lost(const NodeId& peer, LinkEnd) override { lost.push_back(peer); }
   void on_peer_gone(const NodeId& peer, bool on_purpose) override { gone.emplace_back(peer, on_purpose); }
@@ -73,7 +78,6 @@ class Links : private IdlePorts, private PeerLinks::Listener {
   void on_peer_message(const PeerIdentity& from, Message&&) override { messages_from.push_back(from.id); }
 
   PeerIdentity self_;
-  ConnId next_conn_ = 1;
   PeerLinks links_;
 };
 

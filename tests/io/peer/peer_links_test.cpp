@@ -32,8 +32,19 @@ std::string hello_and_message(const NodeId& id, const NodeId& to = "b", uint64_t
   return bytes + session.take_output();
 }
 
+// The messages of "a" count once "b" has dialled it.
+void dial_a(Links& b) {
+  b->set_targets({{"a", "a:7443"}}, Instant{0});
+  b->wake(Instant{0});
+  b->dialled(1, Instant{0});
+  peer::Session answering(peer::Side::kAcceptor, identity("a"), "", Instant{0});
+  answering.feed(b.output[1]);
+  b->received(1, answering.take_output(), Instant{0});
+}
+
 TEST(PeerLinks, AcceptANodeWithItsOwnCertificate) {
   Links b("b");
+  dial_a(b);
   b.proven[kAccepted] = "a";
   ASSERT_TRUE(b->accept(kAccepted, Instant{0}));
   b->received(kAccepted, hello_and_message("a"), Instant{0});
@@ -44,6 +55,7 @@ TEST(PeerLinks, AcceptANodeWithItsOwnCertificate) {
 // As in the simulator, and on loopback without TLS.
 TEST(PeerLinks, AcceptANodeWithoutTls) {
   Links b("b");
+  dial_a(b);
   ASSERT_TRUE(b->accept(kAccepted, Instant{0}));
   b->received(kAccepted, hello_and_message("a"), Instant{0});
   EXPECT_EQ(b.messages_from, std::vector<NodeId>{"a"});
@@ -51,6 +63,7 @@ TEST(PeerLinks, AcceptANodeWithoutTls) {
 
 TEST(PeerLinks, RefuseANodeWithAnothersId) {
   Links b("b");
+  dial_a(b);
   b.proven[kAccepted] = "c";
   ASSERT_TRUE(b->accept(kAccepted, Instant{0}));
   b->received(kAccepted, hello_and_message("a"), Instant{0});
@@ -311,42 +324,6 @@ TEST(PeerComplaints, NodesWithTheSameIdDialEachOtherLessAndLess) {
     EXPECT_NE(line.find("give each node a PATRONUS_NODE_ID of its own"), std::string::npos) << line;
   EXPECT_NE(a->namesake(now), "");
   EXPECT_EQ(a->namesake(now + 2 * limits::kNamesakeDelayMax), "") << "somebody has mended it";
-}
-
-// Two machines with the same id connect to a third one. Each would end the other's stream, and dial again at
-// once.
-TEST(PeerComplaints, OfTwoNodesWithTheSameIdOneIsRefused) {
-  Links b("b", {{"a", "a:7443"}});
-  b->start(Instant{0});
-  PeerIdentity right = identity("a");
-  right.process = 1;
-  PeerIdentity wrong = identity("a");
-  wrong.incarnation = Incarnation{8};
-  wrong.process = 2;
-  b->dialled(1, Instant{0});
-  peer::Session answering(peer::Side::kAcceptor, right, "", Instant{0});
-  answering.feed(b.output[1]);
-  b->received(1, answering.take_output(), Instant{0});
-  ASSERT_EQ(b.up, std::vector<NodeId>{"a"});
-  ConnId conn = kAccepted;
-  const auto dials_in = [&](const PeerIdentity& who) {
-    EXPECT_TRUE(b->accept(++conn, Instant{0}, who.process == 2 ? "10.0.0.9" : "10.0.0.1"));
-    b->received(conn, peer::Session(peer::Side::kDialler, who, "b", Instant{0}).take_output(), Instant{0});
-    return b->owns(conn);
-  };
-  EXPECT_TRUE(dials_in(right));
-  EXPECT_TRUE(dials_in(wrong)) << "it may be the same node, started again";
-  EXPECT_TRUE(dials_in(right)) << "which it is not; and this one is where it is dialled";
-  const ConnId stays = conn;
-  for (int i = 0; i < 10; ++i) EXPECT_FALSE(dials_in(wrong));
-  EXPECT_TRUE(b->owns(stays));
-  const std::string twice =
-      "node a runs twice, at a:8443 on 10.0.0.1 and at a:8443 on 10.0.0.9; give each node a PATRONUS_NODE_ID "
-      "of its own";
-  EXPECT_EQ(b.lines, std::vector<std::string>{"a node that dialled from 10.0.0.9 is refused: " + twice});
-  EXPECT_EQ(b->namesake(Instant{0}), twice);
-  right.process = 3;
-  EXPECT_TRUE(dials_in(right)) << "started again";
 }
 
 TEST(PeerGone, WhenBothStreamsEndAndANewOneIsRefused) {

@@ -378,7 +378,7 @@ TEST(PeerSession, AFrameThatIsTooLargeIsRefusedAtItsHeader) {
 }
 
 TEST(PeerSession, AnUnknownTypeEndsIt) {
-  for (const int type : {0, 5, 255}) {
+  for (const int type : {0, 6, 255}) {
     Link link;
     link.to.feed(frame(static_cast<uint8_t>(type), ""));
     EXPECT_EQ(link.to.failure(), "a frame of an unknown type");

@@ -1,11 +1,11 @@
-#include "core/node/admission.h"
+#include "core/node/belonging/admission.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/node/survivor.h"
+#include "core/node/belonging/survivor.h"
 
 namespace patronus {
 
@@ -16,9 +16,8 @@ void Admission::came(Now now, const PeerIdentity& joining_node) {
     next_look_ = std::min(next_look_, now.mono);
     ++version_;
   }
-  // A node that only joins may know no address of its cluster after it has lost its disk. But the cluster
-  // still dials it.
-  if (boot_.founding_nodes == 0 && joining_node.cluster_id &&
+  // An empty node may know no address of its leader. But the leader dials it.
+  if (joining_node.cluster_id && !joining_node.rebuilds && raft_.log().configuration().empty() &&
       connected_members_.size() < limits::kPeerTargetsMax)
     connected_members_[joining_node.id] = joining_node.peer_address;
 }
@@ -220,8 +219,15 @@ std::vector<PeerTarget> Admission::peer_targets() const {
   for (const auto& [id, wanted] : store_.members().wanted()) add(id, wanted.peer_address);
   for (const Member& member : configuration.members) add(member.id, member.peer_address);
   for (const auto& [id, joining_node] : joining_nodes_) {
-    if (may_join(joining_node.identity) || is_unknown(joining_node.identity))
-      add(id, joining_node.identity.peer_address, may_join(joining_node.identity));
+    // A node that this one doesn't know may be its leader, and a member may have moved without this node's
+    // log knowing it. An address that an operator has set is changed only by the leader.
+    const PeerIdentity& who = joining_node.identity;
+    const WantedNode* wanted = store_.members().wanted(id);
+    const bool is_known =
+        store_.members().is_wanted(id, who.incarnation) || raft_.is_member(id, who.incarnation);
+    const bool may_have_moved = is_known && (wanted == nullptr || !wanted->is_announced);
+    if (may_join(who) || may_have_moved || is_unknown(who))
+      add(id, who.peer_address, may_have_moved || !store_.members().was_removed(who.incarnation));
   }
   return targets;
 }

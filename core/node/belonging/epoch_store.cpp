@@ -1,4 +1,4 @@
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 
 #include <algorithm>
 #include <utility>

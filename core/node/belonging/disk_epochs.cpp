@@ -1,4 +1,4 @@
-#include "core/node/disk_epochs.h"
+#include "core/node/belonging/disk_epochs.h"
 
 #include <algorithm>
 
@@ -28,7 +28,7 @@ void DiskEpochs::add(const DiskEpoch& first) {
   epochs_[first.incarnation] = {first.epoch, first.process, State::kGood, {}, 0, 0};
 }
 
-bool DiskEpochs::note(const PeerIdentity& peer, bool dialled) {
+bool DiskEpochs::note(const PeerIdentity& peer) {
   // A node announces no epoch while its disk has none.
   const bool counts = peer.epoch > 0 && !peer.processes.empty();
   const uint64_t process = counts ? peer.processes.back() : 0;
@@ -46,11 +46,10 @@ bool DiskEpochs::note(const PeerIdentity& peer, bool dialled) {
     if (is_newer) ++version_;
     one.epoch = peer.epoch;
     one.process = process;
-    if (is_newer || dialled) one.state = State::kGood;
+    one.state = State::kGood;
     return false;
   }
   if (one.state != State::kSuspected) return one.ask_again(State::kSuspected);
-  if (!dialled) return false;
   if (comes_after(peer, one.asked_epoch, one.asked_process)) return one.ask_again(State::kSuspected);
   one.state = State::kRolledBack;
   return false;

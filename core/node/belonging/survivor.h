@@ -12,9 +12,9 @@
 // vote.
 //
 // All this holds only if the other voter doesn't do the same. Therefore its disk must be known to be lost:
-// the node has come back with its certificate and an empty disk (core/node/admission.cpp). One risk remains:
-// if this node's disk is lost later and the other disk turns up again, it continues with its old data, unless
-// a remaining node knows better.
+// the node has come back with its certificate and an empty disk (core/node/belonging/admission.cpp). One risk
+// remains: if this node's disk is lost later and the other disk turns up again, it continues with its old
+// data, unless a remaining node knows better.
 #pragma once
 
 #include "core/raft/raft.h"

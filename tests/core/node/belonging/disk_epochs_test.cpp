@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
-#include "core/node/disk_epochs.h"
+#include "core/node/belonging/disk_epochs.h"
 #include "core/node/node.h"
 #include "tests/core/node/disks.h"
 #include "tests/core/raft/raft_cluster.h"
@@ -21,16 +21,16 @@ TEST(DiskEpochs, EpochsFollowEachOther) {
   for (const PeerIdentity& peer :
        {announced(3, {100}), announced(3, {100}), announced(4, {200}), announced(4, {200, 250}),
         announced(4, {200, 250, 260}), announced(9, {300})})
-    EXPECT_FALSE(epochs.note(peer, true));
+    EXPECT_FALSE(epochs.note(peer));
   EXPECT_FALSE(epochs.rolled_back(kDisk) || epochs.is_suspected(kDisk));
   EXPECT_EQ(epochs.known(kDisk), (DiskEpoch{kDisk, 9, 300}));
 }
 
 bool an_old_copy_is_believed() {
   DiskEpochs epochs{{}};
-  EXPECT_FALSE(epochs.note(announced(9, {300}), true));
-  (void)epochs.note(announced(5, {400}), true);
-  (void)epochs.note(announced(5, {400}), true);
+  EXPECT_FALSE(epochs.note(announced(9, {300})));
+  (void)epochs.note(announced(5, {400}));
+  (void)epochs.note(announced(5, {400}));
   return !epochs.rolled_back(kDisk);
 }
 TEST(DiskEpochs, AnOldCopyIsDetected) {
@@ -41,40 +41,38 @@ TEST(DiskEpochs, AnOldCopyIsDetected) {
 
 TEST(DiskEpochs, ACopyFromBeforeTheLastBootIsDetected) {
   DiskEpochs epochs{{}};
-  EXPECT_FALSE(epochs.note(announced(9, {300, 350}), true));
-  EXPECT_TRUE(epochs.note(announced(9, {300, 400}), false)) << "the disk has not seen process 350";
+  EXPECT_FALSE(epochs.note(announced(9, {300, 350})));
+  EXPECT_TRUE(epochs.note(announced(9, {300, 400}))) << "the disk has not seen process 350";
   EXPECT_TRUE(epochs.is_suspected(kDisk));
-  EXPECT_FALSE(epochs.note(announced(9, {300, 400}), false)) << "what comes to the door proves nothing";
   EXPECT_FALSE(epochs.rolled_back(kDisk));
-  EXPECT_FALSE(epochs.note(announced(9, {300, 400}), true));
+  EXPECT_FALSE(epochs.note(announced(9, {300, 400})));
   EXPECT_TRUE(epochs.rolled_back(kDisk));
-  EXPECT_FALSE(epochs.note(announced(12, {500}), true));
+  EXPECT_FALSE(epochs.note(announced(12, {500})));
   EXPECT_TRUE(epochs.rolled_back(kDisk)) << "once back, always back";
-  EXPECT_FALSE(epochs.note(announced(1, {600}, Incarnation{8}), true)) << "another disk";
+  EXPECT_FALSE(epochs.note(announced(1, {600}, Incarnation{8}))) << "another disk";
   EXPECT_FALSE(epochs.rolled_back(Incarnation{8}));
 }
 
 TEST(DiskEpochs, ACopyFromBeforeTheFirstEpochIsDetected) {
   DiskEpochs epochs{{}};
-  EXPECT_FALSE(epochs.note(announced(0, {}), true));
+  EXPECT_FALSE(epochs.note(announced(0, {})));
   EXPECT_FALSE(epochs.known(kDisk));
-  EXPECT_FALSE(epochs.note(announced(1, {100}), true));
-  EXPECT_TRUE(epochs.note(announced(0, {}), true));
-  EXPECT_FALSE(epochs.note(announced(0, {}), true));
+  EXPECT_FALSE(epochs.note(announced(1, {100})));
+  EXPECT_TRUE(epochs.note(announced(0, {})));
+  EXPECT_FALSE(epochs.note(announced(0, {})));
   EXPECT_TRUE(epochs.rolled_back(kDisk));
 }
 
 // Data of an earlier process may be read after that of the next one.
 TEST(DiskEpochs, AStreamThatOutlivedItsProcessIsNoProof) {
   DiskEpochs epochs{{}};
-  EXPECT_FALSE(epochs.note(announced(10, {300}), true));
-  EXPECT_TRUE(epochs.note(announced(9, {200}), false));
-  EXPECT_FALSE(epochs.note(announced(10, {300}), false));
+  EXPECT_FALSE(epochs.note(announced(10, {300})));
+  EXPECT_TRUE(epochs.note(announced(9, {200})));
   EXPECT_TRUE(epochs.is_suspected(kDisk));
-  EXPECT_FALSE(epochs.note(announced(10, {300}), true));
+  EXPECT_FALSE(epochs.note(announced(10, {300})));
   EXPECT_FALSE(epochs.is_suspected(kDisk));
-  EXPECT_TRUE(epochs.note(announced(9, {200}), false));
-  EXPECT_FALSE(epochs.note(announced(11, {500}), false));
+  EXPECT_TRUE(epochs.note(announced(9, {200})));
+  EXPECT_FALSE(epochs.note(announced(11, {500})));
   EXPECT_FALSE(epochs.is_suspected(kDisk)) << "it has been booted since";
 }
 
@@ -82,14 +80,14 @@ TEST(DiskEpochs, AStreamThatOutlivedItsProcessIsNoProof) {
 TEST(DiskEpochs, ReportedEpochsCount) {
   DiskEpochs epochs{{}};
   EXPECT_FALSE(epochs.hear({kDisk, 9, 300})) << "nobody was met";
-  EXPECT_TRUE(epochs.note(announced(5, {200}), true));
-  EXPECT_FALSE(epochs.note(announced(5, {200}), true));
+  EXPECT_TRUE(epochs.note(announced(5, {200})));
+  EXPECT_FALSE(epochs.note(announced(5, {200})));
   EXPECT_TRUE(epochs.rolled_back(kDisk));
 }
 
 TEST(DiskEpochs, ANodeWithALaterProcessIsDialledAgain) {
   DiskEpochs epochs{{}};
-  EXPECT_FALSE(epochs.note(announced(5, {200}), true));
+  EXPECT_FALSE(epochs.note(announced(5, {200})));
   EXPECT_FALSE(epochs.hear({kDisk, 7, 200})) << "the same process, which has begun new epochs";
   EXPECT_FALSE(epochs.is_suspected(kDisk));
   EXPECT_FALSE(epochs.hear({kDisk, 6, 100})) << "old news";
@@ -97,18 +95,18 @@ TEST(DiskEpochs, ANodeWithALaterProcessIsDialledAgain) {
   EXPECT_TRUE(epochs.hear({kDisk, 9, 300}));
   EXPECT_TRUE(epochs.is_suspected(kDisk));
   // The greeting of the previous process was still on its way.
-  EXPECT_TRUE(epochs.note(announced(7, {200}), true));
+  EXPECT_TRUE(epochs.note(announced(7, {200})));
   EXPECT_FALSE(epochs.rolled_back(kDisk)) << "its stream has outlived it";
-  EXPECT_FALSE(epochs.note(announced(9, {300}), true));
+  EXPECT_FALSE(epochs.note(announced(9, {300})));
   EXPECT_FALSE(epochs.is_suspected(kDisk));
 }
 
 TEST(DiskEpochs, AProcessThatResumedFromACopyIsDetected) {
   DiskEpochs epochs{{}};
-  EXPECT_FALSE(epochs.note(announced(5, {200}), true));
+  EXPECT_FALSE(epochs.note(announced(5, {200})));
   EXPECT_FALSE(epochs.hear({kDisk, 8, 200}));
-  EXPECT_TRUE(epochs.note(announced(6, {200}), true));
-  EXPECT_FALSE(epochs.note(announced(6, {200}), true));
+  EXPECT_TRUE(epochs.note(announced(6, {200})));
+  EXPECT_FALSE(epochs.note(announced(6, {200})));
   EXPECT_TRUE(epochs.rolled_back(kDisk));
   EXPECT_FALSE(epochs.hear({kDisk, 9, 200}));
   EXPECT_TRUE(epochs.rolled_back(kDisk));
@@ -116,10 +114,10 @@ TEST(DiskEpochs, AProcessThatResumedFromACopyIsDetected) {
 
 bool an_old_copy_is_believed_after_a_restart() {
   DiskEpochs before{{}};
-  EXPECT_FALSE(before.note(announced(9, {300}), true));
+  EXPECT_FALSE(before.note(announced(9, {300})));
   DiskEpochs epochs{{*before.known(kDisk)}};
-  (void)epochs.note(announced(5, {400}), true);
-  (void)epochs.note(announced(5, {400}), true);
+  (void)epochs.note(announced(5, {400}));
+  (void)epochs.note(announced(5, {400}));
   return !epochs.rolled_back(kDisk);
 }
 TEST(DiskEpochs, StoredEpochsOutliveTheProcess) {
@@ -132,25 +130,24 @@ TEST(DiskEpochs, StoredEpochsOutliveTheProcess) {
 // later epoch in another way.
 TEST(DiskEpochs, AnAnswerOlderThanTheQuestionProvesNothing) {
   DiskEpochs epochs{{}};
-  EXPECT_FALSE(epochs.note(announced(5, {200}), true));
+  EXPECT_FALSE(epochs.note(announced(5, {200})));
   EXPECT_FALSE(epochs.hear({kDisk, 6, 200}));
-  EXPECT_TRUE(epochs.note(announced(5, {200}), true)) << "said before it began its sixth life";
+  EXPECT_TRUE(epochs.note(announced(5, {200}))) << "said before it began its sixth life";
   EXPECT_FALSE(epochs.hear({kDisk, 7, 200}));
-  EXPECT_TRUE(epochs.note(announced(6, {200}), true))
-      << "the answer is as new as what was known when it was asked";
+  EXPECT_TRUE(epochs.note(announced(6, {200}))) << "the answer is as new as what was known when it was asked";
   EXPECT_FALSE(epochs.rolled_back(kDisk));
   EXPECT_TRUE(epochs.is_suspected(kDisk));
-  EXPECT_FALSE(epochs.note(announced(7, {200}), true));
+  EXPECT_FALSE(epochs.note(announced(7, {200})));
   EXPECT_FALSE(epochs.is_suspected(kDisk));
-  EXPECT_TRUE(epochs.note(announced(6, {200}), true));
-  EXPECT_FALSE(epochs.note(announced(6, {200}), true)) << "it was asked when the seventh was known";
+  EXPECT_TRUE(epochs.note(announced(6, {200})));
+  EXPECT_FALSE(epochs.note(announced(6, {200}))) << "it was asked when the seventh was known";
   EXPECT_TRUE(epochs.rolled_back(kDisk));
 }
 
 TEST(DiskEpochs, ThereIsALimit) {
   DiskEpochs epochs{{}};
   for (uint64_t i = 1; i <= 3 * limits::kDiskEpochsMax; ++i)
-    EXPECT_FALSE(epochs.note(announced(1, {i}, Incarnation{i}), true));
+    EXPECT_FALSE(epochs.note(announced(1, {i}, Incarnation{i})));
 }
 
 TEST(DiskEpochs, ARolledBackNodeIsToldAtIntervals) {

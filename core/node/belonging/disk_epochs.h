@@ -10,7 +10,7 @@
 // A node continues from an older state of its disk if it announces a lower epoch than is known, or the same
 // epoch without the process that is known. An old copy can't advance by itself, however often it is started.
 //
-// Nodes learn epochs when they connect, and from leaders, which report those of all members. Those of members
+// Nodes learn epochs when they dial, and from leaders, which report those of all members. Those of members
 // are kept on disk (epoch_store.h). Pure.
 #pragma once
 
@@ -21,7 +21,7 @@
 
 #include "core/base/time.h"
 #include "core/base/types.h"
-#include "core/node/epoch_store.h"
+#include "core/node/belonging/epoch_store.h"
 #include "core/node/event.h"
 
 namespace patronus {
@@ -31,10 +31,10 @@ class DiskEpochs {
   // `kept`: what was on disk when this process started.
   explicit DiskEpochs(const std::vector<DiskEpoch>& kept);
 
-  // A node has identified itself, over a link that this node dialled or at the listener. True if the caller
-  // must dial it again: it announces an older epoch than is known, but maybe only because the connection has
-  // outlived its process. If the next link says the same, the disk was rolled back.
-  [[nodiscard]] bool note(const PeerIdentity& peer, bool dialled);
+  // A node has identified itself over a link that this node dialled. True if the caller must dial it again:
+  // it announces an older epoch than is known, but maybe only because the connection has outlived its
+  // process. If the next link says the same, the disk was rolled back.
+  [[nodiscard]] bool note(const PeerIdentity& peer);
   // A node has reported an epoch, its own or another node's. True if the caller must dial that data
   // directory's node again, because a later process than the one it met has started.
   [[nodiscard]] bool hear(const DiskEpoch& told);
@@ -47,6 +47,11 @@ class DiskEpochs {
   }
   // True if it is time to tell the node (again) that its disk was rolled back.
   bool tell(Incarnation incarnation, Instant now);
+
+  void forget() {
+    epochs_.clear();
+    ++version_;
+  }
 
   // The latest known epoch of this data directory.
   std::optional<DiskEpoch> known(Incarnation incarnation) const;

@@ -46,8 +46,8 @@ class Admission : public Duty {
     std::optional<Instant> missed_since;  // since when there is no link to it
   };
 
-  // Continues without the other one of two voters if that has lost its disk. core/node/survivor.h says why
-  // that is safe.
+  // Continues without the other one of two voters if that has lost its disk. core/node/belonging/survivor.h
+  // says why that is safe.
   void continue_if_only_survivor(Now now, Effects& out);
   void review(Now now, JoiningNode& joining_node, Effects& out);
   bool may_join(const PeerIdentity& joining_node) const;
@@ -61,7 +61,7 @@ class Admission : public Duty {
   std::map<NodeId, JoiningNode> joining_nodes_;  // that are connected
   Instant next_look_ = Instant::never();
   uint64_t version_ = 0;
-  // Addresses of members that connected to this node, if it only joins.
+  // Addresses of members that connected to this node while it had no configuration.
   std::map<NodeId, std::string> connected_members_;
   Instant next_own_addresses_;  // when this node checks its own addresses again
 };

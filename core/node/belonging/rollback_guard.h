@@ -3,8 +3,8 @@
 // under a new incarnation.
 #pragma once
 
+#include "core/node/belonging/disk_epochs.h"
 #include "core/node/context.h"
-#include "core/node/disk_epochs.h"
 
 namespace patronus {
 
@@ -15,12 +15,12 @@ class RollbackGuard : public Duty {
 
   // True if the sender's disk was rolled back, or is suspected of it: the message must be ignored.
   [[nodiscard]] bool ignores(Now now, const NodeId& from, Incarnation incarnation, Effects& out);
-  bool has_old_disk(Incarnation incarnation) const {
-    return epochs_.is_suspected(incarnation) || epochs_.rolled_back(incarnation);
-  }
+  // A leader with a rolled-back disk was elected by a majority that knew nothing of it, which can't be
+  // undone. If it has all that this node knows to be committed, this node forgets all epochs and follows it.
+  void hear(const PeerMessage& event, const LogReport& report, Effects& out);
 
-  // A node has identified itself, over a link that this node dialled or at the listener.
-  void met(const PeerIdentity& peer, bool dialled, Effects& out);
+  // A node has identified itself over a link that this node dialled.
+  void met(const PeerIdentity& peer, Effects& out);
   // Messages report disk epochs. Every node reports its own and its leader's, and a leader reports those of
   // all members, so that nodes also learn about members that they can't reach.
   void hear(const PeerMessage& event, const HeartbeatResponse& response, Effects& out);

@@ -1,8 +1,8 @@
-// One of two voters continues without the other, whose disk is lost. core/node/survivor.h explains why that
-// is safe.
+// One of two voters continues without the other, whose disk is lost. core/node/belonging/survivor.h explains
+// why that is safe.
 #include <gtest/gtest.h>
 
-#include "core/node/survivor.h"
+#include "core/node/belonging/survivor.h"
 #include "tests/core/raft/raft_cluster.h"
 
 namespace patronus::test::survivor_test {

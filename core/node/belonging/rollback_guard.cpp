@@ -1,10 +1,8 @@
-#include "core/node/rollback_guard.h"
+#include "core/node/belonging/rollback_guard.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/mutant.h"
 
 namespace patronus {
 
@@ -20,16 +18,8 @@ bool RollbackGuard::ignores(Now now, const NodeId& from, Incarnation incarnation
   return true;
 }
 
-// A node can announce only its own disk's epoch. Otherwise it could make another node's intact disk look
-// rolled back, and so have it quarantined. A node whose log is behind may know its leader's disk only from
-// the leader.
-void RollbackGuard::met(const PeerIdentity& peer, bool dialled, Effects& out) {
-  const std::vector<MemberView> told = reported_views(raft_);
-  const bool is_told = std::any_of(told.begin(), told.end(), [&](const MemberView& member) {
-    return member.id == peer.id && member.disk.incarnation == peer.incarnation;
-  });
-  if (!is_told && !raft_.is_member(peer.id, peer.incarnation) && !MUTANT(kForeignDiskEpochs)) return;
-  if (epochs_.note(peer, dialled)) out.emplace_back(Redial{peer.id});
+void RollbackGuard::met(const PeerIdentity& peer, Effects& out) {
+  if (epochs_.note(peer)) out.emplace_back(Redial{peer.id});
   if (epochs_.rolled_back(peer.incarnation)) raft_.distrust(peer.id, peer.incarnation);
 }
 
@@ -41,16 +31,23 @@ void RollbackGuard::hear(const PeerMessage& event, const HeartbeatResponse& resp
   node_.epochs.confirm(report->known, raft_, out);
 }
 
-// A learner's log may be so old that a removed node can lead it, and would be believed to say that all intact
-// disks were rolled back (simulator, seed 2453). As it has no vote, it needs to know only its own disk's
-// epoch.
+void RollbackGuard::hear(const PeerMessage& event, const LogReport& report, Effects& out) {
+  if (!epochs_.rolled_back(event.incarnation) || !report.leads || report.commit < raft_.commit() ||
+      node_.contradictions.contains(event.from))
+    return;
+  out.emplace_back(
+      Notice{NoticeKind::kFaultyPeer, "node " + event.from +
+                                          " leads although its disk was rolled back; it lacks "
+                                          "nothing that this node knows of, so this node follows"});
+  epochs_.forget();
+}
+
 void RollbackGuard::hear_leader(const PeerMessage& leader, Effects& out) {
   if (raft_.leader() != leader.from) return;
-  const bool votes = raft_.log().configuration().is_voter(boot_.id, boot_.incarnation);
   for (const MemberView& view : reported_views(raft_)) {
     if (view.disk.incarnation == boot_.incarnation) {
-      if (raft_.is_member(leader.from, leader.incarnation)) node_.epochs.confirm(view.disk, raft_, out);
-    } else if (votes && epochs_.hear(view.disk)) {
+      node_.epochs.confirm(view.disk, raft_, out);
+    } else if (epochs_.hear(view.disk)) {
       out.emplace_back(Redial{view.id});
     }
   }

@@ -1,12 +1,9 @@
-#include "core/node/departure.h"
+#include "core/node/belonging/departure.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
-#include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/mutant.h"
 #include "core/raft/quorum.h"
 
 namespace patronus {
@@ -22,66 +19,20 @@ void Departure::on_not_member(Now now, const PeerMessage& event, const NotMember
   const bool by_index =
       raft_.is_member(event.from, event.incarnation) && was_member && said.configuration_index > was_member;
   const bool taken_out = said.removed || by_index;
-  if (!taken_out || node_.stops || !believes_removal(now, event.from)) return;
+  if (!taken_out || node_.stops || is_serving(now)) return;
   node_.stops = true;
   out.emplace_back(Removed{"this node was removed from the cluster, as node " + event.from +
                            " says; its data directory may be deleted"});
 }
 
-// A node that was removed stops for good. So it believes that only if a majority of the voters that it knows
-// says so, or as many others. A learner whose log is still old may know former members too, whose word
-// doesn't count (seed 12551). A member whose state is fresh learns it from the log instead.
-bool Departure::believes_removal(Now now, const NodeId& by) {
-  peers_.reports().claims(by, PeerReports::Claim::kRemoved, now.mono);
-  if (MUTANT(kBelieveOneNode)) return true;
-  if (node_.vouches(now) && node_.is_member()) return false;
-  PeerReports::Names voters = peers_.known_names();
-  std::erase_if(voters, [&](const NodeId& id) {
-    const Member* member = raft_.log().configuration().find(id);
-    return member != nullptr && !member->votes();
-  });
-  return peers_.reports().agree(PeerReports::Claim::kRemoved, needed_to_remove(), voters, now.mono);
-}
-
-size_t Departure::needed_to_remove() const {
-  const Configuration& own = raft_.log().configuration();
-  return own.empty() ? 2 : quorum::majority(own.voters());
-}
-
-std::string Departure::said_removed_by(Now now) const {
-  std::string text;
-  for (const NodeId& name : peers_.reports().that_claim(PeerReports::Claim::kRemoved, now.mono))
-    text += (text.empty() ? "" : ", ") + name;
-  if (text.empty() || node_.stops) return "";
-  return "; " + text + " says that this node was removed, which it believes once " +
-         std::to_string(needed_to_remove()) + " nodes say so";
-}
-
-// This node believes a member, or its leader, which it may have forgotten as a member, once another node
-// confirms that one: it may have been removed a moment ago (simulator, seed 1187). The sender repeats the
-// message, so the answers have time to come. An old copy may not know the disks that the members have now:
-// then two nodes must say so. A copy from before the node belonged to a cluster knows no members, but has
-// nothing to lose either, so one node is enough. If it continued, nodes that haven't heard of the rollback
-// would soon count its responses.
+// A node that a majority has let catch up has nothing left to forget, and that majority may need it.
 void Departure::on_disk_rolled_back(Now now, const PeerMessage& event, Effects& out) {
   const ClusterId& own = raft_.hard_state().cluster_id;
   // If this process created the data directory, the message was meant for the one before.
   const bool is_blank = boot_.hard.boot > 0 && raft_.log().configuration().empty() &&
                         event.message.cluster_id && (!own || event.message.cluster_id == own);
   if (node_.quarantines || (event.message.cluster_id != own && !is_blank)) return;
-  const auto claim = PeerReports::Claim::kDiskRolledBack;
-  const std::optional<Instant> before = peers_.reports().claimed_at(event.from, claim);
-  peers_.reports().claims(event.from, claim, now.mono);
-  const PeerReports::Names known = peers_.known_names();
-  const size_t needed = is_blank || known.size() < 2 ? 1 : 2;
-  if (!peers_.reports().agree(claim, needed, known, now.mono)) {
-    const MemberName sender{event.from, event.incarnation};
-    const bool belongs = raft_.is_member(sender.id, sender.incarnation) || sender.id == raft_.leader();
-    if (belongs) peers_.ask_for_members(now, true, out);
-    // What others said before the claim may be older than the removal.
-    const bool is_confirmed = before && peers_.reports().is_confirmed(sender, *before);
-    if (!belongs || !is_confirmed) return;
-  }
+  if (is_serving(now) && !others_serve(now)) return;
   node_.quarantines = true;
   out.emplace_back(
       Quarantine{"node " + event.from +
@@ -95,7 +46,8 @@ void Departure::on_disk_rolled_back(Now now, const PeerMessage& event, Effects& 
 // this each time it is dialled.
 void Departure::on_abandoned(Now now, const ClusterAbandoned& event, Effects& out) {
   // Without a configuration, a node dials only the peers that it was configured to reach.
-  const bool is_known = raft_.log().configuration().empty() || peers_.known_names().contains(event.by);
+  const Configuration& configuration = raft_.log().configuration();
+  const bool is_known = configuration.empty() || configuration.find(event.by) != nullptr;
   if (node_.stops || node_.quarantines || !is_known) return;
   const std::string what = "cluster " + node_.identity().cluster_id.hex() +
                            " was abandoned and continues as " + event.goes_on_as.hex() +
@@ -104,7 +56,8 @@ void Departure::on_abandoned(Now now, const ClusterAbandoned& event, Effects& ou
                          now.mono - raft_.last_leader_contact() > 2 * raft_.election_timeout();
   // It has nothing of the abandoned cluster, so the other one can admit it as it is.
   const bool is_empty = boot_.rebuilds && !raft_.hard_state().cluster_id;
-  if (is_silent && is_empty) {
+  // If the two logs contradict each other, the operator has chosen the other one.
+  if ((is_silent && is_empty) || node_.contradiction_with(event.by)) {
     node_.quarantines = true;
     out.emplace_back(Quarantine{what, event.goes_on_as});
     return;

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
-#include "core/node/disk_epochs.h"
+#include "core/node/belonging/disk_epochs.h"
 #include "core/node/member_reports.h"
 #include "core/node/node.h"
 #include "tests/core/node/disks.h"
@@ -66,9 +66,8 @@ TEST(Scenario49OfDiskEpochs, ItsAcknowledgementsNoLongerCount) {
 // One of three members, which records its effects.
 class Member {
  public:
-  explicit Member(const EpochRecord& epochs = {}, uint64_t process = 11,
-                  MemberState state = MemberState::kVoter)
-      : node_(booted(epochs, process, state), "test", now()) {
+  explicit Member(const EpochRecord& epochs = {}, uint64_t process = 11)
+      : node_(booted(epochs, process), "test", now()) {
     node_.start(now(), effects);
     first_epochs_ = kept_epochs();
     step(WriteDone{PersistId{1}});
@@ -97,7 +96,8 @@ class Member {
     size_t found = 0;
     for (const Effect& effect : effects) {
       const auto* send = std::get_if<Send>(&effect);
-      if (send != nullptr && send->to == to) ++found;
+      if (send != nullptr && send->to == to && !std::holds_alternative<LogReport>(send->message.body))
+        ++found;
     }
     return found;
   }
@@ -118,7 +118,7 @@ class Member {
   Effects effects;
 
  private:
-  static Boot booted(const EpochRecord& epochs, uint64_t process, MemberState state) {
+  static Boot booted(const EpochRecord& epochs, uint64_t process) {
     Boot boot;
     boot.seed = process;
     boot.hard.record = encode_epochs(epochs);
@@ -129,7 +129,7 @@ class Member {
     boot.hard.term = Term{1};
     boot.hard.cluster_id.words = {1, 2};
     Configuration first{boot.hard.cluster_id, {}};
-    first.members.push_back({"a", Incarnation{1}, "", "", state});
+    first.members.push_back({"a", Incarnation{1}, "", "", MemberState::kVoter});
     first.members.push_back({"b", kDisk, "", "", MemberState::kVoter});
     first.members.push_back({"c", Incarnation{3}, "", "", MemberState::kVoter});
     boot.entries = {{Index{1}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(first))}};
@@ -214,13 +214,23 @@ TEST(Scenario49OfDiskEpochs, ALeaderReportsEpochsOfNodesThatAFollowerCantReach) 
   EXPECT_EQ(a.sent("b"), 0U) << "its disk is older than that";
 }
 
-// Seed 2453 of the simulator: the log of a learner is so old that a removed node can lead it.
-TEST(Scenario49OfDiskEpochs, ALearnerBelievesNothingAboutTheDisksOfOthers) {
-  Member a({}, 11, MemberState::kLearner);
-  a.step(LinkUp{third({700})});
-  a.hear("c", Incarnation{3}, about("b", {kDisk, 9, 300}));
-  a.effects.clear();
-  a.step(LinkUp{of_cluster(announced(8, {300}))});
+// A majority that knew nothing of the rollback has elected it.
+TEST(Scenario49OfDiskEpochs, ALeaderWithARolledBackDiskIsFollowedIfItLacksNothing) {
+  Member a;
+  a.step(LinkUp{of_cluster(announced(9, {300}))});
+  for (int dial = 0; dial < 2; ++dial) a.step(LinkUp{of_cluster(announced(5, {400}))});
+  for (const bool leads : {false, true}) {
+    a.hear("b", kDisk, LogReport{Index{9}, Term{5}, leads, false, {}});
+    a.hear("b", kDisk, Heartbeat{});
+    EXPECT_EQ(a.node().raft().leader(), leads ? "b" : "");
+  }
+}
+
+// It may be a copy of the machine, whose epochs would make the original look rolled back.
+TEST(Scenario49OfDiskEpochs, ANodeThatOnlyConnectsTellsNoEpoch) {
+  Member a;
+  a.step(JoiningNodeCame{of_cluster(announced(9, {300}))});
+  a.step(LinkUp{of_cluster(announced(8, {200}))});
   EXPECT_EQ(a.count<Redial>(), 0U);
 }
 
@@ -269,25 +279,18 @@ TEST(Scenario49OfDiskEpochs, ProcessesThatNobodyMeetsShareAnEpoch) {
 
 TEST(Scenario49OfDiskEpochs, ANodeThatIsToldQuarantinesItsDisk) {
   Member a;
-  a.hear("x", Incarnation{55}, DiskRolledBack{});
-  EXPECT_EQ(a.count<Quarantine>(), 0U) << "a stranger says so";
   a.hear("c", Incarnation{3}, DiskRolledBack{});
   EXPECT_EQ(a.count<Quarantine>(), 1U);
   a.hear("c", Incarnation{3}, DiskRolledBack{});
   EXPECT_EQ(a.count<Quarantine>(), 1U) << "once is enough";
 }
 
-TEST(Scenario49OfDiskEpochs, OneMemberIsBelievedOnceAnotherConfirmsIt) {
+TEST(Scenario49OfDiskEpochs, ANodeThatItsLeaderNeedsKeepsItsDisk) {
   Member a;
-  a.step(LinkUp{{"b", Incarnation{2}, ClusterId{{1, 2}}, "", "", ""}});
+  a.hear("b", kDisk, AppendRequest{Index{1}, Term{1}, Index{1}, {}});
+  a.hear("b", kDisk, Heartbeat{Round{1}, Index{1}, Index{1}, {}, Instant{1'000'000'000}, Index{1}, {}});
   a.hear("c", Incarnation{3}, DiskRolledBack{});
-  EXPECT_EQ(a.count<Quarantine>(), 0U) << "it may have been removed a moment ago";
-  a.hear("b", Incarnation{2}, MembersResponse{Index{9}, {{"a", Incarnation{1}}, {"b", Incarnation{2}}}});
-  a.hear("c", Incarnation{3}, DiskRolledBack{});
-  EXPECT_EQ(a.count<Quarantine>(), 0U) << "b knows that it was";
-  a.hear("b", Incarnation{2}, MembersResponse{Index{9}, {{"b", Incarnation{2}}, {"c", Incarnation{3}}}});
-  a.hear("c", Incarnation{3}, DiskRolledBack{});
-  EXPECT_EQ(a.count<Quarantine>(), 1U);
+  EXPECT_EQ(a.count<Quarantine>(), 0U);
 }
 
 // The copy is from before the node joined a cluster: it knows no members, and has no data to lose.

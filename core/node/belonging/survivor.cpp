@@ -1,4 +1,4 @@
-#include "core/node/survivor.h"
+#include "core/node/belonging/survivor.h"
 
 #include <algorithm>
 

@@ -1,0 +1,22 @@
+#include "core/state/members/contradictions.h"
+
+#include <string>
+
+#include "core/base/archive.h"
+#include "core/state/store.h"
+
+namespace patronus {
+
+BatchOp record_of(const NodeId& id, const Contradiction& contradiction) {
+  const BatchStep put{StepKind::kPut, id, Blob(serialized(contradiction)), {}};
+  return {std::string(kContradictionNamespace), {}, {put}, std::nullopt};
+}
+
+std::optional<Contradiction> recorded(const Store& store, const NodeId& id, Incarnation incarnation) {
+  const Record* record = store.get(kContradictionNamespace, id);
+  if (record == nullptr) return std::nullopt;
+  const std::optional<Contradiction> found = deserialized<Contradiction>(record->value.view());
+  return found && found->incarnation == incarnation ? found : std::nullopt;
+}
+
+}  // namespace patronus

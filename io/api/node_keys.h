@@ -1,0 +1,38 @@
+// The keys of the nodes' certificates, and the deny list. Each member records the key that it uses. When a
+// node is removed with ?revoke=1, its keys go on the deny list, and all nodes refuse them in the handshake.
+// That needs no key of the authority. A key is named by the SHA-256 of its public part, in hexadecimal.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/types.h"
+#include "core/state/kv/key_ops.h"
+
+namespace patronus {
+class Store;
+struct Configuration;
+}  // namespace patronus
+
+namespace patronus::api {
+
+// A write that records this key of the node, and forgets expired ones; nullopt if it is recorded. Times are
+// in Unix seconds.
+[[nodiscard]] std::optional<BatchOp> missing_node_key(const Store& store, const NodeId& id,
+                                                      const std::string& key, int64_t not_after,
+                                                      int64_t now_s);
+
+// A write that puts all recorded keys of the node on the deny list; nullopt if none is recorded.
+[[nodiscard]] std::optional<BatchOp> revoke_node_keys(const Store& store, const NodeId& id);
+
+// A key stays usable while its node's removal is under way, since that may need the node's vote. `latest`:
+// the last configuration in the log.
+[[nodiscard]] bool is_revoked_key(const Store& store, const Configuration& latest, const NodeId& id,
+                                  const std::string& key);
+
+// Removed nodes with a key that is neither expired nor on the deny list.
+[[nodiscard]] std::vector<NodeId> removed_with_valid_keys(const Store& store, int64_t now_s);
+
+}  // namespace patronus::api
