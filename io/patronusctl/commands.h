@@ -42,6 +42,7 @@ void add_upgrade_commands(CLI::App& app, const Connection& connection, Run& run)
 void add_user_commands(CLI::App& app, const Connection& connection, Run& run);
 
 // node recover. The verb `node` must exist.
+void add_fork_command(CLI::App& app, const Connection& connection, Run& run);
 void add_recover_command(CLI::App& app, const Connection& connection, Run& run);
 // setup, node invite. The verb `node` must exist.
 void add_setup_commands(CLI::App& app, const Connection& connection, Run& run);

@@ -77,6 +77,7 @@ void add_commands(CLI::App& app, Connection& connection, Format& format, std::fu
   add_doctor_command(app, connection, chosen);
   add_upgrade_commands(app, connection, chosen);
   add_recover_command(app, connection, chosen);
+  add_fork_command(app, connection, chosen);
   add_setup_commands(app, connection, chosen);
   add_balancer_commands(app, connection, chosen);
   add_state_commands(app, connection, chosen);

@@ -261,8 +261,13 @@ std::variant<SnapshotSummary, std::string> restore_database(DatabaseContent&& da
   std::variant<StateContent, std::string> merged =
       merge_states(std::move(database), std::move(snapshot), founder, options.incarnation);
   if (auto* failed = std::get_if<std::string>(&merged)) return "the backup can't be restored: " + *failed;
+  return restore_state(std::move(std::get<StateContent>(merged)), options);
+}
+
+std::variant<SnapshotSummary, std::string> restore_state(StateContent&& state,
+                                                         const RestoreOptions& options) {
   Content content;
-  static_cast<StateContent&>(content) = std::move(std::get<StateContent>(merged));
+  static_cast<StateContent&>(content) = std::move(state);
   if (auto failed = begin_above(content)) return "the backup can't be restored: " + *failed;
   return found(content, options);
 }

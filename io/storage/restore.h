@@ -50,6 +50,10 @@ struct RestoreOptions {
 // start, and the restore can be repeated.
 [[nodiscard]] std::variant<SnapshotSummary, std::string> restore_snapshot(const RestoreOptions& options);
 
+// The same from rows, instead of `options.file`.
+[[nodiscard]] std::variant<SnapshotSummary, std::string> restore_state(StateContent&& state,
+                                                                       const RestoreOptions& options);
+
 // Deletes what an interrupted restore has left in the directory, and the note. Does nothing if there is no
 // note.
 [[nodiscard]] std::optional<std::string> drop_interrupted_restore(const std::string& directory);

@@ -17,19 +17,6 @@ bool is_known(const Entry& entry) {
   return entry.kind != EntryKind::kCommand || protocol_of_command(entry.payload.view()) <= protocol::kNewest;
 }
 
-// All entries are taken for committed, as the new cluster does.
-std::optional<std::string> apply_all(const std::vector<Entry>& entries, Store& store) {
-  for (const Entry& entry : entries) {
-    if (entry.index <= store.applied()) continue;
-    if (!is_known(entry)) {
-      return "entry " + std::to_string(entry.index.value) +
-             " of the log was written by a later version of patronusd";
-    }
-    (void)store.apply(entry);
-  }
-  return std::nullopt;
-}
-
 std::optional<CheckpointError> write(CheckpointStore& to, Incarnation incarnation, Store& store) {
   const CheckpointEnd end = store.checkpoint_end();
   store.begin_copy(CopyTo::kCheckpoint);
@@ -60,6 +47,18 @@ bool may_be_written(CheckpointStore& store, const Base& base) {
 }
 
 }  // namespace
+
+std::optional<std::string> apply_all(const std::vector<Entry>& entries, Store& store) {
+  for (const Entry& entry : entries) {
+    if (entry.index <= store.applied()) continue;
+    if (!is_known(entry)) {
+      return "entry " + std::to_string(entry.index.value) +
+             " of the log was written by a later version of patronusd";
+    }
+    (void)store.apply(entry);
+  }
+  return std::nullopt;
+}
 
 std::optional<std::string> skip_revisions(OpenedData& data) {
   Store& store = data.state.store;

@@ -3,10 +3,14 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "io/storage/data_directory.h"
 
 namespace patronus {
+
+// Takes all entries for committed, as a cluster does that continues from them. Returns the error, or nullopt.
+[[nodiscard]] std::optional<std::string> apply_all(const std::vector<Entry>& entries, Store& store);
 
 // Clients may have seen revisions of the lost cluster that this node doesn't have. So if the node forces a
 // new cluster, its whole log is applied, and its revisions continue kRevisionsSkipped above the last one:
