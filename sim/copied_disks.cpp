@@ -162,7 +162,14 @@ void World::follow_one_finding() {
   for (const auto& host : hosts_) {
     if (host->is_up() && host->node().raft().is_leader()) {
       for (const auto& other : hosts_) {
-        if (!host->node().context().contradiction_with(other->name())) continue;
+        const Member* member = host->node().raft().log().configuration().find(other->name());
+        const bool has_other_disk = member != nullptr && member->incarnation != other->disk().incarnation();
+        if (has_other_disk && other->disk().is_of_a_cluster() &&
+            !host->node().context().contradiction_with(other->name())) {
+          other->crash(false);
+          other->wipe_disk();
+        }
+        if (member == nullptr || !host->node().context().contradiction_with(other->name())) continue;
         const bool keeps = other->is_up() && other->node().context().is_contradicted(other->clock()) &&
                            troubles_.chance(300);
         count(keeps ? "lost writes kept" : "lost writes given up");
@@ -184,6 +191,9 @@ void World::follow_findings() {
   pass(settling + profile_.comparison_interval);
   if (losses_.check_reports() > 0) count("loss reported");
   for (int round = 0; !is_whole_again(); ++round) {
+    // Then only a backup helps.
+    if (std::ranges::all_of(hosts_, [](const auto& host) { return host->disk().durable_terms().empty(); }))
+      return;
     if (round == kRoundsMax)
       throw Violation("loss", "the findings don't lead to a whole cluster: " + describe_members());
     // The second round waits for nodes whose address has changed.

@@ -76,7 +76,9 @@ void LossChecker::after_step(const Host& host) {
   }
   const NodeContext& node = host.node().context();
   const Seen* leader = linked(host, node.heard_leader(host.clock()));
-  if (leader == nullptr || leader->host->node().raft().term() != node.raft.term()) return;
+  if (leader == nullptr || !leader->host->node().raft().is_leader() ||
+      leader->host->node().raft().term() != node.raft.term())
+    return;
   if (!node.refuses_clients(host.clock()) && contradict(seen.head, leader->head))
     throw Violation(
         "loss", host.name() + " serves under " + leader->host->name() + ", whose log contradicts its own");

@@ -157,6 +157,7 @@ void let_lose(Profile& p) {
   p.versions = false;
   p.uncapped = false;
   p.files = false;
+  p.restores = false;
   p.ceilings = {};
   p.comparison_interval = std::min<Duration>(p.comparison_interval, 2s);
 }

@@ -75,14 +75,27 @@ std::optional<ComponentView> state_component(const Node& node, Now now) {
                        healing_code(node.comparison().healing(node.context().boot.id))};
 }
 
+// The status names members that contradict this node. A node that joined after the images were taken is none.
 std::optional<ComponentView> log_component(const NodeContext& node, Now now) {
-  if (!node.is_contradicted(now)) return std::nullopt;
-  const auto& [id, found] = *node.contradictions.begin();
-  return ComponentView{"log", false,
-                       "it has revisions " + std::to_string(found.first.value) + " to " +
-                           std::to_string(std::max(found.first, node.raft.commit()).value) +
-                           ", which the log of node " + id + " contradicts",
-                       found.since};
+  const auto revisions = [](Index first, Index last) {
+    return "has revisions " + std::to_string(first.value) + " to " +
+           std::to_string(std::max(first, last).value);
+  };
+  for (const auto& [id, found] : node.contradictions) {
+    if (node.is_contradicted(now)) {
+      return ComponentView{"log", false,
+                           "it " + revisions(found.first, node.raft.commit()) + ", which the log of node " +
+                               id + " contradicts",
+                           found.since};
+    }
+    if (node.raft.log().configuration().find(id) == nullptr) {
+      return ComponentView{"log", false,
+                           "node " + id + " " + revisions(found.first, found.last) +
+                               ", which the cluster has lost together with its admission",
+                           found.since, true};
+    }
+  }
+  return std::nullopt;
 }
 
 void fill_nodes(const NodeContext& node, Now now, Status& status) {

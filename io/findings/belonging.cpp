@@ -40,6 +40,17 @@ bool look_at_contradictions(const std::string& self, const picojson::value& stat
   return false;
 }
 
+void look_at_log(const std::string& node, const picojson::value& component, std::vector<Finding>& findings) {
+  const std::string reason = json::text_of(component, "reason");
+  const bool is_about_other = json::is_true(component, "tolerated");
+  findings.push_back(
+      finding_of(Severity::kCritical, "log_contradicted", is_about_other ? "" : node,
+                 is_about_other ? reason : "node " + node + " serves nobody: " + reason,
+                 {"to give up these writes, stop that node, move its data directory away and start it again. "
+                  "To keep them, run "
+                  "`patronusctl doctor` with that node as --endpoint and with the cluster secret"}));
+}
+
 void look_at_removed_nodes(const picojson::value& status, std::vector<Finding>& findings) {
   for (const picojson::value& node : json::array_of(status, "removed_with_certificate")) {
     const std::string id = node.to_str();

@@ -13,6 +13,9 @@ namespace patronus::findings {
 bool look_at_contradictions(const std::string& self, const picojson::value& status,
                             std::vector<Finding>& findings);
 
+// For a node whose component "log" fails, if no status tells more.
+void look_at_log(const std::string& node, const picojson::value& component, std::vector<Finding>& findings);
+
 // Removed nodes whose certificates are still valid.
 void look_at_removed_nodes(const picojson::value& status, std::vector<Finding>& findings);
 

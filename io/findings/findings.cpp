@@ -216,10 +216,7 @@ class Diagnosis {
             {"set the clock of its machine, and keep it right with chrony or systemd-timesyncd; the node "
              "notices it by itself"});
       } else if (name == "log") {
-        add(Severity::kCritical, "log_contradicted", one.node,
-            "node " + one.node + " serves nobody: " + reason,
-            {"run `patronusctl doctor` with a login or the cluster secret, and that node as --endpoint, to "
-             "see the choices"});
+        look_at_log(one.node, component, findings_);
       } else if (name == "state") {
         look_at_state(one.node, component, findings_);
       } else if (name == "identity") {
@@ -282,7 +279,8 @@ class Diagnosis {
       add(Severity::kWarning, "other_disk", id,
           "node " + id + " has another data directory than the one that the cluster knows",
           has_leader_
-              ? Help{"it joins by itself if PATRONUS_AUTO_JOIN is on. Else give it its own disk back. Only "
+              ? Help{"it joins by itself if that is empty and PATRONUS_AUTO_JOIN is on. Else give it its own "
+                     "disk back. Only "
                      "if that is lost, remove it, and then add it again with `patronusctl node add`",
                      "patronusctl node remove " + id, true}
               : Help{"give it its own disk back; with an empty one it can join only once there is a leader"});

@@ -73,13 +73,13 @@ class Examined:
         except AssertionError as error:
             raise AssertionError(f"{error}: {seen}") from None
 
-    def paste(self, finding: Finding, more: str = "", codes: tuple[int, ...] = (OK,)) -> str:
+    def paste(self, finding: Finding, codes: tuple[int, ...] = (OK,)) -> str:
         """Runs the command in a shell, as the doctor prints it on a line of its own."""
         command: str = finding["command"]
         printed = self.me.run("doctor").stdout.splitlines()
         self._test.assertIn(f"    {command}", printed)
         settings = {"HOME": str(self.me.home), "XDG_STATE_HOME": str(self.me.home / "state")}
-        done = subprocess.run(f"{command} {more}", shell=True, env=clean_environment(settings), capture_output=True, text=True,
+        done = subprocess.run(command, shell=True, env=clean_environment(settings), capture_output=True, text=True,
                               check=False, stdin=subprocess.DEVNULL, timeout=60)
         self._test.assertIn(done.returncode, codes, f"{command}: {done.stdout}{done.stderr}")
         return done.stdout
@@ -136,9 +136,7 @@ class Findings(Ctl):
             found = seen.wait("no_quorum")
             self.assertTrue(found["last_resort"], found)
             self.assertEqual(seen.me.run("doctor").returncode, NO_QUORUM)
-            wait_for("it to be sure that no leader is left",
-                     lambda: "nothing was done; with --yes" in seen.paste(found, codes=(OK, CONFLICT)))
-            seen.paste(found, "--yes")
+            wait_for("it to be sure that no leader is left", lambda: "leads cluster" in seen.paste(found, codes=(OK, CONFLICT)))
             seen.wait_gone("no_quorum")
             seen.wait("one_voter")
             for node in lost:

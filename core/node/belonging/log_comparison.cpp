@@ -89,7 +89,6 @@ void LogComparison::on_report(Now now, const PeerMessage& event, const LogReport
   if (MUTANT(kIgnoreLogReports)) return;
   const std::optional<Index> first =
       first_contradiction(own_report(), raft_.term(), report, event.message.term);
-  committed_.erase(event.from);
   if (!first) {
     committed_[event.from] = {event.incarnation, report.commit, report.commit_term};
     std::erase_if(node_.contradictions,
@@ -118,6 +117,7 @@ void LogComparison::note(Now now, const NodeId& id, const Contradiction& found, 
   const auto [known, is_new] = node_.contradictions.try_emplace(id, found);
   known->second.last = found.last;
   if (!is_new) return;
+  committed_.erase(id);
   next_report_ = now.mono;
   out.emplace_back(Notice{NoticeKind::kDivergence,
                           "the log of node " + id + " contradicts this node's from revision " +
@@ -136,11 +136,19 @@ bool LogComparison::lacks_committed() const {
   });
 }
 
-// The record keeps the finding while the other node is down, and when this one restarts.
+// The record keeps the finding while the other node is down, and when this one restarts. It is deleted if
+// that node has this log after all, because its disk was rolled back too, or the other log was a clone's.
 void LogComparison::record(Now now, Effects& out) {
-  for (const auto& [id, found] : node_.contradictions) {
-    const bool is_due = raft_.is_member(id, found.incarnation) && !recorded(store_, id, found.incarnation);
-    if (is_due) requests_.submit(now, record_of(id, found), limits::kContradictionInterval, out);
+  for (const Member& member : raft_.log().configuration().members) {
+    const std::optional<Contradiction> known = recorded(store_, member.id, member.incarnation);
+    const auto found = node_.contradictions.find(member.id);
+    const auto told = committed_.find(member.id);
+    if (!known && found != node_.contradictions.end() && found->second.incarnation == member.incarnation) {
+      requests_.submit(now, record_of(member.id, found->second), limits::kContradictionInterval, out);
+    } else if (known &&
+               (member.id == boot_.id || (told != committed_.end() && told->second.index >= known->first))) {
+      requests_.submit(now, delete_record_of(member.id), limits::kContradictionInterval, out);
+    }
   }
 }
 
@@ -150,16 +158,16 @@ void LogComparison::step(Now now, Effects& out) {
   if ((now.mono < next_report_ && !begins_to_lead) || raft_.log().configuration().empty()) return;
   if (begins_to_lead) reported_as_leader_ = raft_.term();
   std::erase_if(node_.contradictions, [&](const auto& one) {
-    return store_.members().was_removed(one.second.incarnation) &&
-           !raft_.is_member(one.first, one.second.incarnation);
+    return !raft_.is_member(one.first, one.second.incarnation) && !node_.links.contains(one.first);
   });
   next_report_ =
       now.mono + (node_.contradictions.empty() ? boot_.comparison_interval : limits::kContradictionInterval);
   if (boot_.protocol < LogReport::kSince) return;
   LogReport report = own_report();
   for (const auto& [id, link] : node_.links) {
-    if (!raft_.is_member(id, link.incarnation) && !node_.contradictions.contains(id)) continue;
-    report.rebuild = node_.vouches(now) && store_.members().rebuilds_now(id, link.incarnation);
+    if (!raft_.is_member(id, link.incarnation) && !link.cluster_id && !node_.contradictions.contains(id))
+      continue;
+    report.rebuild = node_.vouches(now) && store_.members().to_rebuild().contains(id);
     // A report promises nothing, so it waits for no disk write.
     out.push_front(Send{id, {raft_.hard_state().cluster_id, raft_.term(), report}, PersistId{}});
   }

@@ -12,6 +12,10 @@ BatchOp record_of(const NodeId& id, const Contradiction& contradiction) {
   return {std::string(kContradictionNamespace), {}, {put}, std::nullopt};
 }
 
+BatchOp delete_record_of(const NodeId& id) {
+  return {std::string(kContradictionNamespace), {}, {{StepKind::kDelete, id, {}, {}}}, std::nullopt};
+}
+
 std::optional<Contradiction> recorded(const Store& store, const NodeId& id, Incarnation incarnation) {
   const Record* record = store.get(kContradictionNamespace, id);
   if (record == nullptr) return std::nullopt;
