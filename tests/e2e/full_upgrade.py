@@ -134,6 +134,30 @@ class RealUpgrade(Ctl):
         self.ok(subprocess.run([str(self.old / "patronusctl"), *arguments], env=clean_environment(settings), capture_output=True,
                                text=True, check=False))
 
+    def test_members_change_in_a_mixed_cluster(self) -> None:
+        """Nodes of the earlier release believe a new leader, and their own removal, only if other nodes confirm it."""
+        first, second, old = self.cluster.nodes
+        first.program = second.program = None
+        with self.cluster.start() as cluster:
+            added = cluster.new_node("n4")
+            added.token = first.token
+            self.assertEqual(old.terminate(), 0)
+            cluster.nodes.append(added)
+            added.start()
+            cluster.wait_ready()
+            for leader in (added, old, first, old, added):
+                wait_for(f"{leader} to lead", lambda: leader.is_leader() or not first.post(
+                    "/api/v1/admin/force-election", {"target": leader.name}))
+                if not old.alive():
+                    old.start()
+                cluster.wait_ready()
+            old.kill()
+            wait_for("its removal", lambda: first.ask("DELETE", f"/api/v1/cluster/nodes/{old}").status == 200)
+            wait_for("it to be gone", lambda: len(first.status()["nodes"]) == 3)
+            old.start()
+            self.assertEqual(old.wait_ended(), 0)
+        self.saw("a node of the earlier release follows a leader that it doesn't know, leads, and stops after its removal")
+
     def test_there_and_back_and_there(self) -> None:
         with self.cluster.start() as cluster, Writers(cluster, 2) as self.writers:
             self.clients = Clients(cluster)

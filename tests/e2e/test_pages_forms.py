@@ -29,6 +29,25 @@ class Forms(PagesCase):
         self.assertEqual((after["value"], after["content_type"]), (before["value"], before["content_type"]))
         return after
 
+    def test_a_node_is_removed_and_revoked(self) -> None:
+        node = self.cluster.new_node("extra")
+        node.start()
+        self.addCleanup(lambda: node.kill() if node.alive() else None)
+        client = self.cluster.balancer.client()
+        wait_for("its certificate to be known", lambda: node.is_ready() and client.ask(
+            "DELETE", "/api/v1/cluster/nodes/extra?revoke=1&dry_run=1").status == 200)
+        page = self.open()
+        self.go(page, "nodes/extra")
+        page.click("main >> text=Remove")
+        page.click("dialog >> text=Revoke its certificate")
+        page.fill({"confirm": "extra"})
+        page.click("dialog button.danger")
+        page.wait_text("extra leaves the cluster")
+        self.assertEqual(node.wait_ended(), 0)
+        node.wipe()
+        node.start()
+        node.wait_logged("was revoked")
+
     def test_a_key_keeps_what_ends_it_and_its_bytes(self) -> None:
         client = self.cluster.balancer.client()
         lease = self.assert_status(client.post("/api/v1/leases", {"ttl_seconds": 3600}), 201).json()["id"]

@@ -46,6 +46,24 @@ testing::AssertionResult finds(const std::vector<Finding>& findings, Severity se
   return testing::AssertionFailure() << "found only:\n" << all;
 }
 
+TEST(Findings, NameTheNodeThatHasLostWritesFromEitherSide) {
+  const auto seen_by_n1 = [](bool has_leader, const std::string& recorded) {
+    const std::string range =
+        R"(,"contradicts":{"first":7,"last":56,"own_last":9,"recorded":)" + recorded + "}";
+    Examined one = node("n1", member("n1") + "," + member("n2") + "," + member("n3", range),
+                        has_leader ? "" : R"(,"leader":null,"healthy":false)");
+    return find({one});
+  };
+  EXPECT_TRUE(finds(seen_by_n1(true, "false"), Severity::kCritical, "n3 has revisions 7 to 56",
+                    "recover --node n3 --yes`. To give up these writes instead: patronusctl node reinit n3"));
+  EXPECT_TRUE(finds(seen_by_n1(false, "false"), Severity::kCritical, "n1 has revisions 7 to 9", "reinit n1"));
+  EXPECT_FALSE(finds(seen_by_n1(false, "false"), Severity::kCritical, "nobody can write", ""))
+      << "the others may";
+  // The majority that recorded it has lost its leader.
+  EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "n3 has revisions 7 to 56", "reinit n3"));
+  EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "nobody can write", "node recover"));
+}
+
 TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
   const auto with = [](const std::string& code, const std::string& tolerated = "false") {
     Examined one = node("n2", kThree);
