@@ -106,6 +106,8 @@ void World::replace_by_clone() {
 }
 
 void World::lose_disks() {
+  // Clients would report what is lost.
+  while (!std::ranges::all_of(clients_, [](const auto& client) { return client->idle(); })) events_.step();
   is_losing_ = true;
   troubled_ = true;
   for (const auto& host : hosts_) host->special().is_unchecked = true;

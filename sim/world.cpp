@@ -88,7 +88,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
                                                 history_, next_value_, [this](const Op& op) {
                                                   trace_.fold(static_cast<uint64_t>(events_.now().ns),
                                                               op.value, static_cast<uint64_t>(op.end));
-                                                  if (!is_losing_) checkers_.after_answer(op);
+                                                  checkers_.after_answer(op);
                                                 }));
   }
   for (uint32_t i = 0; i < profile_.users; ++i) {
