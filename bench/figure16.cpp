@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cdf_plot.h"
-#include "sim/election_trial.h"
+#include "sim/runs/election_trial.h"
 
 namespace patronus::bench {
 namespace {

@@ -11,7 +11,7 @@
 #include "io/auth/limits.h"
 #include "io/auth/refresh_token.h"
 #include "io/json/base64.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 
 namespace {
 

@@ -20,8 +20,8 @@
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
 #include "core/base/random.h"
-#include "sim/tape.h"
-#include "sim/world.h"
+#include "sim/world/tape.h"
+#include "sim/world/world.h"
 
 namespace {
 

@@ -2,15 +2,24 @@
 # off at run time. Other builds contain no code for that.
 
 # Cryptography that depends only on a seed. Unit tests use it too.
-add_library(patronus_sim_crypto STATIC sim_crypto.cpp)
+add_library(patronus_sim_crypto STATIC world/sim_crypto.cpp)
 target_link_libraries(patronus_sim_crypto PRIVATE patronus_options PUBLIC patronus_auth)
 
 # Embeds the HTML page that shows a run.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page/page.html)
 file(READ page/page.html PAGE)
-configure_file(page_text.inc.in ${CMAKE_CURRENT_BINARY_DIR}/page_text.inc @ONLY)
-file(GLOB SIM_SOURCES CONFIGURE_DEPENDS *.cpp trials/*.cpp files/*.cpp)
+configure_file(page/page_text.inc.in ${CMAKE_CURRENT_BINARY_DIR}/page_text.inc @ONLY)
+file(GLOB_RECURSE SIM_SOURCES CONFIGURE_DEPENDS *.cpp)
 list(FILTER SIM_SOURCES EXCLUDE REGEX "/(main|sim_crypto)\\.cpp$")
+# Lists the function of each file that makes its group of trials.
+set(GROUPS "")
+foreach(FILE ${SIM_SOURCES})
+  file(STRINGS ${FILE} LINE REGEX "^std::unique_ptr<Trials> [a-z_]+\\(")
+  if(LINE MATCHES "> ([a-z_]+)\\(")
+    string(APPEND GROUPS "GROUP(${CMAKE_MATCH_1})\n")
+  endif()
+endforeach()
+file(CONFIGURE OUTPUT groups.inc CONTENT "${GROUPS}")
 add_library(patronus_simulation STATIC ${SIM_SOURCES})
 target_include_directories(patronus_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_sim_crypto)
@@ -20,6 +29,6 @@ target_link_libraries(patronus-sim PRIVATE patronus_options lib::cli11 patronus_
 if(NOT PATRONUS_SANITIZE)
   target_link_libraries(patronus-sim PRIVATE lib::jemalloc)
 endif()
-patronus_header_set(simulation_headers ${STANDARD_HEADERS} sim/world.h sim/trials/trials.h LIBRARIES lib::picojson)
+patronus_header_set(simulation_headers ${STANDARD_HEADERS} sim/world/world.h sim/trials/trials.h LIBRARIES lib::picojson)
 patronus_precompile(standard_headers patronus_sim_crypto)
 patronus_precompile(simulation_headers patronus_simulation patronus-sim)

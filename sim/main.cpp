@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "sim/html.h"
-#include "sim/minimiser.h"
-#include "sim/seed_range.h"
-#include "sim/totals.h"
-#include "sim/transcript.h"
-#include "sim/world.h"
+#include "sim/page/html.h"
+#include "sim/page/transcript.h"
+#include "sim/runs/minimiser.h"
+#include "sim/runs/seed_range.h"
+#include "sim/runs/totals.h"
+#include "sim/world/world.h"
 
 namespace patronus::sim {
 namespace {

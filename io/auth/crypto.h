@@ -1,5 +1,5 @@
 // The cryptography that accounts and sessions need, as an interface: production uses OpenSSL
-// (openssl_crypto.h), the simulator a fast version that depends only on a seed (sim/sim_crypto.h).
+// (openssl_crypto.h), the simulator a fast version that depends only on a seed (sim/world/sim_crypto.h).
 #pragma once
 
 #include <cstddef>

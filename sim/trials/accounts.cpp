@@ -5,8 +5,8 @@
 #include "io/auth/jwt.h"
 #include "io/auth/limits.h"
 #include "io/limits.h"
-#include "sim/sim_crypto.h"
 #include "sim/trials/trials.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sim {
 

@@ -1,4 +1,4 @@
-// What trials in small worlds of their own have in common (sim/small_world.h).
+// What trials in small worlds of their own have in common (sim/trials/small_world.h).
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "io/json/value.h"
-#include "sim/small_world.h"
+#include "sim/trials/small_world.h"
 #include "sim/trials/trials.h"
 
 namespace patronus::sim {

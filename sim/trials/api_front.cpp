@@ -3,8 +3,8 @@
 #include <utility>
 #include <variant>
 
-#include "sim/sim_issuer.h"
 #include "sim/trials/idle_ports.h"
+#include "sim/world/sim_issuer.h"
 
 namespace patronus::sim {
 

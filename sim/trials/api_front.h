@@ -10,8 +10,8 @@
 
 #include "io/http/server/http_server.h"
 #include "io/json/json.h"
-#include "sim/sim_crypto.h"
 #include "sim/trials/writes.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sim {
 

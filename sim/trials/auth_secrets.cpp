@@ -25,8 +25,8 @@
 #include "io/auth/session_cookie.h"
 #include "io/auth/setup_token.h"
 #include "io/auth/token_cache.h"
-#include "sim/sim_crypto.h"
 #include "sim/trials/trials.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sim {
 

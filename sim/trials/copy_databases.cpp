@@ -21,11 +21,11 @@
 #include "io/storage/database_writer.h"
 #include "io/storage/limits.h"
 #include "io/storage/sqlite.h"
-#include "sim/files/bell.h"
-#include "sim/files/content.h"
-#include "sim/files/place.h"
-#include "sim/files/tables.h"
 #include "sim/trials/trials.h"
+#include "sim/world/files/bell.h"
+#include "sim/world/files/content.h"
+#include "sim/world/files/place.h"
+#include "sim/world/files/tables.h"
 
 namespace patronus::sim {
 

@@ -4,8 +4,8 @@
 
 #include "io/api/recovery.h"
 #include "io/auth/recovery_token.h"
-#include "sim/sim_crypto.h"
 #include "sim/trials/copy_requests.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sim {
 

@@ -17,8 +17,8 @@
 #include "io/json/json.h"
 #include "io/json/members.h"
 #include "io/snapshot/limits.h"
-#include "sim/sim_crypto.h"
 #include "sim/trials/copy_requests.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sim {
 

@@ -21,11 +21,11 @@
 #include "core/state/kv/access_keys.h"
 #include "io/storage/checkpoint_store.h"
 #include "io/storage/restore_merge.h"
-#include "sim/files/bell.h"
-#include "sim/files/checkpoint.h"
-#include "sim/files/content.h"
-#include "sim/files/place.h"
 #include "sim/trials/trials.h"
+#include "sim/world/files/bell.h"
+#include "sim/world/files/checkpoint.h"
+#include "sim/world/files/content.h"
+#include "sim/world/files/place.h"
 
 namespace patronus::sim {
 

@@ -15,12 +15,12 @@
 #include "io/storage/limits.h"
 #include "io/storage/rebuild.h"
 #include "io/storage/transfer_files.h"
-#include "sim/files/checkpoint.h"
-#include "sim/files/content.h"
-#include "sim/files/directory.h"
-#include "sim/files/place.h"
-#include "sim/files/restores.h"
 #include "sim/trials/trials.h"
+#include "sim/world/files/checkpoint.h"
+#include "sim/world/files/content.h"
+#include "sim/world/files/directory.h"
+#include "sim/world/files/place.h"
+#include "sim/world/files/restores.h"
 
 namespace patronus::sim {
 namespace {

@@ -7,8 +7,8 @@
 #include "io/auth/session_cookie.h"
 #include "io/config/limits.h"
 #include "io/json/members.h"
-#include "sim/sim_crypto.h"
 #include "sim/trials/people.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sim {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/state/tables/tables.h"
-#include "sim/lines.h"
 #include "sim/trials/tables.h"
+#include "sim/world/lines.h"
 
 namespace patronus::sim {
 

@@ -21,13 +21,13 @@
 #include "io/storage/snapshot_files.h"
 #include "io/storage/snapshot_worker.h"
 #include "io/storage/transfer_files.h"
-#include "sim/files/bell.h"
-#include "sim/files/checkpoint.h"
-#include "sim/files/content.h"
-#include "sim/files/directory.h"
-#include "sim/files/place.h"
-#include "sim/files/state.h"
 #include "sim/trials/trials.h"
+#include "sim/world/files/bell.h"
+#include "sim/world/files/checkpoint.h"
+#include "sim/world/files/content.h"
+#include "sim/world/files/directory.h"
+#include "sim/world/files/place.h"
+#include "sim/world/files/state.h"
 
 namespace patronus::sim {
 namespace {

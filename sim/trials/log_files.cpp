@@ -15,11 +15,11 @@
 #include "io/storage/log_directory.h"
 #include "io/storage/log_writer.h"
 #include "io/storage/segments.h"
-#include "sim/files/bell.h"
-#include "sim/files/content.h"
-#include "sim/files/place.h"
 #include "sim/trials/log_written.h"
 #include "sim/trials/trials.h"
+#include "sim/world/files/bell.h"
+#include "sim/world/files/content.h"
+#include "sim/world/files/place.h"
 
 namespace patronus::sim {
 

@@ -15,7 +15,7 @@
 #include "core/wal/recovery.h"
 #include "core/wal/segment_index.h"
 #include "io/storage/segments.h"
-#include "sim/rare_turns.h"
+#include "sim/faults/rare_turns.h"
 #include "sim/trials/log_written.h"
 #include "sim/trials/trials.h"
 

@@ -11,7 +11,7 @@
 #include "core/raft/output.h"
 #include "core/wal/format.h"
 #include "core/wal/recovery.h"
-#include "sim/tape.h"
+#include "sim/world/tape.h"
 
 namespace patronus::sim {
 

@@ -12,9 +12,9 @@
 #include "io/auth/remote.h"
 #include "io/json/members.h"
 #include "io/json/writer.h"
-#include "sim/sim_crypto.h"
-#include "sim/sim_issuer.h"
 #include "sim/trials/people.h"
+#include "sim/world/sim_crypto.h"
+#include "sim/world/sim_issuer.h"
 
 namespace patronus::sim {
 

@@ -9,8 +9,8 @@
 
 #include "core/base/number_text.h"
 #include "core/base/protocol.h"
-#include "sim/history.h"
 #include "sim/trials/talks.h"
+#include "sim/workload/history.h"
 
 namespace patronus::sim {
 

@@ -8,8 +8,8 @@
 #include "io/auth/limits.h"
 #include "io/json/base64.h"
 #include "io/json/members.h"
-#include "sim/sim_crypto.h"
 #include "sim/trials/people.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sim {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/state/kv/key_rows.h"
-#include "sim/violation.h"
+#include "sim/world/violation.h"
 
 namespace patronus::sim {
 

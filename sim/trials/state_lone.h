@@ -9,7 +9,7 @@
 #include <tuple>
 
 #include "core/state/store.h"
-#include "sim/rare_turns.h"
+#include "sim/faults/rare_turns.h"
 
 namespace patronus::sim {
 

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/exchange.h"
-#include "sim/host.h"
 #include "sim/trials/apart.h"
+#include "sim/workload/exchange.h"
+#include "sim/world/host.h"
 
 namespace patronus::sim {
 

@@ -6,7 +6,7 @@
 #include "io/json/json.h"
 #include "io/json/members.h"
 #include "io/snapshot/limits.h"
-#include "sim/violation.h"
+#include "sim/world/violation.h"
 
 namespace patronus::sim {
 

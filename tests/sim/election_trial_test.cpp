@@ -1,5 +1,5 @@
 // Figure 16 of the Raft paper with a few trials. `make bench-figure16` runs all of them.
-#include "sim/election_trial.h"
+#include "sim/runs/election_trial.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "sim/history.h"
+#include "sim/workload/history.h"
 
 namespace patronus::sim::linearizability_test {
 namespace {

@@ -1,5 +1,5 @@
 // The minimiser, with runs that fail by a rule instead of simulated worlds.
-#include "sim/minimiser.h"
+#include "sim/runs/minimiser.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

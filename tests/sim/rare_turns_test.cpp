@@ -1,5 +1,5 @@
 // Rare turns happen only where the world's profile selects them, and as its tape decides.
-#include "sim/rare_turns.h"
+#include "sim/faults/rare_turns.h"
 
 #include <gtest/gtest.h>
 

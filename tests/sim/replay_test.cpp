@@ -1,5 +1,5 @@
 // The events of a node repeat what it did. An input that is no event is noticed.
-#include "sim/replay.h"
+#include "sim/checkers/replay.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "sim/trials/node_alone.h"
-#include "sim/violation.h"
-#include "sim/world.h"
+#include "sim/world/violation.h"
+#include "sim/world/world.h"
 
 namespace patronus::sim::replay_test {
 namespace {

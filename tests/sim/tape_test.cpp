@@ -1,5 +1,5 @@
 // Tapes of the simulator: generated from a seed, stored, and edited one track at a time.
-#include "sim/tape.h"
+#include "sim/world/tape.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/any_node.h"
+#include "sim/workload/any_node.h"
 
 namespace patronus::sim::tape_test {
 namespace {

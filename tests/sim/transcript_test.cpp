@@ -1,5 +1,5 @@
 // What a run's transcript contains, and what it summarises.
-#include "sim/transcript.h"
+#include "sim/page/transcript.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Complete nodes in a simulated world without faults: leadership moves when it should, once, and then stays.
 #include <gtest/gtest.h>
 
-#include "sim/world.h"
+#include "sim/world/world.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::sim::transfer_world_test {

@@ -1,5 +1,5 @@
 // A state and its copy that is rebuilt from rows must behave equally. Differences are reported.
-#include "sim/twin.h"
+#include "sim/checkers/twin.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include "core/base/mutant.h"
 #include "core/raft/leader_record.h"
-#include "sim/violation.h"
+#include "sim/world/violation.h"
 
 namespace patronus::sim::twin_test {
 namespace {

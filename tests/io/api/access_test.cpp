@@ -8,7 +8,7 @@
 #include "io/api/node_status.h"
 #include "io/auth/jwt.h"
 #include "io/auth/key_ring.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/mutant_guard.h"
 

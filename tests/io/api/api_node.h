@@ -17,7 +17,7 @@
 #include "io/auth/jwt.h"
 #include "io/http/server/http_server.h"
 #include "io/json/json.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/io/driver/idle_ports.h"
 

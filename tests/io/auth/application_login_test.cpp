@@ -9,7 +9,7 @@
 #include "io/auth/api_token_text.h"
 #include "io/auth/refresh_token.h"
 #include "io/auth/session_cookie.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::auth::application_login_test {
 namespace {

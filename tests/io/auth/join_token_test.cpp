@@ -5,7 +5,7 @@
 
 #include <rapidcheck/gtest.h>
 
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::auth::join_token_test {
 namespace {

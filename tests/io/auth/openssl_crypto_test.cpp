@@ -13,7 +13,7 @@
 #include "io/auth/openssl_crypto.h"
 #include "io/auth/secret.h"
 #include "io/json/base64.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::auth::openssl_crypto_test {
 namespace {

@@ -13,7 +13,7 @@
 #include "core/state/accounts/api_token.h"
 #include "io/auth/api_token_text.h"
 #include "io/redis/limits.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/io/driver/idle_ports.h"
 

@@ -10,7 +10,7 @@
 
 #include "io/json/base64.h"
 #include "io/sdwan/probe_key.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::probe::probe_test {
 namespace {

@@ -14,7 +14,7 @@
 #include "io/sdwan/engine.h"
 #include "io/sdwan/probe_key.h"
 #include "io/sdwan/responder.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 
 namespace patronus::sdwan::test {
 

@@ -10,7 +10,7 @@
 #include "io/api/relay.h"
 #include "io/auth/jwt.h"
 #include "io/auth/key_ring.h"
-#include "sim/sim_crypto.h"
+#include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/io/driver/idle_ports.h"
 

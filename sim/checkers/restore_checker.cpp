@@ -1,0 +1,90 @@
+#include "sim/checkers/restore_checker.h"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/state/kv/key_rows.h"
+#include "core/state/rows.h"
+#include "io/snapshot/format.h"
+#include "io/snapshot/snapshot_file.h"
+#include "sim/world/violation.h"
+
+namespace patronus::sim {
+
+void RestoreChecker::check(const Store& state, Instant now) {
+  using Rows = std::map<std::string, std::pair<std::string, std::string>>;
+  Rows wanted;
+  Rows found;
+  const Restoration& restoration = *state.staging().last();
+  // The node that was asked decides by the version that it knew then, which is at least the snapshot's.
+  bool keeps_lifetimes = false;
+  for (const auto& [number, piece] : state.staging().pieces()) {
+    StagedReader in(piece.view());
+    while (const std::optional<StagedRow> row = in.next()) keeps_lifetimes |= row->ttl_ms != 0 || row->lease;
+  }
+  // The restored part of a row, without the revisions that it gets here. `lease_ms`: the time of its state.
+  const auto note = [&](Rows& rows, std::string_view key, std::string_view value, int64_t lease_ms) {
+    const std::string name(key);
+    if (static_cast<RowKind>(key.front()) == RowKind::kKey) {
+      if (is_system_namespace(key.substr(1))) return;
+      const KeyRow row = decode_key_row(value).value();
+      const int64_t left_ms = row.expires_lease_ms == 0 ? 0 : row.expires_lease_ms - lease_ms;
+      const bool has_ended =
+          (row.expires_lease_ms != 0 && left_ms <= 0) || (row.lease && !state.kv().lease(row.lease));
+      if (&rows == &wanted && (has_ended || (row.is_temporary() && !keeps_lifetimes))) return;
+      rows[name] = {
+          std::string(row.content_type) + " " + std::to_string(left_ms) + " " + to_hex(row.lease.value),
+          std::string(row.value)};
+    } else if (const std::optional<Site> site = decode_site_row(key, value)) {
+      rows[name] = {site->fields.name, site->fields.endpoints.front().address};
+    } else if (const std::optional<Policy> policy = decode_policy_row(key, value)) {
+      rows[name] = {policy->fields.name, policy->fields.source_site + policy->fields.destination_site};
+    }
+  };
+  const BeginRestoreOp& begun = restoration.begun;
+  const std::string id = snapshot_id({begun.snapshot, begun.hash, 0});
+  const std::string* bytes = nullptr;
+  for (const auto& host : hosts_) bytes = bytes != nullptr ? bytes : host->snapshot(id);
+  if (bytes == nullptr) throw Violation("restore", "nobody has the snapshot " + id + " that was restored");
+  const snapshot::Decoder* decoding = nullptr;
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
+    keeps_lifetimes |= decoding->end()->version >= protocol::kRestoredLifetimes;
+    note(wanted, key, value, decoding->end()->base.stamp.lease_ms);
+    return std::nullopt;
+  });
+  decoding = &decoder;
+  if (const auto fault = decoder.feed(*bytes)) throw Violation("restore", id + ": " + *fault);
+  state.for_each_row([&](std::string_view key, const RowValue& value) {
+    note(found, key, value.text(), state.base().stamp.lease_ms);
+  });
+  if (found != wanted) {
+    throw Violation("restore", std::to_string(found.size()) +
+                                   " keys, sites and policies after the restore of " + id + " at index " +
+                                   std::to_string(restoration.revision.value) + " are not the " +
+                                   std::to_string(wanted.size()) + " that it holds");
+  }
+  // Clients see the restore as one write of every key, at the time of its commit.
+  Restored& restored = restores_[restoration.revision.value];
+  restored.when = now;
+  for (const auto& [name, content] : found) {
+    if (static_cast<RowKind>(name.front()) == RowKind::kKey)
+      restored.values[name.substr(1)] = written_value(content.second);
+  }
+}
+
+void RestoreChecker::add_to(std::vector<Op>& history, uint32_t key) const {
+  for (const auto& [revision, restored] : restores_) {
+    const auto value = restored.values.find(std::string("sim\0k", 5) + std::to_string(key));
+    Op op;
+    op.kind = OpKind::kRestore;
+    op.key = key;
+    op.value = value == restored.values.end() ? 0 : value->second;
+    op.end = OpEnd::kOk;
+    op.invoked = op.returned = restored.when;
+    op.revision = revision;
+    history.push_back(op);
+  }
+}
+
+}  // namespace patronus::sim

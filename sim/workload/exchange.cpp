@@ -1,0 +1,91 @@
+#include "sim/workload/exchange.h"
+
+#include <utility>
+
+namespace patronus::sim {
+
+void Exchange::ask(HostId node, std::string request, Duration timeout, Done done) {
+  ask_in_parts(node, {{Duration{}, std::move(request)}}, 1, timeout, std::move(done));
+}
+
+void Exchange::ask_in_parts(HostId node, std::vector<Part> parts, uint32_t requests, Duration timeout,
+                            Done done) {
+  parts_ = std::move(parts);
+  sent_ = 0;
+  awaited_ = requests;
+  input_.clear();
+  done_ = std::move(done);
+  conn_ = next_conn_++;
+  events_.after(timeout, [this, conn = conn_] {
+    if (conn == conn_) finish(std::nullopt);
+  });
+  network_.dial(id_, conn_, node, ListenPort::kHttp);
+}
+
+void Exchange::follow(HostId node, std::string request, Duration timeout, Piece piece, Done done) {
+  ask(node, std::move(request), timeout, std::move(done));
+  piece_ = std::move(piece);
+}
+
+void Exchange::dialled(ConnId conn) {
+  if (const auto talk = talks_.find(conn); talk != talks_.end()) return talk->second->opened();
+  if (conn == conn_) send_next(conn);
+}
+
+void Exchange::send_next(ConnId conn) {
+  while (conn == conn_ && sent_ < parts_.size()) {
+    Part& part = parts_[sent_];
+    if (const Duration pause = std::exchange(part.pause, Duration{}); pause > Duration{})
+      return events_.after(pause, [this, conn] { send_next(conn); });
+    ++sent_;
+    network_.write(id_, conn, part.text);
+  }
+}
+
+void Exchange::received(ConnId conn, std::string bytes) {
+  if (const auto talk = talks_.find(conn); talk != talks_.end()) talk->second->heard_ += bytes;
+  if (conn != conn_) return;
+  if (piece_) return piece_(bytes);
+  input_ += bytes;
+  while (std::optional<HttpAnswer> answer = take_answer(input_)) {
+    if (--awaited_ == 0) return finish(std::move(answer));
+  }
+}
+
+void Exchange::ended(ConnId conn) {
+  if (const auto talk = talks_.find(conn); talk != talks_.end()) talk->second->has_ended_ = true;
+  if (conn == conn_) finish(std::nullopt);
+}
+
+void Exchange::finish(std::optional<HttpAnswer> answer) {
+  network_.close(id_, conn_);
+  conn_ = 0;
+  piece_ = nullptr;
+  if (done_) std::exchange(done_, nullptr)(std::move(answer));
+}
+
+Talk::Talk(Exchange& client, HostId node, std::string text, ListenPort listen_port)
+    : client_(client), conn_(client.next_conn_++), unsaid_(std::move(text)) {
+  client_.talks_.emplace(conn_, this);
+  client_.network_.dial(client_.id_, conn_, node, listen_port);
+}
+
+Talk::~Talk() {
+  client_.talks_.erase(conn_);
+  client_.network_.close(client_.id_, conn_);
+}
+
+void Talk::opened() {
+  is_open_ = true;
+  say(std::exchange(unsaid_, {}));
+}
+
+void Talk::say(const std::string& text) {
+  if (is_open_) {
+    client_.network_.write(client_.id_, conn_, text);
+  } else {
+    unsaid_ += text;
+  }
+}
+
+}  // namespace patronus::sim

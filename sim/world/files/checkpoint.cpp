@@ -1,0 +1,80 @@
+#include "sim/world/files/checkpoint.h"
+
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "core/state/store.h"
+#include "io/snapshot/format.h"
+#include "io/storage/checkpoint_store.h"
+#include "sim/world/violation.h"
+
+namespace patronus::sim {
+namespace {
+
+void demand_written(const std::optional<CheckpointError>& failure) {
+  if (failure) throw Violation("files", failure->text);
+}
+
+}  // namespace
+
+std::string difference(const std::string& path, const Disk::CheckpointStore& wanted) {
+  const bool is_empty = !wanted.end.base.index;
+  if (!std::filesystem::exists(path)) return is_empty ? "" : "it is gone";
+  // When LMDB opens a file for writing, it clears megabytes of memory.
+  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open_to_read(path, kMapBytes);
+  if (const auto* error = std::get_if<CheckpointError>(&opened)) return error->text;
+  auto& store = std::get<CheckpointStore>(opened);
+  const std::variant<std::optional<CheckpointInfo>, CheckpointError> read = store.about();
+  if (const auto* error = std::get_if<CheckpointError>(&read)) return error->text;
+  const auto& about = std::get<std::optional<CheckpointInfo>>(read);
+  if (!about || is_empty) return !about && is_empty ? "" : "it has a checkpoint or not";
+  if (*about != CheckpointInfo{wanted.incarnation, wanted.end, wanted.rows.size(), wanted.installed})
+    return "it is of entry " + std::to_string(about->end.base.index.value) + " and not of entry " +
+           std::to_string(wanted.end.base.index.value);
+  auto row = wanted.rows.begin();
+  const auto is_other = [&](std::string_view key, std::string_view value) -> std::optional<std::string> {
+    if (row == wanted.rows.end() || row->first != key || row->second != value) return "another row";
+    ++row;
+    return std::nullopt;
+  };
+  const std::optional<CheckpointError> other = store.read(is_other);
+  return other ? other->text : row == wanted.rows.end() ? "" : "rows are missing";
+}
+
+void write_checkpoint(const std::string& path, const Disk::CheckpointStore& wanted) {
+  std::filesystem::remove(path);
+  std::filesystem::remove(path + "-lock");
+  if (!wanted.end.base.index) return;
+  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, kMapBytes);
+  if (const auto* error = std::get_if<CheckpointError>(&opened)) throw Violation("files", error->text);
+  auto& store = std::get<CheckpointStore>(opened);
+  std::vector<Row> rows;
+  for (const auto& [key, value] : wanted.rows) rows.push_back({key, RowValue{value, {}}});
+  demand_written(store.begin());
+  demand_written(store.write(rows));
+  demand_written(store.commit(wanted.incarnation, wanted.end, wanted.installed));
+}
+
+std::pair<Snapshot, std::string> as_snapshot(const Disk::CheckpointStore& state) {
+  std::string bytes;
+  snapshot::Encoder encoder(state.end, bytes);
+  for (const auto& [key, value] : state.rows) encoder.add(key, value, bytes);
+  encoder.finish(bytes);
+  return {encoder.snapshot(), std::move(bytes)};
+}
+
+uint64_t hash_of_state(const Base& base, const std::map<std::string, std::string>& rows) {
+  StoreLoader loader(base);
+  for (const auto& [key, value] : rows) {
+    if (const auto fault = loader.add(key, value)) throw Violation("files", "rows are no state: " + *fault);
+  }
+  const std::variant<Store, std::string> store = std::move(loader).finish(std::nullopt);
+  if (const auto* fault = std::get_if<std::string>(&store))
+    throw Violation("files", "rows are no state: " + *fault);
+  return std::get<Store>(store).hash();
+}
+
+}  // namespace patronus::sim

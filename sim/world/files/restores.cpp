@@ -1,0 +1,160 @@
+#include "sim/world/files/restores.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "core/state/kv/access_keys.h"
+#include "core/state/kv/key_rows.h"
+#include "io/snapshot/format.h"
+#include "io/storage/bootstrap_note.h"
+#include "io/storage/restore.h"
+#include "sim/world/files/content.h"
+#include "sim/world/files/directory.h"
+#include "sim/world/violation.h"
+
+namespace patronus::sim {
+namespace {
+
+constexpr Incarnation kRestoredDirectory{77};
+constexpr ClusterId kRestoredCluster{{5, 6}};
+
+RowKind kind_of_row(const std::string& key) { return static_cast<RowKind>(key.front()); }
+
+size_t count_rows(const Backup& backup, RowKind kind) {
+  return static_cast<size_t>(std::count_if(backup.rows.begin(), backup.rows.end(), [&](const auto& row) {
+    return kind_of_row(row.first) == kind && !(kind == RowKind::kKey && row.first[1] == '_');
+  }));
+}
+
+// The message for the operator.
+void check_restored(const std::variant<SnapshotSummary, std::string>& result, const Backup& backup,
+                    bool has_sessions) {
+  if (const auto* failure = std::get_if<std::string>(&result))
+    throw Violation("files", "a snapshot can't be restored: " + *failure);
+  const auto& told = std::get<SnapshotSummary>(result);
+  const bool is_right =
+      told.snapshot == backup.snapshot && told.cluster == backup.end.base.configuration->cluster_id &&
+      told.term == backup.end.base.term && told.keys == count_rows(backup, RowKind::kKey) &&
+      told.users == count_rows(backup, RowKind::kUser) &&
+      told.sessions == (has_sessions ? count_rows(backup, RowKind::kSession) : 0) &&
+      told.sites == count_rows(backup, RowKind::kSite) &&
+      told.policies == count_rows(backup, RowKind::kPolicy) && told.wall_ms == backup.end.base.stamp.wall_ms;
+  if (!is_right) throw Violation("files", "an operator is told something else than a snapshot has");
+}
+
+}  // namespace
+
+Backup read_backup(const std::string& file) {
+  Backup backup;
+  backup.file = file;
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
+    backup.rows.emplace(key, value);
+    return std::nullopt;
+  });
+  std::optional<std::string> fault = decoder.feed(bytes_in(file));
+  if (!fault) fault = decoder.finish();
+  if (fault) throw Violation("files", "a snapshot can't be read: " + *fault);
+  backup.snapshot = decoder.snapshot();
+  backup.end = *decoder.end();
+  return backup;
+}
+
+OpenedData Restores::open(const std::string& directory) {
+  Opening opening = open_directory(directory, Incarnation{1}, true);
+  if (const auto* failure = std::get_if<std::string>(&opening.data)) throw Violation("files", *failure);
+  return std::move(std::get<OpenedData>(opening.data));
+}
+
+std::string Restores::new_directory(const std::string& name) {
+  std::string directory = scratch_ + "/" + name;
+  if (tape_.chance(500)) std::filesystem::create_directories(directory + "/lost+found");
+  return directory;
+}
+
+void Restores::found_first() {
+  const std::string directory = scratch_ + "/first";
+  std::filesystem::create_directory(directory);
+  if (const auto failure = write_first_node_note(directory)) throw Violation("files", *failure);
+  for (int start = 0; start < 2; ++start) {
+    const OpenedData data = open(directory);
+    if (!data.founds_first || data.directory.recovered.verdict == wal::Verdict::kCorrupt)
+      throw Violation("files", "a cluster's first node would not found it");
+    if (start == 1) join_cluster(directory, data.directory.recovered, kRestoredCluster);
+  }
+  if (open(directory).founds_first || has_first_node_note(directory))
+    throw Violation("files", "a cluster's first node would found it again and again");
+}
+
+void Restores::restore(const Backup& backup) {
+  check_restored(check_snapshot(backup.file), backup, true);
+  RestoreOptions options;
+  options.file = backup.file;
+  options.directory = new_directory("restored");
+  options.keep_sessions = tape_.chance(500);
+  options.incarnation = kRestoredDirectory;
+  options.cluster = kRestoredCluster;
+  check_restored(restore_snapshot(options), backup, options.keep_sessions);
+  if (!std::holds_alternative<std::string>(restore_snapshot(options)))
+    throw Violation("files", "a snapshot is restored into a directory that isn't empty");
+  Rows rows = backup.rows;
+  if (!options.keep_sessions)
+    std::erase_if(rows, [](const auto& row) { return kind_of_row(row.first) == RowKind::kSession; });
+  expect(options.directory, rows, backup.end.base.index);
+}
+
+void Restores::restore_merged(const Backup& latest, const Backup& older) {
+  const Base& base = latest.end.base;
+  DatabaseContent database{base.configuration->cluster_id, base.index, base.term, base.stamp, {}};
+  const auto is_in_database = [&](std::string_view key) {
+    return is_projected(key) || (latest.rows.contains(row_key(RowKind::kProtocol)) && is_access_row(key));
+  };
+  Rows rows;
+  for (const auto& [key, value] : latest.rows) {
+    if (!is_in_database(key)) continue;
+    database.rows.emplace_back(key, value);
+    rows.emplace(key, value);
+  }
+  RestoreOptions options;
+  options.directory = new_directory("merged");
+  options.incarnation = kRestoredDirectory;
+  options.cluster = kRestoredCluster;
+  if (tape_.chance(700)) {
+    options.file = older.file;
+    for (const auto& [key, value] : older.rows) {
+      if (!is_in_database(key) && kind_of_row(key) != RowKind::kSession) rows.emplace(key, value);
+    }
+  }
+  const auto done = restore_database(std::move(database), "founder", options);
+  if (const auto* failure = std::get_if<std::string>(&done)) throw Violation("files", *failure);
+  expect(options.directory, rows, base.index);
+}
+
+void Restores::expect(const std::string& directory, Rows rows, Index index) {
+  // Revisions go on far above those of the lost cluster, and nobody can watch from before the restore.
+  std::erase_if(rows, [](const auto& row) {
+    return kind_of_row(row.first) == RowKind::kChange || kind_of_row(row.first) == RowKind::kCompacted;
+  });
+  index = Index{index.value + kRevisionsSkipped};
+  Writer(rows[row_key(RowKind::kCompacted)]).u64(index.value);
+  {
+    const OpenedData data = open(directory);
+    Rows found;
+    data.state.store.for_each_row(
+        [&](std::string_view key, const RowValue& value) { found.emplace(key, value.text()); });
+    if (found != rows || data.state.store.applied() != index)
+      throw Violation("files", "a restored node has " + std::to_string(found.size()) + " rows as of entry " +
+                                   std::to_string(data.state.store.applied().value) + " and not the " +
+                                   std::to_string(rows.size()) + " of the backup as of entry " +
+                                   std::to_string(index.value));
+    if (data.forces_new_cluster != kRestoredCluster || data.rebuild || data.state_refused)
+      throw Violation("files", "a restored node would not found its cluster");
+    join_cluster(directory, data.directory.recovered, kRestoredCluster);
+  }
+  if (open(directory).forces_new_cluster)
+    throw Violation("files", "a restored node would found its cluster again and again");
+}
+
+}  // namespace patronus::sim

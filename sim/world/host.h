@@ -1,0 +1,409 @@
+// One simulated machine: the production driver on a simulated disk, network and clock. Its process can be
+// killed, frozen and started again.
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "io/driver/driver.h"
+#include "io/limits.h"
+#include "io/snapshot/snapshot_reading.h"
+#include "sim/checkers/replay.h"
+#include "sim/world/database.h"
+#include "sim/world/disk.h"
+#include "sim/world/events.h"
+#include "sim/world/host_clock.h"
+#include "sim/world/network.h"
+#include "sim/world/profile.h"
+#include "sim/world/special.h"
+#include "sim/world/trace.h"
+
+namespace patronus::sim {
+
+// Largest error of a skewed wall clock, in either direction.
+inline constexpr int64_t kWallSkewMaxMs = 120'000;
+inline int64_t draw_wall_skew(Track& tape) {
+  return static_cast<int64_t>(tape.choose(2 * kWallSkewMaxMs)) - kWallSkewMaxMs;
+}
+
+// For clocks that are wrong by days.
+inline constexpr int64_t kDayMs = 86'400'000;
+inline constexpr int64_t kWrongDaysMax = 20;
+
+inline std::string machine_name(HostId id) { return "n" + std::to_string(id + 1); }
+// A clone has the node id of its original.
+inline NodeId name_of_host(HostId id) { return machine_name(original_of(id)); }
+
+// Terms of the entries that a snapshot covers, by the snapshot's index and hash. A node that installs the
+// snapshot has these entries on its disk; the checkers need to know their terms.
+using SnapshotTerms = std::map<std::pair<Index, uint64_t>, std::vector<Term>>;
+
+class Files;
+class Lines;
+class Prober;
+
+class Host final : private Ports {
+ public:
+  // Called after each step of the node, so that checkers see every state.
+  using Observer = std::function<void(const Host&)>;
+  // Called when the node's process has ended.
+  void set_on_down(Observer on_down) { on_down_ = std::move(on_down); }
+
+  // `founded` returns true once a cluster exists; a node that starts later is configured with all hosts.
+  // `on_removed` is called when the node reports that it was removed and exits.
+  Host(HostId id, const Profile& profile, Events& events, Tape& tape, Network& network, Trace& trace,
+       Observer observer, std::function<bool()> founded, Observer on_removed, SnapshotTerms& snapshot_terms);
+  ~Host() override;
+  Host(const Host&) = delete;
+  Host& operator=(const Host&) = delete;
+
+  void start();
+  void crash(bool power_cut);
+  void wipe_disk() {
+    disk_.wipe();
+    database_.lose();
+    forces_new_cluster_.reset();
+  }
+  void damage_disk() { disk_.damage(tape_); }
+  bool corrupt_checkpoint() { return disk_.rot(tape_); }
+  // How often the node detected a corrupt checkpoint store while it ran.
+  uint64_t rot_found() const { return rot_found_; }
+  // Makes the next sync of the log fail.
+  void fail_sync() { fails_sync_ = true; }
+  uint64_t failed_syncs() const { return failed_syncs_; }
+  void copy_disk() { disk_.copy(); }
+  void take_copy_of(const Host& original) {
+    wipe_disk();
+    disk_.take_copy_of(original.disk_);
+    clock_.set_wall_skew(original.wall_skew_ms());
+  }
+  // As patronusctl node recover does.
+  void recover() { force_new_cluster(ClusterId{{fresh_word() | 1, 1}}); }
+  void roll_back_disk() {
+    disk_.roll_back();
+    database_.lose();
+    set_disk_full(false);
+  }
+  // Its next processes have an SD-WAN engine, which probes over these lines.
+  void use_lines(Lines& lines) {
+    lines_ = &lines;
+    measures_ = profile_.probes;
+  }
+  Lines& lines() const { return *lines_; }
+  // host_probes.cpp: whether it measures the lines of sites, also after a restart.
+  void measure(bool on);
+  // Adds what it has measured since the last call to its history. Without that, it has none.
+  void record_history();
+  // What its SD-WAN engine says about itself.
+  const std::string& probe_remark() const;
+  // Submits an operator's write through this node.
+  void submit(WriteOp op);
+  // Stops the node in an orderly way, as SIGTERM does. Calls `after` when the process has ended.
+  void drain(Duration grace, std::function<void()> after);
+  // Ends an operator's drain. A draining node can't get a vote.
+  void take_in_again();
+  void freeze();
+  void thaw();
+  void set_wall_skew(int64_t ms) { clock_.set_wall_skew(ms); }
+  int64_t wall_skew_ms() const { return clock_.wall_skew_ms(); }
+  void set_wall_right() { clock_.set_wall_right(events_.now()); }
+  // Sets the clocks' error in parts per million; positive: too fast. Call it before the node starts.
+  void set_clock_rate(int64_t ppm) { clock_.set_rate(ppm); }
+  // An operator has asked this node to rebuild, so a quarantine of its disk is expected.
+  void expect_to_rebuild() { rebuilds_now_ = true; }
+  // The next `count` queries about snapshots are refused, as if too many were under way.
+  void refuse_snapshot_queries(uint32_t count) { refused_queries_ = count; }
+  // The port of the API address that the node announces. Takes effect at its next start.
+  void set_api_port(uint16_t port) { api_port_ = port; }
+  // The address at which it says that other nodes reach it; empty: the usual one. And how many clients it
+  // takes. Both from its next start on.
+  void announce(const std::string& peer_address) { announced_ = peer_address; }
+  void limit_clients(const ClientLimits& limits) { client_limits_ = limits; }
+  // A client has connected, and its TLS handshake is under way. When it dials, it is accepted, even if the
+  // listener has closed meanwhile.
+  void begin_handshake(HostId client) { handshakes_[client] = events_.now(); }
+  // The DNS server sends this node an answer.
+  void tell_addresses(const NameAnswer& answer) {
+    run(process_, [answer](Driver& driver) { driver.looked_up(NameAnswer(answer)); });
+  }
+  // What the process knows about itself.
+  void note_process(const ProcessFigures& figures) {
+    run(process_, [figures](Driver& driver) { driver.set_process_figures(figures); });
+  }
+  // How many lines of this kind it has written to its log.
+  uint64_t told(NoticeKind kind) const {
+    const auto at = told_.find(kind);
+    return at == told_.end() ? 0 : at->second;
+  }
+  Special& special() { return special_; }
+  void set_disk_slowness(Duration by) { disk_slowness_ = by; }
+  // A full disk still takes the log segment that was preallocated, but no further segment, checkpoint or
+  // snapshot.
+  void set_disk_full(bool full);
+  // The running process notices that its database is damaged, and makes a new one.
+  void damage_database() {
+    database_.lose();
+    (void)database_.open();
+    run(process_, [this](Driver& driver) {
+      database_is_damaged_ = true;
+      driver.database_report({DatabaseState::kDamaged, 0, "was overwritten"});
+    });
+    open_database(std::chrono::milliseconds(50));
+  }
+  // As the database's thread reports once a second.
+  void find_database_intact() {
+    run(process_, [](Driver& driver) { driver.database_report({DatabaseState::kIntact, 0, ""}); });
+  }
+  // What the process says that copies this node's database off site.
+  void report_backup(const backup::Report& report) {
+    run(process_, [report](Driver& driver) {
+      driver.expect_backup();
+      driver.set_backup(backup::Report(report));
+    });
+  }
+  // What the node last asked of that process.
+  const backup::Requests& asked_of_backup() const { return asked_of_backup_; }
+  // Ends the faults that this host causes by itself.
+  void heal() {
+    is_healed_ = true;
+    fails_sync_ = false;
+    set_disk_slowness(Duration{0});
+    set_disk_full(false);
+  }
+
+  bool is_up() const { return driver_ != nullptr; }
+  // The world ends. Tries out the real files, if this machine has any.
+  void finish_files();
+  void report_files(std::map<std::string, uint64_t>& counts) const;
+  uint64_t checkpoints() const { return checkpoints_; }
+  // Written to the log so far.
+  uint64_t log_bytes() const { return log_bytes_; }
+  // The bytes of a snapshot that was made on this node; null if there is none with this id.
+  const std::string* snapshot(const std::string& id) const {
+    const auto at = snapshots_.find(id);
+    return at == snapshots_.end() ? nullptr : &at->second.second;
+  }
+  uint64_t segments_removed() const { return segments_removed_; }
+  uint64_t installs() const { return installs_; }
+  uint64_t struck_installs() const { return struck_installs_; }
+  uint64_t disks_quarantined() const { return quarantined_; }
+  // How many of these had been rolled back.
+  uint64_t rollbacks_found_out() const { return found_out_; }
+  const Database& database() const { return database_; }
+  // This process lost its database, and it hasn't been filled again.
+  bool has_damaged_database() const { return database_is_damaged_; }
+  bool has_full_disk() const { return disk_is_full_; }
+  bool is_frozen() const { return frozen_; }
+  uint32_t boots() const { return boots_; }
+  // The newest protocol version that has run here. The node can't read commands of later versions.
+  protocol::Version newest_version() const { return newest_version_; }
+  // What the node's clocks show.
+  Now clock() const { return clock_.at(events_.now()); }
+  const Node& node() const { return driver_->node(); }
+  Driver::Kept kept() const { return driver_->kept(); }
+  const Disk& disk() const { return disk_; }
+  const std::map<Term, NodeId>& votes(Incarnation incarnation) { return disk_.votes(incarnation); }
+  const std::vector<Term>& wiped_terms(Incarnation incarnation) { return disk_.wiped_terms(incarnation); }
+  HostId id() const { return id_; }
+  // The setup token that this node printed last; empty if it printed none.
+  const std::string& setup_token() const { return setup_token_; }
+  const NodeId& name() const { return name_; }
+
+  // Stream events from the network. While the process is frozen, they wait.
+  // `accept` has the contract of Network::Hosts::on_accept().
+  std::optional<ConnId> accept(ListenPort listen_port);
+  void dialled(ConnId conn);
+  void received(ConnId conn, std::string bytes);
+  void end_of_input(ConnId conn);
+  void ended(ConnId conn, LinkEnd how);
+
+ private:
+  // Ports
+  Now now() override { return clock(); }
+  void before_event(Now at, const Event* event) override {
+    if (replay_) replay_->before(at, event);
+  }
+  void after_event(const Effects& effects) override {
+    if (replay_) replay_->after(node(), effects);
+  }
+  void dial(ConnId conn, const std::string& address, size_t attempt) override;
+  size_t write(ConnId conn, std::string&& bytes) override;
+  bool ask_backup(const backup::Requests& wanted) override {
+    asked_of_backup_ = wanted;
+    return true;
+  }
+  size_t backlog(ConnId conn) const override { return network_.queued(id_, conn); }
+  size_t write_slowly(ConnId conn, const std::string& bytes) {
+    return network_.queue(id_, conn, bytes, [this, conn, process = process_](size_t sent) {
+      run(process, [conn, sent](Driver& driver) { driver.written(conn, sent); });
+    });
+  }
+  bool has_arrivals(ListenPort) const override {
+    return std::any_of(handshakes_.begin(), handshakes_.end(), [&](const auto& one) {
+      return events_.now() - one.second < limits::kDrainFirstRequest;
+    });
+  }
+  // The node that the peer's certificate names; nullopt if this world has no certificates.
+  std::optional<NodeId> proven_identity(ConnId conn) const override {
+    const std::optional<HostId> peer = profile_.certificates ? network_.other_end(id_, conn) : std::nullopt;
+    return peer ? std::optional(name_of_host(*peer)) : std::nullopt;
+  }
+  void close(ConnId conn) override { network_.close(id_, conn); }
+  void pause_reading(ConnId conn, bool pause) override { network_.pause_reading(id_, conn, pause); }
+  void stop_listening(ListenPort listen_port) override { listens_to(listen_port) = false; }
+  bool& listens_to(ListenPort listen_port) {
+    return listen_port == ListenPort::kHttp    ? listens_http_
+           : listen_port == ListenPort::kRedis ? listens_redis_
+                                               : listens_peer_;
+  }
+  bool hash_password(auth::PasswordJob&& job) override;
+  // host_disk.cpp
+  void write_log(wal::Write&& write) override;
+  void note_commit(const EntryId& entry) override { disk_.note_commit(entry); }
+  void write_to_disk(wal::Write&& write);
+  void compact_log(uint64_t first_kept_segment) override;
+  void checkpoint(Checkpoint&& piece) override;
+  void take_checkpoint();
+  // host_name.cpp
+  static Address name_of_nodes();
+  static std::string numbered_address(HostId id);
+  void look_up(const Address& name) override;
+  // host_database.cpp
+  void project(Project&& piece) override;
+  void open_database(Duration after);
+  // host_history.cpp
+  bool query_history(history::Query&& query) override;
+  // host_probes.cpp
+  void start_prober();
+  void run_prober(uint64_t process, std::function<void()> what);
+  // host_snapshots.cpp
+  void make_transfer_copy() override;
+  void read_part(SendPart&& wanted) override;
+  void keep_part(SnapshotPart&& part) override;
+  void install_snapshot(const Snapshot& snapshot) override;
+  void make_snapshot(uint64_t ticket) override;
+  bool query_snapshots(SnapshotQuery&& query) override;
+  void quarantine(const std::string& reason, const ClusterId& cluster) override;
+  void force_new_cluster(const ClusterId& cluster) override;
+  void wake_at(Instant at) override;
+  void log(const Notice& notice) override;
+  void drained() override;
+  void stop(const std::string& reason) override;
+
+  // Turns a received snapshot into the checkpoint store and makes log and checkpoint store match, as the
+  // production code does before a node starts. Returns false if the process ended meanwhile; it is then
+  // started again.
+  [[nodiscard]] bool take_what_arrived();
+  [[nodiscard]] bool restart_log_if_needed(wal::Recovered& recovered);
+  [[nodiscard]] bool is_struck();
+  void start_again();
+  DriverOptions options_of(const wal::Recovered& recovered, Store&& state);
+  void start_replay(DriverOptions& options, const wal::Recovered& recovered);
+  // The state in the checkpoint store; an error if the checkpoint store is corrupt or does not match the log.
+  std::variant<Store, std::string> load(const wal::Recovered& recovered) const;
+  // Called if the disk can't be trusted. That is a violation unless the disk was damaged. If it was,
+  // quarantines its data, as the production code does, and the node starts empty.
+  void distrust(const std::string& reason, const ClusterId& cluster);
+  // The checkpoint store as a snapshot, or the reason why there is none.
+  std::variant<std::pair<Snapshot, std::string>, std::string> encoded_checkpoint();
+  // A different number each time, even if the tape has only zeros.
+  uint64_t fresh_word();
+  // Calls `what` if the process `process` still runs; then notifies the observer and schedules a flush. While
+  // the process is frozen, the call waits.
+  template <typename What>
+  void run(uint64_t process, What what) {
+    if (process != process_ || !is_up()) return;
+    if (frozen_) return run_after_thaw(process, std::move(what));
+    what(*driver_);
+    after_step();
+  }
+  void run_after_thaw(uint64_t process, std::function<void(Driver&)> what);
+  void after_step();
+  // Starts the next version if the one that runs can't decode the log, as the node asks its operator to do.
+  void upgrade_if_needed();
+  void end_process(const char* how);
+  // Ends the process once what it wrote has been sent.
+  void end_soon(const char* how);
+
+  HostId id_;
+  NodeId name_;
+  const Profile& profile_;
+  Events& events_;
+  Track& tape_;
+  Track& delays_;
+  Network& network_;
+  Trace& trace_;
+  Observer observer_;
+  std::function<bool()> founded_;
+  Observer on_removed_;
+  Observer on_down_;
+  Disk disk_;
+  Database database_;
+  std::unique_ptr<Files> files_;  // null: it has only simulated ones
+  std::unique_ptr<Driver> driver_;
+  std::unique_ptr<Prober> prober_;  // goes before the driver
+  std::unique_ptr<Replay> replay_;  // null: what the node does is not repeated
+  Lines* lines_ = nullptr;
+  bool measures_ = false;
+  std::map<std::string, std::vector<std::string>> history_;                // encoded points, by track
+  std::map<std::string, std::pair<SnapshotInfo, std::string>> snapshots_;  // by id, with their bytes
+  // Reads the snapshot that is restored. It returns few rows at a time, so that a small state comes in
+  // several pieces too.
+  SnapshotReading reading_;
+  std::optional<ClusterId> forces_new_cluster_;  // as noted on its disk
+  uint64_t process_ = 0;  // the running process; callbacks of earlier processes are dropped
+  uint32_t boots_ = 0;
+  uint64_t words_ = 0;
+  uint64_t checkpoints_ = 0;
+  uint64_t log_bytes_ = 0;
+  uint64_t segments_removed_ = 0;
+  SnapshotTerms& snapshot_terms_;
+  std::optional<std::pair<Snapshot, std::string>> snapshot_;  // made by this process
+  // What it has received of another node's snapshot.
+  std::optional<std::pair<Snapshot, std::string>> incoming_;
+  uint64_t installs_ = 0;
+  uint64_t struck_installs_ = 0;
+  uint64_t quarantined_ = 0;
+  uint64_t rot_found_ = 0;
+  uint64_t found_out_ = 0;
+  bool frozen_ = false;
+  std::deque<std::function<void()>> while_frozen_;
+  HostClock clock_;
+  Special special_;
+  backup::Requests asked_of_backup_;
+  Duration disk_slowness_{};
+  bool database_is_damaged_ = false;
+  bool disk_is_full_ = false;
+  bool fails_sync_ = false;
+  bool is_healed_ = false;
+  uint64_t failed_syncs_ = 0;
+  bool has_next_segment_ = true;
+  std::deque<std::function<void()>> waits_for_room_;
+  protocol::Version newest_version_ = 0;
+  bool is_upgraded_ = false;  // for good
+  bool rebuilds_now_ = false;
+  uint32_t refused_queries_ = 0;
+  uint16_t api_port_ = 8443;
+  std::string announced_;
+  ClientLimits client_limits_;
+  std::map<HostId, Instant> handshakes_;
+  uint64_t timer_ = 0;
+  Instant timer_at_ = Instant::never();
+  bool flush_due_ = false;
+  bool listens_http_ = true;
+  bool listens_peer_ = true;
+  bool listens_redis_ = true;
+  std::function<void()> after_drain_;
+  std::string setup_token_;
+  std::map<NoticeKind, uint64_t> told_;
+};
+
+}  // namespace patronus::sim

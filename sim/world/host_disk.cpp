@@ -1,0 +1,87 @@
+// The log and the checkpoint store of a simulated machine, on a disk that may be slow, full or failing.
+#include <utility>
+
+#include "sim/world/files/files.h"
+#include "sim/world/host.h"
+
+namespace patronus::sim {
+
+using namespace std::chrono_literals;
+
+void Host::set_disk_full(bool full) {
+  if (std::exchange(disk_is_full_, full) == full) return;
+  trace_.line(events_.now(), name_, full ? "has a full disk" : "has room on its disk again");
+  if (full) return;
+  const bool was_told = !std::exchange(has_next_segment_, true);
+  for (std::function<void()>& what : std::exchange(waits_for_room_, {})) what();
+  if (was_told) run(process_, [](Driver& driver) { driver.log_is_full(false); });
+}
+
+void Host::write_log(wal::Write&& write) {
+  if (has_next_segment_ || !write.new_segment) {
+    if (write.new_segment && disk_is_full_) {
+      has_next_segment_ = false;
+      events_.after(1ms, [this, process = process_] {
+        if (process != process_ || has_next_segment_) return;
+        run(process_, [](Driver& driver) { driver.log_is_full(true); });
+      });
+    }
+    return write_to_disk(std::move(write));
+  }
+  waits_for_room_.emplace_back([this, process = process_, moved = std::move(write)] {
+    if (process == process_) write_to_disk(wal::Write(moved));
+  });
+}
+
+void Host::write_to_disk(wal::Write&& write) {
+  log_bytes_ += write.bytes.size();
+  disk_.write(std::move(write));
+  const Duration took = delays_.between(profile_.sync_min, profile_.sync_max) + disk_slowness_;
+  events_.after(took, [this, process = process_, took] {
+    if (process != process_) return;
+    // A failed sync is never repeated (scenario 19). Any part of the unsynced data may be on disk.
+    if (std::exchange(fails_sync_, false)) {
+      ++failed_syncs_;
+      end_process("can't sync its log, and ends");
+      return start_again();
+    }
+    // The disk continues while a process is frozen; only the notification waits.
+    if (files_) files_->write(disk_);
+    disk_.synced();
+    run(process, [took](Driver& driver) { driver.log_written(took); });
+  });
+}
+
+// Removes one segment after the other, each durably before the next.
+void Host::compact_log(uint64_t first_kept_segment) {
+  events_.after(delays_.between(profile_.sync_min, profile_.sync_max),
+                [this, process = process_, first_kept_segment] {
+                  if (process != process_ || !disk_.remove_one(first_kept_segment)) return;
+                  ++segments_removed_;
+                  if (files_) files_->cut(disk_);
+                  compact_log(first_kept_segment);
+                });
+}
+
+void Host::checkpoint(Checkpoint&& piece) {
+  disk_.take(std::move(piece));
+  if (!disk_is_full_) return take_checkpoint();
+  waits_for_room_.emplace_back([this, process = process_] {
+    if (process == process_) take_checkpoint();
+  });
+}
+
+void Host::take_checkpoint() {
+  const Duration took = delays_.between(profile_.sync_min, 2 * profile_.sync_max) + disk_slowness_;
+  events_.after(took, [this, process = process_] {
+    if (process != process_) return;
+    if (disk_.commits()) {
+      if (files_) files_->checkpoint(disk_);
+      disk_.checkpointed();
+      ++checkpoints_;
+    }
+    run(process, [](Driver& driver) { driver.checkpoint_taken(); });
+  });
+}
+
+}  // namespace patronus::sim

@@ -1,0 +1,82 @@
+// The configuration with which a simulated machine starts its process.
+#include <algorithm>
+
+#include "core/base/limits.h"
+#include "io/auth/join_token.h"
+#include "sim/workload/http_text.h"
+#include "sim/world/host.h"
+#include "sim/world/sim_crypto.h"
+#include "sim/world/sim_issuer.h"
+
+namespace patronus::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+std::string address_of(HostId id) { return machine_name(id) + ":7443"; }
+
+}  // namespace
+
+DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
+  DriverOptions options;
+  options.boot.id = name_;
+  options.boot.incarnation = recovered.incarnation;
+  options.boot.peer_address = address_of(id_);
+  options.boot.api_address = machine_name(id_) + ":" + std::to_string(api_port_);
+  options.boot.election_timeout = profile_.election_timeout;
+  options.boot.heartbeat_interval = profile_.heartbeat_interval;
+  options.boot.paper_elections = profile_.paper_elections;
+  options.boot.leader_priority = profile_.leader_priorities.at(original_of(id_));
+  const uint32_t configured = founded_() ? profile_.nodes + profile_.extras : profile_.nodes;
+  options.boot.leave_grace = profile_.leave_grace;
+  options.boot.founding_nodes = configured;
+  options.boot.rebuilds = disk_.note().has_value();
+  options.boot.lost_cluster = disk_.note().value_or(ClusterId{});
+  if (recovered.hard.cluster_id && forces_new_cluster_ == recovered.hard.cluster_id)
+    forces_new_cluster_.reset();
+  options.boot.forces_new_cluster = forces_new_cluster_;
+  // An old version can't join a cluster whose log it can't decode, so nobody installs it on an empty disk.
+  const bool joins = founded_() && !recovered.hard.cluster_id;
+  if (profile_.versions && !is_upgraded_ && !joins && !tape_.chance(500))
+    options.boot.protocol = protocol::kOldest;
+  options.boot.comparison_interval = profile_.comparison_interval;
+  newest_version_ = std::max(newest_version_, options.boot.protocol);
+  options.boot.has_database = profile_.databases;
+  options.boot.seed = fresh_word();
+  options.boot.hard = recovered.hard;
+  options.boot.committed = disk_.noted_commit();
+  options.boot.state = std::move(state);
+  options.boot.persist_bytes_max = std::min(limits::kPersistBytesMax, profile_.segment_bytes / 4);
+  options.boot.pace = profile_.checkpoint_pace;
+  options.boot.epoch_interval = profile_.epoch_interval;
+  options.boot.retention = profile_.log_retention;
+  options.boot.responses = profile_.responses;
+  options.boot.entries = recovered.entries;
+  options.version = "sim";
+  options.redis.version = options.version;
+  options.redis.request_timeout = profile_.request_timeout;
+  if (profile_.by_name) options.peers_name = name_of_nodes();
+  options.boot.founding_by_name = profile_.by_name;
+  for (HostId peer = 0; peer < configured && !profile_.by_name; ++peer) {
+    const HostId machine = special_.cloned_peers.contains(peer) ? kFirstClone + peer : peer;
+    if (peer != original_of(id_)) options.peers.push_back({name_of_host(peer), address_of(machine)});
+  }
+  options.log_position = recovered.position;
+  options.log_segments = recovered.segments;
+  options.segment_bytes = profile_.segment_bytes;
+  options.request_timeout = profile_.request_timeout;
+  options.accounts.session_idle = profile_.session_idle;
+  options.crypto = std::make_unique<SimCrypto>(kClusterSecret, fresh_word());
+  options.applications = {"https://dashboard.sim.example", {std::string(kSimApplication)}};
+  options.boot.auto_join = special_.auto_join;
+  options.joins = {std::string(kClusterSecret), special_.authority, std::make_shared<SimIssuer>(),
+                   special_.trusted_proxies};
+  if (profile_.joins && id_ == 0 && !special_.authority)
+    options.joins.authority =
+        api::NodeAuthority{"authority", "its key", "roots", std::string(auth::kPinBytes, 'p'), 1LL << 40};
+  options.boot.log_reserve = log_reserve(profile_.segment_bytes);
+  return options;
+}
+
+}  // namespace patronus::sim

@@ -1,0 +1,54 @@
+// Issues certificates to simulated machines that join: texts that say all that the issuer was told. So trials
+// can compare what a machine asked for with what it got.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "io/auth/node_issuer.h"
+#include "sim/workload/http_text.h"
+
+namespace patronus::sim {
+
+inline constexpr std::string_view kClusterSecret = "the secret of all nodes";
+// The lists of revoked certificates, in both formats.
+inline constexpr std::string_view kRevokedList = "what is revoked, in DER form";
+inline constexpr std::string_view kRevokedText = "what is revoked, in PEM form";
+inline constexpr int64_t kCertificateSeconds = int64_t{90} * 24 * 3600;
+
+class SimIssuer final : public auth::NodeIssuer {
+ public:
+  // What a certificate says, apart from its time.
+  [[nodiscard]] static std::string text_of(const Asked& asked) {
+    std::string names;
+    for (const std::string& name : asked.names) names += name + ",";
+    return "certificate of [" + asked.node + "] for [" + names + "] with key [" + asked.request +
+           "], signed with [" + asked.key + "] by [" + asked.authority + "]";
+  }
+
+  [[nodiscard]] std::variant<Issued, std::string> issue(const Asked& asked) override {
+    if (asked.request.starts_with("bad")) return std::string("certificate_request is bad");
+    return Issued{text_of(asked), asked.now + kCertificateSeconds};
+  }
+
+  [[nodiscard]] std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) override {
+    if (!renewal.revocations.empty() && renewal.revocations != kRevokedText)
+      return std::string("can't be checked, since the lists of revoked certificates can't be read");
+    if (renewal.certificate.find("] by [" + renewal.authority + "]") == std::string::npos)
+      return std::string("certificate was not issued by this cluster's authority");
+    std::string names = text_between(renewal.certificate, "certificate of [] for [", "]");
+    if (names.empty()) return std::string("certificate is not a load balancer's");
+    if (text_between(renewal.certificate, " with key [", "]") != renewal.request)
+      return std::string("certificate_request is for another key than certificate");
+    std::vector<std::string> all;
+    for (size_t comma = names.find(','); comma != std::string::npos; comma = names.find(',')) {
+      all.push_back(names.substr(0, comma));
+      names.erase(0, comma + 1);
+    }
+    return all;
+  }
+};
+
+}  // namespace patronus::sim
