@@ -5,12 +5,16 @@
 add_library(patronus_sim_crypto STATIC world/sim_crypto.cpp)
 target_link_libraries(patronus_sim_crypto PRIVATE patronus_options PUBLIC patronus_auth)
 
+# Who may do what, according to the manual. Unit tests use it too.
+add_library(patronus_sim_permissions STATIC model/permissions.cpp)
+target_link_libraries(patronus_sim_permissions PRIVATE patronus_options)
+
 # Embeds the HTML page that shows a run.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page/page.html)
 file(READ page/page.html PAGE)
 configure_file(page/page_text.inc.in ${CMAKE_CURRENT_BINARY_DIR}/page_text.inc @ONLY)
 file(GLOB_RECURSE SIM_SOURCES CONFIGURE_DEPENDS *.cpp)
-list(FILTER SIM_SOURCES EXCLUDE REGEX "/(main|sim_crypto)\\.cpp$")
+list(FILTER SIM_SOURCES EXCLUDE REGEX "/(main|sim_crypto|model/permissions)\\.cpp$")
 # Lists the function of each file that makes its group of trials.
 set(GROUPS "")
 foreach(FILE ${SIM_SOURCES})
@@ -22,7 +26,8 @@ endforeach()
 file(CONFIGURE OUTPUT groups.inc CONTENT "${GROUPS}")
 add_library(patronus_simulation STATIC ${SIM_SOURCES})
 target_include_directories(patronus_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_sim_crypto)
+target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_sim_crypto
+  patronus_sim_permissions)
 add_executable(patronus-sim main.cpp)
 target_link_libraries(patronus-sim PRIVATE patronus_options lib::cli11 patronus_simulation Threads::Threads)
 # The simulator allocates much and often: with this allocator it is a quarter faster.

@@ -1,0 +1,170 @@
+#include "sim/model/permissions.h"
+
+#include <functional>
+#include <map>
+#include <sstream>
+#include <stdexcept>
+
+namespace patronus::sim::model {
+namespace permission_table {
+
+// Who may do an action, among the callers whose role is high enough.
+enum class Callers : uint8_t {
+  kAll,
+  kUsers,      // no tokens for programs
+  kUnlimited,  // users, and tokens that are not limited to namespaces
+  kOfSpace,    // the same, and tokens for the request's namespace; nobody in a namespace of the system
+  kOfEtcd,     // users, unlimited tokens, and tokens for the namespace "etcd"
+  kNone,       // no role is enough: the action has a credential of its own
+};
+using enum Callers;
+using enum Rank;
+
+// Each of the methods with each of the names is an action.
+struct Row {
+  Rank least;
+  Callers callers;
+  std::string_view methods;
+  std::string_view names;
+};
+
+// clang-format off
+constexpr Row kRows[] = {
+    {kNobody,   kAll,       "GET",    "/ /assets/{version}/{file} /api/v1/openapi.json /metrics"},
+    {kNobody,   kAll,       "GET",    "/health /health/live /health/ready /health/leader"},
+    {kNobody,   kAll,       "GET",    "/pki/ca.crl /pki/ca.crt /.well-known/jwks.json"},
+
+    // Logins. The first three rows check a password, cookie or code instead of a role.
+    {kNobody,   kAll,       "POST",   "/api/v1/auth/init-admin /api/v1/auth/login /api/v1/auth/refresh"},
+    {kNobody,   kAll,       "GET",    "/_patronus/login"},
+    {kNobody,   kNone,      "POST",   "/api/v1/auth/recover"},
+    {kViewer,   kAll,       "GET",    "/api/v1/auth/me"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/auth/check"},
+    {kViewer,   kUsers,     "POST",   "/api/v1/auth/logout /api/v1/auth/change-password"},
+    {kViewer,   kUsers,     "POST",   "/api/v1/auth/login-codes /api/v1/ws/ticket"},
+    {kViewer,   kUsers,     "GET DELETE", "/api/v1/auth/sessions"},
+    {kViewer,   kUsers,     "DELETE", "/api/v1/auth/sessions/{id}"},
+
+    // Accounts.
+    {kAdmin,    kUnlimited, "GET POST", "/api/v1/users /api/v1/tokens"},
+    {kAdmin,    kUnlimited, "GET PUT DELETE", "/api/v1/users/{id}"},
+    {kAdmin,    kUnlimited, "DELETE", "/api/v1/tokens/{id}"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/audit"},
+
+    // Keys, locks and leases.
+    {kViewer,   kUnlimited, "GET",    "/api/v1/state"},
+    {kViewer,   kOfSpace,   "GET",    "/api/v1/state/{namespace} /api/v1/state/{namespace}/{key}"},
+    {kViewer,   kOfSpace,   "GET",    "/api/v1/state/{namespace}/watch /api/v1/locks/{namespace}"},
+    {kViewer,   kOfSpace,   "POST",   "/api/v1/state/watch"},
+    {kOperator, kOfSpace,   "PUT DELETE", "/api/v1/state/{namespace}/{key}"},
+    {kOperator, kOfSpace,   "POST",   "/api/v1/state/{namespace}/batch"},
+    {kOperator, kOfSpace,   "POST DELETE", "/api/v1/locks/{namespace}/{name}"},
+    {kViewer,   kAll,       "GET",    "/api/v1/leases/{id}"},
+    {kOperator, kAll,       "POST",   "/api/v1/leases"},
+    {kOperator, kAll,       "POST DELETE", "/api/v1/leases/{id}"},
+
+    // Sites and measurements.
+    {kViewer,   kUnlimited, "GET",    "/api/v1/sites /api/v1/sites/{id} /api/v1/policies /api/v1/policies/{id}"},
+    {kOperator, kUnlimited, "POST",   "/api/v1/sites /api/v1/policies"},
+    {kOperator, kUnlimited, "PUT DELETE", "/api/v1/sites/{id} /api/v1/policies/{id}"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/sites/{id}/probe-key"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/paths /api/v1/paths/{id} /api/v1/paths/{id}/metrics"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/metrics/summary /api/v1/metrics/timeseries"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/ws/events /api/v1/ws/metrics"},
+
+    // The cluster. The status needs no credential, but one that is sent is checked.
+    {kNobody,   kUnlimited, "GET",    "/api/v1/cluster/status"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/history /api/v1/cluster/findings /api/v1/cluster/upgrade"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/nodes /api/v1/cluster/nodes/{id}"},
+    {kOperator, kUnlimited, "POST",   "/api/v1/admin/force-election /api/v1/admin/drain /api/v1/admin/undrain"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/upgrade/hold /api/v1/cluster/upgrade/finish"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/nodes /api/v1/cluster/join-tokens /api/v1/admin/reinit/{id}"},
+    {kAdmin,    kUnlimited, "DELETE", "/api/v1/cluster/nodes/{id}"},
+    {kNobody,   kNone,      "POST",   "/api/v1/cluster/join /api/v1/cluster/renewal"},
+    {kNobody,   kNone,      "GET POST", "/api/v1/admin/recovery"},
+
+    // Snapshots and backups.
+    {kAdmin,    kUnlimited, "GET POST", "/api/v1/snapshots /api/v1/snapshots/restore"},
+    {kAdmin,    kUnlimited, "GET PUT", "/api/v1/snapshots/{id}"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/backup/status"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/backup/now /api/v1/backup/verify"},
+
+    // etcd.
+    {kNobody,   kAll,       "GET",    "/version"},
+    {kNobody,   kAll,       "POST",   "/v3/auth/authenticate /v3/cluster/member/list"},
+    {kViewer,   kAll,       "POST",   "/v3/maintenance/status"},
+    {kViewer,   kOfEtcd,    "POST",   "/v3/kv/range /v3/watch /v3/lease/timetolive /v3/kv/lease/timetolive"},
+    {kOperator, kOfEtcd,    "POST",   "/v3/kv/put /v3/kv/deleterange /v3/kv/txn /v3/kv/compaction"},
+    {kOperator, kOfEtcd,    "POST",   "/v3/lease/grant /v3/lease/keepalive /v3/lease/revoke /v3/kv/lease/revoke"},
+    {kOperator, kUnlimited, "POST",   "/v3/lease/leases /v3/kv/lease/leases"},
+
+    // Redis, where only tokens for programs are valid credentials. HELLO may carry a credential, like AUTH.
+    {kNobody,   kAll,       "redis",  "AUTH QUIT"},
+    {kViewer,   kAll,       "redis",  "HELLO PING ECHO SELECT CLIENT COMMAND INFO TIME MULTI EXEC DISCARD"},
+    {kViewer,   kOfSpace,   "redis",  "GET GETRANGE MGET STRLEN EXISTS TYPE SCAN KEYS DBSIZE TTL PTTL"},
+    {kOperator, kOfSpace,   "redis",  "SET SETEX PSETEX SETNX GETSET GETEX GETDEL MSET APPEND DEL UNLINK"},
+    {kOperator, kOfSpace,   "redis",  "INCR INCRBY DECR DECRBY EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST"},
+};
+// clang-format on
+
+std::vector<std::string> words_of(std::string_view text) {
+  std::vector<std::string> words;
+  std::istringstream in{std::string(text)};
+  for (std::string word; in >> word;) words.push_back(word);
+  return words;
+}
+
+using Table = std::map<std::string, Row, std::less<>>;
+
+const Table& table() {
+  static const Table kTable = [] {
+    Table all;
+    for (const Row& row : kRows) {
+      for (const std::string& method : words_of(row.methods)) {
+        for (const std::string& name : words_of(row.names)) {
+          std::string action = method;
+          action.append(" ").append(name);
+          if (!all.emplace(action, row).second) throw std::logic_error(action + " is listed twice");
+        }
+      }
+    }
+    return all;
+  }();
+  return kTable;
+}
+
+}  // namespace permission_table
+
+bool permits(const Rights& rights, std::string_view action, std::string_view space) {
+  using enum permission_table::Callers;
+  const auto found = permission_table::table().find(action);
+  if (found == permission_table::table().end())
+    throw std::out_of_range("the table of permissions doesn't list " + std::string(action));
+  const permission_table::Row& row = found->second;
+  if (rights.rank < row.least) return false;
+  const bool is_unlimited = rights.namespaces.empty();
+  switch (row.callers) {
+    case kAll:
+      return true;
+    case kUsers:
+      return !rights.is_token;
+    case kUnlimited:
+      return is_unlimited && !rights.is_invalid;
+    case kOfSpace:
+      return !space.starts_with('_') && (is_unlimited || rights.namespaces.contains(std::string(space)));
+    case kOfEtcd:
+      return is_unlimited || rights.namespaces.contains("etcd");
+    case kNone:
+      break;
+  }
+  return false;
+}
+
+std::vector<std::string> actions() {
+  std::vector<std::string> all;
+  for (const auto& [action, row] : permission_table::table()) all.push_back(action);
+  return all;
+}
+
+}  // namespace patronus::sim::model
