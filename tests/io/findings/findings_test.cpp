@@ -3,6 +3,9 @@
 #include <gtest/gtest.h>
 #include <linux/magic.h>
 
+#include <algorithm>
+#include <limits>
+#include <set>
 #include <string>
 
 #include "io/findings/file_system.h"
@@ -205,6 +208,116 @@ TEST(Findings, HowManyFailuresAreBorne) {
       finds(find({node("n1", member("n1"))}), Severity::kOk, "only one node has a vote", "add two nodes"));
   EXPECT_TRUE(finds(find({node("n1", kThree + "," + member("n4"))}), Severity::kOk,
                     "4 nodes with a vote bear no more", ""));
+}
+
+// ---- Programs rely on the codes, so each problem must give exactly these findings.
+
+using Codes = std::set<std::string>;  // severity, code and node
+
+Codes codes_of(const std::vector<Examined>& all) {
+  const std::vector<Finding> found = find(all);
+  EXPECT_TRUE(std::ranges::is_sorted(found, std::greater(), &Finding::severity));
+  Codes codes;
+  for (const Finding& one : found) {
+    EXPECT_TRUE(!one.text.empty() && one.remedy.ends_with(one.command)) << one.code;
+    codes.insert(std::string(severity_name(one.severity)) + " " + one.code + (one.node.empty() ? "" : " ") +
+                 one.node);
+  }
+  return codes;
+}
+
+// Only the leader n2 knows `of_n3` so far. All nodes report `of_cluster`.
+std::vector<Examined> cluster(const std::string& of_n3 = "", const std::string& of_cluster = "") {
+  const std::string more = R"(,"leader":"n2")" + of_cluster;
+  const std::string first_two = member("n1") + "," + member("n2", R"(,"role":"leader")") + ",";
+  return {node("n1", first_two + member("n3"), more), node("n2", first_two + member("n3", of_n3), more),
+          node("n3", first_two + member("n3"), more)};
+}
+
+TEST(FindingCodes, OfWhatTheLeaderSaysAboutAMember) {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"(,"healthy":false)", "warning silent n3"},     {R"(,"draining":true)", "warning drains n3"},
+      {R"(,"log_room":"low")", "warning disk_full n3"}, {R"(,"log_room":"none")", "warning disk_full n3"},
+      {R"(,"standing":"expected")", "ok expected n3"},  {R"(,"standing":"learner")", "ok no_vote n3"},
+      {R"(,"standing":"joining")", "ok no_vote n3"},    {R"(,"role":"nonmember")", "warning other_disk n3"},
+      {R"(,"version":"2")", "ok mixed_versions"},       {R"(,"voter":false)", "ok even_voters"}};
+  for (const auto& [field, code] : cases) EXPECT_EQ(codes_of(cluster(field)), Codes{code});
+}
+
+TEST(FindingCodes, OfTheCluster) {
+  EXPECT_EQ(codes_of(cluster("", R"(,"failure_tolerance":0)")), Codes{"warning no_spare"});
+  EXPECT_EQ(codes_of(cluster("", R"(,"keyed_writes_refused_to":"bot")")),
+            Codes{"warning keyed_writes_refused"});
+  std::vector<Examined> all = cluster("", R"(,"healthy":false)");
+  EXPECT_EQ(codes_of(all), Codes{"critical no_quorum"});
+  all[2] = cluster("", R"(,"healthy":false,"writes":"disks_full")")[2];
+  EXPECT_EQ(codes_of(all), Codes{"critical disks_full"});
+  all = cluster();
+  all[0] = cluster("", R"(,"cluster_id":"c2")")[0];
+  EXPECT_EQ(codes_of(all), Codes{"critical several_clusters"});
+  all[0] = cluster("", R"(,"cluster_id":null)")[0];
+  EXPECT_EQ(codes_of(all), Codes{"warning no_cluster n1"});
+
+  const auto with = [](const std::string& first, const std::string& others) {
+    return codes_of(
+        {node("n1", member("n1", first) + "," + member("n2", others) + "," + member("n3", others))});
+  };
+  EXPECT_EQ(with("", R"(,"voter":false)"), Codes{"ok one_voter"});
+  EXPECT_EQ(with(R"(,"draining":true)", R"(,"draining":true)"),
+            (Codes{"critical all_drain", "warning drains n1", "warning drains n2", "warning drains n3"}));
+}
+
+picojson::value failing(const std::string& name, const std::string& tolerated = "true") {
+  return parsed(R"({"components":[{"ok":false,"reason":"r","name":")" + name + R"(","tolerated":)" +
+                tolerated + "}]}");
+}
+
+TEST(FindingCodes, OfWhatNodesSayAboutThemselves) {
+  using All = std::vector<Examined>;
+  const std::pair<void (*)(All&), Codes> cases[] = {
+      {[](All& all) { all[0].certificate_days = 22; }, {}},
+      {[](All& all) { all[0].certificate_days = 21; }, {"warning certificate_expires n1"}},
+      {[](All& all) { all[0].certificate_days = 0; }, {"warning certificate_expires n1"}},
+      {[](All& all) { all[0].certificate_days = -1; }, {"warning certificate_expired n1"}},
+      {[](All& all) { all[0].revocations_days = all[1].revocations_days = 21; },
+       {"warning revocations_expire"}},
+      {[](All& all) { all[0].ready = failing("wal", "false"); }, {"warning not_ready n1"}},
+      {[](All& all) { all[0].ready = failing("wal"); }, {"warning impaired n1"}},
+      {[](All& all) { all[0].ready = failing("clock"); }, {"warning clock n1"}},
+      {[](All& all) { all[0].ready = all[1].ready = failing("identity"); }, {"warning same_id"}},
+      {[](All& all) { all[0].disk = DiskRoom{99, 1000}; }, {"warning disk_fills n1"}},
+      {[](All& all) { all[0].disk = DiskRoom{100, 1000}; }, {}},
+      {[](All& all) { all[0].backup_problem = "old"; }, {"warning backup n1"}}};
+  for (const auto& [change, codes] : cases) {
+    All all = cluster();
+    change(all);
+    EXPECT_EQ(codes_of(all), codes);
+  }
+  All full = cluster(R"(,"log_room":"none")");
+  full[2].disk = DiskRoom{0, 1000};
+  EXPECT_EQ(codes_of(full), Codes{"warning disk_full n3"}) << "it is not also said to fill up";
+}
+
+TEST(FindingCodes, OfANodeThatDoesNotAnswer) {
+  const auto with = [](const std::string& of_n3, bool certificate_expired) {
+    std::vector<Examined> all = cluster(of_n3);
+    all[2] = {};
+    all[2].place = "n3:8443";
+    all[2].member = "n3";
+    all[2].certificate_expired = certificate_expired;
+    return codes_of(all);
+  };
+  EXPECT_EQ(with("", false), Codes{"warning unreachable n3"});
+  EXPECT_EQ(with(R"(,"healthy":false)", false), Codes{"warning silent n3"});
+  EXPECT_EQ(with(R"(,"healthy":false)", true), Codes{"warning certificate_expired n3"});
+}
+
+TEST(Findings, CountWholeDaysUntilTheFirstExpiry) {
+  constexpr int64_t kDay = 86'400;
+  const std::vector<double> ends{9.0 * kDay, std::numeric_limits<double>::infinity(), 5.0 * kDay, 7.0 * kDay};
+  EXPECT_EQ(days_until_first(ends, 2 * kDay), 3);
+  EXPECT_EQ(days_until_first(ends, 2 * kDay + 1), 2);
+  EXPECT_EQ(days_until_first({}, 0), std::nullopt);
 }
 
 }  // namespace
