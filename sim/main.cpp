@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 #include <charconv>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <fstream>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "sim/runs/minimiser.h"
 #include "sim/runs/seed_range.h"
 #include "sim/runs/totals.h"
+#include "sim/scenarios/language/runner.h"
 #include "sim/world/world.h"
 
 namespace patronus::sim {
@@ -23,12 +25,15 @@ constexpr int kExitUsage = 2;
 
 struct Options {
   SeedRange seeds;  // or the one seed
+  std::string scenario_file;
+  language::Scenario scenario;
   std::string trace_file;
   std::string tape_file;
   std::string html_file;
   std::string transcript_file;
   std::string keep_tape;
   std::string minimise;
+  std::string mutant;
   uint64_t runs_max = 20'000;
   bool shows_trials = false;
   bool shows_states = false;
@@ -39,8 +44,27 @@ double seconds_since(std::chrono::steady_clock::time_point start) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
 }
 
-// Prints the smallest run in which the same checker still fails, and its story.
+// The beginning of a command that repeats a run.
+std::string command_of(const Options& options) {
+  std::string command = "patronus-sim";
+  if (!options.scenario_file.empty()) command += " --scenario " + options.scenario_file;
+  return options.mutant.empty() ? command : command + " --mutant " + options.mutant;
+}
+
+volatile std::sig_atomic_t is_interrupted = 0;
+
+bool save_minimised(const Options& options, const Decisions& decisions) {
+  if (save_tape(options.minimise, decisions)) return true;
+  std::fprintf(stderr, "patronus-sim: --minimise '%s' can't be written\n", options.minimise.c_str());
+  return false;
+}
+
+// Prints the smallest run in which the same checker still fails, and its story. SIGINT and SIGTERM end the
+// search with the smallest run so far.
 int minimise(const Options& options, const Outcome& failed) {
+  for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { is_interrupted = 1; });
+  // A path that can't be written is reported before the search.
+  if (!save_minimised(options, failed.decisions)) return kExitUsage;
   const auto start = std::chrono::steady_clock::now();
   double printed = 0;
   const auto print = [&](uint64_t runs, size_t decisions) {
@@ -48,11 +72,12 @@ int minimise(const Options& options, const Outcome& failed) {
                  decisions, count(failed.decisions));
   };
   const auto run = [&](const Decisions& decisions) -> std::optional<Decisions> {
-    Outcome outcome = run_world(Tape::from_decisions(decisions), false);
+    Outcome outcome = options.seeds.run(Tape::from_decisions(decisions), false, false);
     if (outcome.violation.empty() || outcome.checker != failed.checker) return std::nullopt;
     return std::move(outcome.decisions);
   };
   Minimiser minimiser(failed.decisions, run, options.runs_max, [&](uint64_t runs, size_t decisions) {
+    if (is_interrupted != 0) minimiser.stop();
     const double seconds = seconds_since(start);
     if (seconds - printed < 1) return;
     printed = seconds;
@@ -61,16 +86,16 @@ int minimise(const Options& options, const Outcome& failed) {
   const Decisions left = minimiser.run();
   print(minimiser.runs(), count(left));
   std::fprintf(stderr, "\n");
-  if (!save_tape(options.minimise, left)) {
-    std::fprintf(stderr, "patronus-sim: --minimise '%s' can't be written\n", options.minimise.c_str());
-    return kExitUsage;
-  }
-  const Outcome small = run_world(Tape::from_decisions(left), true);
+  if (!save_minimised(options, left)) return kExitUsage;
+  if (is_interrupted != 0)
+    std::printf("interrupted: the tape is the smallest so far; --tape with --minimise goes on\n");
+  const Outcome small = options.seeds.run(Tape::from_decisions(left), true, false);
   std::printf("%zu decisions of %zu are left after %llu runs in %.0f s\n%s\n", count(left),
               count(failed.decisions), static_cast<unsigned long long>(minimiser.runs()),
               seconds_since(start), small.profile.c_str());
   for (const std::string& line : story_of(small, 60)) std::printf("  %s\n", line.c_str());
-  std::printf("again with: patronus-sim --tape %s --trace FILE\n", options.minimise.c_str());
+  std::printf("again with: %s --tape %s --trace FILE\n", command_of(options).c_str(),
+              options.minimise.c_str());
   return kExitViolation;
 }
 
@@ -92,8 +117,9 @@ std::string joined(const std::vector<std::string>& lines) {
 
 // Writes all requested views of the run.
 bool write_views(const Options& options, const Outcome& outcome) {
-  const std::string title =
-      options.tape_file.empty() ? "Seed " + std::to_string(options.seeds.first) : "Tape " + options.tape_file;
+  const std::string title = (options.scenario_file.empty() ? "" : options.scenario_file + ", ") +
+                            (options.tape_file.empty() ? "Seed " + std::to_string(options.seeds.first)
+                                                       : "Tape " + options.tape_file);
   if (!options.trace_file.empty() &&
       !write_file("--trace", options.trace_file,
                   joined(outcome.trace) + "trace hash " + std::to_string(outcome.trace_hash) + "\n"))
@@ -120,7 +146,7 @@ int run_one(const Options& options) {
   const bool looks =
       !options.trace_file.empty() || !options.html_file.empty() || !options.transcript_file.empty();
   const auto start = std::chrono::steady_clock::now();
-  Outcome outcome = run_world(std::move(tape), looks, {}, options.replays);
+  Outcome outcome = options.seeds.run(std::move(tape), looks, options.replays);
   const double seconds = seconds_since(start);
   if (!write_views(options, outcome)) return kExitUsage;
   if (!options.keep_tape.empty() && !save_tape(options.keep_tape, outcome.decisions)) {
@@ -133,7 +159,10 @@ int run_one(const Options& options) {
   const Outcome failed = options.minimise.empty() ? Outcome{} : outcome;
   Totals totals;
   totals.add(options.seeds.first, std::move(outcome));
-  totals.print(seconds, 1);
+  if (options.scenario_file.empty()) totals.print(seconds, 1);
+  if (violation.empty() && !options.scenario_file.empty())
+    std::printf("%s: all expectations hold (%zu)\n", options.scenario_file.c_str(),
+                options.scenario.expectations);
   if (violation.empty()) return 0;
   std::printf("violation: %s\n", violation.c_str());
   return options.minimise.empty() ? kExitViolation : minimise(options, failed);
@@ -176,13 +205,43 @@ void add_run_options(CLI::App& app, Options& options) {
   app.add_flag("--stop-at-first", options.seeds.stop_at_first, "stop at the first violation");
 }
 
+void add_scenario_options(CLI::App& app, Options& options) {
+  app.add_option("--scenario", options.scenario_file,
+                 "run this scenario file (sim/scenarios/README.md); seeds vary what it leaves open")
+      ->check([](const std::string& path) { return path.empty() ? "the name of a file is missing" : ""; })
+      ->excludes("--long", "--losses", "--resume", "--trial");
+  app.add_flag_callback(
+      "--statements",
+      [] {
+        std::fputs(language::describe_statements().c_str(), stdout);
+        throw CLI::Success();
+      },
+      "list the statements of scenario files");
+}
+
+// Returns false and prints an error if the file is bad.
+bool use_scenario(Options& options) {
+  try {
+    options.scenario = language::load_scenario(options.scenario_file);
+  } catch (const language::BadFile& bad) {
+    std::fprintf(stderr, "%s\n", bad.what());
+    return false;
+  }
+  options.seeds.run = [&scenario = options.scenario](Tape tape, bool keep_trace, bool replays) {
+    return language::run_scenario(scenario, std::move(tape), keep_trace, replays);
+  };
+  const bool has_view =
+      !(options.transcript_file + options.trace_file + options.html_file + options.minimise).empty();
+  if (!has_view) options.transcript_file = "-";
+  return true;
+}
+
 int run(int argc, char** argv) {
   CLI::App app(
       "patronus-sim: the production node in a simulated world. A seed gives the same run every time.",
       "patronus-sim");
   Options options;
   std::string range;
-  std::string mutant;
   app.add_option("--seed", options.seeds.first, "run one seed");
   app.add_option("--seeds", range, "run seeds A..B");
   app.add_option("--jobs", options.seeds.jobs, "threads to run seeds on")->check(CLI::Range(1, 256));
@@ -195,18 +254,20 @@ int run(int argc, char** argv) {
           ->expected(0, 1);
   app.add_option("--tape", options.tape_file, "run the decisions in this file instead of a seed");
   add_run_options(app, options);
+  add_scenario_options(app, options);
 #ifdef PATRONUS_MUTANTS
-  app.add_option("--mutant", mutant, "take one protection out");
+  app.add_option("--mutant", options.mutant, "take one protection out");
 #endif
   CLI11_PARSE(app, argc, argv);
   if (transcript->count() > 0 && options.transcript_file.empty()) options.transcript_file = "-";
+  if (!options.scenario_file.empty() && !use_scenario(options)) return kExitUsage;
   if (!range.empty() && !parse_range(range, options)) {
     std::fprintf(stderr, "patronus-sim: --seeds '%s' is not a range; use for example 1..5000\n",
                  range.c_str());
     return kExitUsage;
   }
 #ifdef PATRONUS_MUTANTS
-  if (!mutant.empty()) {
+  if (const std::string& mutant = options.mutant; !mutant.empty()) {
     active_mutant = mutant_by_name(mutant);
     if (active_mutant == Mutant::kNone) {
       std::fprintf(stderr, "patronus-sim: --mutant '%s' is unknown; there are:", mutant.c_str());
@@ -228,8 +289,8 @@ int run(int argc, char** argv) {
   }
   if (options.shows_states) std::printf("%s", totals.states.table().c_str());
   if (totals.failures.empty()) return 0;
-  std::printf("replay with: patronus-sim --seed %llu --trace FILE; make it small with --minimise TAPE\n",
-              static_cast<unsigned long long>(totals.failures.front().first));
+  std::printf("replay with: %s --seed %llu --trace FILE; make it small with --minimise TAPE\n",
+              command_of(options).c_str(), static_cast<unsigned long long>(totals.failures.front().first));
   return kExitViolation;
 }
 

@@ -25,15 +25,27 @@ Host& World::clone_of(const Host& original) {
   const HostId id = kFirstClone + original.id();
   std::unique_ptr<Host>& clone = clones_[id];
   if (!clone) {
+    Trace& trace = clone_traces_.try_emplace(id, trace_, label_of(id)).first->second;
     clone = std::make_unique<Host>(
-        id, profile_, events_, whole_tape_, network_, trace_,
+        id, profile_, events_, whole_tape_, network_, trace,
         [this](const Host& host) {
+          if (trace_.keeps()) record(host);
           if (profile_.loses) losses_.after_step(host);
         },
         [] { return true; }, [](const Host&) {}, snapshot_terms_);
     clone->special().is_unchecked = true;
+    if (trace_.keeps()) clone->set_on_down([this](const Host& host) { record_down(host); });
   }
   return *clone;
+}
+
+Host& World::copy_machine(const Host& original) {
+  Host& clone = clone_of(original);
+  clone.take_copy_of(original);
+  clone.special().cloned_peers.clear();
+  losses_.forget(clone.id());
+  tell(original.name(), "is cloned");
+  return clone;
 }
 
 // Copies some machines, and starts the copies at other addresses. They dial the originals, or each other.
@@ -42,20 +54,14 @@ void World::clone() {
   std::vector<Host*> started;
   for (const auto& host : hosts_) {
     if (!host->disk().incarnation() || host->disk().is_damaged() || !troubles_.chance(500)) continue;
-    Host& clone = clone_of(*host);
-    if (clone.is_up()) continue;
-    clone.take_copy_of(*host);
-    losses_.forget(clone.id());
-    started.push_back(&clone);
+    if (!clone_of(*host).is_up()) started.push_back(&copy_machine(*host));
   }
   const bool know_each_other = troubles_.chance(600);
   for (Host* clone : started) {
-    clone->special().cloned_peers.clear();
     for (const Host* other : started) {
       if (know_each_other) clone->special().cloned_peers.insert(original_of(other->id()));
     }
     count("clone");
-    tell(clone->name(), "is cloned");
     // Clones that reach no original for a while may elect a leader.
     for (HostId original = 0; original < hosts_.size() && troubles_.chance(900); ++original)
       network_.cut(clone->id(), original);
@@ -77,10 +83,7 @@ void World::roll_back_any() {
   for (const auto& host : hosts_) {
     if (host->disk().copied_epochs() && troubles_.chance(600)) {
       count("any disk rolled back");
-      host->crash(true);
-      host->roll_back_disk();
-      losses_.forget(host->id());
-      tell(host->name(), "gets an old copy of its disk");
+      put_image_back(*host);
       events_.after(troubles_.between(1ms, profile_.election_timeout), [one = host.get()] { one->start(); });
     } else if (host->is_up() && troubles_.chance(600)) {
       host->crash(troubles_.chance(300));
@@ -93,24 +96,25 @@ void World::roll_back_any() {
 void World::replace_by_clone() {
   Host& original = *hosts_[victim()];
   if (!original.is_up() || original.disk().is_damaged() || clone_of(original).is_up()) return;
-  Host& clone = clone_of(original);
   count("clone takes part");
   original.crash(false);
-  clone.take_copy_of(original);
-  losses_.forget(clone.id());
-  clone.special().cloned_peers.clear();
+  Host& clone = copy_machine(original);
   clone.start();
   run_for(limits::kOtherAddressPatience + 5s);
   original.start();
   events_.after(spell(), [&clone] { clone.crash(false); });
 }
 
-void World::lose_disks() {
+void World::allow_losses() {
   // Clients would report what is lost.
   while (!std::ranges::all_of(clients_, [](const auto& client) { return client->idle(); })) events_.step();
   is_losing_ = true;
-  troubled_ = true;
   for (const auto& host : hosts_) host->special().is_unchecked = true;
+}
+
+void World::lose_disks() {
+  allow_losses();
+  troubled_ = true;
   take_images();
   for (uint32_t left = 10 + troubles_.choose(40); left > 0; --left) {
     for (const auto& host : hosts_) {

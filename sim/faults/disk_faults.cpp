@@ -80,21 +80,29 @@ std::vector<World::Voters> World::voters_in_question(HostId host) const {
   return all;
 }
 
+void World::spoil_disk(Host& host, bool damage) {
+  count(damage ? "damage" : "wipe");
+  host.crash(true);
+  if (damage) {
+    host.damage_disk();
+  } else {
+    host.wipe_disk();
+  }
+  tell(label_of(host.id()), damage ? "has a damaged disk" : "has an empty disk");
+}
+
+void World::put_image_back(Host& host) {
+  host.crash(true);
+  host.roll_back_disk();
+  losses_.forget(host.id());
+  tell(label_of(host.id()), "gets an old copy of its disk");
+}
+
 void World::wipe() {
   const HostId id = troubles_.choose(static_cast<uint32_t>(hosts_.size()));
   if (hosts_[id]->boots() == 0 || checkers_.committed() == 0 || !may_wipe(id)) return;
-  const bool damage = troubles_.chance(500);
-  count(damage ? "damage" : "wipe");
-  hosts_[id]->crash(true);
-  if (damage) {
-    hosts_[id]->damage_disk();
-  } else {
-    hosts_[id]->wipe_disk();
-  }
-  if (trace_.keeps())
-    trace_.line(events_.now(), hosts_[id]->name(),
-                damage ? "has a damaged disk" : "comes back with an empty disk");
   Host* host = hosts_[id].get();
+  spoil_disk(*host, troubles_.chance(500));
   events_.after(troubles_.between(10ms, 1s), [host] { host->start(); });
 }
 
@@ -130,10 +138,7 @@ void World::roll_back() {
   if (!host->disk().copied_epochs() || troubles_.chance(200)) return host->copy_disk();
   if (!is_wanted(*host) || !may_wipe(id) || !others_know(id)) return;
   count("disk rolled back");
-  host->crash(true);
-  host->roll_back_disk();
-  losses_.forget(id);
-  if (trace_.keeps()) trace_.line(events_.now(), host->name(), "gets an old copy of its disk");
+  put_image_back(*host);
   events_.after(troubles_.between(10ms, 1s), [host] { host->start(); });
 }
 

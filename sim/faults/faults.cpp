@@ -150,13 +150,17 @@ void World::partition() {
   events_.after(spell(), [this] { heal_network(); });
 }
 
+void World::cut_one_way(HostId from, HostId to) {
+  count("one-way cut");
+  network_.cut(from, to);
+  tell("network", label_of(from) + " no longer reaches " + label_of(to));
+}
+
 void World::one_way_cut() {
   const HostId from = victim();
   const HostId to = troubles_.choose(static_cast<uint32_t>(hosts_.size()));
   if (from == to) return;
-  count("one-way cut");
-  network_.cut(from, to);
-  tell("network", hosts_[from]->name() + " no longer reaches " + hosts_[to]->name());
+  cut_one_way(from, to);
   events_.after(spell(), [this, from, to] {
     network_.heal(from, to);
     tell("network", hosts_[from]->name() + " reaches " + hosts_[to]->name() + " again");

@@ -1,5 +1,7 @@
 #include "sim/page/html.h"
 
+#include <algorithm>
+#include <set>
 #include <string_view>
 
 #include "core/node/message.h"
@@ -15,6 +17,20 @@ constexpr std::string_view kPage =
 constexpr std::string_view kPlace = "/*DATA*/null";
 
 int64_t us(Instant at) { return at.ns / 1000; }
+
+// The nodes, and the clones that have run.
+void put_lanes(json::Writer& out, const Outcome& outcome) {
+  std::set<HostId> hosts;
+  for (HostId id = 0; id < outcome.hosts; ++id) hosts.insert(id);
+  for (const Recording::Change& change : outcome.recording.changes) hosts.insert(change.host);
+  out.begin_array("lanes");
+  for (const HostId id : hosts) {
+    const auto name = outcome.recording.names.find(id);
+    out.begin_array().value(id).value(label_of(id));
+    out.value(name == outcome.recording.names.end() ? std::string() : name->second).end();
+  }
+  out.end();
+}
 
 void put_recording(json::Writer& out, const Recording& recording) {
   out.begin_array("changes");
@@ -42,6 +58,21 @@ void put_recording(json::Writer& out, const Recording& recording) {
 
 }  // namespace
 
+size_t opening_note(const Outcome& outcome) {
+  const std::vector<Recording::Note>& notes = outcome.recording.notes;
+  const std::string& violation = outcome.violation;
+  if (violation.empty()) return 0;
+  // The clients' histories are checked at the end, long after the operation that the violation names.
+  const std::string put = "puts " + text_between(violation, ": value ", " ") + " into ";
+  const auto is_named = [&](const Recording::Note& note) {
+    if (!note.who.starts_with("client ")) return false;
+    if (note.text.starts_with(put)) return true;
+    return violation.find(": " + note.who + " ") != std::string::npos &&
+           violation.find(note.text + ", " + std::to_string(us(note.at)) + " us") != std::string::npos;
+  };
+  return static_cast<size_t>(std::find_if(notes.begin(), notes.end(), is_named) - notes.begin());
+}
+
 std::string html_of(const Outcome& outcome, const std::string& title) {
   std::string data;
   json::Writer out(data);
@@ -49,7 +80,8 @@ std::string html_of(const Outcome& outcome, const std::string& title) {
       .field("title", title)
       .field("profile", outcome.profile)
       .field("violation", outcome.violation);
-  out.field("end", outcome.simulated.count() / 1000).field("hosts", uint64_t{outcome.hosts});
+  out.field("end", outcome.simulated.count() / 1000).field("opens", uint64_t{opening_note(outcome)});
+  put_lanes(out, outcome);
   out.begin_array("kinds");
   for (size_t kind = 0; kind < kMessageKinds; ++kind) out.value(message_kind_name(kind));
   out.end();

@@ -23,8 +23,6 @@ std::string line_of(Instant at, std::string_view who, std::string_view text) {
   return line.append(text);
 }
 
-std::string name_of(uint32_t host) { return "n" + std::to_string(host + 1); }
-
 // The name of a message kind, singular and plural. Requests and their answers are counted together, so an
 // answer refers to the kind of its request.
 struct Words {
@@ -59,6 +57,8 @@ constexpr std::array<Words, kMessageKinds> kWords{
      {"report of health", "reports of health"},
      {"report of hashes", "reports of hashes"},
      {"report of the log", "reports of the log"}}};
+static_assert(!kWords.back().one.empty() || kWords.back().answers != kMessageKinds,
+              "a new kind of message needs its words here");
 
 std::string counted(uint64_t count, std::string_view one, std::string_view many) {
   return std::to_string(count) + " " + std::string(count == 1 ? one : many);
@@ -82,11 +82,11 @@ class Meanwhile {
     for (const auto& [way, kinds] : gone_) {
       const auto& [lost, from, to] = way;
       if (!text.empty()) text += "; ";
-      text += list_of(kinds) + " from " + name_of(from) + " to " + name_of(to) +
+      text += list_of(kinds) + " from " + label_of(from) + " to " + label_of(to) +
               (lost ? " lost on the way" : " held up, as the way is cut");
     }
     std::map<uint64_t, std::string> by_index;
-    for (const auto& [host, index] : commits_) by_index[index] += " " + name_of(host);
+    for (const auto& [host, index] : commits_) by_index[index] += " " + label_of(host);
     for (const auto& [index, hosts] : by_index) {
       text += text.empty() ? "" : index == by_index.begin()->first ? "; " : ", ";
       text += "committed up to " + std::to_string(index) + " for" + hosts;
@@ -126,7 +126,7 @@ bool follows_then(const Recording& recording, const Recording::Change& change) {
       std::equal_range(recording.notes.begin(), recording.notes.end(), Recording::Note{{}, change.at, {}},
                        [](const Recording::Note& a, const Recording::Note& b) { return a.at < b.at; });
   return std::any_of(notes.first, notes.second, [&](const Recording::Note& note) {
-    return note.who == name_of(change.host) && note.text.starts_with("follows ");
+    return note.who == label_of(change.host) && note.text.starts_with("follows ");
   });
 }
 
@@ -141,13 +141,13 @@ std::vector<Recording::Note> facts_of(const Recording& recording) {
     const std::string term = std::to_string(change.term);
     if (change.activity == Activity::kCandidate) {
       seen.push_back(
-          {name_of(change.host), change.at,
+          {label_of(change.host), change.at,
            is_new_term ? "asks for votes in term " + term : "asks who would vote for it after term " + term});
     } else if (change.activity == Activity::kFollower && known != before.end()) {
       if (known->second.activity == Activity::kLeader)
-        seen.push_back({name_of(change.host), change.at, "leads no more; the term is " + term});
+        seen.push_back({label_of(change.host), change.at, "leads no more; the term is " + term});
       if (known->second.activity == Activity::kCandidate && !follows_then(recording, change))
-        seen.push_back({name_of(change.host), change.at, "campaigns no more; the term is " + term});
+        seen.push_back({label_of(change.host), change.at, "campaigns no more; the term is " + term});
     }
     if (change.activity != Activity::kFrozen) before[change.host] = change;
   }

@@ -23,6 +23,8 @@ class Minimiser {
 
   // Returns the reduced tape.
   [[nodiscard]] Decisions run();
+  // Makes run() return the smallest tape so far, without another attempt. `progress` may call it.
+  void stop() { runs_max_ = 0; }
   uint64_t runs() const { return runs_; }
 
  private:

@@ -41,14 +41,14 @@ std::string leaked_files() {
 
 // Runs one seed, and again if `twice`. If the two runs differed, no result of the simulator could be trusted.
 // The second run also checks that events alone decide what the core does.
-Outcome run_seed(uint64_t seed, const Decisions& given, bool twice) {
-  Outcome outcome = run_world(Tape::from_seed(seed, given), false);
+Outcome run_seed(const SeedRange& range, uint64_t seed, const Decisions& given, bool twice) {
+  Outcome outcome = range.run(Tape::from_seed(seed, given), false, false);
   if (std::string leak = leaked_files(); outcome.violation.empty() && !leak.empty()) {
     outcome.violation = std::move(leak);
     outcome.checker = "files";
   }
   if (!twice) return outcome;
-  const Outcome again = run_world(Tape::from_seed(seed, given), false, {}, true);
+  const Outcome again = range.run(Tape::from_seed(seed, given), false, true);
   if (again.checker == "replay") {
     outcome.violation = again.violation;
     outcome.checker = again.checker;
@@ -136,7 +136,7 @@ Totals run_seeds(SeedRange range) {
       const uint64_t seed = next++;
       if (seed > range.last) return;
       const bool twice = range.twice_every != 0 && seed % range.twice_every == 0;
-      Outcome outcome = run_seed(seed, given, twice);
+      Outcome outcome = run_seed(range, seed, given, twice);
       const std::lock_guard lock(mutex);
       totals.checked_twice += twice ? 1 : 0;
       if (!outcome.violation.empty()) {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "sim/runs/totals.h"
 #include "sim/world/tape.h"
@@ -12,6 +14,11 @@ namespace patronus::sim {
 struct SeedRange {
   uint64_t first = 1;
   uint64_t last = 1;
+  // Runs one tape: a drawn world, unless there is a scenario file. The flags are those of run_world().
+  std::function<Outcome(Tape, bool keep_trace, bool replays)> run = [](Tape tape, bool keep_trace,
+                                                                       bool replays) {
+    return run_world(std::move(tape), keep_trace, {}, replays);
+  };
   uint32_t jobs = 1;          // threads
   uint64_t twice_every = 50;  // every how many seeds one is run twice and compared; 0: none
   bool long_worlds = false;

@@ -41,6 +41,8 @@ inline constexpr int64_t kWrongDaysMax = 20;
 inline std::string machine_name(HostId id) { return "n" + std::to_string(id + 1); }
 // A clone has the node id of its original.
 inline NodeId name_of_host(HostId id) { return machine_name(original_of(id)); }
+// The machine's name in traces, which tells a clone from its original.
+inline std::string label_of(HostId id) { return name_of_host(id) + (id == original_of(id) ? "" : "-clone"); }
 
 // Terms of the entries that a snapshot covers, by the snapshot's index and hash. A node that installs the
 // snapshot has these entries on its disk; the checkers need to know their terms.

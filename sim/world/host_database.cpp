@@ -24,7 +24,7 @@ void Host::project(Project&& piece) {
   events_.after(took, [this, process = process_, opening = piece.opening, is_whole] {
     if (process != process_ || opening != database_.opening()) return;
     // Sometimes the database is lost, or just locked for a while.
-    if (tape_.chance(10)) {
+    if (special_.loses_database && tape_.chance(10)) {
       const bool is_damaged = tape_.chance(500);
       trace_.line(events_.now(), name_, is_damaged ? "loses its database" : "can't write to its database");
       if (is_damaged) database_.lose();

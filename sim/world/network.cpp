@@ -178,7 +178,7 @@ void Network::note_frames(const Stream& stream, int from, std::string_view bytes
                           bool lost) {
   const HostId sender = stream.ends[from].host;
   const HostId receiver = stream.ends[1 - from].host;
-  if (std::max(sender, receiver) >= kFirstClone) return;
+  if (std::max(sender, receiver) >= kFirstClient) return;
   while (bytes.size() > peer::kFrameHeaderBytes) {
     const size_t size = frame_size(bytes);
     if (bytes[kTypeAt] == kMessageType) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,7 @@ struct Recording {
   std::vector<Message> messages;
   std::vector<Commit> commits;
   std::vector<Note> notes;
+  std::map<uint32_t, std::string> names;  // what a scenario file calls a host
 };
 
 }  // namespace patronus::sim

@@ -21,6 +21,7 @@ struct Special {
   bool speaks_https = true;
   bool may_be_given_up = false;    // its cluster may be abandoned; then it stops
   bool is_unchecked = false;       // it may stop or quarantine its disk for any reason
+  bool loses_database = true;      // now and then, by chance
   uint32_t failing_snapshots = 0;  // this many can't be made
 
   // It has stopped because it was removed or its cluster was abandoned.

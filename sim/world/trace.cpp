@@ -6,6 +6,7 @@
 namespace patronus::sim {
 
 void Trace::line(Instant at, std::string_view who, std::string_view text) {
+  if (whole_ != nullptr) return whole_->line(at, who_, text);
   if (keep_) recording_.notes.push_back({std::string(who), at, std::string(text)});
 }
 

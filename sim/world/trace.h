@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/hash.h"
@@ -15,6 +16,8 @@ namespace patronus::sim {
 class Trace {
  public:
   explicit Trace(bool keep) : keep_(keep) {}
+  // A trace that adds its lines to `whole`, all as said by `who`. For a clone, which has its original's name.
+  Trace(Trace& whole, std::string who) : keep_(whole.keep_), whole_(&whole), who_(std::move(who)) {}
 
   // Adds numbers to the hash. Cheap enough for every event.
   void fold(uint64_t what, uint64_t a, uint64_t b) {
@@ -35,6 +38,8 @@ class Trace {
 
  private:
   bool keep_;
+  Trace* whole_ = nullptr;
+  std::string who_;
   uint64_t hash_ = 0;
   Recording recording_;
 };

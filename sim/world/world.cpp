@@ -126,7 +126,7 @@ void World::record_down(const Host& host) {
   trace_.recording().changes.push_back({host.id(), events_.now(), Activity::kDown, 0});
 }
 
-void World::start() {
+void World::start_nodes() {
   if (trace_.keeps()) network_.record(&trace_.recording());
   for (auto& host : hosts_) {
     Host* one = host.get();
@@ -134,6 +134,10 @@ void World::start() {
     if (profile_.clock_rate_ppm != 0) draw_clock_rate(*one);
     if (one->id() < profile_.nodes) events_.after(tape_.between(0ms, 300ms), [one] { one->start(); });
   }
+}
+
+void World::start() {
+  start_nodes();
   start_clients();
   for (auto& user : users_) user->start();
   schedule_trouble();
@@ -178,6 +182,11 @@ void World::run_until(Instant end) {
 void World::run() {
   start();
   run_until(Instant{} + profile_.length);
+  finish();
+  if (profile_.loses) lose_disks();
+}
+
+void World::finish() {
   heal();
   if (profile_.uncapped) {
     // Perhaps no node can serve any more, but the safety rules must still hold.
@@ -191,7 +200,6 @@ void World::run() {
   no_flapping();
   too_hard_ = checkers_.at_end(history_);
   for (const auto& host : hosts_) host->finish_files();
-  if (profile_.loses) lose_disks();
 }
 
 std::optional<ConnId> World::on_accept(HostId host, ListenPort listen_port) {
@@ -321,24 +329,26 @@ void World::report_counts(Outcome& outcome) const {
   outcome.faults["frame overtaken"] = network_.frames_overtaken();
 }
 
-Outcome run_world(Tape tape, bool keep_trace, Onlooker onlooker, bool replays) {
+Outcome outcome_of(World& world, const Tape& tape, const std::function<void()>& run) {
   set_assertion_handler(throw_violation);
   Outcome outcome;
-  {
-    World world(tape, keep_trace);
-    world.set_onlooker(std::move(onlooker));
-    if (replays) world.replay_nodes();
-    try {
-      world.run();
-    } catch (const Violation& violation) {
-      outcome.violation = violation.what();
-      outcome.checker = violation.checker;
-    }
-    world.report(outcome);
+  try {
+    run();
+  } catch (const Violation& violation) {
+    outcome.violation = violation.what();
+    outcome.checker = violation.checker;
   }
+  world.report(outcome);
   outcome.decisions = tape.decisions();
   outcome.asked = tape.asked();
   return outcome;
+}
+
+Outcome run_world(Tape tape, bool keep_trace, Onlooker onlooker, bool replays) {
+  World world(tape, keep_trace);
+  world.set_onlooker(std::move(onlooker));
+  if (replays) world.replay_nodes();
+  return outcome_of(world, tape, [&] { world.run(); });
 }
 
 }  // namespace patronus::sim

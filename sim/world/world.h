@@ -41,6 +41,8 @@
 
 namespace patronus::sim {
 
+inline constexpr HostId kScenarioHost = 2999;  // the client of a scenario file
+
 struct Outcome {
   std::string violation;  // empty: none
   std::string checker;
@@ -67,12 +69,19 @@ struct Outcome {
   std::map<std::string, size_t> asked;  // decisions used of each track
 };
 
+class World;
+namespace language {
+class Runner;
+}
+
 // Called after each step of a node.
 using Onlooker = std::function<void(const std::vector<std::unique_ptr<Host>>&)>;
 
 // Runs a world to its end. `keep_trace` keeps readable lines; the hash is computed in any case. `replays`:
 // checks that the events of each node repeat what it did (sim/checkers/replay.h).
 [[nodiscard]] Outcome run_world(Tape tape, bool keep_trace, Onlooker onlooker = {}, bool replays = false);
+// Calls `run`, which drives a world on this tape, and reports how that went.
+[[nodiscard]] Outcome outcome_of(World& world, const Tape& tape, const std::function<void()>& run);
 
 class World final : private Network::Hosts {
  public:
@@ -94,6 +103,9 @@ class World final : private Network::Hosts {
   const Checkers& checkers() const { return checkers_; }
 
  private:
+  // Strikes with the faults that a scenario file names, instead of drawn ones.
+  friend class language::Runner;
+
   // Network::Hosts
   std::optional<ConnId> on_accept(HostId host, ListenPort listen_port) override;
   void on_dialled(HostId host, ConnId conn) override;
@@ -105,7 +117,10 @@ class World final : private Network::Hosts {
   void report_counts(Outcome& outcome) const;
   void record(const Host& host);
   void record_down(const Host& host);
+  void start_nodes();
   void start_clients();
+  // Heals all faults and makes the final checks.
+  void finish();
   void ask_new_leader(const Host& host);
   void run_until(Instant end);
   // faults.cpp
@@ -129,6 +144,7 @@ class World final : private Network::Hosts {
   void mend_network();
   void partition();
   void one_way_cut();
+  void cut_one_way(HostId from, HostId to);
   void crash(bool power_cut);
   void crash_host(HostId id, bool power_cut);
   // Called when a node is a candidate. With strike_elections, it may lose power now.
@@ -144,6 +160,9 @@ class World final : private Network::Hosts {
   using Voters = std::map<NodeId, Incarnation>;
   void wipe();
   void roll_back();
+  // Both cut the machine's power, and leave it down.
+  void spoil_disk(Host& host, bool damage);
+  void put_image_back(Host& host);
   bool others_know(HostId host) const;
   bool may_wipe(HostId host) const;
   bool removal_is_under_way() const;
@@ -152,10 +171,14 @@ class World final : private Network::Hosts {
   // copied_disks.cpp
   Host& machine(HostId id) const;
   Host& clone_of(const Host& original);
+  // Gives the clone, which must be down, a copy of the original's disk.
+  Host& copy_machine(const Host& original);
   void clone();
   void take_images();
   void roll_back_any();
   void replace_by_clone();
+  // From now on acknowledged writes may be lost, so that only LossChecker applies. Clients must be finishing.
+  void allow_losses();
   void lose_disks();
   void pass(Duration time);
   bool is_whole_again() const;
@@ -206,6 +229,7 @@ class World final : private Network::Hosts {
   void demand_write_through(const Host& host);
   // The simulated client with this id, if it isn't one of clients_.
   Exchange& tab(HostId host) {
+    if (host == kScenarioHost) return scenario_client_;
     if (host == kOperatorHost) return operator_.exchange();
     if (host == kRestorerHost) return restorer_.exchange();
     if (host == kPlannerHost) return planner_.exchange();
@@ -236,7 +260,9 @@ class World final : private Network::Hosts {
   Lines lines_;
   SnapshotTerms snapshot_terms_;
   std::vector<std::unique_ptr<Host>> hosts_;
+  std::map<HostId, Trace> clone_traces_;
   std::map<HostId, std::unique_ptr<Host>> clones_;
+  Exchange scenario_client_{kScenarioHost, events_, network_};
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<SessionClient>> users_;
   std::vector<std::unique_ptr<Locker>> lockers_;

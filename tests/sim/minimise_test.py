@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 """A planted fault is made small: the tape that is left has few decisions, fails by the same checker, and gives the same
-run every time. The runs are bounded here; without a bound less is left."""
+run every time. The runs are bounded here; without a bound less is left.
+
+With the argument `interrupted`: a search that a signal ends leaves such a tape too."""
 
 import re
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 # Found within a few seeds each, in different parts of the program.
@@ -34,8 +38,32 @@ def smallest(sim: str, mutant: str, directory: str) -> tuple[str, str]:
     return min(seeds, key=lambda one: decisions(one[0]))
 
 
+def interrupted(sim: str) -> None:
+    mutant = ("--mutant", "leader-counts-undurable")
+    found = run(sim, *mutant, "--seeds", f"1..{SEEDS}", "--stop-at-first", "--check-every", "0")
+    seed, checker = re.findall(r"^seed (\d+): (\w+)", found.stderr, re.M)[0]
+    for ending in (signal.SIGINT, signal.SIGTERM):
+        with tempfile.TemporaryDirectory() as directory:
+            tape = Path(directory) / "tape"
+            with subprocess.Popen([sim, *mutant, "--seed", seed, "--minimise", str(tape)], text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as search:
+                # The whole tape is written before the search begins.
+                while not tape.exists() and search.poll() is None:
+                    time.sleep(0.002)
+                search.send_signal(ending)
+                said = search.communicate()[0]
+            assert search.returncode == 1 and "interrupted" in said, (search.returncode, said)
+            left = int(re.findall(r"(\d+) decisions of \d+ are left", said)[0])
+            assert len(re.findall(r" \d+ \d+$", tape.read_text(), re.M)) == left, said
+            assert f"violation: {checker}" in run(sim, *mutant, "--tape", str(tape)).stdout
+            print(f"{ending.name}: a tape with {left} decisions is left, and fails in the same way")
+
+
 def main() -> int:
     sim = sys.argv[1]
+    if sys.argv[2:] == ["interrupted"]:
+        interrupted(sim)
+        return 0
     wrong = 0
     for mutant, decisions_max in MUTANTS.items():
         with tempfile.TemporaryDirectory() as directory:

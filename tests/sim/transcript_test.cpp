@@ -4,9 +4,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <regex>
 #include <string>
 
 #include "core/node/message.h"
+#include "sim/page/html.h"
 
 namespace patronus::sim::transcript_test {
 namespace {
@@ -64,6 +66,40 @@ TEST(Transcript, FoldsWhatGoesOnAllTheTime) {
       << text;
   EXPECT_NE(text.find("(1 append from n1 to n3 held up, as the way is cut)"), std::string::npos) << text;
   EXPECT_EQ(std::count(text.begin(), text.end(), '('), 2);
+}
+
+TEST(Transcript, HasWordsForEveryKindOfMessage) {
+  for (uint8_t kind = 0; kind < kMessageKinds; ++kind) {
+    for (const size_t count : {1U, 2U}) {
+      Outcome outcome;
+      outcome.recording.messages.assign(count, {0, 1, ms(1), ms(2), kind, false, false});
+      const std::string line = transcript_of(outcome, "Seed 9").at(3);
+      EXPECT_TRUE(std::regex_match(line, std::regex(" +[(]" + std::to_string(count) + "( [a-z]+)+[)]")))
+          << message_kind_name(kind) << ": " << line;
+    }
+  }
+}
+
+TEST(Page, OpensAtTheViolationAndNotAtTheLastChangeOfALeader) {
+  const Outcome outcome = small_run();
+  EXPECT_EQ(opening_note(outcome), outcome.recording.notes.size());
+  EXPECT_NE(html_of(outcome, "Seed 9").find(R"("opens":2)"), std::string::npos);
+}
+
+TEST(Page, OpensAtTheOperationThatAFinalCheckNames) {
+  Outcome outcome;
+  outcome.recording.notes = {{"client 1", ms(1), "puts 17 into k0, through n1"},
+                             {"client 2", ms(2), "puts 7 into k0, through n1"},
+                             {"client 1", ms(3), "is told that it is not there"},
+                             {"client 2", ms(3), "is told that it is not there"},
+                             {"n1", ms(9), "leads term 2"}};
+  outcome.violation = "exactly once: value 7 of client 1 was applied 2 times";
+  EXPECT_EQ(opening_note(outcome), 1U);
+  outcome.violation =
+      "linearizability: no order explains what clients saw of key 0: client 2 reads k0 and is told that it "
+      "is "
+      "not there, 3000 us";
+  EXPECT_EQ(opening_note(outcome), 3U);
 }
 
 TEST(Story, IsShorterAndEndsWithTheVerdict) {
