@@ -34,7 +34,7 @@ constexpr Row kRows[] = {
     {kNobody,   kAll,       "GET",    "/health /health/live /health/ready /health/leader"},
     {kNobody,   kAll,       "GET",    "/pki/ca.crl /pki/ca.crt /.well-known/jwks.json"},
 
-    // Logins. The first three rows check a password, cookie or code instead of a role.
+    // Logins. The routes of the first three rows check a password, cookie or code instead of a role.
     {kNobody,   kAll,       "POST",   "/api/v1/auth/init-admin /api/v1/auth/login /api/v1/auth/refresh"},
     {kNobody,   kAll,       "GET",    "/_patronus/login"},
     {kNobody,   kNone,      "POST",   "/api/v1/auth/recover"},

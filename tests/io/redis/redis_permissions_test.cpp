@@ -1,0 +1,182 @@
+// Sends each Redis command as every kind of caller. sim/model/permissions.cpp says who must be refused; the
+// table of commands only says which commands exist.
+#include <gtest/gtest.h>
+
+#include <cctype>
+#include <map>
+#include <set>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "io/redis/server.h"
+#include "sim/model/permissions.h"
+#include "tests/io/api/callers.h"
+
+namespace patronus::redis::redis_permissions_test {
+namespace {
+
+using sim::model::permits;
+using sim::model::Rank;
+using sim::model::Rights;
+using test::TestCaller;
+
+// In upper case.
+std::set<std::string> commands() {
+  std::string reply;
+  ReplyWriter out(reply, 2);
+  answer_command({"command", "list"}, out);
+  for (char& c : reply) c = static_cast<char>(std::toupper(c));
+  std::set<std::string> all;
+  std::istringstream in(reply);
+  for (std::string word; in >> word;) {
+    if (std::isalpha(word.front()) != 0) all.insert(word);
+  }
+  return all;
+}
+
+// A well-formed command. Most take just a key. All values are numbers, so that the order doesn't matter.
+std::string line_of(const std::string& command) {
+  const std::pair<std::string, std::string> arguments[] = {
+      {" DBSIZE DISCARD EXEC HELLO INFO MULTI PING QUIT TIME ", ""},
+      {" APPEND DECRBY GETSET INCRBY MSET SET SETNX EXPIRE PEXPIRE EXPIREAT PEXPIREAT ", " k 1"},
+      {" GETRANGE PSETEX SETEX ", " k 1 1"},
+      {" SCAN SELECT ", " 0"},
+      {" CLIENT ", " ID"},
+      {" COMMAND ", " COUNT"}};
+  for (const auto& [names, words] : arguments) {
+    if (names.find(" " + command + " ") != std::string::npos) return command + words;
+  }
+  return command + " k";
+}
+
+// The first word of an error; empty for any other reply.
+std::string error_in(const std::string& reply) {
+  EXPECT_FALSE(reply.empty());
+  return reply.starts_with('-') ? reply.substr(1, reply.find(' ') - 1) : "";
+}
+
+class RedisPermissions : public ::testing::Test, private Server::Listener, private test::IdlePorts {
+ protected:
+  // Ends the connection before, and begins another one.
+  void connect() {
+    if (conn_ != 0) server_.ended(conn_);
+    server_.accept(++conn_, {"192.0.2.7", true});
+  }
+  // Returns the rights of the connection. Users have none here.
+  Rights log_in(const TestCaller& caller, const std::string& command = "AUTH bot ") {
+    connect();
+    if (caller.secret.empty()) return {};
+    EXPECT_EQ(error_in(say(command + caller.secret)), caller.rights.is_token ? "" : "WRONGPASS")
+        << caller.name;
+    return caller.rights.is_token ? caller.rights : Rights{};
+  }
+  std::string say(const std::string& line) {
+    server_.received(conn_, line + "\r\n", now());
+    do {
+      for (api::CoreRequest& request : std::exchange(asked_, {})) {
+        ++core_requests_;
+        std::visit([&](auto& one) { server_.answered(one.request, api_.node.ask(one).value(), now()); },
+                   request);
+      }
+      server_.flush(now());
+    } while (!asked_.empty() || server_.deadline() == Instant{});
+    return std::exchange(output_, {});
+  }
+  // Sends the command. Returns true if the model permits it.
+  bool check(const Rights& rights, const std::string& command, const std::string& space) {
+    const bool is_permitted = permits(rights, "redis " + command, space);
+    const size_t before = core_requests_;
+    const std::string reply = say(command == "AUTH" ? "AUTH " + spare_.secret : line_of(command));
+    const char* refusal = rights.rank == Rank::kNobody ? "NOAUTH" : "NOPERM";
+    EXPECT_EQ(error_in(reply), is_permitted ? "" : refusal) << command << " in " << space << ": " << reply;
+    EXPECT_TRUE(is_permitted || core_requests_ == before) << command << " in " << space << " was submitted";
+    return is_permitted;
+  }
+
+ private:
+  void on_core_request(api::CoreRequest&& request) override { asked_.push_back(std::move(request)); }
+  size_t write(ConnId, std::string&& bytes) override {
+    output_ += bytes;
+    return bytes.size();
+  }
+  Now now() override { return api_.node.now(); }
+
+ protected:
+  test::ApiNode api_;
+  std::string admin_ = std::exchange(api_.token, "");
+  test::Callers callers_{api_, {{"redis"}, {"redis-1"}, {"red", "redis-10"}, {"a", "redis", "redis-1"}}};
+
+ private:
+  TestCaller spare_ = callers_.token(Rank::kViewer, {});
+  Metrics metrics_;
+  WriteShares shares_;
+  Server server_{{"1", std::chrono::seconds(1)}, *api_.node, api_.crypto, shares_, *this, *this, metrics_};
+  ConnId conn_ = 0;
+  std::string output_;
+  std::vector<api::CoreRequest> asked_;
+  size_t core_requests_ = 0;
+};
+
+TEST_F(RedisPermissions, TheModelListsExactlyTheCommandsThatExist) {
+  std::set<std::string> listed;
+  for (const std::string& action : sim::model::actions()) {
+    if (action.starts_with("redis ")) listed.insert(action.substr(action.find(' ') + 1));
+  }
+  EXPECT_EQ(listed, commands());
+}
+
+TEST_F(RedisPermissions, EachCommandServesExactlyTheCallersThatTheModelPermits) {
+  const std::set<std::string> all = commands();
+  for (const TestCaller& caller : callers_.all) {
+    SCOPED_TRACE(caller.name);
+    for (const std::string& command : all) {
+      for (const std::string space : {"redis", "redis-1"}) {
+        const Rights rights = log_in(caller);
+        if (space == "redis-1" && error_in(say("SELECT 1")) == "NOAUTH") continue;
+        if (command == "EXEC" || command == "DISCARD") (void)check(rights, "MULTI", space);
+        (void)check(rights, command, space);
+      }
+    }
+  }
+}
+
+TEST_F(RedisPermissions, HelloAuthenticatesLikeAuth) {
+  for (const TestCaller& caller : callers_.all) {
+    SCOPED_TRACE(caller.name);
+    (void)check(log_in(caller, "HELLO 3 AUTH bot "), "SET", "redis");
+  }
+}
+
+TEST_F(RedisPermissions, OneRefusedCommandDiscardsATransaction) {
+  for (const TestCaller& caller : callers_.all) {
+    SCOPED_TRACE(caller.name);
+    for (const char* command : {"GET", "SET"}) {
+      const Rights rights = log_in(caller);
+      if (!check(rights, "MULTI", "redis")) continue;
+      const Index before = (*api_.node).store().applied();
+      const bool reads = check(rights, "EXISTS", "redis");
+      const bool is_permitted = check(rights, command, "redis") && reads;
+      EXPECT_EQ(error_in(say("EXEC")), is_permitted ? "" : "EXECABORT") << command;
+      EXPECT_TRUE(is_permitted || (*api_.node).store().applied() == before) << command;
+    }
+  }
+}
+
+TEST_F(RedisPermissions, AConnectionLosesItsRightsWhenItsTokenIsRevokedOrExpires) {
+  for (const std::string& command : commands()) {
+    if (command == "HELLO") continue;  // it asks only whether the connection has authenticated
+    for (const bool expires : {false, true}) {
+      const TestCaller caller = callers_.token(Rank::kAdmin, {}, 10);
+      (void)log_in(caller);
+      if (command == "EXEC") {
+        EXPECT_EQ(say("MULTI\r\nSET k 1"), "+OK\r\n+QUEUED\r\n");
+      }
+      expires ? api_.node.pass(std::chrono::milliseconds(10)) : callers_.revoke(caller);
+      (void)check({}, command, "redis");
+    }
+  }
+}
+
+}  // namespace
+}  // namespace patronus::redis::redis_permissions_test
