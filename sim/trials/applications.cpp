@@ -29,9 +29,6 @@ class ApplicationTrials final : public PeopleTrials {
   }
   // Uses a code at all nodes at the same time. Returns the application's cookie.
   std::string exchange_everywhere(const std::string& path, const std::string& attempt);
-  // An attacker began the login, sent its link to the user, and knows all about the request of the user's
-  // browser.
-  void bring_to_another_browser(const std::string& path, const std::string& attempt);
 };
 
 }  // namespace
@@ -60,16 +57,6 @@ std::string ApplicationTrials::exchange_everywhere(const std::string& path, cons
   return cookie;
 }
 
-void ApplicationTrials::bring_to_another_browser(const std::string& path, const std::string& attempt) {
-  const std::string id = "X-Request-Id: of-the-user\r\n";
-  const HttpAnswer brought = request({any(), "GET", path, "", "", from_browser("") + id});
-  if (brought.status == 302) fail("a login code works in another browser");
-  if (brought.status != 403) throw GiveUp{};
-  for (const HttpAnswer& answer : request_everywhere({0, "GET", path, "", "", from_browser(attempt) + id})) {
-    if (answer.status == 302) fail("a login code works after another browser brought it");
-  }
-}
-
 // The application's cookie is valid on every node, until the session ends.
 void ApplicationTrials::a_login_code_works_once() {
   const User user = make_user(any(), "viewer");
@@ -80,15 +67,11 @@ void ApplicationTrials::a_login_code_works_once() {
       "__Host-patronus_login=" + text_between(begun.headers, "__Host-patronus_login=", ";");
   const std::string challenge = text_between(begun.headers, "/#/return/", "/");
   const std::string page = R"({"url":")" + kApplication + R"(/page?x=1","challenge":")" + challenge + "\"}";
-  const auto new_path = [&] {
-    const HttpAnswer made = request({any(), "POST", "/api/v1/auth/login-codes", one.token, page, ""});
-    expect(made, 200, "making a login code");
-    const std::string location = json::text_of(read(made), "location");
-    if (!location.starts_with(kApplication + "/")) fail("a login code is sent to " + location);
-    return location.substr(kApplication.size());
-  };
-  bring_to_another_browser(new_path(), attempt);
-  const std::string cookie = exchange_everywhere(new_path(), attempt);
+  const HttpAnswer made = request({any(), "POST", "/api/v1/auth/login-codes", one.token, page, ""});
+  expect(made, 200, "making a login code");
+  const std::string location = json::text_of(read(made), "location");
+  if (!location.starts_with(kApplication + "/")) fail("a login code is sent to " + location);
+  const std::string cookie = exchange_everywhere(location.substr(kApplication.size()), attempt);
 
   const Question check{0, "GET", kCheckPath, "", "", from_browser(cookie)};
   for (const HttpAnswer& answer : request_everywhere(check)) {

@@ -1,5 +1,5 @@
-// Session requests with several refresh cookies, the log lines of failed logins, the setup token, and
-// recovery of a password.
+// Session requests with several refresh cookies, the log lines and limits of failed logins, new passwords,
+// the setup token, and recovery of a password.
 #include "io/api/logins.h"
 
 #include <gtest/gtest.h>
@@ -10,6 +10,7 @@
 #include "io/auth/refresh_token.h"
 #include "io/auth/session_cookie.h"
 #include "tests/io/api/api_node.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::api::logins_test {
 namespace {
@@ -100,6 +101,18 @@ TEST_F(LoginsTest, PagesOfOtherHostsCannotUseTheCookie) {
   EXPECT_EQ(ask(kLogout, {cookie(kGood)}, "Sec-Fetch-Site: same-origin\r\n"), 204);
 }
 
+TEST_F(LoginsTest, OnlyTheServersOwnPagesWriteWithTheSessionCookie) {
+  const std::string session = "patronus_session=" + auth::make_session_cookie(kGood, api_.crypto);
+  api_.remote.secure = false;
+  for (const auto& [page, status] : {std::pair{"Sec-Fetch-Site: same-site\r\n", 403},
+                                     {"Sec-Fetch-Site: cross-site\r\n", 403},
+                                     {"Origin: https://b.a\r\n", 403},
+                                     {"", 403},
+                                     {"Sec-Fetch-Site: same-origin\r\n", 201},
+                                     {"Origin: https://a\r\n", 200}})
+    EXPECT_EQ(ask("PUT /api/v1/state/app/key", {session}, page), status) << page;
+}
+
 // Another application in the domain has logged in here as kOther, and sets the cookies of that session in a
 // user's browser.
 TEST_F(LoginsTest, OtherHostsCannotChangeWhoABrowserIs) {
@@ -146,6 +159,128 @@ TEST_F(LoginsTest, AFailedLoginIsReportedWithUserAndAddress) {
   // People sometimes type their password into the field for the email address.
   EXPECT_EQ(notice_of("correct horse battery"),
             "login from 192.0.2.7 failed: no user has this email address");
+}
+
+// Logins through a load balancer on the node's machine.
+class PasswordsTest : public ::testing::Test {
+ protected:
+  PasswordsTest() { api_.remote.ip = "127.0.0.1"; }
+
+  test::ApiAnswer log_in(const std::string& email, const std::string& password, const std::string& from) {
+    return api_.ask("POST /api/v1/auth/login",
+                    R"({"email":")" + email + R"(","password":")" + password + "\"}",
+                    "X-Forwarded-For: " + from + "\r\n");
+  }
+  // The status, and for 429 the seconds to wait.
+  std::string guess(const std::string& email, const std::string& password, const std::string& from) {
+    const test::ApiAnswer response = log_in(email, password, from);
+    return std::to_string(response.status) +
+           (response.status == 429 ? " " + response.header("Retry-After") : "");
+  }
+  void pass_seconds(int seconds) {
+    for (int i = 0; i < 4 * seconds; ++i) api_.node.pass(std::chrono::milliseconds(250));
+  }
+
+  const std::string kEmail = "u@example.org";
+  const std::string kRight = "correct horse battery";
+  ApiNode api_;
+};
+
+TEST_F(PasswordsTest, AUserMayFailTenTimesFromOneNetworkAndThenOnceIn30Seconds) {
+  for (int i = 1; i <= 10; ++i) {
+    EXPECT_EQ(guess(kEmail, kRight, "2001:db8:1:1::1"), "200") << "right passwords don't count";
+    EXPECT_EQ(guess(kEmail, "wrong", "2001:db8:1:1::" + std::to_string(i)), "401");
+  }
+  EXPECT_EQ(guess(kEmail, kRight, "2001:db8:1:1::99"), "429 30");
+  EXPECT_EQ(guess(kEmail, kRight, "2001:db8:1:2::1"), "200");
+  pass_seconds(29);
+  EXPECT_EQ(guess(kEmail, "wrong", "2001:db8:1:1::1"), "429 1");
+  pass_seconds(1);
+  EXPECT_EQ(guess(kEmail, "wrong", "2001:db8:1:1::1"), "401");
+  EXPECT_EQ(guess(kEmail, "wrong", "2001:db8:1:1::1"), "429 30");
+}
+
+TEST_F(PasswordsTest, AnAddressMayFailForSoManyUsersAndCannotSaveUpMore) {
+  const std::string from = "203.0.113.9";
+  EXPECT_EQ(guess("nobody", "wrong", from), "401");
+  pass_seconds(10);
+  for (uint32_t i = 0; i < limits::kLoginFailuresPerAddress; ++i)
+    EXPECT_EQ(guess("nobody" + std::to_string(i), "wrong", from), "401");
+  for (int i = 0; i < 11; ++i) EXPECT_EQ(guess(kEmail, "wrong", from), "429 3");
+  EXPECT_EQ(guess(kEmail, kRight, "203.0.113.10"), "200");
+  pass_seconds(3);
+  EXPECT_EQ(guess(kEmail, kRight, from), "200") << "refused attempts don't count against the user";
+}
+
+TEST_F(PasswordsTest, ASessionShowsTheAddressBehindTheProxies) {
+  for (const auto& [forwarded, address] : {std::pair("forged,  ::ffff:203.0.113.9 , ::1", "203.0.113.9"),
+                                           {"[2001:DB8:0::5]:443", "2001:db8::5"}}) {
+    api_.token = log_in(kEmail, kRight, forwarded).text("access_token");
+    EXPECT_EQ(api_.ask("GET /api/v1/auth/me").json().get("session").get("address").to_str(), address);
+  }
+}
+
+// Passwords for Ada Lovelace, and whether each is good. The letters of "fkcuq" are no neighbours, neither in
+// the alphabet nor on a keyboard.
+std::vector<std::pair<std::string, bool>> passwords_at_the_limits() {
+  std::string longest;
+  while (longest.size() < limits::kPasswordBytesMax) longest += "seven grey herons wait ";
+  longest.resize(limits::kPasswordBytesMax);
+  std::vector<std::pair<std::string, bool>> all{{"sad deer fo", false},
+                                                {"sad deer fog", true},
+                                                {"корова пляш", false},
+                                                {"корова пляше", true},
+                                                {longest + "x", false},
+                                                {longest, true},
+                                                {"sad deer fosad deer fosad deer fo", false},
+                                                {"sad deer fogsad deer fog", true},
+                                                {"LOVELY@example.org", false},
+                                                {"zzzzZZZZzzzzz", false}};
+  for (const std::string word : {"password", "SUNSHINE", "iLoveYou", "superman", "princess", "baseball",
+                                 "football", "whatever", "starwars", "passw0rd", "lovelace"})
+    all.insert(
+        all.end(),
+        {{word + "fkcu", false}, {word + "fkcuq", true}, {"Fkcu" + word, false}, {"Fkcuq" + word, true}});
+  // The first character of a sequence counts.
+  for (const std::string run :
+       {"1234567890", "qwertyuiop", "0987654321", "abcdeFGHIJK", "LKJHGFDSA", "zyxwvutsrq"})
+    all.insert(all.end(), {{run + "fkc", false}, {run + "fkcu", true}});
+  return all;
+}
+
+TEST_F(PasswordsTest, EachWayToSetAPasswordAppliesTheRuleAndKeepsItExactly) {
+  const std::string email = "lovely@example.org";
+  const auto is_accepted = [](const test::ApiAnswer& response, const std::string& field) {
+    if (response.status == 200 || response.status == 201) return true;
+    EXPECT_EQ(response.status, 422);
+    EXPECT_EQ(response.json().get("errors").get(0).get("field").to_str(), field);
+    return false;
+  };
+  for (const auto& [password, is_good] : passwords_at_the_limits()) {
+    SCOPED_TRACE(password);
+    const auto create = [&](const std::string& first) {
+      const std::string fields = R"({"name":"Ada Lovelace","role":"viewer","email":")" + email;
+      return api_.ask("POST /api/v1/users", fields + R"(","password":")" + first + "\"}");
+    };
+    const test::ApiAnswer made = create(password);
+    EXPECT_EQ(is_accepted(made, "password"), is_good);
+    const std::string path = " /api/v1/users/" + (made.status == 201 ? made : create(kRight)).text("id");
+    EXPECT_EQ(is_accepted(api_.ask("PUT" + path, R"({"password":")" + password + "\"}"), "password"),
+              is_good);
+    EXPECT_EQ(api_.ask("PUT" + path, R"({"password":")" + kRight + "\"}").status, 200);
+    const std::string from = "203.0.113." + std::to_string(api_.failures.size());
+    const std::string own =
+        "Authorization: Bearer " + log_in(email, kRight, from).text("access_token") + "\r\n";
+    const std::string change =
+        R"({"current_password":")" + kRight + R"(","new_password":")" + password + "\"}";
+    EXPECT_EQ(is_accepted(api_.ask("POST /api/v1/auth/change-password", change, own), "new_password"),
+              is_good);
+    EXPECT_EQ(guess(email, password, from), is_good ? "200" : "401");
+    if (is_good) {
+      EXPECT_EQ(guess(email, password + " ", from), "401");
+    }
+    EXPECT_EQ(api_.ask("DELETE" + path).status, 204);
+  }
 }
 
 // Earlier attempts from the same address, with wrong setup tokens or passwords, must not block the person who
@@ -227,6 +362,8 @@ TEST_F(RecoverUserTest, WithoutTheSecretNothingIsRevealedAndGuessesAreLimited) {
   EXPECT_EQ(ask(look, token(look, thief)), 429);
   EXPECT_EQ(user().password, old_);
   EXPECT_EQ(ask(change, token(change, api_.crypto)), 200) << "who has the secret need not wait";
+  const test::MutantGuard guard(Mutant::kRecoverWithoutSecret);
+  EXPECT_EQ(ask(look, token(look, thief)), 200);
 }
 
 }  // namespace
