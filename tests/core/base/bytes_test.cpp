@@ -74,6 +74,17 @@ TEST(Reader, RefusesACountThatCannotBeThere) {
   EXPECT_EQ(Reader(bytes).count(3, 2), 3U);
   EXPECT_EQ(Reader(bytes).count(2, 2), 0U);
   EXPECT_EQ(Reader(bytes).count(3, 3), 0U);
+  Reader in(bytes);
+  EXPECT_EQ(in.count(3, 3), 0U);
+  EXPECT_FALSE(in.ok());
+}
+
+TEST(Reader, IsNotDoneWhileBytesAreLeft) {
+  Reader in("abcde");
+  EXPECT_EQ(in.raw(3), "abc");
+  EXPECT_TRUE(in.ok() && !in.done());
+  EXPECT_EQ(in.position(), 3U);
+  EXPECT_EQ(in.remaining(), 2U);
 }
 
 }  // namespace

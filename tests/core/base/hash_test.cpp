@@ -19,6 +19,9 @@ TEST(Hash64, GivesThePublishedValues) {
   EXPECT_EQ(hash64(""), 0xef46db3751d8e999U);
   EXPECT_EQ(hash64("a"), 0xd24ec4f1a98c6e5bU);
   EXPECT_EQ(hash64("abc"), 0x44bc2cf5ad770999U);
+  EXPECT_EQ(hash64("Nobody inspects the spammish repetition"), 0xfbcea83c8a378bf1U);
+  EXPECT_EQ(hash64("Nobody inspects the spammish repetition, nor do I", 7), 0x3edf8fcbddbbf6e1U);
+  EXPECT_EQ(hash64("xxhash", 20141025), 0xb559b98d844e0635U);
 }
 
 #if __has_include(<xxhash.h>)

@@ -41,5 +41,14 @@ TEST(Random, ReachesBothEndsOfASmallRange) {
   for (const int n : seen) EXPECT_GT(n, 50);
 }
 
+TEST(Random, SpreadsDurationsOverTheirRange) {
+  Random random(7);
+  std::array<int, 4> seen{};
+  for (int i = 0; i < 400; ++i)
+    ++seen.at(static_cast<size_t>(in_ms(random.duration_below(std::chrono::milliseconds(100))) / 25));
+  for (const int n : seen) EXPECT_GT(n, 50);
+  EXPECT_NE(random.nonzero(), 0U);
+}
+
 }  // namespace
 }  // namespace patronus::random_test

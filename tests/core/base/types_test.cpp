@@ -16,8 +16,9 @@ TEST(Types, HexHasAllItsDigits) {
 }
 
 TEST(Types, NodeIdsAreLabels) {
-  for (const char* good : {"a", "dashboard1", "A-b_c.9"}) EXPECT_TRUE(is_node_id(good)) << good;
-  for (const char* bad : {"", "a b", "a:1", "a/b", "\xc3\xa4"}) EXPECT_FALSE(is_node_id(bad)) << bad;
+  for (const char* good : {"a", "dashboard1", "A-b_c.9", "Z0z"}) EXPECT_TRUE(is_node_id(good)) << good;
+  for (const char* bad : {"", "a b", "a:1", "a/b", "\xc3\xa4", "a\n", "@", "[", "`", "{"})
+    EXPECT_FALSE(is_node_id(bad)) << bad;
   EXPECT_TRUE(is_node_id(std::string(limits::kNodeIdBytesMax, 'x')));
   EXPECT_FALSE(is_node_id(std::string(limits::kNodeIdBytesMax + 1, 'x')));
   EXPECT_FALSE(is_node_id(std::string("a\0b", 3)));

@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/raft/configuration.h"
 #include "core/raft/leader_record.h"
+#include "core/raft/log_space.h"
 #include "tests/core/encodings.h"
 
 namespace patronus::encodings_test {
@@ -65,6 +66,11 @@ TEST(EntryCodec, RefusesImpossibleEntries) {
   EXPECT_FALSE(taken(e));
   EXPECT_FALSE(taken(plain_entry(0, 1)));
   EXPECT_FALSE(taken(plain_entry(1, 0)));
+  EXPECT_FALSE(taken(plain_entry(limits::kCounterMax + 1, 1)));
+  for (const int64_t ms : {int64_t{-1}, limits::kStampMax, limits::kStampMax + 1}) {
+    for (const Stamp stamp : {Stamp{ms, 0}, Stamp{0, ms}})
+      EXPECT_EQ(taken({Index{1}, Term{1}, EntryKind::kCommand, stamp, {}}), ms == limits::kStampMax) << ms;
+  }
   e = plain_entry(1, 1);
   e.payload = Blob(std::string(limits::kEntryBytesMax, 'x'));
   EXPECT_TRUE(taken(e));
@@ -126,6 +132,11 @@ TEST(ConfigurationCodec, RefusesImpossibleConfigurations) {
   odd = a;
   odd.id = "a b";
   EXPECT_FALSE(taken({{{1, 2}}, {odd}}));
+  odd = a;
+  odd.peer_address = odd.api_address = std::string(limits::kAddressBytesMax, 'a');
+  EXPECT_TRUE(taken({{{1, 2}}, {odd}}));
+  odd.api_address += 'a';
+  EXPECT_FALSE(taken({{{1, 2}}, {odd}}));
   Configuration many{{{1, 2}}, {}};
   for (size_t i = 0; i <= limits::kMembersMax; ++i) {
     many.members.push_back({"n" + std::to_string(i), Incarnation{i + 1}, "", "", MemberState::kVoter});
@@ -141,6 +152,16 @@ RC_GTEST_PROP(LeaderRecordCodec, DecodesWhatItEncoded, ()) {
   RC_ASSERT(back->leader == r.leader);
   RC_ASSERT(back->cause == r.cause);
   refuses_all_but_the_whole(bytes, deserialized<LeaderRecord>);
+}
+
+TEST(RaftNames, BelongToTheirValues) {
+  using enum LeaderCause;
+  using enum LogSpace;
+  std::string names;
+  for (const auto cause : {kStart, kTimeout, kCrash, kTransfer, kDrain, kForced})
+    names.append(cause_name(cause)) += ' ';
+  for (const auto space : {kNone, kLow, kUnknown, kPlenty}) names.append(log_space_name(space)) += ' ';
+  EXPECT_EQ(names, "start timeout crash transfer drain forced none low unknown plenty ");
 }
 
 }  // namespace

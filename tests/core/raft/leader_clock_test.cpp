@@ -7,6 +7,7 @@
 #include "core/raft/freshness.h"
 #include "core/raft/leader_clock.h"
 #include "tests/core/raft/raft_cluster.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::test::leader_clock_test {
 namespace {
@@ -21,6 +22,8 @@ TEST(LeaderClock, AStoppedProcessAddsNoMoreThanOneStep) {
   EXPECT_EQ(clock.stamp(at(3601s), Stamp{}, 0).lease_ms, 7000);
   clock.advance(at(3601s), 0);
   EXPECT_EQ(clock.stamp(at(3602s), Stamp{}, 0).lease_ms, 8000);
+  const MutantGuard guard(Mutant::kLeaseCountsPause);
+  EXPECT_GT(clock.stamp(at(7200s), Stamp{}, 0).lease_ms, 3'600'000);
 }
 
 TEST(LeaderClock, WithoutAnAgreedTimeItContinues) {
@@ -52,6 +55,8 @@ TEST(LeaderClock, WallTimeStandsStillUntilTheClocksReachItOrItIsCorrected) {
   EXPECT_EQ(clock.stamp(at(3s), Stamp{}, 1'001'000).wall_ms, 1'001'000);
   clock.correct(at(3s), 400'000);
   EXPECT_EQ(clock.stamp(at(4s), Stamp{}, std::nullopt), (Stamp{4007, 401'000}));
+  const Stamp later{5000, 500'000};
+  EXPECT_EQ(clock.stamp(at(4s), later, std::nullopt), later) << "no stamp is before the last one in the log";
 }
 
 RC_GTEST_PROP(LeaderClock, NothingEverGoesBack, (std::vector<std::pair<uint16_t, int32_t>> turns)) {
@@ -82,6 +87,9 @@ TEST(Freshness, AReadingCountsOnceALaterRoundIsConfirmed) {
   EXPECT_EQ(echo.reading(), Instant{200});
   EXPECT_FALSE(echo.is_urgent(Instant{300}, 1s));
   EXPECT_TRUE(echo.is_urgent(Instant{2'000'000'000}, 1s));
+  for (const int64_t reading : {300, 400, 500}) echo.heard(Instant{reading}, Round{6});
+  EXPECT_FALSE(echo.confirmed(Round{7}, 1s));
+  EXPECT_EQ(echo.reading(), Instant{500}) << "one round confirms all readings before it";
 }
 
 TEST(Freshness, AReadingCountsOnceItsCommitIndexIsApplied) {

@@ -4,6 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <set>
 #include <vector>
@@ -171,6 +172,36 @@ TEST(Configuration, AJointOneNeedsBothMajorities) {
   EXPECT_FALSE(two_disjoint_sets_decide());
   const test::MutantGuard guard(Mutant::kCountOneMajority);
   EXPECT_TRUE(two_disjoint_sets_decide());
+}
+
+// The outgoing voters are n0 to n4, and the incoming voters n3 to n5. Each half is tried as the larger one.
+TEST(Configuration, TheWeakerHalfOfAJointOneDecides) {
+  for (const bool shrinks : {true, false}) {
+    Configuration joint = of(std::vector<bool>(6, true));
+    for (const size_t i : {0U, 1U, 2U})
+      joint.members[i].state = shrinks ? MemberState::kLeaving : MemberState::kJoining;
+    joint.members[5].state = shrinks ? MemberState::kJoining : MemberState::kLeaving;
+    EXPECT_EQ(quorum::needed(joint), 3U);
+    for (unsigned set = 0; set < 64; ++set) {
+      const auto holds = [&](const Member& m) { return (set >> (m.incarnation.value - 1) & 1U) != 0; };
+      const auto index_of = [&](const Member& m) { return Index{holds(m) ? 9U : 1U}; };
+      const int spare = std::min(std::popcount(set & 0b011111U) - 3, std::popcount(set & 0b111000U) - 2);
+      EXPECT_EQ(quorum::has_majority(joint, holds), spare >= 0) << set;
+      EXPECT_EQ(quorum::spare(joint, holds), static_cast<size_t>(std::max(spare, 0))) << set;
+      EXPECT_EQ(quorum::reached_by_majority<Index>(joint, index_of), Index{spare >= 0 ? 9U : 1U}) << set;
+    }
+  }
+}
+
+TEST(Quorum, HalfOfTheVotersIsNotEnough) {
+  const auto is_first = [](const Member& m) { return m.id == "n0"; };
+  const auto index_of = [&](const Member& m) { return Index{is_first(m) ? 9U : 1U}; };
+  for (const Mutant mutant : {Mutant::kNone, Mutant::kElectByOneLess, Mutant::kCommitByOneLess}) {
+    const test::MutantGuard guard(mutant);
+    EXPECT_EQ(quorum::has_majority(of({true, true}), is_first), mutant == Mutant::kElectByOneLess);
+    EXPECT_EQ(quorum::reached_by_majority<Index>(of({true, true}), index_of) == Index{9},
+              mutant == Mutant::kCommitByOneLess);
+  }
 }
 
 TEST(Configuration, ALearnerDoesNotCount) {

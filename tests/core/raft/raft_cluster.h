@@ -198,10 +198,17 @@ class RaftCluster {
 
   // Delivers a message to member `to` as if `from` had sent it. Returns the answers instead of sending them.
   std::vector<Send> tell(size_t to, size_t from, Term term, RaftBody body) {
+    return capture(to, [&](Raft& raft, RaftOutput& out) {
+      RaftMessage message{raft.hard_state().cluster_id, term, std::move(body)};
+      raft.receive(now(to), name(from), Incarnation{from + 1}, std::move(message), out);
+    });
+  }
+
+  // Like step(), but returns the member's messages instead of sending them.
+  std::vector<Send> capture(size_t i, const std::function<void(Raft&, RaftOutput&)>& what) {
     Output effects;
-    RaftMessage message{members_[to].raft->hard_state().cluster_id, term, std::move(body)};
-    members_[to].raft->receive(now(to), name(from), Incarnation{from + 1}, std::move(message), effects);
-    persist_only(to, std::move(effects.writes));
+    what(raft(i), effects);
+    persist_only(i, std::move(effects.writes));
     return std::move(effects.sends);
   }
 

@@ -65,6 +65,8 @@ TEST(Scenario8, TheAnswerWaitsForTheVoteToBeOnDisk) {
   ASSERT_FALSE(cluster[0].writes.empty());
   EXPECT_EQ(answers.back().after, cluster[0].writes.back().id);
   EXPECT_EQ(cluster[0].writes.back().hard->voted_for, RaftCluster::name(1));
+  const MutantGuard guard(Mutant::kSendBeforeDurable);
+  EXPECT_EQ(cluster.tell(0, 1, Term{10}, request_with_log_of(cluster.raft(0))).back().after, PersistId{});
 }
 
 // A faulty member must not stop others: it replaces its own entries within a term, and says that those it has
