@@ -19,40 +19,39 @@ namespace {
 using namespace encodings;
 
 // Messages are compared field by field. Comparing only encodings would miss a field that is never encoded.
-auto fields(const PreVoteRequest& m) { return std::tie(m.next_term, m.last_index, m.last_term); }
-auto fields(const PreVoteResponse& m) { return std::tie(m.next_term, m.granted); }
-auto fields(const VoteRequest& m) { return std::tie(m.last_index, m.last_term, m.transfer); }
-auto fields(const VoteResponse& m) { return std::tie(m.granted, m.wall); }
-auto fields(const AppendRequest& m) {
-  return std::tie(m.prev_index, m.prev_term, m.commit, m.entries, m.wants_ack);
-}
-auto fields(const AppendResponse& m) {
-  return std::tie(m.success, m.match, m.prev_index, m.hint_index, m.hint_term);
-}
-auto fields(const Heartbeat& m) {
-  return std::tie(m.round, m.commit, m.leader_commit, m.stamp, m.fresh_as_of, m.fresh_commit, m.report);
-}
-auto fields(const HeartbeatResponse& m) {
-  return std::tie(m.round, m.applied, m.wall, m.clock, m.draining, m.durable, m.room, m.report);
-}
-auto fields(const TimeoutNow& m) { return std::tie(m.cause); }
-auto fields(const TransferRequest& m) { return std::tie(m.ticket, m.target, m.cause); }
-auto fields(const TransferRefused& m) { return std::tie(m.ticket, m.why); }
-auto fields(const ForwardWrites& m) { return std::tie(m.commands); }
-auto fields(const WritesRefused& m) { return std::tie(m.why, m.sequences); }
-auto fields(const ReadIndexRequest& m) { return std::tie(m.ticket); }
-auto fields(const NotMember& m) { return std::tie(m.configuration_index, m.removed); }
+// The structured binding doesn't compile if a field is missing from the list.
+#define FIELDS(Body, ...)          \
+  auto fields(const Body& m) {     \
+    const auto& [__VA_ARGS__] = m; \
+    return std::tie(__VA_ARGS__);  \
+  }
+FIELDS(PreVoteRequest, next_term, last_index, last_term)
+FIELDS(PreVoteResponse, next_term, granted)
+FIELDS(VoteRequest, last_index, last_term, transfer)
+FIELDS(VoteResponse, granted, wall)
+FIELDS(AppendRequest, prev_index, prev_term, commit, entries, wants_ack)
+FIELDS(AppendResponse, success, match, prev_index, hint_index, hint_term)
+FIELDS(Heartbeat, round, commit, leader_commit, stamp, fresh_as_of, fresh_commit, report)
+FIELDS(HeartbeatResponse, round, applied, wall, clock, draining, durable, room, report)
+FIELDS(TimeoutNow, cause)
+FIELDS(TransferRequest, ticket, target, cause)
+FIELDS(TransferRefused, ticket, why)
+FIELDS(ForwardWrites, commands)
+FIELDS(WritesRefused, why, sequences)
+FIELDS(ReadIndexRequest, ticket)
+FIELDS(NotMember, configuration_index, removed)
 auto fields(const DiskRolledBack&) { return std::tuple<>(); }
-auto fields(const LoginFailed& m) { return std::tie(m.email, m.address); }
+FIELDS(LoginFailed, email, address)
 auto fields(const MembersRequest&) { return std::tuple<>(); }
-auto fields(const MembersResponse& m) { return std::tie(m.configuration_index, m.members); }
-auto fields(const StateReport& m) { return std::tie(m.hashes); }
-auto fields(const LogReport& m) { return std::tie(m.commit, m.commit_term, m.leads, m.rebuild, m.terms); }
-auto fields(const NodeReport& m) { return std::tie(m.json); }
-auto fields(const OfferSnapshot& m) { return std::tie(m.snapshot); }
-auto fields(const FetchPart& m) { return std::tie(m.snapshot, m.offset); }
-auto fields(const SnapshotPart& m) { return std::tie(m.snapshot, m.offset, m.bytes); }
-auto fields(const ReadIndexResponse& m) { return std::tie(m.ticket, m.index); }
+FIELDS(MembersResponse, configuration_index, members)
+FIELDS(StateReport, hashes)
+FIELDS(LogReport, commit, commit_term, leads, rebuild, terms)
+FIELDS(NodeReport, json)
+FIELDS(OfferSnapshot, snapshot)
+FIELDS(FetchPart, snapshot, offset)
+FIELDS(SnapshotPart, snapshot, offset, bytes)
+FIELDS(ReadIndexResponse, ticket, index)
+#undef FIELDS
 
 template <typename Body>
 bool same(const Body& a, const Body& b) {
@@ -139,9 +138,9 @@ MessageBody body(size_t kind, Term term) {
     case 9:
       return ForwardWrites{{blob(), blob(), blob()}};
     case 10:
-      return WritesRefused{
-          *rc::gen::element(Outcome::kBusy, Outcome::kFull, Outcome::kWouldBreakQuorum, Outcome::kLeads),
-          *rc::gen::arbitrary<std::vector<uint64_t>>()};
+      return WritesRefused{*rc::gen::element(Outcome::kBusy, Outcome::kFull, Outcome::kWouldBreakQuorum,
+                                             Outcome::kLeads, Outcome::kTooOld),
+                           *rc::gen::arbitrary<std::vector<uint64_t>>()};
     case 11:
       return ReadIndexRequest{number()};
     case 12:
@@ -181,7 +180,7 @@ MessageBody body(size_t kind, Term term) {
       return StateReport{{{Index{number()}, Term{number()}, number()}}};
     case 25:
       return LogReport{
-          Index{number()}, Term{number()}, true, false, {{Index{number()}, Term{number()}, number()}}};
+          Index{number()}, Term{number()}, coin(), coin(), {{Index{number()}, Term{number()}, number()}}};
     default:
       return TimeoutNow{*rc::gen::element(LeaderCause::kTransfer, LeaderCause::kDrain, LeaderCause::kForced)};
   }

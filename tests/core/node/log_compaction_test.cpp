@@ -7,6 +7,7 @@
 #include "core/node/member_reports.h"
 #include "core/node/state_transfer.h"
 #include "tests/core/raft/raft_cluster.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::log_compaction_test {
 namespace {
@@ -264,6 +265,23 @@ TEST_F(RaftCompaction, AClusterContinuesFromItsCheckpoints) {
     EXPECT_EQ(cluster_->raft(i).log().last_index(), cluster_->raft(0).log().last_index());
     EXPECT_EQ(cluster_->raft(i).commit(), cluster_->raft(0).log().last_index());
   }
+}
+
+// A member may have replaced entries since the report, unless they were committed then.
+TEST_F(RaftCompaction, AFollowerRemovesOnlyWhatIsAppliedAndWasCommittedAtTheReport) {
+  begin(kNoTail, 10);
+  cluster_->run(300ms);
+  Raft& follower = cluster_->raft(other_);
+  Heartbeat heartbeat{{}, {}, Index{6}, {}, {}, {}, follower.leader_report()};
+  (void)cluster_->tell(other_, leader_, follower.term(), heartbeat);
+  follower.set_applied(Index{3});
+  EXPECT_TRUE(compact_log(follower, retention_, Index{9}, std::nullopt));
+  EXPECT_EQ(follower.log().base_index(), Index{3});
+  cut(other_);
+  EXPECT_EQ(follower.log().base_index(), Index{6});
+  const test::MutantGuard guard(Mutant::kKeepWholeLog);
+  cut(leader_);
+  EXPECT_EQ(cluster_->raft(leader_).log().base_index(), Index{});
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "core/node/membership.h"
+#include "core/raft/quorum.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::membership::membership_test {
@@ -99,6 +100,26 @@ TEST(Membership, ALearnerWhoseVoteRaisesNoMajorityGetsItAtOnce) {
   world.view.health["c"] = {true, false, false, 0, 0s};
   ASSERT_TRUE(world.go());
   EXPECT_EQ(world.text(), "a, b, c (joining)");
+}
+
+TEST(Membership, ALearnerMustBeHeardAndNearAndBesideAnOddNumberOfVotersAlsoSteady) {
+  constexpr uint64_t kNear = limits::kPromoteLagEntriesMax;
+  std::vector<NodeId> voters;
+  for (const char* id : {"a", "b", "c", "d", "e"}) {
+    voters.emplace_back(id);
+    const auto is_promoted = [&](const MemberHealth& health) {
+      World world(voters);
+      world.want("z");
+      EXPECT_TRUE(world.go());
+      world.view.health["z"] = health;
+      return world.go();
+    };
+    EXPECT_TRUE(is_promoted({true, false, false, kNear, kStable})) << id;
+    EXPECT_EQ(is_promoted({true, false, false, kNear, kStable - 1ms}), voters.size() % 2 == 0) << id;
+    EXPECT_FALSE(is_promoted({true, false, false, kNear + 1, kStable})) << id;
+    EXPECT_FALSE(is_promoted({true, false, true, 0, kStable})) << id;
+    EXPECT_FALSE(is_promoted({false, false, false, 0, kStable})) << id;
+  }
 }
 
 bool an_empty_learner_gets_a_vote() {
@@ -198,6 +219,9 @@ TEST(Membership, AddressesAreUpdated) {
   world.view.wanted["b"].peer_address = "elsewhere";
   ASSERT_TRUE(world.go());
   EXPECT_EQ(world.configuration.find("b")->peer_address, "elsewhere");
+  world.view.wanted["a"].api_address = "moved";
+  ASSERT_TRUE(world.go());
+  EXPECT_EQ(world.configuration.find("a")->api_address, "moved");
 }
 
 // Scenario 27, and a promise of the API: a removal that would cost the majority is refused.
@@ -298,6 +322,38 @@ RC_GTEST_PROP(Membership, EveryWantedMembershipIsReached, ()) {
   for (const Member& member : world.configuration.members) {
     RC_ASSERT(member.state == MemberState::kVoter);
     RC_ASSERT(world.view.wanted.at(member.id).incarnation == member.incarnation);
+  }
+}
+
+// Of the voters a, b and c and the learner d, any but "a" may be removed, while e joins and "b" gets a new
+// disk.
+TEST(Membership, SimultaneousChangesAlwaysLeaveAMajorityThatCanServe) {
+  for (unsigned changes = 0; changes < 32; ++changes) {
+    World world({"c", "a", "b", "d"});  // "c" leads
+    std::ranges::sort(world.configuration.members, {}, &Member::id);
+    world.configuration.members[3].state = MemberState::kLearner;
+    const bool is_wiped = (changes & 1U) != 0;
+    if (is_wiped) world.want("b", Incarnation{2});
+    if ((changes & 2U) != 0 && !is_wiped) world.remove("b");
+    if ((changes & 4U) != 0) world.remove("c");
+    if ((changes & 8U) != 0) world.remove("d");
+    if ((changes & 16U) != 0) world.want("e");
+    const auto is_there = [&](const Member& m) {
+      return !is_wiped || m.id != "b" || m.incarnation.value == 2;
+    };
+    for (int step = 0; step < 30; ++step) {
+      for (const Member& m : world.configuration.members)
+        world.view.health[m.id] = is_there(m) ? kGood : kLost;
+      if (std::holds_alternative<TransferLeadership>(world.next())) {
+        EXPECT_FALSE(world.view.wanted.contains(world.view.leader));
+        world.view.leader = "a";
+      }
+      if (!world.go()) break;
+      EXPECT_TRUE(quorum::has_majority(world.configuration, is_there)) << world.text();
+    }
+    std::vector<Member> wanted;
+    for (const auto& [id, node] : world.view.wanted) wanted.push_back({id, node.incarnation, id, id});
+    EXPECT_EQ(world.configuration.members, wanted) << changes << ": " << world.text();
   }
 }
 

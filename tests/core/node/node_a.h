@@ -26,6 +26,15 @@ inline const std::vector<Member>& three() {
   static const std::vector<Member> kMembers{voter("a", Incarnation{1}), voter("b", kB), voter("c", kC)};
   return kMembers;
 }
+// "a", "b" and so on.
+inline std::vector<Member> voters(size_t count) {
+  std::vector<Member> members;
+  members.reserve(count);
+  for (size_t i = 0; i < count; ++i)
+    members.push_back(voter({static_cast<char>('a' + i)}, Incarnation{i + 1}));
+  return members;
+}
+
 inline Entry configuration(uint64_t index, std::vector<Member> members) {
   return {Index{index},
           Term{1},
@@ -47,11 +56,30 @@ inline PeerIdentity identity(const NodeId& id, Incarnation incarnation,
 class NodeA {
  public:
   explicit NodeA(std::vector<Entry> entries = {configuration(1, three())}, bool waits_for_flush = false)
-      : node_(boot(entries, waits_for_flush), "1.0", now()) {
+      : NodeA(boot(entries, waits_for_flush)) {}
+  explicit NodeA(Boot&& boot) : node_(std::move(boot), "1.0", now()) {
     Effects effects;
     node_.start(now(), effects);
     take(std::move(effects));
   }
+  static Boot boot(const std::vector<Entry>& entries, bool waits_for_flush = false) {
+    Boot boot;
+    boot.waits_for_flush = waits_for_flush;
+    boot.id = "a";
+    boot.incarnation = Incarnation{1};
+    boot.election_timeout = kTimeout;
+    boot.heartbeat_interval = 100ms;
+    boot.founding_nodes = 3;
+    boot.leader_priority = 20;
+    boot.seed = 5;
+    if (!entries.empty()) {
+      boot.hard.term = Term{1};
+      boot.hard.cluster_id = kCluster;
+    }
+    boot.entries = entries;
+    return boot;
+  }
+  Node& operator*() { return node_; }
   Node* operator->() { return &node_; }
   Now now() const { return {now_, WallTime{1'700'000'000'000 + now_.ns / 1'000'000}}; }
 
@@ -70,6 +98,14 @@ class NodeA {
   void link(const NodeId& id, Incarnation incarnation, protocol::Version speaks = protocol::kNewest) {
     step(LinkUp{identity(id, incarnation, speaks)});
   }
+  // Node "b" leads term 2 and has the same log, all of it committed. Its heartbeat reports these members.
+  void follow_b(const std::vector<MemberView>& views = {}, Index leader_commit = {}) {
+    const Index last = node_.raft().log().last_index();
+    hear("b", kB, 2, AppendRequest{last, node_.raft().log().last_term(), last, {}});
+    hear("b", kB, 2, Heartbeat{Round{1}, last, leader_commit, {}, now_, last, encode_views(views)});
+  }
+  Status status() const { return status_of(node_, now()); }
+
   template <typename Body>
   std::vector<NodeId> told() const {
     std::vector<NodeId> to;
@@ -90,27 +126,12 @@ class NodeA {
   size_t removed = 0;
   size_t stopped = 0;
   size_t quarantined = 0;
+  ClusterId rejoins;  // named by the last quarantine
+  std::vector<NodeId> redialled;
   std::vector<std::string> notices;
   std::vector<Outcome> refused;  // of writes
 
  private:
-  static Boot boot(const std::vector<Entry>& entries, bool waits_for_flush) {
-    Boot boot;
-    boot.waits_for_flush = waits_for_flush;
-    boot.id = "a";
-    boot.incarnation = Incarnation{1};
-    boot.election_timeout = kTimeout;
-    boot.heartbeat_interval = 100ms;
-    boot.founding_nodes = 3;
-    boot.leader_priority = 20;
-    boot.seed = 5;
-    if (!entries.empty()) {
-      boot.hard.term = Term{1};
-      boot.hard.cluster_id = kCluster;
-    }
-    boot.entries = entries;
-    return boot;
-  }
   void take(Effects&& effects) {
     std::deque<PersistId> writes;
     for (Effect& effect : effects) {
@@ -123,6 +144,8 @@ class NodeA {
       if (std::holds_alternative<Removed>(effect)) ++removed;
       if (std::holds_alternative<Stop>(effect)) ++stopped;
       if (std::holds_alternative<Quarantine>(effect)) ++quarantined;
+      if (const auto* quarantine = std::get_if<Quarantine>(&effect)) rejoins = quarantine->cluster;
+      if (const auto* redial = std::get_if<Redial>(&effect)) redialled.push_back(redial->peer);
     }
     for (const PersistId id : writes) step(WriteDone{id});
   }

@@ -162,6 +162,9 @@ TEST(Terms, AreReachedInStepsUnlessAMajorityIsThere) {
   constexpr uint64_t kFar = uint64_t{1} << 58;
   a.hear("b", kB, kFar, Heartbeat{});
   EXPECT_EQ(a->raft().leader(), "");
+  a.hear("b", kB, kFar, Heartbeat{});
+  a.hear("x", kX, kFar, Heartbeat{});
+  EXPECT_EQ(a->raft().term(), Term{1}) << "a repetition and an unknown node make no majority";
   a.hear("c", kC, kFar - 1, PreVoteResponse{Term{2}, false});
   a.hear("b", kB, kFar, Heartbeat{});
   EXPECT_EQ(a->raft().leader(), "b");
@@ -186,7 +189,10 @@ TEST(Removals, AreBelievedUnlessTheOwnLeaderStillListsTheNode) {
   a.hear("b", kB, 1, Heartbeat{Round{1}, Index{1}, Index{1}, {}, a.now().mono, Index{1}, {}});
   a.hear("c", kC, 1, NotMember{Index{50}, true});
   EXPECT_EQ(a.removed, 0U);
-  a.pass(3 * kTimeout);
+  a.pass(2 * kTimeout);
+  a.hear("c", kC, 1, NotMember{Index{50}, true});
+  EXPECT_EQ(a.removed, 0U);
+  a.pass(1ms);
   a.hear("c", kC, 1, NotMember{Index{50}, true});
   EXPECT_EQ(a.removed, 1U);
 }
@@ -198,6 +204,162 @@ TEST(AbandonedClusters, AreNotBelievedFromUnknownNodes) {
   EXPECT_EQ(a.stopped, 0U);
   a.step(ClusterAbandoned{"b", {{7, 7}}});
   EXPECT_EQ(a.stopped, 1U);
+}
+
+TEST(AbandonedClusters, StopANodeOnceAndOnlyIfItsLeaderIsSilent) {
+  NodeA a;
+  a.follow_b();
+  for (const auto& [time, stops] :
+       {std::pair<Duration, size_t>{0ms, 0}, {2 * kTimeout, 0}, {1ms, 1}, {0ms, 1}}) {
+    a.pass(time);
+    a.step(ClusterAbandoned{"c", {{7, 7}}});
+    EXPECT_EQ(a.stopped, stops);
+  }
+}
+
+TEST(AbandonedClusters, SendANodeThatLostItsDiskToTheirSuccessor) {
+  Boot boot = NodeA::boot({});
+  boot.rebuilds = true;
+  boot.lost_cluster = kCluster;
+  NodeA a(std::move(boot));
+  a.pass(3 * kTimeout);
+  for (int i = 0; i < 2; ++i) a.step(ClusterAbandoned{"c", {{7, 7}}});
+  EXPECT_EQ(a.stopped, 0U);
+  EXPECT_EQ(a.quarantined, 1U);
+  EXPECT_EQ(a.rejoins, (ClusterId{{7, 7}}));
+}
+
+TEST(Leaders, AreSentAWriteThatWaitedThroughTwoElections) {
+  for (const Duration silence : {Duration{0}, 4 * kTimeout, 4 * kTimeout + 1ms}) {
+    NodeA a;
+    a.link("b", kB);
+    a.link("c", kC);
+    a.follow_b();
+    a.pass(silence);
+    a.step(ClientWrite{RequestId{1}, PutOp{"ns", "key", Blob("value"), "", {}}, std::nullopt,
+                       a.now().mono + 30s, std::nullopt});
+    const bool waits = silence <= 4 * kTimeout;
+    EXPECT_EQ(a.refused, waits ? std::vector<Outcome>{} : std::vector{Outcome::kNoLeader});
+    a.hear("c", kC, 3, AppendRequest{Index{1}, Term{1}, Index{1}, {}});
+    const std::vector<NodeId> to = a.told<ForwardWrites>();
+    EXPECT_EQ(std::ranges::count(to, "b"), silence == Duration{0} ? 1 : 0);
+    EXPECT_EQ(std::ranges::count(to, "c"), waits ? 1 : 0);
+  }
+}
+
+// Another disk under a member's id has forgotten that member's promises.
+TEST(UnknownNodes, AreAskedForNoPromiseAndGetRequestsOfClientsOnlyAsLeader) {
+  NodeA a;
+  const auto allowed = [&](const NodeId& id, Incarnation disk, const std::vector<MessageBody>& bodies) {
+    return std::ranges::count_if(bodies, [&](const MessageBody& body) {
+      return a->may_send_to(identity(id, disk), {kCluster, Term{2}, body});
+    });
+  };
+  const std::vector<MessageBody> of_raft{VoteRequest{}, PreVoteRequest{}, AppendRequest{}, Heartbeat{},
+                                         TimeoutNow{}};
+  const std::vector<MessageBody> of_clients{ForwardWrites{}, ReadIndexRequest{}, TransferRequest{}};
+  EXPECT_EQ(allowed("b", kB, of_raft) + allowed("b", kB, of_clients), 8);
+  EXPECT_EQ(allowed("b", kX, of_raft) + allowed("b", kX, of_clients), 0);
+  EXPECT_EQ(allowed("b", kX, {VoteResponse{}, NotMember{}, DiskRolledBack{}, MembersRequest{}, NodeReport{}}),
+            5);
+  a.follow_b();
+  EXPECT_EQ(allowed("b", kX, of_clients), 3);
+  EXPECT_EQ(allowed("b", kX, of_raft) + allowed("c", kX, of_clients), 0);
+}
+
+TEST(Members, AreDialledAndSpeakTheOldestVersionUntilAllWereMet) {
+  NodeA a;
+  std::string targets;
+  for (const PeerTarget& target : a->peer_targets()) targets += target.id + "@" + target.address + " ";
+  EXPECT_EQ(targets, "b@b:7443 c@c:7443 ");
+  a.link("b", kB, protocol::kNewest + 1);
+  EXPECT_EQ(a->cluster_protocol(), protocol::kOldest);
+  a.link("c", kC, protocol::kNewest + 1);
+  a.step(LinkLost{"b"});
+  EXPECT_EQ(a->cluster_protocol(), protocol::kNewest);
+  a.link("c", kC, protocol::kOldest);
+  EXPECT_EQ(a->cluster_protocol(), protocol::kOldest);
+}
+
+TEST(RolledBackNodes, AreToldAgainAsLongAsTheyAsk) {
+  NodeA a;
+  PeerIdentity b = identity("b", kB);
+  for (const uint64_t epoch : {9U, 5U, 5U}) {
+    b.epoch = epoch;
+    b.processes = {100 + epoch};
+    a.step(LinkUp{b});
+  }
+  for (const size_t told : {1U, 1U, 2U, 2U, 3U}) {
+    a.hear("b", kB, 2, VoteRequest{Index{90}, Term{1}, true});
+    EXPECT_EQ(a.told<DiskRolledBack>().size(), told);
+    a.pass(limits::kDiskRolledBackInterval / 2);
+  }
+  EXPECT_TRUE(a.told<VoteResponse>().empty());
+}
+
+TEST(Rebuilds, BeginOnTheNamedNodeOnceTheOthersAreAMajority) {
+  for (const NodeId named : {"a", "c"}) {
+    const Command request{{kB, 1, 1}, {}, MemberOp{ReinitNodeOp{named}}, {}};
+    NodeA a({configuration(1, voters(5)), command(2, encode_command(request))});
+    std::vector<MemberView> views;
+    for (const Member& member : voters(5)) {
+      views.push_back({member.id, true, Index{2}, Index{2}, 0, false, LogSpace::kPlenty, {}});
+      a.pass(100ms);
+      a.follow_b(views);
+      EXPECT_EQ(a.quarantined, named == "a" && views.size() >= 4 ? 1U : 0U) << views.size();
+    }
+  }
+}
+
+// Links the others as empty nodes, and again if they are redialled. Returns true if "a" has created a
+// cluster.
+bool creates_cluster(NodeA& a, const std::vector<Member>& others) {
+  const auto link_all = [&] {
+    for (const Member& other : others) {
+      PeerIdentity empty = identity(other.id, other.incarnation);
+      empty.cluster_id = {};
+      a.step(LinkLost{other.id});
+      a.step(LinkUp{empty});
+    }
+  };
+  link_all();
+  EXPECT_FALSE(a.status().cluster_id) << "all must be asked twice";
+  if (a.redialled.size() == others.size()) link_all();
+  const Status status = a.status();
+  EXPECT_EQ(status.waits_for.empty(), static_cast<bool>(status.cluster_id));
+  EXPECT_FALSE(status.ready);
+  return static_cast<bool>(status.cluster_id);
+}
+
+TEST(EmptyNodes, CreateAClusterOnceAllHaveRespondedTwice) {
+  struct Case {
+    bool by_name;
+    PeersSought search;
+    std::vector<NodeId> connected;  // "d" leaves again
+    size_t linked;
+    bool creates;
+  };
+  const Case cases[] = {{false, {}, {}, 2, true},
+                        {false, {}, {}, 1, false},
+                        {false, {"", true, ""}, {}, 1, true},  // the list of three names this node too
+                        {true, {"an address is silent", false, ""}, {}, 2, false},
+                        {true, {}, {"b", "d"}, 2, true},
+                        {true, {}, {"e"}, 2, false}};
+  for (const Case& c : cases) {
+    SCOPED_TRACE(&c - cases);
+    Boot boot = NodeA::boot({});
+    boot.peer_address = "a:7443";
+    boot.api_address = "a:8443";
+    boot.founding_by_name = c.by_name;
+    NodeA a(std::move(boot));
+    a.step(c.search);
+    for (const NodeId& id : c.connected) a.step(JoiningNodeCame{{id, kX, {}, "", "", ""}});
+    a.step(JoiningNodeLeft{"d"});
+    const std::vector<Member> all = voters(1 + c.linked);
+    EXPECT_EQ(creates_cluster(a, {all.begin() + 1, all.end()}), c.creates);
+    EXPECT_EQ(a->raft().log().configuration().members, c.creates ? all : std::vector<Member>{});
+    EXPECT_EQ(a.redialled.size(), c.creates ? c.linked : 0U);
+  }
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/node/health/disk_pace.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::transfer_policy_test {
 namespace {
@@ -45,6 +46,18 @@ TEST(DiskPace, IsKnownAfterOneWriteAndSettledAfterFour) {
   EXPECT_EQ(pace.pace(kLedSince), kFast) << "one of eight";
 }
 
+TEST(DiskPace, IsTheUpperMedianOfTheLastEightWrites) {
+  DiskPace pace;
+  pace.began(kLedSince);
+  EXPECT_EQ(pace.pace(kLedSince + 1s), Duration{0}) << "the first write counts once it is done";
+  std::vector<int64_t> medians;
+  for (int ms = 10; ms > 0; --ms) {
+    pace.done(ms * 1ms);
+    medians.push_back(in_ms(pace.pace(kLedSince + 10s)));
+  }
+  EXPECT_EQ(medians, (std::vector<int64_t>{10, 10, 9, 9, 8, 8, 7, 7, 6, 5}));
+}
+
 TEST(DiskPace, AWriteThatHangsCountsBeforeItIsDone) {
   DiskPace pace;
   for (size_t i = 0; i < DiskPace::kWrites; ++i) pace.done(kFast);
@@ -82,6 +95,8 @@ TEST(SlowDisk, LeadershipGoesToAClearlyFasterDisk) {
   ASSERT_TRUE(asked.choice);
   EXPECT_EQ(asked.choice->target, "c");
   EXPECT_GE(asked.after, kPatience) << "slow for a while";
+  const test::MutantGuard guard(Mutant::kStayWithSlowDisk);
+  EXPECT_FALSE(ask_for(policy, 60s, kSlow, {{"c", 0, kFast}}, kLedSince + 100s).choice);
 }
 
 TEST(SlowDisk, LeadershipStaysIfAllDisksAreSlow) {
@@ -163,6 +178,44 @@ TEST(TransferLeadership, BacksOff) {
   EXPECT_LE(given.size(), 9U) << "4, 8, 16 s and so on, not each 4 s";
   for (size_t i = 2; i < given.size(); ++i)
     EXPECT_GE(given[i] - given[i - 1], 2 * (given[i - 1] - given[i - 2]) - 200ms);
+}
+
+TEST(TransferLeadership, BacksOffUpToALimitAndBeginsAgainAfterALongRest) {
+  constexpr Duration kLongest = limits::kTransferBackOffFactorMax * kPatience;
+  TransferPolicy policy(0, kTimeout);
+  Instant now = kLedSince;
+  const auto transfers_after = [&](Duration pause) {
+    now = now + pause;
+    return policy.review(now, kLedSince, kFast, LogSpace::kPlenty, {{"b", 1, kFast}}).has_value();
+  };
+  const auto waits_exactly = [&](Duration pause) {
+    return !transfers_after(pause - 1ms) && transfers_after(1ms);
+  };
+  EXPECT_TRUE(waits_exactly(kPatience));
+  for (Duration pause = kPatience; pause <= 4 * kLongest; pause *= 2)
+    EXPECT_TRUE(waits_exactly(std::min(pause, kLongest))) << in_ms(pause);
+  EXPECT_TRUE(transfers_after(2 * kLongest + 1ms));
+  EXPECT_TRUE(waits_exactly(kPatience));
+}
+
+TEST(SlowDisk, AnotherOneIsFastUpToHalfTheLimit) {
+  TransferPolicy policy(0, kTimeout);
+  const Duration half = policy.slow_above() / 2;
+  EXPECT_FALSE(ask_for(policy, 60s, kSlow, {{"b", 0, half + 1ms}}).choice);
+  EXPECT_TRUE(ask_for(policy, 60s, kSlow, {{"b", 0, half}}).choice);
+}
+
+TEST(TransferOnFullDisk, LeadershipGoesToTheNodeWithTheMostSpace) {
+  TransferPolicy policy(0, kTimeout);
+  const std::vector<Contender> others{
+      {"b", 9, kFast, LogSpace::kLow}, {"c", 0, kSlow, LogSpace::kPlenty}, {"d", 9, kFast, LogSpace::kLow}};
+  const auto target_at = [&](Duration time) {
+    const auto choice = policy.review(kLedSince + time, kLedSince, kFast, LogSpace::kNone, others);
+    return choice ? choice->target : "";
+  };
+  EXPECT_EQ(target_at(0s), "c");
+  EXPECT_EQ(target_at(limits::kTransferTimeout - 1ms), "");
+  EXPECT_EQ(target_at(limits::kTransferTimeout), "c");
 }
 
 }  // namespace

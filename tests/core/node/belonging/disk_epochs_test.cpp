@@ -6,7 +6,7 @@
 #include "core/node/belonging/disk_epochs.h"
 #include "core/node/node.h"
 #include "tests/core/node/disks.h"
-#include "tests/core/raft/raft_cluster.h"
+#include "tests/core/raft/lone_raft.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::disk_epochs_test {
@@ -156,6 +156,40 @@ TEST(DiskEpochs, ARolledBackNodeIsToldAtIntervals) {
   EXPECT_TRUE(epochs.tell(kDisk, Instant{1}));
   EXPECT_FALSE(epochs.tell(kDisk, Instant{2}));
   EXPECT_TRUE(epochs.tell(kDisk, Instant{1} + limits::kDiskRolledBackInterval));
+}
+
+TEST(DiskEpochs, NewsChangesTheVersionSoThatItIsStored) {
+  DiskEpochs epochs{{}};
+  std::set<uint64_t> versions{epochs.version()};
+  for (const DiskEpoch& news : {DiskEpoch{kDisk, 5, 200}, {kDisk, 6, 200}, {kDisk, 7, 300}}) {
+    (void)epochs.hear(news);
+    EXPECT_EQ(epochs.known(kDisk), news);
+    EXPECT_TRUE(versions.insert(epochs.version()).second);
+  }
+  (void)epochs.note(announced(7, {300, 350}));
+  EXPECT_TRUE(versions.insert(epochs.version()).second);
+}
+
+TEST(OwnDiskEpoch, IsConfirmedOnlyByItsOwnNumbersAndToldOnceItIsDurable) {
+  test::LoneRaft node;
+  node.disk().hold_writes = true;
+  EpochStore store(kDisk, 200, encode_epochs({4, false, {100}, {}}));
+  (void)store.start();
+  const auto begin_after = [&](const DiskEpoch& known) {
+    node.act([&](Raft& raft, RaftOutput& out) {
+      store.confirm(known, raft, out);
+      store.begin_epoch(raft, out);
+    });
+    return store.record().epoch;
+  };
+  for (const DiskEpoch& other : {DiskEpoch{Incarnation{8}, 4, 200}, {kDisk, 3, 200}, {kDisk, 4, 150}})
+    EXPECT_EQ(begin_after(other), 4U);
+  EXPECT_EQ(begin_after({kDisk, 4, 100}), 5U) << "an earlier process of the epoch counts";
+  EXPECT_EQ(node->hard_state().record, encode_epochs({5, false, {200}, {}}));
+  store.persisted(node.disk().writes.back().id.prev());
+  EXPECT_EQ(store.own(), (DiskEpoch{kDisk, 4, 200}));
+  store.persisted(node.disk().writes.back().id);
+  EXPECT_EQ(store.own(), (DiskEpoch{kDisk, 5, 200}));
 }
 
 }  // namespace

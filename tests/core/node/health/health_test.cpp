@@ -33,6 +33,15 @@ TEST_F(HealthTest, AComponentCountsAsFailedUntilItsFirstReport) {
   EXPECT_EQ(disk(9).since, WallTime{3000});
 }
 
+TEST_F(HealthTest, HasFailedSinceTheFirstFailureInARow) {
+  add(10s);
+  good(1);
+  bad(2, "slow");
+  bad(3, "dead");
+  EXPECT_EQ(disk(60).reason, "dead");
+  EXPECT_EQ(disk(60).since, WallTime{2000});
+}
+
 TEST_F(HealthTest, ShowsRemarksOfHealthyComponents) {
   add(10s);
   health_.ok("disk", at(1), "is nearly full");
@@ -86,6 +95,7 @@ TEST_F(HealthTest, TheStartOfASilenceDoesNotDependOnWhoAsks) {
   good(1);
   const WallTime seen_first = disk(20).since;
   EXPECT_EQ(disk(60).since, seen_first);
+  EXPECT_EQ(seen_first, WallTime{11'000});
 }
 
 TEST_F(HealthTest, AnUnknownComponentIsIgnored) {

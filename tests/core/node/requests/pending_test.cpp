@@ -102,9 +102,25 @@ TEST_F(PendingWritesTest, TheWindowBeginsWithTheOldestPendingWrite) {
   EXPECT_EQ(writes.size(), 1U);
   EXPECT_EQ(writes.resolved_below(), first);
   EXPECT_LT(writes.next_sequence() - first, limits::kWritesInFlightMax) << "within the deduplication window";
+  EXPECT_GT(writes.next_sequence() - first, limits::kWritesInFlightMax / 2);
   EXPECT_TRUE(writes.resolve(first));
   EXPECT_TRUE(writes.has_room());
   EXPECT_EQ(writes.resolved_below(), writes.next_sequence());
+}
+
+TEST_F(PendingWritesTest, TheirBytesAreLimitedAndFreedWhenTheyEnd) {
+  PendingWrites writes(1);
+  PendingWrite large = write(1);
+  large.command = Blob(std::string(limits::kPendingWriteBytesMax / 4, 'x'));
+  const auto fill = [&] {
+    size_t count = 0;
+    for (; writes.has_room(); ++count) writes.add(large);
+    return count;
+  };
+  EXPECT_EQ(fill(), 4U);
+  EXPECT_TRUE(writes.resolve(writes.resolved_below()));
+  EXPECT_TRUE(writes.take_expired(large.deadline));
+  EXPECT_EQ(fill(), 2U);
 }
 
 RC_GTEST_PROP(PendingWritesModel, EachComesOutOnce, ()) {
@@ -165,6 +181,17 @@ TEST(PendingReads, ALinearizableReadWaitsForAnIndexAndForItToBeApplied) {
   reads.answered(ticket, Index{9});
   EXPECT_FALSE(reads.asked());
   EXPECT_EQ(take_all_ready(reads, 8), std::vector<uint64_t>{});
+  EXPECT_EQ(take_all_ready(reads, 9), std::vector<uint64_t>{1});
+}
+
+TEST(PendingReads, AreServedInTheOrderOfTheIndexesThatTheyNeed) {
+  PendingReads reads;
+  reads.add(read(1, Consistency::kLinearizable, 9));
+  reads.add(read(2, Consistency::kLinearizable, 2));
+  reads.add(read(3, Consistency::kStale, 4));
+  reads.add(linearizable(4));
+  reads.answered(reads.ask(at(0)), Index{5});
+  EXPECT_EQ(take_all_ready(reads, 8), (std::vector<uint64_t>{3, 2, 4}));
   EXPECT_EQ(take_all_ready(reads, 9), std::vector<uint64_t>{1});
 }
 

@@ -77,5 +77,17 @@ TEST_F(PendingTransfersTest, RequestsExpireAndTheirNumberIsLimited) {
   EXPECT_EQ(pending.deadline(), Instant::never());
 }
 
+TEST_F(PendingTransfersTest, EachRequestHasItsOwnTimes) {
+  ClientTransfer urgent = wish(2);
+  urgent.deadline = kBegan + 2ms;
+  pending.add(wish(1), "a", Term{5}, kBegan);
+  pending.add(urgent, "a", Term{5}, kBegan + 1ms);
+  for (const uint64_t request : {1U, 2U})
+    EXPECT_EQ(pending.at(pending.take_due("a", Term{5}, kBegan + 1ms).value()).client.request.value, request);
+  EXPECT_EQ(pending.deadline(), urgent.deadline);
+  EXPECT_EQ(pending.take_expired(urgent.deadline).value().client.request, RequestId{2});
+  EXPECT_EQ(pending.size(), 1U);
+}
+
 }  // namespace
 }  // namespace patronus::pending_transfers_test
