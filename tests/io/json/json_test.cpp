@@ -6,13 +6,16 @@
 #include <cmath>
 #include <cstring>
 #include <limits>
+#include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "io/json/base64.h"
 #include "io/json/fields.h"
 #include "io/json/json.h"
+#include "io/json/utf8.h"
 #include "io/json/writer.h"
 
 namespace patronus::json::json_test {
@@ -123,6 +126,9 @@ TEST(Json, Refuses) {
       {"\"\xc0\xaf\"", "UTF-8"},
       {"\"\xe0\x80\xaf\"", "UTF-8"},
       {"\"\xf0\x80\x80\xaf\"", "UTF-8"},
+      {"\"\xe0\x9f\xbf\"", "UTF-8"},
+      {"\"\xf0\x8f\xbf\xbf\"", "UTF-8"},
+      {"\"\xf8\x88\x80\x80\x80\"", "UTF-8"},
       {"\"\xed\xa0\x80\"", "UTF-8"},
       {"\"\xf4\x90\x80\x80\"", "UTF-8"},
       {"\"\xff\"", "UTF-8"},
@@ -180,6 +186,47 @@ TEST(Json, KeepsIntegersExact) {
   EXPECT_EQ(value.get(0).get<int64_t>(), 9007199254740993);
   EXPECT_FALSE(value.get(1).is<int64_t>());
   EXPECT_FALSE(value.get(2).is<int64_t>());
+}
+
+TEST(Json, ReadsEverySpellingAsItsValue) {
+  const auto value = must_parse(
+      "\r{ \"\\u0061\"\n\t: [0.5 ,-2.50, 1e2,1E-2,3.0e+0 , null,true,false,{ },[ ]] ,"
+      R"("b":"\"\\\/\b\f\n\r\t"} )");
+  EXPECT_EQ(value.get("a").serialize(), "[0.5,-2.5,100,0.01,3,null,true,false,{},[]]");
+  EXPECT_EQ(value.get("b").to_str(), "\"\\/\b\f\n\r\t");
+}
+
+// The first and last code points of each length in UTF-8, and those around the surrogates.
+TEST(Utf8, CodePointsAreTheSameAsBytesAndAsEscapes) {
+  const std::tuple<char32_t, std::string, std::string> code_points[] = {
+      {0x1f, "\x1f", R"(\u001F)"},
+      {0x7f, "\x7f", R"(\u007f)"},
+      {0x80, "\xc2\x80", R"(\u0080)"},
+      {0x7ff, "\xdf\xbf", R"(\u07Ff)"},
+      {0x800, "\xe0\xa0\x80", R"(\u0800)"},
+      {0xd7ff, "\xed\x9f\xbf", R"(\ud7ff)"},
+      {0xe000, "\xee\x80\x80", R"(\uE000)"},
+      {0xffff, "\xef\xbf\xbf", R"(\uffff)"},
+      {0x10000, "\xf0\x90\x80\x80", R"(\ud800\udc00)"},
+      {0x40000, "\xf1\x80\x80\x80", R"(\ud8c0\udc00)"},
+      {0xfffff, "\xf3\xbf\xbf\xbf", R"(\udbbf\udfff)"},
+      {0x10ffff, "\xf4\x8f\xbf\xbf", R"(\uDBFF\uDFFF)"}};
+  for (const auto& [code, bytes, escape] : code_points) {
+    SCOPED_TRACE(escape);
+    EXPECT_EQ(must_parse('"' + escape + '"').to_str(), bytes);
+    // Texts are read eight bytes at a time, so the position matters.
+    for (std::string before; before.size() < 20; before += 'a') {
+      std::string text = before;
+      append_utf8(text, code);
+      ASSERT_EQ(text, before + bytes);
+      EXPECT_EQ(utf8_sequence(text, before.size()), bytes.size());
+      EXPECT_TRUE(is_valid_utf8(text + before));
+      EXPECT_EQ(is_valid_utf8(text.substr(0, text.size() - 1)), bytes.size() == 1);
+      std::string written;
+      Writer(written).begin_object().field(text, text).end();
+      EXPECT_EQ(must_parse(written).get(text).to_str(), text);
+    }
+  }
 }
 
 TEST(Utf8, Validity) {
@@ -308,6 +355,33 @@ TEST(JsonFields, CollectsEveryComplaint) {
   EXPECT_FALSE(in.only_invalid());
 }
 
+TEST(JsonFields, HaveExactLimitsAndNameTheKindOfFault) {
+  const auto body =
+      must_parse(R"({"low":-6,"least":-5,"most":9,"high":10,"text":"abc","long":"abcd",)"
+                 R"("short":"a","list":["a","","c"],"many":[1,2,3],"must":null,"half":1.5,"odd":1})");
+  Fields in(body);
+  const StringLimits two_or_three{.bytes_min = 2, .bytes_max = 3};
+  EXPECT_EQ(in.required_int("least", -5, 9), -5);
+  EXPECT_EQ(in.optional_int("most", -5, 9), 9);
+  EXPECT_EQ(in.required_string("text", two_or_three), "abc");
+  EXPECT_EQ(in.required_int("low", -5, 9), 0);
+  EXPECT_EQ(in.optional_int("high", -5, 9), std::nullopt);
+  EXPECT_EQ(in.optional_string("long", two_or_three), std::nullopt);
+  EXPECT_EQ(in.required_string("short", two_or_three), "");
+  EXPECT_EQ(in.required_strings("list", 3, {.bytes_min = 1}).size(), 2U);
+  EXPECT_EQ(in.optional_array("many", 2), nullptr);
+  EXPECT_EQ(in.required_string("must"), "");
+  EXPECT_FALSE(in.required_bool("absent"));
+  EXPECT_EQ(in.required_int("half"), 0);
+  EXPECT_FALSE(in.finish());
+  std::map<FieldFault, std::string> fields;
+  for (const FieldError& error : in.errors()) fields[error.fault] += error.field + " ";
+  EXPECT_EQ(fields[FieldFault::kInvalid], "low high long short list[1] many ");
+  EXPECT_EQ(fields[FieldFault::kMissing], "must absent ");
+  EXPECT_EQ(fields[FieldFault::kType], "half ");
+  EXPECT_EQ(fields[FieldFault::kUnknown], "odd ");
+}
+
 TEST(JsonFields, TellsBadValuesFromBadBodies) {
   const auto body = must_parse("{\"ttl\":11}");
   Fields in(body);
@@ -330,6 +404,7 @@ TEST(Base64, Vectors) {
                                                                     {"foob", "Zm9vYg=="},
                                                                     {"fooba", "Zm9vYmE="},
                                                                     {"foobar", "Zm9vYmFy"},
+                                                                    {"\xfb\xff\xfe", "+//+"},
                                                                     {"\xff\xfe\xfd", "//79"}};
   for (const auto& [bytes, encoded] : vectors) {
     EXPECT_EQ(base64_encode(bytes), encoded);
