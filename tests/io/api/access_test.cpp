@@ -122,7 +122,7 @@ TEST_F(AccessTest, ACorrectionOfTheTimeEndsNoSession) {
 
 TEST_F(AccessTest, ANodeSaysThatItsClockIsWrong) {
   const auto clock = [&] {
-    for (const ComponentView& view : components_of(*node_, node_.now())) {
+    for (const ComponentView& view : status_of(*node_, node_.now()).components) {
       if (view.name == "clock") return view;
     }
     return ComponentView{};
@@ -149,6 +149,28 @@ TEST_F(AccessTest, AnExpiredSessionIsRefused) {
   for (int64_t ms = 0; ms <= kHourMs; ms += 400) node_.pass(std::chrono::milliseconds(400));
   ASSERT_TRUE((*node_).store().accounts().session("s"));
   EXPECT_EQ(ask(token(key_, kLife)), 401);
+}
+
+TEST_F(AccessTest, ANodeSignsWithTheNewestKeyIfItHasTheSecret) {
+  sim::SimCrypto other_secret("another secret", 1);
+  auth::KeyRing ring(crypto_);
+  auth::KeyRing stranger(other_secret);
+  EXPECT_EQ(ring.signer(Accounts{}), nullptr);
+  EXPECT_FALSE(ring.is_locked(Accounts{}));
+  const Accounts& accounts = (*node_).store().accounts();
+  const auto signs_with_new_key = [&] {
+    const AddSigningKeyOp key = ring.make_key(accounts);
+    EXPECT_EQ(write(key), Outcome::kOk);
+    EXPECT_FALSE(ring.is_locked(accounts));
+    EXPECT_TRUE(stranger.is_locked(accounts));
+    EXPECT_EQ(stranger.signer(accounts), nullptr);
+    const auth::KeyRing::Signer* signer = ring.signer(accounts);
+    return signer != nullptr && signer->kid == key.id &&
+           crypto_.verify(key.public_key, "text", crypto_.sign(signer->private_key, "text"));
+  };
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(signs_with_new_key());
+  const test::MutantGuard mutant(Mutant::kKeepSigner);
+  EXPECT_FALSE(signs_with_new_key());
 }
 
 }  // namespace

@@ -7,6 +7,8 @@
 #include <array>
 #include <vector>
 
+#include "tests/mutant_guard.h"
+
 namespace patronus::auth::login_guard_test {
 namespace {
 
@@ -95,6 +97,25 @@ TEST(LoginGuard, AskingOtherNodesGetsNoMoreGuesses) {
   EXPECT_GE(answered, kGuesses);
   EXPECT_LE(answered, kGuesses + by_time + 2) << "two may be told at the very moment that a third is";
   EXPECT_GT(guesses_answered(false), 2 * (kGuesses + by_time));
+}
+
+// Otherwise the response would reveal the result of one guess too many.
+TEST(LoginGuard, WithholdsTheResultIfAnotherNodeHasUsedTheLastGuess) {
+  const auto tells_result = [] {
+    LoginGuard guard;
+    for (uint32_t i = 0; i < kGuesses; ++i) {
+      EXPECT_EQ(guard.begin(kUser, kAddress, kStart).wait, Duration{0});
+      EXPECT_TRUE(guard.end(kUser, kAddress, false, kStart));
+    }
+    const Duration wait = guard.begin(kUser, kAddress, kStart).wait;
+    EXPECT_EQ(wait, limits::kLoginFailurePerUserRefill);
+    EXPECT_EQ(guard.begin(kUser, kAddress, kStart + wait).wait, Duration{0});
+    guard.failed_elsewhere(kUser, kAddress, kStart + wait);
+    return guard.end(kUser, kAddress, true, kStart + wait);
+  };
+  EXPECT_FALSE(tells_result());
+  const test::MutantGuard mutant(Mutant::kGuessesApart);
+  EXPECT_TRUE(tells_result());
 }
 
 }  // namespace

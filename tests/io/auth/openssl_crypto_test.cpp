@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "io/auth/hmac.h"
 #include "io/auth/limits.h"
 #include "io/auth/openssl_crypto.h"
 #include "io/auth/secret.h"
@@ -136,11 +137,14 @@ TYPED_TEST(CryptoTest, CodesDependOnSecretLabelAndText) {
 }
 
 TYPED_TEST(CryptoTest, KeepsNoMoreKeysThanItMay) {
-  const std::string code = this->crypto->mac("label 0", "text");
-  for (size_t i = 0; i < limits::kMacLabelsMax * 3; ++i) {
-    EXPECT_EQ(this->crypto->mac("label " + std::to_string(i), "text").size(), kMacBytes);
+  std::set<std::string> codes;
+  for (int round = 0; round < 2; ++round) {
+    for (size_t i = 0; i < limits::kMacLabelsMax * 3; ++i) {
+      const std::string code = this->crypto->mac("label " + std::to_string(i), "text");
+      EXPECT_EQ(code.size(), kMacBytes);
+      EXPECT_EQ(codes.insert(code).second, round == 0);
+    }
   }
-  EXPECT_EQ(this->crypto->mac("label 0", "text"), code);
 }
 
 TEST(SimCrypto, IsDecidedByItsSeed) {
@@ -197,6 +201,17 @@ TEST(OpensslCrypto, UnwrapsWhatAnotherProgramWrapped) {
             "a signing key");
 }
 
+// RFC 4231, test case 2.
+TEST(Hmac, FollowsTheStandardHoweverTheTextIsSplit) {
+  const std::string text = "what do ya want for nothing?";
+  HmacSha256 hmac;
+  for (size_t first = 0; first <= text.size(); ++first) {
+    const auto code = hmac.code("Jefe", text.substr(0, first), text.substr(first));
+    EXPECT_EQ(std::string(code.begin(), code.end()),
+              unhex("5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843"));
+  }
+}
+
 // TLS runs on the same thread and reads its own errors from OpenSSL's queue.
 TEST(OpensslCrypto, LeavesNoErrorsForOthers) {
   OpensslCrypto crypto(kSecret);
@@ -214,6 +229,7 @@ TEST(ClusterSecret, IsRefusedWithWhatWouldDo) {
   EXPECT_EQ(cluster_secret_fault(std::string(limits::kClusterSecretBytesMax, 'x')), std::nullopt);
   EXPECT_EQ(cluster_secret_fault("short"),
             "the cluster secret has 5 bytes; it must have from 32 to 128, and be the same on every node");
+  EXPECT_TRUE(cluster_secret_fault(kSecret.substr(1)));
   EXPECT_TRUE(cluster_secret_fault(std::string(limits::kClusterSecretBytesMax + 1, 'x')));
 }
 

@@ -70,5 +70,15 @@ TEST(PasswordQueue, IsInOrderOtherwise) {
   EXPECT_EQ(queue.push(job(9, "", ""), true), 9U) << "all places are taken by those that are done";
 }
 
+TEST(PasswordQueue, AStrangerDisplacesOnlyAStrangerOfALaterRound) {
+  PasswordQueue queue;
+  for (uint64_t id = 1; id <= 3; ++id) EXPECT_FALSE(queue.push(job(id, "1", ""), false));
+  EXPECT_EQ(queue.push(job(100, "66", "admin"), true), 100U);
+  for (uint64_t id = 101; id <= 102; ++id) EXPECT_FALSE(queue.push(job(id, "66", "admin"), false));
+  EXPECT_EQ(queue.push(job(103, "2", "bob"), true), 102U);
+  EXPECT_EQ(queue.push(job(104, "3", "eve"), true), 104U) << "all are of the first round";
+  EXPECT_EQ(take(queue, 9), (std::vector<uint64_t>{1, 101, 2, 103, 3}));
+}
+
 }  // namespace
 }  // namespace patronus::auth::password_queue_test

@@ -7,6 +7,7 @@
 #include <argon2.h>
 
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "io/auth/limits.h"
@@ -89,6 +90,7 @@ std::string stored_with(const std::string& parameters, const std::string& salt =
 
 TEST(StoredPassword, MayNotAskForMoreThanTheLimits) {
   ASSERT_TRUE(parse_stored_password(stored_with("m=65536,t=10,p=4")));
+  ASSERT_TRUE(parse_stored_password(stored_with("m=32,t=1,p=4")));
   for (const char* parameters :
        {"m=65537,t=2,p=1", "m=4194304,t=2,p=1", "m=4294967295,t=2,p=1", "m=4294967552,t=2,p=1",
         "m=99999999999999999999,t=2,p=1", "m=256,t=11,p=1", "m=256,t=4294967295,p=1", "m=256,t=2,p=5",
@@ -96,6 +98,18 @@ TEST(StoredPassword, MayNotAskForMoreThanTheLimits) {
         "m=256,t=2,p=0", "m=-1,t=2,p=1", "m=256,t=-2,p=1"}) {
     EXPECT_FALSE(parse_stored_password(stored_with(parameters))) << parameters;
     EXPECT_EQ(verify_password("password", stored_with(parameters)), kDiffers) << parameters;
+  }
+}
+
+TEST(StoredPassword, HasASaltAndATagOfLimitedSizes) {
+  for (const auto& [salt, tag, is_valid] : {std::tuple{8U, 16U, true},
+                                            {7U, 16U, false},
+                                            {8U, 15U, false},
+                                            {64U, 64U, true},
+                                            {65U, 64U, false},
+                                            {64U, 65U, false}}) {
+    const std::string text = stored_text({{1'024, 1, 1}, std::string(salt, '\x91'), std::string(tag, 't')});
+    EXPECT_EQ(parse_stored_password(text).has_value(), is_valid) << text;
   }
 }
 
@@ -205,6 +219,25 @@ TEST(PasswordRule, RefusesWhatAnybodyWouldTryFirst) {
         "lovelacelovelaces", "patronus-admin", "xyxzxyxzxzxy"}) {
     const auto fault = password_fault(weak, kOwner);
     EXPECT_TRUE(fault && fault->starts_with("is too easy to guess")) << weak;
+  }
+}
+
+TEST(PasswordRule, NeedsFiveCharactersBesidesCommonWordsAndSequences) {
+  for (const char* word : {"password", "Passwort", "administrator", "letmein", "welcome", "dragon", "monkey",
+                           "secret", "summer", "winter", "trustno1", "1q2w3e4r", "lovelace", "ADA"}) {
+    std::string text;
+    while (text.size() < limits::kPasswordCharactersMin) text += word;
+    EXPECT_TRUE(password_fault(text + "#%&!", kOwner)) << text;
+    EXPECT_EQ(password_fault(text + "#%&!~", kOwner), std::nullopt) << text;
+  }
+  // The first character of a sequence counts.
+  for (const std::string row :
+       {"1234567890", "qwertyuiop", "asdfghjkl", "zxcvbnm", "abcdefghijklmnopqrstuvwxyz"}) {
+    const std::string back(row.rbegin(), row.rend());
+    for (const std::string& text : {row + back, back + row}) {
+      EXPECT_TRUE(password_fault(text + "#%&", kOwner)) << text;
+      EXPECT_EQ(password_fault(text + "#%&!", kOwner), std::nullopt) << text;
+    }
   }
 }
 

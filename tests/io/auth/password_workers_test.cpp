@@ -110,6 +110,38 @@ TEST(PasswordWorkers, HoldNoMoreThanTheyMay) {
   EXPECT_FALSE(workers.submit(verify_job(1002, "password")));
 }
 
+TEST(PasswordWorkers, AnswerADisplacedJobAsBusyAndFreeItsPlace) {
+  Waker waker;
+  std::mutex pause;  // while the test holds it, the worker finishes at most one job
+  PasswordWorkers workers(1, [&, test_thread = std::this_thread::get_id()] {
+    waker.notify();
+    if (std::this_thread::get_id() == test_thread) return;
+    const std::lock_guard wait(pause);
+  });
+  const auto submit = [&](uint64_t id, const char* user) {
+    return workers.submit({id, PasswordTask::kVerify, "password", kStored, "address", user});
+  };
+  for (int burst = 0; burst < 2; ++burst) {
+    std::map<uint64_t, PasswordOutcome> expected{{limits::kPasswordJobsMax, PasswordOutcome::kBusy},
+                                                 {1001, PasswordOutcome::kDone}};
+    std::unique_lock paused(pause);
+    for (uint64_t id = 1; id <= limits::kPasswordJobsMax; ++id) {
+      ASSERT_TRUE(submit(id, "stranger"));
+      expected.emplace(id, PasswordOutcome::kDone);
+    }
+    EXPECT_FALSE(submit(1000, "stranger"));
+    ASSERT_TRUE(submit(1001, "")) << "a known client displaces the last stranger";
+    paused.unlock();
+    std::map<uint64_t, PasswordOutcome> seen;
+    for (size_t i = 0; i < expected.size(); ++i) {
+      const PasswordDone done = waker.wait(workers);
+      seen[done.id] = done.outcome;
+    }
+    EXPECT_EQ(seen, expected);
+    EXPECT_EQ(workers.take_done(), std::nullopt);
+  }
+}
+
 // The whole buffer, also behind the string's end. Growing the string to read it would overwrite it.
 std::string buffer_of(const std::string& text) {
   const char* const begin = text.data();

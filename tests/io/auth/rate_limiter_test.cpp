@@ -130,6 +130,12 @@ RC_GTEST_PROP(RateLimiterProperty, DoesAsCountedTokensDo, ()) {
     Model& model = models.try_emplace(key, Model{full, now}).first->second;
     model.units = std::min(full, model.units + (now - model.at).count());
     model.at = now;
+    // Charges may overdraw a bucket, by at most its size.
+    for (int charges = *rc::gen::inRange(0, 4) == 1 ? *rc::gen::inRange(0, 12) : 0; charges > 0; --charges) {
+      limiter.charge(key, now);
+      model.units = std::max(-full, model.units - token);
+    }
+    RC_ASSERT(limiter.is_overdrawn(key, now) == (model.units < 0));
     RC_ASSERT(limiter.retry_after(key, now).count() == std::max<int64_t>(0, token - model.units));
     const bool taken = limiter.take(key, now);
     RC_ASSERT(taken == (model.units >= token));

@@ -1,4 +1,4 @@
-// Refresh tokens and the setup token: only tokens made with the cluster's own secret are accepted.
+// Tokens and cookies: only those made with the cluster's own secret, and for this purpose, are accepted.
 #include <gtest/gtest.h>
 
 #include <rapidcheck/gtest.h>
@@ -6,9 +6,14 @@
 #include <limits>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "io/auth/api_token_text.h"
 #include "io/auth/openssl_crypto.h"
+#include "io/auth/recovery_token.h"
 #include "io/auth/refresh_token.h"
+#include "io/auth/renewal_token.h"
+#include "io/auth/session_cookie.h"
 #include "io/auth/setup_token.h"
 #include "io/json/base64.h"
 
@@ -122,6 +127,51 @@ TEST(SetupToken, IsTheSameOnEveryNodeOfOneClusterOnly) {
   for (const std::string& wrong : {std::string(), token.substr(1), token + "A", std::string(24, 'A')}) {
     EXPECT_FALSE(is_setup_token(wrong, "cluster 1", crypto));
   }
+}
+
+// The text with another character at any place, or with one more or less.
+std::vector<std::string> forgeries_of(const std::string& text) {
+  std::vector<std::string> all{text + "A", text.substr(0, text.size() - 1), text.substr(1), "0" + text, ""};
+  for (size_t i = 0; i < text.size(); ++i) all.emplace_back(text)[i] = text[i] == '1' ? '2' : '1';
+  return all;
+}
+
+TEST_F(RefreshTokenTest, SessionCookiesAndSetupTokensCannotBeChanged) {
+  const std::string cookie = make_session_cookie(sid, crypto);
+  EXPECT_EQ(read_session_cookie(cookie, same_cluster), sid);
+  EXPECT_FALSE(read_session_cookie(cookie, other_cluster));
+  EXPECT_FALSE(read_session_cookie(new_id(crypto) + cookie.substr(cookie.find('.')), crypto));
+  for (const std::string& wrong : forgeries_of(cookie))
+    EXPECT_FALSE(read_session_cookie(wrong, crypto)) << wrong;
+  for (const std::string& wrong : forgeries_of(setup_token("cluster", crypto)))
+    EXPECT_FALSE(is_setup_token(wrong, "cluster", crypto)) << wrong;
+}
+
+TEST(DerivedTokens, DependOnTheirPurposeAndOnAllTheirInput) {
+  OpensslCrypto crypto(kSecret);
+  const auto derive = [&] {
+    std::vector<std::string> all{founding_token("x", "n2", 1, 12, crypto),
+                                 founding_token("x", "n1", 11, 2, crypto),
+                                 founding_token("x", "n1", 1, 13, crypto)};
+    for (const char* input : {"x", "y"}) {
+      all.insert(all.end(),
+                 {recovery_token(input, crypto), renewal_token(input, crypto), api_token_id(input, crypto),
+                  setup_token(input, crypto), founding_token(input, "n1", 1, 12, crypto)});
+    }
+    return all;
+  };
+  const std::vector<std::string> tokens = derive();
+  EXPECT_EQ(derive(), tokens);
+  EXPECT_EQ(std::set(tokens.begin(), tokens.end()).size(), tokens.size());
+  for (const std::string& token : tokens) EXPECT_GE(token.size(), 24U) << "it could be guessed";
+}
+
+TEST(ApiToken, IsFreshAndOfOneForm) {
+  OpensslCrypto crypto(kSecret);
+  const std::string token = new_api_token(crypto);
+  EXPECT_TRUE(is_api_token(token));
+  EXPECT_EQ(token.size(), 52U);
+  EXPECT_NE(new_api_token(crypto), token);
 }
 
 }  // namespace
