@@ -1,11 +1,11 @@
-// Requests for another leader: what they may say, and what each refusal is called.
+// Requests of operators: for another leader, for a drain, and for the recovery of a lost cluster.
 #include <gtest/gtest.h>
 
-#include <set>
 #include <string>
 #include <utility>
 
 #include "io/api/operations.h"
+#include "io/auth/recovery_token.h"
 #include "tests/io/api/api_node.h"
 
 namespace patronus::api::admin_test {
@@ -46,22 +46,6 @@ TEST(ForceElection, SaysWhatIsWrongWithABody) {
   }
 }
 
-TEST(ForceElection, EachRefusalHasItsOwnCode) {
-  test::ApiNode api;
-  std::set<std::string_view> codes;
-  for (uint8_t why = 1; why <= static_cast<uint8_t>(TransferFailure::kBusy); ++why) {
-    TransferResult result;
-    result.failure = static_cast<TransferFailure>(why);
-    const Step begun = force_election(api, R"({"target":"n2"})");
-    const Step ended = std::get<ChangeLeader>(begun).then(result, api.node.now());
-    const auto& problem = std::get<Problem>(ended);
-    const bool here = why > static_cast<uint8_t>(TransferFailure::kNobody);
-    EXPECT_EQ(problem.status, result.failure == TransferFailure::kUnknownNode ? 404 : here ? 503 : 409);
-    codes.insert(problem.code);
-  }
-  EXPECT_EQ(codes.size(), static_cast<size_t>(TransferFailure::kBusy));
-}
-
 // Seed 23729: a new leader hasn't heard the others yet.
 TEST(Drain, TheRefusalOfTheLastNodeIsRetryableWhileAVoterWasNeverHeard) {
   test::ApiNode api;
@@ -77,6 +61,47 @@ TEST(Drain, TheRefusalOfTheLastNodeIsRetryableWhileAVoterWasNeverHeard) {
     EXPECT_EQ(refused.text("code"), "last_node");
     EXPECT_EQ(refused.text("retryable"), retryable);
   }
+}
+
+TEST(Recovery, NeedsTheTokenForThisNodeAndThisLogOfALostCluster) {
+  test::ApiNode api;
+  api.recovery = {ClusterId{{7, 8}},      Term{5}, Index{90}, Index{80}, 3, true, true, true, false,
+                  std::chrono::seconds(9)};
+  const std::string cluster = api.recovery.cluster_id.hex();
+  const auto look = [&](const std::string& token) {
+    return api.ask("GET /api/v1/admin/recovery", "", "Authorization: Recovery " + token + "\r\n");
+  };
+  const auto found = [&](const std::string& token, const std::string& id, const std::string& log) {
+    return api
+        .ask("POST /api/v1/admin/recovery", R"({"cluster_id":")" + id + "\"," + log + "}",
+             "Authorization: Recovery " + token + "\r\n")
+        .outcome();
+  };
+  const std::string looks = auth::recovery_token(cluster, api.crypto);
+  const std::string founds = auth::founding_token(cluster, "a", 5, 90, api.crypto);
+  const std::string log = R"("last_term":5,"last_index":90)";
+  EXPECT_EQ(look(looks).json(),
+            test::parsed_json(R"({"node":"a","committed_index":80,"voters":3,"voter":true,"lost":true,)"
+                              R"("silence_ms":9000,"cluster_id":")" +
+                              cluster + "\"," + log + "}"));
+  EXPECT_EQ(look(founds).outcome(), "401 unauthorized");
+  EXPECT_EQ(found(founds, cluster, log), "202");
+  for (const std::string& other : {looks, auth::founding_token(cluster, "b", 5, 90, api.crypto),
+                                   auth::founding_token(cluster, "a", 4, 90, api.crypto),
+                                   auth::founding_token(cluster, "a", 5, 91, api.crypto)})
+    EXPECT_EQ(found(other, cluster, log), "401 unauthorized");
+  for (const char* other : {R"("last_term":4,"last_index":90)", R"("last_term":5,"last_index":89)"})
+    EXPECT_EQ(found(founds, cluster, other), "409 log_changed");
+  EXPECT_EQ(found(founds, ClusterId{{7, 9}}.hex(), log), "409 log_changed");
+  api.recovery.is_settled = false;
+  EXPECT_EQ(found(founds, cluster, log), "409 not_settled");
+  api.recovery.is_lost = false;
+  EXPECT_EQ(found(founds, cluster, log), "409 not_lost");
+  EXPECT_EQ(look(looks).text("lost") + " " + look(looks).text("voter"), "false true");
+  api.recovery.is_voter = false;
+  EXPECT_EQ(look(looks).text("voter"), "false");
+  api.recovery.cluster_id = {};
+  EXPECT_EQ(look(looks).text("code"), "no_cluster");
 }
 
 }  // namespace

@@ -46,7 +46,16 @@ struct ApiAnswer {
     const picojson::value value = json();
     return value.is<picojson::object>() && value.contains(name) ? value.get(name).to_str() : std::string();
   }
+  // The status, and a problem's code: "200", "404 key_not_found".
+  [[nodiscard]] std::string outcome() const {
+    return std::to_string(status) + (status >= 400 ? " " + text("code") : "");
+  }
 };
+
+// For comparisons with ApiAnswer::json(), in which the order of members doesn't count.
+inline picojson::value parsed_json(const std::string& text) {
+  return std::get<picojson::value>(json::parse(text));
+}
 
 class ApiNode : private HttpServer::Listener {
  public:
@@ -133,6 +142,7 @@ class ApiNode : private HttpServer::Listener {
     return std::exchange(ports_.sent, {});
   }
 
+  HttpServer& server() { return *server_; }
   api::Services& services() { return server_->services(); }
   std::vector<Notice> take_notices() { return std::exchange(ports_.notices, {}); }
 
@@ -144,6 +154,11 @@ class ApiNode : private HttpServer::Listener {
   std::vector<LoginFailed> failures;  // of logins, as told to other nodes
   RecoveryInfo recovery;
   std::map<std::string, std::vector<history::Point>> past;  // the node's history
+  std::optional<api::CoreRequest> last_request;             // of the server to the node
+  std::optional<Answer> fixed_result;  // for all requests of its kind, which then don't reach the node
+  std::vector<std::string> drains;     // "on user u", "off user u"
+  bool may_drain = true;
+  std::optional<NodeId> known_leader;  // instead of the node itself
 
  private:
   struct Wire : IdlePorts {
@@ -174,8 +189,11 @@ class ApiNode : private HttpServer::Listener {
   void on_core_request(api::CoreRequest&& wanted) override {
     tasks_.emplace_back([this, wanted = std::move(wanted)] {
       const RequestId id = std::visit([](const auto& request) { return request.request; }, wanted);
+      last_request = wanted;
+      const bool is_given = fixed_result && fixed_result->index() == wanted.index();
       const std::optional<Answer> result =
-          std::visit([&](const auto& request) { return node.ask(request); }, wanted);
+          is_given ? fixed_result
+                   : std::visit([&](const auto& request) { return node.ask(request); }, wanted);
       if (result && id.value != 0) server_->answered(id, *result, node.now());
     });
   }
@@ -211,10 +229,13 @@ class ApiNode : private HttpServer::Listener {
   void touch_session(const std::string&) override {}
   void share_login_failure(LoginFailed&& failure) override { failures.push_back(std::move(failure)); }
   void hurry_copies() override {}
-  bool drain_for_operator(bool, const std::string&) override { return true; }
+  bool drain_for_operator(bool on, const std::string& by) override {
+    drains.push_back((on ? "on " : "off ") + by);
+    return may_drain;
+  }
   RecoveryInfo recovery_info() const override { return recovery; }
   void force_new_cluster() override {}
-  NodeId leader_id() const override { return (*node).raft().leader(); }
+  NodeId leader_id() const override { return known_leader.value_or((*node).raft().leader()); }
   Index applied_index() const override { return (*node).store().applied(); }
   ProcessFigures process_figures() const override { return {}; }
 

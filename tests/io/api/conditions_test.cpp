@@ -95,6 +95,26 @@ TEST(WriteConditions, AreThoseOfTheLog) {
   EXPECT_EQ(expected({{"if-none-match", "*"}, {"if-match", "1"}}), "refused 400");
 }
 
+TEST(WriteConditions, AnOutdatedETagChangesNothing) {
+  test::ApiNode api;
+  api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "stored", false});
+  const std::string site = api.ask("POST /api/v1/sites", R"({"name":"s","endpoints":[]})").text("id");
+  EXPECT_EQ(api.ask(std::string("PUT ") + kKey, "x").status, 201);
+  const std::pair<std::string, const char*> changes[] = {
+      {"/api/v1/users/v", R"({"name":"W"})"},
+      {"/api/v1/sites/" + site, R"({"name":"t","endpoints":[]})"},
+      {kKey, "y"}};
+  for (const auto& [path, body] : changes) {
+    SCOPED_TRACE(path);
+    const std::string outdated = "If-Match: " + api.ask("GET " + path).header("ETag") + "\r\n";
+    EXPECT_EQ(api.ask("PUT " + path, body, outdated).status, 200);
+    EXPECT_EQ(api.ask("PUT " + path, body, outdated).status, 412);
+    EXPECT_EQ(api.ask("DELETE " + path, "", outdated).status, 412);
+    const std::string newest = "If-Match: " + api.ask("GET " + path).header("ETag") + "\r\n";
+    EXPECT_EQ(api.ask("DELETE " + path, "", newest).status, 204);
+  }
+}
+
 int read_status(Headers headers, const std::string& etag = "\"5\"") {
   const auto validators = validators_of(request(http::Method::kGet, std::move(headers)));
   http::Response response;

@@ -69,5 +69,37 @@ TEST(Health, AnswersWhateverTheState) {
   EXPECT_EQ(ask("live", status).word, "live");
 }
 
+TEST(Health, NamesTheNodeAndItsLeader) {
+  test::ApiNode api;
+  api.status = healthy();
+  api.status->term = Term{5};
+  for (const std::string leader : {"", "b", "a"}) {
+    const bool leads = leader == "a";
+    api.status->leader = leader;
+    api.status->role = leads ? "leader" : "follower";
+    const std::string start = R"({"leader":)" + (leader.empty() ? "null" : '"' + leader + '"');
+    EXPECT_EQ(api.ask("GET /health").json(),
+              test::parsed_json(start + R"(,"status":"ok","node":"a","term":5,"version":"test","role":")" +
+                                api.status->role + "\"}"));
+    const test::ApiAnswer response = api.ask("GET /health/leader");
+    EXPECT_EQ(response.status, leads ? 200 : 503);
+    EXPECT_EQ(response.json(), test::parsed_json(start + R"(,"is_leader":)" + (leads ? "true}" : "false}")));
+  }
+  EXPECT_EQ(api.ask("GET /health/live").json(), test::parsed_json(R"({"status":"live","node":"a"})"));
+}
+
+TEST(Ready, ListsFailingComponentsAlsoIfTheyAreToleratedOrExcluded) {
+  test::ApiNode api;
+  api.status = healthy();
+  api.status->components.push_back({"clock", false, "is wrong", WallTime{1'609'459'199'999}, true});
+  api.status->components.push_back({"vote", false, "has none", WallTime{0}});
+  EXPECT_EQ(api.ask("GET /health/ready").status, 503);
+  const test::ApiAnswer response = api.ask("GET /health/ready?exclude=vote");
+  EXPECT_EQ(response.status, 200);
+  EXPECT_EQ(response.json(), test::parsed_json(R"({"status":"ready","node":"a","components":[
+      {"name":"clock","ok":false,"reason":"is wrong","since":"2020-12-31T23:59:59.999Z","tolerated":true},
+      {"name":"vote","ok":false,"reason":"has none","since":"1970-01-01T00:00:00.000Z","excluded":true}]})"));
+}
+
 }  // namespace
 }  // namespace patronus::api::health_test

@@ -46,15 +46,15 @@ class World {
     }
     return staging.apply(op, "", Index{index}, stamp, protocol::kNewest);
   }
-  void feed(RestoreRun& run) {
+  // Without `marks_end`, an empty piece after the last one marks the end.
+  void feed(RestoreRun& run, size_t rows_max = 1, bool marks_end = true) {
     if (!run.wants_piece()) return;
     run.asked_for_piece();
-    if (read == source.size()) {
-      run.piece({}, 0, true, now);
-    } else {
-      const Blob rows(source[read++]);
-      run.piece(rows, 1, read == source.size(), now);
-    }
+    EXPECT_FALSE(run.wants_piece()) << "one at a time";
+    std::string rows;
+    size_t count = 0;
+    for (; count < rows_max && read < source.size(); ++count) rows += source[read++];
+    run.piece(Blob(std::move(rows)), count, count == 0 || (marks_end && read == source.size()), now);
   }
 
   std::vector<std::string> source;
@@ -81,11 +81,13 @@ RC_GTEST_PROP(RestoreRun, FinishesAlthoughTheLogRefusesAndLosesWrites, (uint64_t
   size_t most = 0;
   for (int steps = 0; !run.is_over(); ++steps) {
     RC_ASSERT(steps < 20'000);
-    world.feed(run);
+    const size_t rows_max = 1 + random.below(3);
+    world.feed(run, rows_max, random.below(2) == 0);
     while (auto write = run.next_write(world.now)) under_way.push_back(std::move(*write));
     most = std::max(most, under_way.size());
     if (under_way.empty()) {
-      if (run.deadline() == Instant::never()) continue;
+      if (run.is_over() || run.wants_piece()) continue;
+      RC_ASSERT(run.deadline() != Instant::never());
       world.now = std::max(world.now, run.deadline());
       continue;
     }
@@ -188,11 +190,54 @@ TEST_F(RestoreRunTest, ADamagedSourceDropsTheStagedRows) {
   EXPECT_EQ(world.finished, 0U);
 }
 
-TEST_F(RestoreRunTest, AUserWithoutTheRoleRestoresNothing) {
-  for (const auto& write : writes()) run.answered(write.ticket, of(Outcome::kForbidden), world.now);
+TEST_F(RestoreRunTest, ARefusalIsExplainedAndOnlyOwnStagedRowsAreDropped) {
+  const std::pair<Outcome, std::string> refusals[] = {{Outcome::kRestoreUnderWay, "another restore"},
+                                                      {Outcome::kNotFound, "another restore"},
+                                                      {Outcome::kRestoreOver, "given up"},
+                                                      {Outcome::kMismatch, "not what the snapshot holds"},
+                                                      {Outcome::kQuotaExceeded, "quota"},
+                                                      {Outcome::kUnauthorized, "session"},
+                                                      {Outcome::kForbidden, "administrator"}};
+  for (const auto& [outcome, reason] : refusals) {
+    for (const bool has_begun : {false, true}) {
+      world = World(3);
+      run = RestoreRun(world.begin(), world.finish(), world.now);
+      if (has_begun) run.answered(writes().at(0).ticket, world.apply(world.begin()), world.now);
+      if (has_begun) world.feed(run);
+      run.answered(writes().at(0).ticket, of(outcome), world.now);
+      EXPECT_EQ(run.failure().value().outcome, outcome);
+      EXPECT_NE(run.failure()->reason.find(reason), std::string::npos) << run.failure()->reason;
+      const bool drops = has_begun && reason != "another restore";
+      EXPECT_EQ(run.stage(), drops ? Stage::kDiscarding : Stage::kFailed) << reason;
+      EXPECT_EQ(writes().size(), drops ? 1U : 0U) << reason;
+    }
+  }
+}
+
+TEST_F(RestoreRunTest, PausesGrowUntilASuccessAndPatienceCountsFromIt) {
+  const auto pause_after_refusal = [&] {
+    run.answered(writes().at(0).ticket, of(Outcome::kNoLeader), world.now);
+    const Instant refused_at = std::exchange(world.now, run.deadline());
+    EXPECT_FALSE(run.next_write(world.now - 1ns));
+    return world.now - refused_at;
+  };
+  for (int i = 0; i < 7; ++i)
+    EXPECT_EQ(pause_after_refusal(), std::min(limits::kRestoreRetryMin * (1 << i), limits::kRestoreRetryMax));
+  run.answered(writes().at(0).ticket, world.apply(world.begin()), world.now);
+  const Instant end_of_patience = world.now + limits::kRestorePatience;
+  world.feed(run);
+  EXPECT_EQ(pause_after_refusal(), limits::kRestoreRetryMin);
+  while (world.now < end_of_patience) ASSERT_GT(pause_after_refusal(), 0ns);
+  EXPECT_EQ(world.now, end_of_patience);
+  for (const uint64_t pieces_left : {2U, 2U, 0U}) {
+    const RestoreRun::Write drop = writes().at(0);
+    EXPECT_EQ(std::get<DropStagedOp>(drop.op), (DropStagedOp{"r", false}));
+    EXPECT_FALSE(drop.for_user);
+    WriteResult dropped;
+    dropped.number = pieces_left;
+    run.answered(drop.ticket, dropped, world.now);
+  }
   EXPECT_EQ(run.stage(), Stage::kFailed);
-  EXPECT_EQ(run.failure()->outcome, Outcome::kForbidden);
-  EXPECT_TRUE(writes().empty()) << "nothing was begun, so there is nothing to drop";
 }
 
 TEST_F(RestoreRunTest, ARestoreWithoutProgressIsAbandoned) {

@@ -7,6 +7,7 @@
 
 #include "core/state/kv/key_rows.h"
 #include "io/http/connection.h"
+#include "tests/io/api/api_node.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::api::watch_test {
@@ -90,6 +91,27 @@ TEST(Watch, GetsNoMoreAtATimeThanItReads) {
   WatchList watch{{{"demo", "", {}}}, Index{}};
   (void)next_events(watch, log, Index{9}, 1);
   EXPECT_EQ(watch.seen, Index{1});
+}
+
+TEST(Watch, EndsAfterItsUserWasDisabled) {
+  test::ApiNode api;
+  api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "stored", false});
+  api.write(OpenSessionOp{"sv", "v", 1, test::ApiNode::kHourMs, test::ApiNode::kHourMs, "", ""});
+  const ConnId watch = api.send("GET /api/v1/state/demo/watch", "",
+                                "Authorization: Bearer " + api.token_of("v", "sv", "viewer") + "\r\n");
+  const auto sees_later_write = [&] {
+    constexpr auto kStep = std::chrono::milliseconds(200);
+    for (Duration time{}; time <= limits::kWatchProgressInterval; time += kStep) {
+      api.work();
+      api.node.pass(kStep);
+    }
+    EXPECT_LT(api.ask("PUT /api/v1/state/demo/secret", "x").status, 300);
+    api.node.pass(kStep);
+    return api.output(watch).find("\"secret\"") != std::string::npos;
+  };
+  EXPECT_TRUE(sees_later_write());
+  EXPECT_EQ(api.ask("PUT /api/v1/users/v", R"({"disabled":true})").status, 200);
+  EXPECT_FALSE(sees_later_write());
 }
 
 http::Request list_request(const std::string& body) {

@@ -285,6 +285,14 @@ TEST(HttpRefusals, Limits) {
       {"8193 target bytes", target("/" + std::string(8192, 'a')), 414, "8192"},
       {"endless target", "GET /" + std::string(9000, 'a'), 414},
       {"endless method", std::string(9000, 'A'), 414},
+      {"16 digits of a size", chunked("0000000000000001\r\nx\r\n0\r\n\r\n"), 0},
+      {"17 digits of a size", chunked("00000000000000001\r\nx\r\n0\r\n\r\n"), 400},
+      {"16384 extension bytes", chunked("1;" + std::string(16383, 'a') + "\r\nx\r\n0\r\n\r\n"), 0},
+      {"16385 extension bytes", chunked("1;" + std::string(16384, 'a') + "\r\nx\r\n0\r\n\r\n"), 413},
+      {"16384 trailer bytes", chunked("0\r\n" + header_of(16384 - 2) + "\r\n"), 0},
+      {"16385 trailer bytes", chunked("0\r\n" + header_of(16384 - 1) + "\r\n"), 431},
+      {"100 trailers", chunked("0\r\n" + many + "B: c\r\n\r\n"), 0},
+      {"101 trailers", chunked("0\r\n" + many + "B: c\r\nC: d\r\n\r\n"), 431},
   });
 }
 

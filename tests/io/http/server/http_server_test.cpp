@@ -165,13 +165,16 @@ TEST_F(HttpServerTest, WhatCannotBeServedIsLoggedWithItsId) {
   EXPECT_EQ(wire_.failures.size(), limits::kFailuresToldPerSecond) << "no more within a second";
   (void)ask("GET /api/v1/state/app/none");
   EXPECT_EQ(wire_.failures.size(), limits::kFailuresToldPerSecond);
+  node_.pass(std::chrono::seconds(1));
+  (void)ask("GET /api/v1/state/app/key", "", "", nobody);
+  EXPECT_EQ(wire_.failures.size(), limits::kFailuresToldPerSecond + 1);
 }
 
 TEST_F(HttpServerTest, ASlowWriteIsLoggedWithItsId) {
   for (const char* id : {"fast", "slow"}) {
     (void)ask("PUT /api/v1/state/app/key", "X-Request-Id: " + std::string(id) + "\r\n", "value");
     ASSERT_FALSE(writes_.empty());
-    if (id == std::string("slow")) node_.pass(limits::kSlowWrite);
+    node_.pass(limits::kSlowWrite - std::chrono::milliseconds(id == std::string("slow") ? 0 : 1));
     server_.answered(writes_.back(), WriteResult{}, node_.now());
     server_.flush(node_.now());
   }
@@ -179,6 +182,17 @@ TEST_F(HttpServerTest, ASlowWriteIsLoggedWithItsId) {
   EXPECT_TRUE(
       wire_.failures[0].starts_with("slow: PUT /api/v1/state/{namespace}/{key} was answered 200 after "))
       << wire_.failures[0];
+}
+
+TEST_F(HttpServerTest, ASlowReadAndARefusalOfTheClientsMistakeAreNotLogged) {
+  server_.received(
+      kConn, "GET /api/v1/state/app/key HTTP/1.1\r\nHost:\r\nAuthorization: Bearer " + token_ + "\r\n\r\n",
+      node_.now());
+  node_.pass(limits::kSlowWrite);
+  server_.answered(asked_.value(), ReadResult{}, node_.now());
+  server_.flush(node_.now());
+  EXPECT_EQ(status(wire_.output), 404);
+  EXPECT_TRUE(wire_.failures.empty());
 }
 
 TEST_F(HttpServerTest, EachLoadBalancerTellsWhenItsCertificateEnds) {
@@ -193,9 +207,14 @@ TEST_F(HttpServerTest, EachLoadBalancerTellsWhenItsCertificateEnds) {
                      node_.now());
     server_.flush(node_.now());
   };
-  for (const char* wrong : {"", "2701311200Z", "271331120000Z", "27013112000xZ", "2701311200000"})
+  for (const char* wrong :
+       {"", "2701311200Z", "271331120000Z", "270229235958Z", "27013112000xZ", "2701311200000"})
     say("X-Patronus-Certificate-End: " + std::string(wrong) + "\r\n");
-  EXPECT_TRUE(metrics_.balancer_certificates.empty());
+  server_.accept(++conn, {"127.0.0.1", true}, node_.now());
+  server_.received(conn, "GET /health HTTP/1.1\r\nHost:\r\n" + header + "\r\n", node_.now());
+  EXPECT_TRUE(metrics_.balancer_certificates.empty()) << "reads don't count";
+  say("X-Patronus-Certificate-End: 280229235958Z\r\n");
+  EXPECT_TRUE(has(ask("GET /metrics"), "} 1835481598\n"));
   say(header);
   const std::string first = "patronus_balancer_cert_not_after_timestamp_seconds{balancer=\"127.0.0.1\"} ";
   EXPECT_TRUE(has(ask("GET /metrics"), first + "1801396800\n"));
