@@ -68,7 +68,9 @@ class Served : private test::IdlePorts {
     figures.max_fds = most;
     driver_->set_process_figures(figures);
   }
+  void drain(Duration grace) { driver_->drain(grace); }
   std::set<ConnId> stuck;  // these read nothing
+  bool has_stopped = false;
 
  private:
   void keep_up() {
@@ -85,6 +87,7 @@ class Served : private test::IdlePorts {
     return stuck.contains(conn) ? 0 : bytes.size();
   }
   void close(ConnId conn) override { open_.erase(conn); }
+  void drained() override { has_stopped = true; }
   void write_log(wal::Write&&) override { writes_ = true; }
 
   Now now_{Instant{1'000'000'000}, WallTime{1'700'000'000'000}};
@@ -185,6 +188,23 @@ TEST(DriverClients, TooManyOpenFilesAreReported) {
   EXPECT_NE(ready.find("1020 of 1024 files"), std::string::npos) << ready;
   node.set_descriptors(100, 1'024);
   EXPECT_EQ(node.get(conn, "/health/ready?verbose").find("1024 files"), std::string::npos);
+}
+
+TEST(DriverClients, NeitherAnUnfinishedRequestNorASecondSignalKeepsANodeFromStopping) {
+  for (const bool has_request : {false, true}) {
+    Served node({});
+    node.drain(3s);
+    node.pass(2900ms);
+    EXPECT_FALSE(node.has_stopped) << "its load balancer may not know yet";
+    if (has_request)
+      node.send(node.connect(kFlood),
+                "POST /api/v1/auth/refresh HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\n{");
+    node.drain(1h);
+    node.pass(100ms + limits::kDrainCheckpointPatience);
+    EXPECT_EQ(node.has_stopped, !has_request);
+    node.pass(limits::kDrainTimeout);
+    EXPECT_TRUE(node.has_stopped);
+  }
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Nodes behind a DNS name.
+// Nodes behind a DNS name or in a list of peers, and the network between them.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -23,17 +23,26 @@ class Named {
   explicit Named(bool proves = true) : links("a", {}, Address{"nodes.test", 7443}), proves_(proves) {
     links->start(now);
   }
+  Named(std::vector<PeerAddress> peers, bool proves) : links("a", std::move(peers)), proves_(proves) {
+    links->start(now);
+  }
 
   // Lets time pass. A dialled node answers; if there is none, the machine refuses.
   void run(Duration time, Duration step = 100ms) {
-    for (const Instant end = now + time; now < end; now = now + step) {
-      if (links.look_ups > answered_) {
-        answered_ = links.look_ups;
-        links->looked_up(resolves ? NameAnswer{records, ""} : NameAnswer{{}, "unknown node or service"}, now);
-      }
-      links->wake(now);
-      while (met_ < links.dialled.size()) meet(++met_);
-    }
+    for (const Instant end = now + time; now < end; now = now + step) turn();
+  }
+  // The same, but the node is woken only when it has asked for it.
+  void run_by_deadlines(Duration time) {
+    const Instant end = now + time;
+    for (turn(); now < end; turn()) now = std::min(end, std::max(now + 1ms, links->deadline()));
+  }
+  // Another node connects and says hello.
+  ConnId call(const PeerIdentity& caller) {
+    const ConnId conn = links.next_conn++;
+    if (proves_) links.proven[conn] = caller.id;
+    EXPECT_TRUE(links->accept(conn, now));
+    links->received(conn, peer::Session(peer::Side::kDialler, caller, "a", now).take_output(), now);
+    return conn;
   }
   void lose(const NodeId& id, LinkEnd how = LinkEnd::kReset) {
     const ConnId conn = std::exchange(conns[id], 0);
@@ -51,14 +60,26 @@ class Named {
   Instant now{1'000'000'000};
   std::vector<std::string> records;
   bool resolves = true;
-  std::map<std::string, NodeId> nodes;  // by address
-  std::set<std::string> silent_places;  // these don't even refuse
-  std::map<NodeId, ConnId> conns;       // the latest link to each node
-  std::vector<ConnId> silent;           // dialled connections on which this node said nothing
+  std::map<std::string, NodeId> nodes;       // by address
+  std::set<std::string> silent_places;       // these don't even refuse
+  std::map<NodeId, ConnId> conns;            // the latest link to each node
+  std::vector<ConnId> silent;                // dialled connections on which this node said nothing
+  std::map<NodeId, PeerIdentity> processes;  // that answer instead of identity(id)
+  std::vector<Instant> dial_times;
 
  private:
-  void meet(ConnId conn) {
-    const std::string address = links.dialled[conn - 1];
+  void turn() {
+    if (links.look_ups > answered_) {
+      answered_ = links.look_ups;
+      links->looked_up(resolves ? NameAnswer{records, ""} : NameAnswer{{}, "unknown node or service"}, now);
+    }
+    links->wake(now);
+    while (met_ < links.dialled.size()) meet(met_++);
+  }
+  void meet(size_t dial) {
+    const ConnId conn = links.dial_conns[dial];
+    dial_times.push_back(now);
+    const std::string address = links.dialled[dial];
     if (silent_places.contains(address)) return;
     const auto node = nodes.find(address);
     if (node == nodes.end()) {
@@ -72,7 +93,8 @@ class Named {
       return;
     }
     if (node->second != "a") conns[node->second] = conn;
-    peer::Session answering(peer::Side::kAcceptor, identity(node->second), "", now);
+    const PeerIdentity& process = processes.try_emplace(node->second, identity(node->second)).first->second;
+    peer::Session answering(peer::Side::kAcceptor, process, "", now);
     answering.feed(links.output[conn]);
     links->received(conn, answering.take_output(), now);
   }

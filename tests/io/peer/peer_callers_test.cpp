@@ -7,6 +7,7 @@
 
 #include "io/limits.h"
 #include "tests/io/peer/peer_links_fixture.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::peer_callers_test {
 namespace {
@@ -72,6 +73,12 @@ TEST_F(Callers, ACopyIsToldSoOnceTheOriginalHasAnsweredAgain) {
   EXPECT_EQ(a.visits.back(), "+b") << "the original is the latest caller again";
   EXPECT_EQ(refusal_on(call(process_of_b(2))), peer::Refusal::kCopy);
   EXPECT_EQ(a.lost.size(), 1U) << "a known copy doesn't disturb the link again";
+}
+
+TEST_F(Callers, WithoutTheCheckACopyIsHeard) {
+  const test::MutantGuard guard(Mutant::kTrustCallers);
+  (void)call(process_of_b(2));
+  EXPECT_EQ(a.messages_from.size(), 2U);
 }
 
 TEST_F(Callers, AnotherDiskWithTheSameIdIsRefused) {

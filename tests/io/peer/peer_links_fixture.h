@@ -39,6 +39,7 @@ class Links : private IdlePorts, private PeerLinks::Listener {
   ConnId last_dialled = 0;
   std::vector<std::string> dialled;
   std::vector<size_t> attempts;     // for each of these dials
+  std::vector<ConnId> dial_conns;   // the same
   std::vector<std::string> visits;  // +id: connected, -id: disconnected
   std::vector<NodeId> lost;
   size_t look_ups = 0;
@@ -49,6 +50,7 @@ class Links : private IdlePorts, private PeerLinks::Listener {
  private:
   void dial(ConnId conn, const std::string& address, size_t attempt) override {
     attempts.push_back(attempt);
+    dial_conns.push_back(conn);
     last_dialled = conn;
     dialled.push_back(address);
   }

@@ -278,6 +278,22 @@ TEST(PeersByName, WithoutTlsOneAddressIsTriedAtATime) {
   EXPECT_GT(all.dials("10.0.0.2:7443"), 2U);
 }
 
+TEST(PeersByName, TheNameIsLookedUpMoreOftenWhileANodeIsMissing) {
+  Three all;
+  const auto look_ups_in_a_minute = [&] {
+    all.run_by_deadlines(30s);
+    const size_t before = all.links.look_ups;
+    all.run_by_deadlines(1min);
+    return static_cast<int64_t>(all.links.look_ups - before);
+  };
+  const int64_t idle = look_ups_in_a_minute();
+  EXPECT_GE(idle, 1min / limits::kNameIntervalIdle);
+  EXPECT_LE(idle, 2 + 1min / limits::kNameIntervalIdle);
+  all.nodes.erase("10.0.0.3:7443");
+  all.lose("c");
+  EXPECT_GE(look_ups_in_a_minute(), 1min / limits::kNameIntervalMax);
+}
+
 // ---- Whether all nodes behind the name are known, which bootstrap waits for.
 
 TEST(PeersSought, WaitForTheNameFirst) {
@@ -299,6 +315,31 @@ TEST(PeersSought, WaitForEveryAddressThen) {
   EXPECT_NE(all.links->sought(all.now), "");
   all.run(1500ms);
   EXPECT_EQ(all.links->sought(all.now), "") << "nobody is there";
+}
+
+TEST(PeersSought, WaitForASilentAddressFromTheFirstSuccessfulLookup) {
+  Three all;
+  all.records.emplace_back("10.0.0.9:7443");
+  all.silent_places = {"10.0.0.9:7443"};
+  all.resolves = false;
+  all.run(10s);
+  all.resolves = true;
+  for (int i = 0; i < 100 && all.links.up.empty(); ++i) all.run(100ms);
+  all.run(limits::kBootstrapPatience - 200ms);
+  EXPECT_NE(all.links->sought(all.now), "");
+  all.run(100ms);
+  EXPECT_EQ(all.links->sought(all.now), "");
+}
+
+TEST(PeersSought, WaitUntilAnotherNodeIsListedOnlyOnce) {
+  for (const bool proves : {false, true}) {
+    Named all({{"", "x:7443"}, {"", "y:7443"}, {"", "z:7443"}}, proves);
+    all.nodes = {{"x:7443", "b"}, {"y:7443", "c"}, {"z:7443", "b"}};
+    all.run(3s);
+    EXPECT_FALSE(all.links->lists_itself());
+    EXPECT_EQ(all.links->sought(all.now),
+              "PATRONUS_PEERS lists node b as x:7443 and as z:7443; list each node once");
+  }
 }
 
 TEST(PeersSought, WaitForNobodyWithAList) {
