@@ -6,7 +6,6 @@
 #include <variant>
 #include <vector>
 
-#include "core/state/store.h"
 #include "io/snapshot/format.h"
 #include "io/storage/checkpoint_store.h"
 #include "sim/world/violation.h"
@@ -64,17 +63,6 @@ std::pair<Snapshot, std::string> as_snapshot(const Disk::CheckpointStore& state)
   for (const auto& [key, value] : state.rows) encoder.add(key, value, bytes);
   encoder.finish(bytes);
   return {encoder.snapshot(), std::move(bytes)};
-}
-
-uint64_t hash_of_state(const Base& base, const std::map<std::string, std::string>& rows) {
-  StoreLoader loader(base);
-  for (const auto& [key, value] : rows) {
-    if (const auto fault = loader.add(key, value)) throw Violation("files", "rows are no state: " + *fault);
-  }
-  const std::variant<Store, std::string> store = std::move(loader).finish(std::nullopt);
-  if (const auto* fault = std::get_if<std::string>(&store))
-    throw Violation("files", "rows are no state: " + *fault);
-  return std::get<Store>(store).hash();
 }
 
 }  // namespace patronus::sim

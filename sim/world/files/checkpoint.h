@@ -1,8 +1,6 @@
 // Real checkpoint stores with a content that the simulator knows (sim/world/files/files.h).
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <string>
 #include <utility>
 
@@ -21,7 +19,5 @@ void write_checkpoint(const std::string& path, const Disk::CheckpointStore& want
 
 // The same content as a snapshot.
 [[nodiscard]] std::pair<Snapshot, std::string> as_snapshot(const Disk::CheckpointStore& state);
-// The hash of the state that has these rows.
-[[nodiscard]] uint64_t hash_of_state(const Base& base, const std::map<std::string, std::string>& rows);
 
 }  // namespace patronus::sim

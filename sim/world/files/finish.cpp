@@ -20,7 +20,7 @@ void Files::finish(const Disk& disk) {
     save_snapshot({snapshot_id(snapshot), snapshot.index, snapshot.bytes, {}}, bytes);
   }
   stop(disk);
-  // This takes long, and trials do the like (sim/trials/copies.cpp).
+  // This takes long, so only some worlds do it.
   if (tape_.chance(300)) try_restores();
 }
 

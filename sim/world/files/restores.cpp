@@ -63,9 +63,9 @@ Backup read_backup(const std::string& file) {
 }
 
 OpenedData Restores::open(const std::string& directory) {
-  Opening opening = open_directory(directory, Incarnation{1}, true);
-  if (const auto* failure = std::get_if<std::string>(&opening.data)) throw Violation("files", *failure);
-  return std::move(std::get<OpenedData>(opening.data));
+  std::variant<OpenedData, std::string> opened = open_directory(directory, Incarnation{1}, true);
+  if (const auto* failure = std::get_if<std::string>(&opened)) throw Violation("files", *failure);
+  return std::move(std::get<OpenedData>(opened));
 }
 
 std::string Restores::new_directory(const std::string& name) {

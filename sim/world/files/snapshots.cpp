@@ -49,28 +49,6 @@ void SnapshotFiles::arrive(const Snapshot& snapshot, const std::string& bytes) {
     throw Violation("files", "the state that was fetched has other bytes than its parts");
 }
 
-void SnapshotFiles::fetch(const Snapshot& snapshot, const std::string& bytes) {
-  std::vector<SnapshotPart> parts;
-  for (size_t at = 0; at < bytes.size();) {
-    const std::string part = bytes.substr(at, 1 + tape_.choose(static_cast<uint32_t>(bytes.size())));
-    const auto place = parts.begin() + tape_.choose(static_cast<uint32_t>(parts.size() + 1));
-    parts.insert(place, SnapshotPart{snapshot, at, Blob(part)});
-    at += part.size();
-  }
-  for (uint32_t refused = tape_.choose(3); refused > 0; --refused) {
-    // Gives up everything written so far, to free the disk.
-    const size_t before = tape_.choose(static_cast<uint32_t>(parts.size()));
-    for (size_t i = 0; i < before; ++i) keep(parts[i], false);
-    keep(parts[before], true);
-    worker_->arrive(snapshot);
-    if (next<SnapshotWorker::Arrived>(*worker_, "the end of a state that is gone").failure.empty() ||
-        std::filesystem::exists(transfer_paths(directory_).incoming))
-      throw Violation("files", "a state that was fetched is kept although a part of it was refused");
-  }
-  for (const SnapshotPart& part : parts) keep(part, false);
-  arrive(snapshot, bytes);
-}
-
 void SnapshotFiles::saved(const SnapshotInfo& info, const std::string& bytes) {
   std::erase_if(kept_, [&](const Kept& one) { return one.info.id == info.id; });
   kept_.push_front({info, bytes});

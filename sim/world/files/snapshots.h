@@ -44,8 +44,6 @@ class SnapshotFiles {
   const std::deque<Kept>& kept() const { return kept_; }
   // An operator brings it to another node, with interruptions (uploads.cpp).
   void upload(const Kept& one);
-  // Another node's state comes in parts, in any order, and the disk is full now and then.
-  void fetch(const Snapshot& snapshot, const std::string& bytes);
 
  private:
   SnapshotWorker::Done next(SnapshotWorker& from, const char* what) {

@@ -74,7 +74,7 @@ void Files::start(const Disk& disk, const wal::Recovered& recovered, const Store
   const std::optional<ClusterId> note = has_data ? new_cluster : std::nullopt;
   follow_new_cluster(note);
   const size_t aside = directories_aside();
-  std::variant<OpenedData, std::string> opened = open_directory(directory_, recovered.incarnation, true).data;
+  std::variant<OpenedData, std::string> opened = open_directory(directory_, recovered.incarnation, true);
   if (const auto* failure = std::get_if<std::string>(&opened)) throw Violation("files", *failure);
   auto& data = std::get<OpenedData>(opened);
   demand_same(directories_aside() == aside, "it is set aside");
@@ -115,17 +115,17 @@ void Files::refuse(const Disk& disk, const ClusterId& cluster) {
       judge_boot(log, {store.incarnation, store.end.base, store.installed}).verdict == BootVerdict::kFits;
   const Incarnation fresh{1};
   if (!keeps_log) {
-    demand_same(std::holds_alternative<std::string>(open_directory(directory_, fresh, false).data),
+    demand_same(std::holds_alternative<std::string>(open_directory(directory_, fresh, false)),
                 "a damaged directory is given up although no other node has its data");
   }
   if (directories_aside() == limits::kQuarantinedMax) {
-    demand_same(std::holds_alternative<std::string>(open_directory(directory_, fresh, true).data),
+    demand_same(std::holds_alternative<std::string>(open_directory(directory_, fresh, true)),
                 "too many are set aside");
     empty_aside();
   }
   const size_t aside = directories_aside();
   {
-    const std::variant<OpenedData, std::string> opened = open_directory(directory_, fresh, true).data;
+    const std::variant<OpenedData, std::string> opened = open_directory(directory_, fresh, true);
     if (const auto* failure = std::get_if<std::string>(&opened)) throw Violation("files", *failure);
     const auto& data = std::get<OpenedData>(opened);
     demand_same(directories_aside() == aside + 1, "a damaged one is not set aside");

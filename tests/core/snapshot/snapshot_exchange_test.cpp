@@ -39,9 +39,22 @@ TEST(SnapshotOffers, EachMemberGetsOffersAtIntervals) {
   ASSERT_TRUE(offers.begin_making(kStart, Index{40}));
   offers.made(kStart, kState);
   EXPECT_EQ(offers.offer_to("b", kStart, Index{40}), kState);
-  EXPECT_FALSE(offers.offer_to("b", kStart + 10ms, Index{40}));
+  EXPECT_FALSE(offers.offer_to("b", kStart + limits::kSnapshotOfferInterval - 1ns, Index{40}));
   EXPECT_EQ(offers.offer_to("c", kStart + 10ms, Index{40}), kState);
   EXPECT_EQ(offers.offer_to("b", kStart + limits::kSnapshotOfferInterval, Index{40}), kState);
+  EXPECT_EQ(offers.waiting(), (std::vector<NodeId>{"b", "c"}));
+  offers.done("b");
+  EXPECT_EQ(offers.waiting(), std::vector<NodeId>{"c"});
+  EXPECT_EQ(offers.held_after(kStart + limits::kSnapshotOfferInterval), kState.index);
+}
+
+TEST(SnapshotOffers, ANewSnapshotIsOfferedAtOnce) {
+  SnapshotOffers offers;
+  for (const Snapshot& snapshot : {kState, Snapshot{Index{60}, kState.hash, 100}}) {
+    ASSERT_TRUE(offers.begin_making(kStart, snapshot.index));
+    offers.made(kStart, snapshot);
+    EXPECT_EQ(offers.offer_to("b", kStart, snapshot.index), snapshot);
+  }
 }
 
 TEST(SnapshotOffers, TheLogAfterASnapshotIsKeptWhileItIsUsed) {
@@ -53,10 +66,11 @@ TEST(SnapshotOffers, TheLogAfterASnapshotIsKeptWhileItIsUsed) {
   ASSERT_TRUE(offers.offer_to("b", kStart, Index{40}));
   EXPECT_EQ(offers.held_after(kStart + limits::kSnapshotHold - 1ms), Index{50});
   EXPECT_FALSE(offers.held_after(kStart + limits::kSnapshotHold));
-  offers.fetched(Snapshot{Index{49}, 1, 1}, kStart + limits::kSnapshotHold);
+  offers.fetched(Snapshot{kState.index, 1, kState.bytes}, kStart + limits::kSnapshotHold);
   EXPECT_FALSE(offers.held_after(kStart + limits::kSnapshotHold)) << "that was another one";
   offers.fetched(kState, kStart + limits::kSnapshotHold);
-  EXPECT_EQ(offers.held_after(kStart + limits::kSnapshotHold), Index{50});
+  EXPECT_EQ(offers.held_after(kStart + 2 * limits::kSnapshotHold - 1ns), Index{50});
+  EXPECT_FALSE(offers.held_after(kStart + 2 * limits::kSnapshotHold));
   EXPECT_EQ(offers.waiting(), std::vector<NodeId>{"b"});
   offers.done("b");
   EXPECT_FALSE(offers.held_after(kStart + limits::kSnapshotHold)) << "who needed it has got it";
@@ -90,12 +104,40 @@ TEST_F(Fetch, RequestsPartsUntilAllAreWritten) {
   EXPECT_EQ(fetch_.bytes_kept(), kState.bytes);
 }
 
+// A part counts against the window until it is on the disk. The latest part of each window arrives first.
+TEST_F(Fetch, RequestsOneMorePartForEachThatIsWritten) {
+  constexpr uint64_t kPart = limits::kTransferPartBytes;
+  constexpr uint64_t kParts = limits::kSnapshotPartsInFlight + 5;
+  const Snapshot large{Index{50}, 1, kParts * kPart};
+  ASSERT_TRUE(fetch_.offered(large, "a", Index{10}, kStart));
+  std::vector<uint64_t> asked = fetch_.due(kStart);
+  ASSERT_EQ(asked.size(), limits::kSnapshotPartsInFlight);
+  for (uint64_t written = 1; written <= kParts; ++written) {
+    EXPECT_FALSE(fetch_.is_whole());
+    const uint64_t offset = asked.back();
+    asked.pop_back();
+    ASSERT_TRUE(fetch_.arrived(large, offset, kPart));
+    EXPECT_TRUE(fetch_.due(kStart).empty());
+    fetch_.kept(offset, kStart);
+    fetch_.kept(offset, kStart);
+    EXPECT_EQ(fetch_.bytes_kept(), written * kPart) << "a part counts once";
+    const uint64_t next = written + limits::kSnapshotPartsInFlight - 1;
+    ASSERT_EQ(fetch_.due(kStart), std::vector<uint64_t>(next < kParts ? 1 : 0, next * kPart));
+    if (next < kParts) asked.push_back(next * kPart);
+  }
+  EXPECT_TRUE(fetch_.is_whole());
+}
+
 TEST_F(Fetch, OnlyRequestedPartsAreWritten) {
+  EXPECT_FALSE(fetch_.under_way() || fetch_.is_whole());
+  EXPECT_EQ(fetch_.deadline(), Instant::never());
   EXPECT_FALSE(fetch_.arrived(kState, 0, limits::kTransferPartBytes));
   ASSERT_TRUE(fetch_.offered(kState, "a", Index{10}, kStart));
   EXPECT_FALSE(fetch_.arrived(kState, 0, limits::kTransferPartBytes)) << "nobody has asked yet";
   ASSERT_FALSE(fetch_.due(kStart).empty());
   EXPECT_FALSE(fetch_.arrived(kState, 0, limits::kTransferPartBytes - 1)) << "of another size";
+  EXPECT_FALSE(fetch_.arrived(kState, 0, limits::kTransferPartBytes + 1));
+  EXPECT_FALSE(fetch_.arrived(kState, 1, limits::kTransferPartBytes)) << "at another offset";
   Snapshot other = kState;
   ++other.hash;
   EXPECT_FALSE(fetch_.arrived(other, 0, limits::kTransferPartBytes)) << "of another one";
@@ -111,6 +153,9 @@ TEST_F(Fetch, ALostPartIsRequestedAgain) {
   EXPECT_EQ(fetch_.deadline(), kStart + limits::kSnapshotPartRetry);
   EXPECT_TRUE(fetch_.due(kStart + limits::kSnapshotPartRetry - 1ms).empty());
   EXPECT_EQ(fetch_.due(kStart + limits::kSnapshotPartRetry), asked);
+  const Instant stalled = kStart + limits::kSnapshotStallTimeout;
+  EXPECT_EQ(fetch_.due(stalled - 1ns), asked);
+  EXPECT_EQ(fetch_.deadline(), stalled);
 }
 
 // On a slow link, the parts wait behind each other. To request them again would only make them wait longer.
@@ -122,7 +167,11 @@ TEST_F(Fetch, NoPartIsRequestedAgainWhileOthersArrive) {
   serve({asked[0]}, later);
   (void)fetch_.due(later);
   EXPECT_TRUE(fetch_.due(later + limits::kSnapshotPartRetry - 1ms).empty());
+  EXPECT_EQ(fetch_.deadline(), later + limits::kSnapshotPartRetry);
+  SnapshotFetch impatient = fetch_;
   EXPECT_FALSE(fetch_.due(later + limits::kSnapshotPartRetry).empty());
+  const MutantGuard guard(Mutant::kResendOnTime);
+  EXPECT_FALSE(impatient.due(later + limits::kSnapshotPartRetry - 1ms).empty());
 }
 
 TEST_F(Fetch, AStalledTransferAcceptsAnyOffer) {
@@ -141,7 +190,10 @@ TEST_F(Fetch, AStalledTransferAcceptsAnyOffer) {
   EXPECT_EQ(fetch_.bytes_kept(), limits::kTransferPartBytes);
   EXPECT_EQ(fetch_.due(late).size(), asked.size() - 1);
   const Instant later = late + limits::kSnapshotStallTimeout;
+  EXPECT_FALSE(fetch_.offered(newer, "b", Index{10}, later - 1ns));
   EXPECT_TRUE(fetch_.offered(newer, "b", Index{10}, later));
+  EXPECT_EQ(fetch_.snapshot(), newer);
+  EXPECT_EQ(fetch_.source(), "b");
   EXPECT_EQ(fetch_.bytes_kept(), 0U);
   EXPECT_EQ(fetch_.due(later), std::vector<uint64_t>{0});
 }
@@ -149,6 +201,8 @@ TEST_F(Fetch, AStalledTransferAcceptsAnyOffer) {
 TEST_F(Fetch, AfterAFailedWriteTheNextTransferWaits) {
   ASSERT_TRUE(fetch_.offered(kState, "a", Index{10}, kStart));
   fetch_.abandon(kStart + 10s);
+  EXPECT_FALSE(fetch_.under_way());
+  EXPECT_TRUE(fetch_.due(kStart).empty());
   EXPECT_FALSE(fetch_.offered(kState, "a", Index{10}, kStart + 9s));
   EXPECT_TRUE(fetch_.offered(kState, "a", Index{10}, kStart + 10s));
 }
@@ -162,6 +216,8 @@ TEST_F(Fetch, AnOlderStateIsNotFetched) {
   EXPECT_FALSE(an_older_state_is_fetched());
   EXPECT_FALSE(fetch_.offered({Index{90}, 1, 0}, "a", Index{1}, kStart)) << "nothing in it";
   EXPECT_FALSE(fetch_.offered({Index{90}, 1, limits::kSnapshotBytesMax + 1}, "a", Index{1}, kStart));
+  for (const uint64_t bytes : {uint64_t{1}, uint64_t{limits::kSnapshotBytesMax}})
+    EXPECT_TRUE(SnapshotFetch().offered({Index{2}, 1, bytes}, "a", Index{1}, kStart));
   const MutantGuard guard(Mutant::kFetchOlder);
   EXPECT_TRUE(an_older_state_is_fetched());
 }

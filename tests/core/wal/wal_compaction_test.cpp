@@ -36,7 +36,7 @@ class Life {
     p.id = PersistId{++writes_};
     if (!hard_.term || pick(5) == 0) {
       hard_.term = hard_.term.next();
-      hard_.voted_for = pick(2) == 0 ? "a" : "";
+      hard_.voted_for = pick(2) == 0 ? std::string(limits::kNodeIdBytesMax, 'a') : "";
       hard_.cluster_id = {{7, 8}};
       ++hard_.boot;
       if (pick(2) == 0)
@@ -202,9 +202,10 @@ RC_GTEST_PROP(InstalledCheckpoint, TheLogThatItLeftBehindBeginsAnew, (uint64_t s
   RC_ASSERT(judge_boot(now, origin).verdict == BootVerdict::kFits);
   RC_ASSERT(judge_boot(now, {kDirectory, checkpoint_store, false}).verdict == BootVerdict::kFits);
   RC_ASSERT(now.verdict == Verdict::kWhole);
-  RC_ASSERT(now.hard.term == std::max(before.hard.term, checkpoint_store.term));
-  RC_ASSERT(now.hard.boot == before.hard.boot);
-  if (now.hard.term == before.hard.term) RC_ASSERT(now.hard == before.hard);
+  HardState promised = before.hard;
+  promised.term = std::max(before.hard.term, checkpoint_store.term);
+  if (promised.term != before.hard.term) promised.voted_for.clear();
+  RC_ASSERT(now.hard == promised);
   if (!now.entries.empty()) return;
   // The log accepts the entries after the checkpoint store.
   Encoder encoder(kDirectory, now.position, kSmallSegment, now.hard);
@@ -241,6 +242,8 @@ TEST(InstalledCheckpoint, ALogThatKnowsItGoesOn) {
   EXPECT_EQ(judge_boot(recovered_with(3, 9, Term{2}), origin).verdict, BootVerdict::kFits);
   EXPECT_EQ(judge_boot(recovered_with(3, 4, Term{2}), origin).verdict, BootVerdict::kLogLeftBehind);
   EXPECT_EQ(judge_boot(recovered_with(3, 9, Term{1}), origin).verdict, BootVerdict::kLogLeftBehind);
+  EXPECT_EQ(judge_boot(recovered_with(6, 9, Term{2}), origin).verdict, BootVerdict::kFits);
+  EXPECT_EQ(judge_boot(recovered_with(7, 9, Term{2}), origin).verdict, BootVerdict::kLogLeftBehind);
   EXPECT_EQ(judge_boot(Recovered{}, origin).verdict, BootVerdict::kCheckpointAhead)
       << "with the log went the votes";
   CheckpointOrigin other = origin;
@@ -269,7 +272,8 @@ TEST(Judgement, SaysWhatIsWrong) {
   EXPECT_EQ(verdict(recovered_with(3, 9, Term{2}), 10, 2), BootVerdict::kCheckpointAhead);
   EXPECT_EQ(verdict(recovered_with(3, 9, Term{2}), 5, 3), BootVerdict::kCheckpointAhead)
       << "a term never reached";
-  EXPECT_EQ(verdict(recovered_with(3, 9, Term{2}), 5, 1), BootVerdict::kContradicts);
+  for (const uint64_t index : {3U, 5U, 9U})
+    EXPECT_EQ(verdict(recovered_with(3, 9, Term{2}), index, 1), BootVerdict::kContradicts) << index;
   EXPECT_EQ(verdict(recovered_with(3, 9, Term{2}), 5, 2, Incarnation{9}), BootVerdict::kCheckpointOfAnother);
 }
 

@@ -115,6 +115,7 @@ RC_GTEST_PROP(WalDamage, DamageBeforeTheLastBatchIsCorruption, ()) {
   const Recovered recovered = history.disk.recovered();
   RC_ASSERT(recovered.verdict == Verdict::kCorrupt);
   RC_ASSERT(!recovered.reason.empty());
+  RC_ASSERT(!recovered.newer_format);
 #ifdef PATRONUS_MUTANTS
   // Without the protection, the node would continue with the part before the damage and forget the rest. The
   // assertions above detect that.
@@ -141,10 +142,12 @@ TEST(WalDamage, TheMutantShortensTheLog) {
   }
   disk.at(1)[writes[1].offset + kBatchHeaderBytes] ^= 1;
   EXPECT_EQ(disk.recovered().verdict, Verdict::kCorrupt);
-  active_mutant = Mutant::kCutCorruption;
-  const Recovered cut = disk.recovered();
-  EXPECT_EQ(cut.verdict, Verdict::kTorn);
-  EXPECT_EQ(cut.entries.size(), 1U);
+  for (const Mutant mutant : {Mutant::kCutCorruption, Mutant::kSkipLaterBatches}) {
+    active_mutant = mutant;
+    const Recovered cut = disk.recovered();
+    EXPECT_EQ(cut.verdict, Verdict::kTorn);
+    EXPECT_EQ(cut.entries.size(), 1U);
+  }
 }
 #endif
 
@@ -157,6 +160,7 @@ RC_GTEST_PROP(WalDamage, DamageInTheLastBatchIsATear, ()) {
   byte = static_cast<char>(byte ^ (1 << *rc::gen::inRange(0, 8)));
   const Recovered recovered = history.disk.recovered();
   RC_ASSERT(recovered.verdict == Verdict::kTorn);
+  RC_ASSERT(!recovered.reason.empty());
   RC_ASSERT(before.is(recovered));
 }
 
@@ -176,7 +180,7 @@ RC_GTEST_PROP(WalDamage, ADamagedSegmentHeaderIsCorruption, ()) {
   History history;
   fill_segments(history, 3);
   const auto segment = *rc::gen::inRange<uint64_t>(1, 4);
-  const auto at = *rc::gen::inRange<size_t>(0, 32);
+  const auto at = *rc::gen::inRange<size_t>(0, 48);
   history.disk.at(segment)[at] = static_cast<char>(history.disk.at(segment)[at] ^ 1);
   RC_ASSERT(history.disk.recovered().verdict == Verdict::kCorrupt);
 }

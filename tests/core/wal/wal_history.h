@@ -111,7 +111,9 @@ class History {
     for (uint64_t i = 0; i < count; ++i) {
       const std::string value =
           payload.empty() ? std::string(*rc::gen::inRange<size_t>(0, 700), 'v') : std::string(payload);
-      p.entries.push_back({Index{first + i}, hard.term, EntryKind::kCommand, {1, 2}, Blob(value)});
+      const EntryKind kind = p.hard && i == 0 ? EntryKind::kLeader : EntryKind::kCommand;
+      const Stamp stamp{static_cast<int64_t>(first + i), static_cast<int64_t>(value.size())};
+      p.entries.push_back({Index{first + i}, hard.term, kind, stamp, Blob(value)});
     }
     return p;
   }

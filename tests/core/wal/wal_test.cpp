@@ -12,6 +12,7 @@
 #include "core/node/belonging/epoch_store.h"
 #include "core/wal/format.h"
 #include "core/wal/recovery.h"
+#include "core/wal/segment_index.h"
 #include "tests/core/wal/wal_history.h"
 
 namespace patronus::wal::wal_test {
@@ -28,6 +29,41 @@ RC_GTEST_PROP(Wal, WhatWasWrittenIsRecovered, ()) {
   RC_ASSERT(history.kept.is(recovered));
   RC_ASSERT(recovered.position == history.encoder.position());
   RC_TAG(history.disk.last() > 1 ? "several segments" : "one segment");
+}
+
+RC_GTEST_PROP(Wal, AWriteFollowsThePreviousOneUnlessItsSegmentIsFull, ()) {
+  History history;
+  std::vector<SegmentInfo> segments{{1, Index{}}};
+  for (int i = 0; i < 15; ++i) {
+    const Position before = history.encoder.position();
+    const std::vector<Persist> batch = history.batch();
+    const Write write = history.write(batch);
+    Index highest;
+    for (const Persist& p : batch)
+      highest = std::max(highest, p.entries.empty() ? Index{} : p.entries.back().index);
+    RC_ASSERT(write.last_entry == highest);
+    const bool fits = before.offset + write.bytes.size() <= kSmallSegment;
+    RC_ASSERT(write.new_segment.has_value() == !fits);
+    RC_ASSERT(write.segment == before.segment + (fits ? 0 : 1));
+    RC_ASSERT(write.offset == (fits ? before.offset : limits::kWalSegmentHeaderBytes));
+    if (!fits) segments.push_back({write.segment, Index{}});
+    segments.back().last_entry = std::max(segments.back().last_entry, highest);
+  }
+  const bool same = history.disk.recovered().segments == segments;
+  RC_ASSERT(same);
+}
+
+// Entries 7 to 9 of segment 4 were replaced in segment 5. Segment 6 has no entries.
+TEST(SegmentIndex, ReleasesLeadingSegmentsButNeverTheLast) {
+  const std::vector<SegmentInfo> all{
+      {3, Index{4}}, {4, Index{9}}, {5, Index{7}}, {6, Index{}}, {7, Index{12}}};
+  SegmentIndex step_by_step(all);
+  for (uint64_t through = 0; through <= 13; ++through) {
+    const uint64_t first = through < 4 ? 3 : through < 9 ? 4 : 7;
+    EXPECT_EQ(SegmentIndex(all).release(Index{through}), first == 3 ? std::nullopt : std::optional(first));
+    (void)step_by_step.release(Index{through});
+    EXPECT_EQ(step_by_step.first(), first) << through;
+  }
 }
 
 TEST(Wal, ABatchSaysThroughWhichPersistItGoes) {

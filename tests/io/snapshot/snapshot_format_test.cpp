@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/base/random.h"
 #include "io/snapshot/format.h"
+#include "io/snapshot/limits.h"
 
 namespace patronus::snapshot::snapshot_format_test {
 namespace {
@@ -64,7 +65,9 @@ Decoded decoded(std::string_view bytes, Random& random) {
   }
   if (!result.fault) result.fault = decoder.finish();
   result.end = decoder.end();
-  if (!result.fault) result.snapshot = decoder.snapshot();
+  if (result.fault) return result;
+  result.snapshot = decoder.snapshot();
+  EXPECT_EQ(decoder.rows(), result.rows.size());
   return result;
 }
 
@@ -103,6 +106,26 @@ RC_GTEST_PROP(SnapshotFormat, DamageIsSeen, (uint64_t seed)) {
   const Decoded back = decoded(bytes, random);
   RC_ASSERT(back.fault);
   for (const auto& [key, value] : back.rows) RC_ASSERT(rows.at(key) == value);
+}
+
+TEST(SnapshotFormat, EveryByteIsCheckedAndNeeded) {
+  const std::string bytes = encoded({{"a", "1"}, {"b", ""}, {"c", "three"}}).bytes;
+  Random random(1);
+  for (size_t at = 0; at < bytes.size(); ++at) {
+    std::string damaged = bytes;
+    damaged[at] = static_cast<char>(damaged[at] ^ (1 << random.below(8)));
+    EXPECT_TRUE(decoded(damaged, random).fault) << at;
+    EXPECT_TRUE(decoded(bytes.substr(0, at), random).fault) << at;
+  }
+}
+
+TEST(SnapshotFormat, ARowMayEndNearTheEndOfABlock) {
+  Random random(1);
+  for (size_t size = limits::kSnapshotBlockBytes - 50; size < limits::kSnapshotBlockBytes + 50; size += 3) {
+    const Rows rows{{"a", std::string(size, 'v')}, {"b", ""}};
+    const Decoded back = decoded(encoded(rows).bytes, random);
+    EXPECT_TRUE(!back.fault && back.rows == rows) << size;
+  }
 }
 
 TEST(SnapshotFormat, ARowAgainstWhichThereIsAReasonEndsTheReading) {

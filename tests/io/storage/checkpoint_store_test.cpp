@@ -4,6 +4,7 @@
 
 #include <rapidcheck/gtest.h>
 
+#include <lmdb.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -15,12 +16,14 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/crc32c.h"
 #include "core/base/limits.h"
 #include "core/base/random.h"
 #include "io/storage/checkpoint_store.h"
 #include "io/storage/checkpoint_writer.h"
 #include "io/storage/load_state.h"
 #include "tests/io/storage/checkpoint_rows.h"
+#include "tests/io/storage/plain_files.h"
 #include "tests/io/storage/reading_process.h"
 #include "tests/no_descriptors.h"
 
@@ -262,6 +265,20 @@ class LoadState : public ::testing::Test {
     return found == nullptr ? std::nullopt : std::optional(*found);
   }
 
+  // Changes a table of the checkpoint store with LMDB itself.
+  void edit(const char* name, const std::function<int(MDB_txn*, MDB_dbi)>& change) const {
+    MDB_env* environment = nullptr;
+    ASSERT_EQ(mdb_env_create(&environment), 0);
+    mdb_env_set_maxdbs(environment, 2);
+    MDB_txn* transaction = nullptr;
+    MDB_dbi table = 0;
+    EXPECT_FALSE(mdb_env_open(environment, directory_.checkpoint_store().c_str(), MDB_NOSUBDIR, 0600) ||
+                 mdb_txn_begin(environment, nullptr, 0, &transaction) ||
+                 mdb_dbi_open(transaction, name, 0, &table) || change(transaction, table) ||
+                 mdb_txn_commit(transaction));
+    mdb_env_close(environment);
+  }
+
   TemporaryDirectory directory_;
   Store store_;
   wal::Recovered recovered_;
@@ -293,6 +310,37 @@ TEST_F(LoadState, DetectsAChangedRow) {
                 !checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}));
   }
   EXPECT_EQ(fault()->kind, StateFault::Kind::kDamaged);
+}
+
+TEST_F(LoadState, TellsALaterFormatFromDamageByTheChecksum) {
+  for (const bool has_checksum : {true, false}) {
+    edit("about", [&](MDB_txn* transaction, MDB_dbi table) {
+      std::string name = "about";
+      std::string bytes;
+      Writer(bytes).u32(4);
+      bytes += "fields of a later version";
+      Writer(bytes).u32(crc32c(bytes) + (has_checksum ? 0 : 1));
+      MDB_val key{name.size(), name.data()};
+      MDB_val value{bytes.size(), bytes.data()};
+      return mdb_put(transaction, table, &key, &value, 0);
+    });
+    EXPECT_EQ(fault().value().kind, has_checksum ? StateFault::Kind::kNewer : StateFault::Kind::kDamaged);
+  }
+}
+
+TEST_F(LoadState, DetectsAnEmptiedTableAndAChangedDescription) {
+  const std::string path = directory_.checkpoint_store();
+  const std::string intact = test::content_of(path);
+  for (const char* name : {"rows", "about"}) {
+    edit(name, [](MDB_txn* transaction, MDB_dbi table) { return mdb_drop(transaction, table, 0); });
+    EXPECT_EQ(std::get<CheckpointError>(open(path).about()).fault, CheckpointFault::kDamaged) << name;
+    test::put_file(path, intact);
+  }
+  std::string start;  // of the description: the format and the incarnation
+  Writer(start).u32(1);
+  Writer(start).u64(kDirectory.value);
+  overwrite(path, intact.find("about" + start) + 10, 1, 'x');
+  EXPECT_EQ(std::get<CheckpointError>(open(path).about()).fault, CheckpointFault::kDamaged);
 }
 
 // Zeros over the whole file or its middle, and a truncated file, are reported as damage in one line. They

@@ -15,7 +15,11 @@
 #include "io/storage/checkpoint_store.h"
 #include "io/storage/checkpoint_writer.h"
 #include "io/storage/load_state.h"
+#include "io/storage/snapshot_files.h"
+#include "tests/core/state/store_copies.h"
 #include "tests/io/storage/checkpoint_rows.h"
+#include "tests/io/storage/plain_files.h"
+#include "tests/io/storage/stored_states.h"
 #include "tests/no_descriptors.h"
 
 namespace patronus::checkpoint_writer_test {
@@ -148,6 +152,88 @@ TEST(CheckpointWriter, WaitsForFileDescriptors) {
   writer.reset();
   CheckpointStore checkpoint_store = open(directory.checkpoint_store());
   EXPECT_EQ(rows_of(checkpoint_store), (std::map<std::string, std::string>{{"new", "v"}}));
+}
+
+// A writer with a real state, of which copies are made for other nodes and for operators.
+class CheckpointCopies : public testing::Test {
+ protected:
+  CheckpointWriter::Done done() {
+    return *test::eventually([&] { return writer.take_done(); });
+  }
+  // Submits all rows of the state in two pieces, and doesn't wait for the second.
+  void submit(const Store& state, bool all) {
+    Checkpoint first{{}, std::nullopt, all};
+    state.for_each_row([&](std::string_view key, const RowValue& value) {
+      first.rows.push_back({std::string(key), value});
+    });
+    Checkpoint second{{first.rows.back()}, state.checkpoint_end()};
+    first.rows.pop_back();
+    writer.submit(std::move(first));
+    EXPECT_EQ(done().error, "");
+    writer.submit(std::move(second));
+  }
+  void expect_copies(const Store& state) {
+    writer.make_transfer_copy(copy);
+    const Snapshot made = test::eventually([&] { return writer.take_transfer_copy(); })->snapshot.value();
+    writer.make_snapshot(directory.path(), 7);
+    const SnapshotAnswer saved = *test::eventually([&] { return writer.take_snapshot(); });
+    EXPECT_TRUE(saved.ticket == 7 && saved.found == std::vector{list_snapshots(directory.path()).at(0)});
+    for (const std::string& path : {copy, snapshot_path(directory.path(), snapshot_id(made))})
+      EXPECT_TRUE(test::content_of(path) == test::snapshot_of(state)) << path;
+    EXPECT_FALSE(writer.take_damage());
+    std::filesystem::remove_all(snapshots_place(directory.path()));
+  }
+  void expect_no_copies(bool is_damaged) {
+    writer.make_transfer_copy(copy);
+    const SnapshotMade made = *test::eventually([&] { return writer.take_transfer_copy(); });
+    EXPECT_TRUE(!made.snapshot && !made.failure.empty());
+    EXPECT_EQ(writer.take_damage().has_value(), is_damaged);
+    writer.make_snapshot(directory.path(), 8);
+    const SnapshotAnswer saved = *test::eventually([&] { return writer.take_snapshot(); });
+    EXPECT_TRUE(saved.ticket == 8 && saved.found.empty() && !saved.failure.empty());
+    EXPECT_EQ(writer.take_damage().has_value(), is_damaged);
+    EXPECT_FALSE(std::filesystem::exists(copy + ".new") || std::filesystem::exists(unfinished));
+  }
+
+  const TemporaryDirectory directory;
+  const std::string copy = directory.path() + "/copy";
+  const std::string unfinished = snapshots_place(directory.path()) + "/unfinished.new";
+  CheckpointWriter writer{
+      directory.checkpoint_store(), kMapBytes, open(directory.checkpoint_store()), kDirectory, 1ms, [] {}};
+};
+
+TEST_F(CheckpointCopies, FailAtOnceWhileACheckpointWaitsForSpace) {
+  for (const bool all : {false, true}) {
+    const Store state = stored_states::state_of(all ? 5 : 9);
+    {
+      const test::FullDisk full(all ? directory.path() + "/image.new" : directory.checkpoint_store());
+      submit(state, all);
+      test::eventually([&] { return writer.take_complaint(); });
+      expect_no_copies(false);
+    }
+    EXPECT_EQ(done().error, "");
+    EXPECT_EQ(writer.pieces_kept(), 0U);
+    expect_copies(state);
+  }
+}
+
+TEST_F(CheckpointCopies, TellAFullDiskFromADamagedStore) {
+  const Store state = stored_states::state_of(9);
+  submit(state, false);
+  EXPECT_EQ(done().error, "");
+  std::filesystem::create_directory(snapshots_place(directory.path()));
+  {
+    const test::FullDisk for_nodes(copy + ".new");
+    const test::FullDisk for_operators(unfinished);
+    expect_no_copies(false);
+  }
+  // The rows of the earlier state stay, so they don't match the hash.
+  submit(stored_states::state_of(5), false);
+  EXPECT_EQ(done().error, "");
+  expect_no_copies(true);
+  submit(state, true);
+  EXPECT_EQ(done().error, "");
+  expect_copies(state);
 }
 
 }  // namespace

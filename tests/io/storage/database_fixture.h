@@ -75,6 +75,16 @@ inline std::string sql(const std::string& path, const std::string& question) {
   return answer;
 }
 
+// Changes the database as another program does.
+inline void edit(const std::string& path, const std::string& statements) {
+  sqlite3* opened = nullptr;
+  const int code = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READWRITE, nullptr);
+  const sqlite::Connection connection(opened);
+  sqlite3_busy_timeout(opened, 60'000);
+  if (code != SQLITE_OK || sqlite::run(opened, statements) != SQLITE_OK)
+    throw std::runtime_error(sqlite3_errmsg(opened));
+}
+
 // Moves the WAL into the database file, as Litestream does. SQLite refuses that while another connection
 // reads or does the same, so it is tried again.
 inline void checkpoint(const std::string& path) {

@@ -92,6 +92,56 @@ TEST(DatabaseTest, HoldsReadableTables) {
   EXPECT_FALSE(database.check_all(kGoOn));
 }
 
+// A second passes between two changes.
+TEST(DatabaseTest, ColumnsFollowEachChange) {
+  const DatabaseDirectory directory;
+  Database database = open_database(directory.path());
+  Tables tables;
+  Base base;
+  const auto after = [&](const TableOp& op, const std::string& question) {
+    base.index = base.index.next();
+    base.stamp.wall_ms += 1'000;
+    EXPECT_EQ(tables.apply(op, base.index, base.stamp).outcome, Outcome::kOk);
+    Project piece;
+    piece.begins = piece.all = true;
+    piece.end = base;
+    for_each_row(tables, [&](std::string_view key, const RowValue& value) {
+      piece.rows.push_back({std::string(key), value});
+    });
+    EXPECT_FALSE(test::write(database, piece));
+    return sql(directory.path(), question);
+  };
+  const std::string revisions = "unixepoch(created_at), create_revision, mod_revision, version";
+  const SiteFields site{"Vienna", {{"10.0.0.1:7000", "fiber", 0}}, 1};
+  tables.note({Index{1}, 9'000, "u", "site.update", "s1", "in words"});
+  EXPECT_EQ(
+      after(PutSiteOp{"s2", true, {"Graz", {{"10.0.1.1:7000", "lte", 0}}, 1}, {}}, "SELECT * FROM audit"),
+      "1|1970-01-01T00:00:09.000Z|u|site.update|s1|in words\n");
+  EXPECT_EQ(after(PutSiteOp{"s1", true, {"Wien", {}, 1}, {}}, "SELECT count(*) FROM endpoints"), "1\n");
+  EXPECT_EQ(after(PutSiteOp{"s1", false, site, {}}, "SELECT " + revisions + " FROM sites WHERE id = 's1'"),
+            "2|2|3|2\n");
+  PolicyFields policy{"voice", false, "s1", "s2", PathPreference::kScore, {}, 1'500, 0};
+  EXPECT_EQ(after(PutPolicyOp{"p", true, policy, {}},
+                  "SELECT enabled, prefer, max_latency_ms, max_jitter_ms, max_packet_loss_pct FROM policies"),
+            "0|score|NULL|1.5|0.0\n");
+  policy.prefer = PathPreference::kLatency;
+  EXPECT_EQ(after(PutPolicyOp{"p", false, policy, {}}, "SELECT prefer, " + revisions + " FROM policies"),
+            "latency|4|4|5|2\n");
+  policy.prefer = PathPreference::kCost;
+  policy.enabled = true;
+  EXPECT_EQ(after(PutPolicyOp{"p", false, policy, {}}, "SELECT prefer FROM policies"), "cost\n");
+  VerdictsOp verdicts;
+  verdicts.endpoints = {{"s1", "10.0.0.1:7000", false, 0}};
+  EXPECT_EQ(
+      after(verdicts, "SELECT reachable, unixepoch(since), last_seen FROM endpoints WHERE site_id = 's1'"),
+      "0|7|NULL\n");
+  const std::string path = "SELECT source_site, destination_site, status, unixepoch(since) FROM paths";
+  verdicts.paths = {{{"s1", "10.0.0.1:7000", "s2", "10.0.1.1:7000"}, PathStatus::kUp, 1, 1, 1, 1}};
+  EXPECT_EQ(after(verdicts, path), "s1|s2|up|8\n");
+  verdicts.paths[0].status = PathStatus::kDown;
+  EXPECT_EQ(after(verdicts, path), "s1|s2|down|9\n");
+}
+
 // Random operations, transactions and restarts on two nodes: the tables are equal and intact, whatever led to
 // them.
 RC_GTEST_PROP(DatabaseProperty, TablesFollowTheState, (uint64_t seed)) {
@@ -243,6 +293,17 @@ const Damage kDamages[] = {
      },
      false},
     {"one letter of a value", flip_a_value, false},
+    {"an added audit record",
+     [](const std::string& path) { test::edit(path, "INSERT INTO audit VALUES(0, '', '', '', '', '')"); },
+     false},
+    {"an added row",
+     [](const std::string& path) { test::edit(path, "INSERT INTO state_rows VALUES(x'15', x'00')"); }, false},
+    {"an added endpoint",
+     [](const std::string& path) {
+       test::edit(path,
+                  "INSERT INTO endpoints VALUES('s9', '10.0.0.9:7000', 0, 'lte', 0.5, NULL, NULL, NULL)");
+     },
+     false},
 };
 
 class DatabaseDamage : public ::testing::TestWithParam<Damage> {};

@@ -15,13 +15,16 @@
 #include "io/storage/limits.h"
 #include "tests/core/state/table_life.h"
 #include "tests/io/storage/database_fixture.h"
+#include "tests/io/storage/plain_files.h"
 #include "tests/no_descriptors.h"
 
 namespace patronus::database_writer_test {
 namespace {
 
 using namespace std::chrono_literals;
+using test::content_of;
 using test::DatabaseDirectory;
+using test::put_file;
 using test::sql;
 
 constexpr auto kPatience = 60s;
@@ -35,13 +38,6 @@ std::string refusal(const std::string& path) {
   const std::variant<DatabaseLock, std::string> taken = DatabaseLock::take(path);
   const auto* error = std::get_if<std::string>(&taken);
   return error == nullptr ? "" : *error;
-}
-void put_file(const std::string& path, const std::string& content) {
-  std::ofstream(path, std::ios::binary) << content;
-}
-std::string content_of(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  return {(std::istreambuf_iterator<char>(in)), {}};
 }
 void zeros(const std::string& path) {
   const int fd = ::open(path.c_str(), O_WRONLY);
@@ -198,7 +194,7 @@ TEST(DatabaseWriterTest, ReplacesADatabaseThatIsDamagedAtTheStart) {
       EXPECT_EQ(rows_of(directory.path()), rows_of(keeper.store()));
       EXPECT_EQ(keeper.aside.size(), turn == 0 ? 0U : 1U);
     }
-    zeros(directory.path());
+    turn % 2 == 0 ? zeros(directory.path()) : put_file(directory.path(), "");
   }
   // Only the latest copies are kept.
   EXPECT_FALSE(std::filesystem::exists(directory.path() + ".damaged-1"));
@@ -222,6 +218,70 @@ TEST(DatabaseWriterTest, AWalWithoutItsDatabaseIsNotUsedForTheNextOne) {
   EXPECT_TRUE(std::filesystem::exists(directory.path() + ".damaged-1-wal"));
 }
 
+// A writer that does a cheap check every millisecond.
+class Watched {
+ public:
+  Watched(const std::string& path, Duration check_interval)
+      : writer({path, "a", check_interval, 1ms, 1ms}, lock(path), [] {}) {}
+
+  DatabaseWriter::Answer next() {
+    return *test::eventually([&] { return writer.take_answer(); });
+  }
+  // The next report that doesn't say "intact", or the last of `reports` that do.
+  DatabaseReport news(int reports = 10'000) {
+    auto report = std::get<DatabaseReport>(next());
+    while (--reports > 0 && report.state == DatabaseState::kIntact) report = std::get<DatabaseReport>(next());
+    return report;
+  }
+
+  DatabaseWriter writer;
+};
+
+TEST(DatabaseWriterTest, TheFullCheckRunsAtTheStartAndThenAtItsInterval) {
+  const DatabaseDirectory directory;
+  const std::string damage = "INSERT INTO audit VALUES(1, '', '', '', '', '')";
+  {
+    Watched seldom(directory.path(), 1h);
+    ASSERT_EQ(seldom.news().state, DatabaseState::kOpened);
+    test::edit(directory.path(), damage);
+    EXPECT_EQ(seldom.news(5).state, DatabaseState::kIntact);
+  }
+  Watched often(directory.path(), 4ms);
+  ASSERT_EQ(often.news(1).state, DatabaseState::kDamaged);
+  ASSERT_TRUE(std::holds_alternative<DatabaseWriter::Quarantine>(often.next()));
+  ASSERT_EQ(often.news().state, DatabaseState::kOpened);
+  EXPECT_EQ(often.news(10).state, DatabaseState::kIntact);
+  test::edit(directory.path(), damage);
+  // A report takes at least a millisecond, so several full checks are due meanwhile.
+  EXPECT_EQ(often.news(40).state, DatabaseState::kDamaged);
+}
+
+// A disk that damages everything must not fill up with damaged databases.
+TEST(DatabaseWriterTest, ALostDatabaseIsReplacedEmptyAndTheSecondOneAfterAPause) {
+  const DatabaseDirectory directory;
+  Watched watched(directory.path(), 1h);
+  const auto lose = [&] {
+    std::filesystem::remove(directory.path());
+    ASSERT_EQ(watched.news().state, DatabaseState::kDamaged);
+    ASSERT_TRUE(std::holds_alternative<DatabaseWriter::Quarantine>(watched.next()));
+  };
+  Project late;
+  late.opening = watched.news().opening;
+  late.begins = true;
+  late.rows = {{row_key(RowKind::kKey, std::string_view("k")), RowValue{"v", {}}}};
+  late.end = Base{};
+  const auto first_loss = std::chrono::steady_clock::now();
+  lose();
+  EXPECT_GT(watched.news().opening, late.opening);
+  watched.writer.submit(std::move(late));
+  EXPECT_EQ(watched.news(3).state, DatabaseState::kIntact);
+  EXPECT_EQ(rows_of(directory.path()), "") << "that piece was meant for the lost database";
+  lose();
+  std::this_thread::sleep_for(50ms);
+  EXPECT_TRUE(!watched.writer.take_answer() ||
+              std::chrono::steady_clock::now() - first_loss >= limits::kDatabasePauseMin);
+}
+
 TEST(DatabaseLockTest, OtherFilesAreNotTouched) {
   const DatabaseDirectory directory;
   const std::string& path = directory.path();
@@ -242,6 +302,9 @@ TEST(DatabaseLockTest, OtherFilesAreNotTouched) {
   sqlite3_close(opened);
   EXPECT_NE(refusal(path).find("another program"), std::string::npos) << refusal(path);
   EXPECT_EQ(sql(path, "SELECT x FROM mine"), "1\n");
+  EXPECT_FALSE(std::filesystem::exists(path + ".lock"));
+  put_file(path, "");
+  EXPECT_EQ(refusal(path), "") << "an empty file is nobody's";
 }
 
 TEST(DatabaseLockTest, TheLockOfAnotherVersionIsNotTouched) {
@@ -257,6 +320,9 @@ TEST(DatabaseLockTest, TheLockOfAnotherVersionIsNotTouched) {
   sqlite3_close(opened);
   EXPECT_NE(refusal(directory.path()).find("version 2"), std::string::npos) << refusal(directory.path());
   EXPECT_EQ(sql(directory.path(), "PRAGMA user_version"), "2\n");
+  std::filesystem::remove(directory.path() + ".lock");
+  EXPECT_NE(refusal(directory.path()), "");
+  EXPECT_FALSE(std::filesystem::exists(directory.path() + ".lock"));
 }
 
 TEST(DatabaseLockTest, OnlyOneProcessHoldsIt) {

@@ -131,10 +131,60 @@ TEST_F(LogDirectoryTest, DamageIsRefusedWithItsPlace) {
 
 TEST_F(LogDirectoryTest, OtherFilesAreNotTouched) {
   write(open(), {persist(1, 100)});
-  for (const char* name : {"/notes", "/wal-zzzzzzzzzzzzzzzz.seg", "/next.tmp"})
+  for (const char* name :
+       {"/notes", "/wal-000000000000000g.seg", "/wal-0000000000000002.seg.old", "/next.tmp"})
     std::ofstream(path_ + name) << "mine";
   EXPECT_EQ(open().recovered.verdict, wal::Verdict::kWhole);
-  EXPECT_TRUE(std::filesystem::exists(path_ + "/notes"));
+  for (const char* name : {"/notes", "/wal-000000000000000g.seg", "/wal-0000000000000002.seg.old"})
+    EXPECT_EQ(test::content_of(path_ + name), "mine");
+}
+
+// The numbers of segments are hexadecimal: these get a letter, or another digit.
+TEST_F(LogDirectoryTest, ALogContinuesAfterAnySegmentNumberAndACrashsRemains) {
+  const test::SegmentSize small(4'096);
+  for (const uint64_t number : {0x9U, 0x9fU, 0xffffU}) {
+    path_ = root_ + "/" + std::to_string(number);
+    std::filesystem::create_directory(path_);
+    entries_.clear();
+    wal::Encoder encoder(kFresh, {number - 1, segment_bytes(), 5, 6}, segment_bytes(), HardState{});
+    const Persist p = persist(1, 2'000);
+    const wal::Write first = encoder.encode({&p, 1});
+    test::put_file(segment_path(path_, number),
+                   wal::segment_header(kFresh, *first.new_segment) + first.bytes);
+    wal::Position unused = encoder.position();
+    ++unused.segment;
+    test::put_file(segment_path(path_, unused.segment), wal::segment_header(kFresh, unused));
+    test::put_file(path_ + "/next.tmp", "half a segment");
+    const wal::Position end = write(open(), {persist(1, 2'000), persist(1, 2'000)});
+    EXPECT_EQ(end.segment, number + 2);
+    const wal::Recovered found = open().recovered;
+    EXPECT_TRUE(found.entries == entries_ && found.position == end) << number << found.reason;
+    for (uint64_t one = number; one <= end.segment; ++one) EXPECT_EQ(content(one).size(), segment_bytes());
+  }
+}
+
+TEST_F(LogDirectoryTest, ASegmentIsPreparedInStepsAndTakesNoSpaceOnAFullDisk) {
+  const test::SegmentSize three_steps(300 * limits::kKiB);
+  const std::string unnamed = path_ + "/next.tmp";
+  PreparedSegment prepared(path_);
+  EXPECT_TRUE(prepared.work(uint64_t{1} << 60).value().no_room) << "others need the space";
+  EXPECT_FALSE(std::filesystem::exists(unnamed));
+  for (uint64_t number = 1; number <= 2; ++number) {
+    for (uint64_t step = 0; step < number; ++step) ASSERT_FALSE(prepared.work());
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      const test::FullDisk full(unnamed);
+      EXPECT_TRUE(prepared.work().value().no_room);
+      EXPECT_FALSE(std::filesystem::exists(unnamed));
+    }
+    for (int step = 0; step < 3; ++step) ASSERT_FALSE(prepared.ready() || prepared.work());
+    ASSERT_TRUE(prepared.ready() && !prepared.work());
+    const wal::Position start{number, limits::kWalSegmentHeaderBytes, 5, 6};
+    EXPECT_EQ(std::get<File>(prepared.take(kFresh, start)).path(), segment_path(path_, number));
+    std::string expected = wal::segment_header(kFresh, start);
+    expected.resize(segment_bytes(), '\0');
+    EXPECT_TRUE(content(number) == expected);
+    EXPECT_FALSE(prepared.ready() || std::filesystem::exists(unnamed));
+  }
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -16,6 +15,8 @@
 #include "core/wal/format.h"
 #include "io/storage/log_directory.h"
 #include "io/storage/log_writer.h"
+#include "io/storage/segments.h"
+#include "tests/io/storage/plain_files.h"
 
 namespace patronus::log_files {
 
@@ -101,8 +102,8 @@ class LogDirectoryTest : public ::testing::Test {
   }
   // Writes these one after the other. Returns the position after the last.
   wal::Position write(const LogDirectory& directory, const std::vector<Persist>& persists) {
-    wal::Encoder encoder(directory.recovered.incarnation, directory.recovered.position,
-                         limits::kWalSegmentBytes, directory.recovered.hard);
+    wal::Encoder encoder(directory.recovered.incarnation, directory.recovered.position, segment_bytes(),
+                         directory.recovered.hard);
     Waker waker;
     LogWriter writer(path_, directory.recovered.incarnation, directory.recovered.position, 1,
                      [&] { waker.notify(); });
@@ -111,7 +112,7 @@ class LogDirectoryTest : public ::testing::Test {
       writer.submit(encoder.encode({&p, 1}));
       const LogWriter::Done done = waker.wait(writer);
       EXPECT_EQ(done.error, "");
-      EXPECT_GE(done.took, Duration{0});
+      EXPECT_GT(done.took, Duration{0});
     }
     return encoder.position();
   }
@@ -121,10 +122,7 @@ class LogDirectoryTest : public ::testing::Test {
     file << bytes;
     ASSERT_TRUE(file.flush());
   }
-  std::string content(uint64_t segment) const {
-    std::ifstream file(segment_path(path_, segment), std::ios::binary);
-    return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-  }
+  std::string content(uint64_t segment) const { return test::content_of(segment_path(path_, segment)); }
 
   std::string root_;
   std::string path_;

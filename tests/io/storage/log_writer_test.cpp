@@ -132,6 +132,39 @@ TEST_F(LogWriterTest, AFullDiskIsReportedEarlyAndWaitedFor) {
   EXPECT_EQ(::umount2(path_.c_str(), MNT_DETACH), 0);
 }
 
+// The removal of old segments may be what frees the space.
+TEST_F(LogWriterTest, SegmentsAreRemovedWhileAWriteWaitsForSpace) {
+  const test::SegmentSize small(4'096);
+  write(open(), {persist(1, 2'000), persist(1, 2'000)});
+  const wal::Recovered log = open().recovered;
+  wal::Encoder encoder(kFresh, log.position, segment_bytes(), log.hard);
+  std::optional<test::FullDisk> full(path_ + "/next.tmp");
+  LogWriter writer(path_, kFresh, log.position, 1, [] {}, 1ms);
+  EXPECT_TRUE(test::eventually([&] { return writer.take_room(); })->full);
+  const Persist p = persist(1, 2'000);
+  writer.submit(encoder.encode({&p, 1}));
+  writer.cut(2);
+  test::eventually([&] { return !std::filesystem::exists(segment_path(path_, 1)); });
+  EXPECT_FALSE(writer.take_done());
+  full.reset();
+  EXPECT_EQ(test::eventually([&] { return writer.take_done(); })->error, "");
+  EXPECT_FALSE(test::eventually([&] { return writer.take_room(); })->full);
+}
+
+TEST_F(LogWriterTest, ASegmentThatCannotBeCreatedIsAnErrorOnceItIsNeeded) {
+  const test::SegmentSize small(4'096);
+  const LogDirectory directory = open();
+  std::filesystem::create_directory(path_ + "/next.tmp");
+  wal::Encoder encoder(kFresh, directory.recovered.position, segment_bytes(), HardState{});
+  LogWriter writer(path_, kFresh, directory.recovered.position, 1, [] {}, 1ms);
+  for (const bool fits : {true, false}) {
+    const Persist p = persist(1, 2'000);
+    writer.submit(encoder.encode({&p, 1}));
+    EXPECT_EQ(test::eventually([&] { return writer.take_done(); })->error.empty(), fits);
+  }
+  EXPECT_FALSE(writer.take_room()) << "the disk is not full";
+}
+
 // A process that can't open more files waits as on a full disk.
 TEST_F(LogWriterTest, WithoutFileDescriptorsTheWriterWaits) {
   {

@@ -99,7 +99,9 @@ RC_GTEST_PROP(RestoreMerge, WithoutASnapshotTakesOnlyTheDatabase, (uint64_t seed
   RC_ASSERT(twin.tables().hash() == store.tables().hash());
   RC_ASSERT(twin.accounts().user_count() == store.accounts().user_count());
   RC_ASSERT(twin.keys() == 0U);
-  RC_ASSERT(twin.base().configuration->find("a") != nullptr);
+  const Configuration alone{{{1, 2}}, {{"a", Incarnation{9}, "", "", MemberState::kVoter}}};
+  RC_ASSERT(twin.base() ==
+            (Base{store.applied(), store.base().term, store.base().stamp, store.applied(), alone}));
 }
 
 class MergingStates : public ::testing::Test {
@@ -119,6 +121,17 @@ class MergingStates : public ::testing::Test {
   StateContent snapshot;
   DatabaseContent database;
 };
+
+// A clock may have been corrected between the two copies.
+TEST_F(MergingStates, TakesTheLaterTermAndTimes) {
+  Base expected = snapshot.end.base;
+  database = database_of(store);
+  expected.index = database.index;
+  database.term = expected.term = expected.term.next();
+  database.stamp = {expected.stamp.lease_ms - 1, expected.stamp.wall_ms - 1};
+  const auto merged = merge_states(std::move(database), std::move(snapshot), "a", Incarnation{9});
+  EXPECT_EQ(std::get<StateContent>(merged).end.base, expected);
+}
 
 TEST_F(MergingStates, RefusesALaterSnapshot) {
   database = database_of(store);
@@ -141,6 +154,8 @@ TEST_F(MergingStates, RefusesRowsThatAreNotTheDatabases) {
 TEST_F(MergingStates, NeedsAFirstNodeWithoutASnapshot) {
   std::variant<StateContent, std::string> merged =
       merge_states(database_of(store), std::nullopt, "", Incarnation{9});
+  EXPECT_TRUE(std::holds_alternative<std::string>(merged));
+  merged = merge_states(database_of(store), std::nullopt, "a", Incarnation{});
   EXPECT_TRUE(std::holds_alternative<std::string>(merged));
 }
 

@@ -1,4 +1,4 @@
-// A snapshot that is uploaded to a node part by part, and one that is read there for a restore.
+// The snapshots that a node keeps for operators, and their upload part by part.
 #include "io/storage/snapshot_intake.h"
 
 #include <gtest/gtest.h>
@@ -7,11 +7,11 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
-#include <variant>
+#include <vector>
 
 #include "io/snapshot/limits.h"
-#include "io/snapshot/snapshot_reading.h"
 #include "io/storage/snapshot_files.h"
+#include "tests/io/storage/plain_files.h"
 #include "tests/io/storage/some_snapshot.h"
 
 namespace patronus::snapshot_intake_test {
@@ -113,47 +113,69 @@ TEST_F(SnapshotIntakeTest, AcceptsOneUploadAtATimeUntilItIsAbandoned) {
   EXPECT_FALSE(fs::exists(path));
 }
 
-TEST_F(SnapshotIntakeTest, IsReadTwiceForItsSummaryAndItsKeys) {
-  const auto read = [&](uint64_t offset, size_t bytes_max) {
-    const size_t from = std::min<size_t>(offset, bytes_.size());
-    return std::variant<std::string, SnapshotReading::Failed>(
-        bytes_.substr(from, std::min<size_t>(bytes_max, 999)));
-  };
-  SnapshotReading reading(7);
-  const auto ask = [&](SnapshotTask task, bool from_start) {
-    SnapshotQuery query;
-    query.task = task;
-    query.id = id_;
-    query.from_start = from_start;
-    SnapshotAnswer answer;
-    reading.answer(query, read, answer);
-    return answer;
-  };
-  EXPECT_NE(ask(SnapshotTask::kCheck, false).failure, "") << "nothing was begun";
-  SnapshotAnswer checked = ask(SnapshotTask::kCheck, true);
-  while (!checked.at_end) checked = ask(SnapshotTask::kCheck, false);
-  ASSERT_TRUE(checked.content);
-  EXPECT_EQ(checked.content->keys, 200U);
-  EXPECT_EQ(snapshot_id(checked.content->snapshot), id_);
-  StagedSum sum;
-  size_t pieces = 0;
-  for (SnapshotAnswer rows = ask(SnapshotTask::kRows, true);; rows = ask(SnapshotTask::kRows, false)) {
-    ASSERT_EQ(rows.failure + rows.damage, "");
-    EXPECT_LE(rows.rows, 7U);
-    EXPECT_TRUE(sum.add(rows.bytes));
-    ++pieces;
-    if (rows.at_end) break;
+TEST_F(SnapshotIntakeTest, ADeletedSnapshotCanBeUploadedAgain) {
+  SnapshotIntake intake;
+  auto other = some_snapshot(3);
+  for (const auto* one : {&other, &other, &snapshot_, &other}) {
+    const auto& [bytes, id] = *one;
+    fs::remove(snapshot_path(directory_, id));
+    EXPECT_EQ(take(intake, id, 0, bytes.substr(0, 100)).wanted, 100U);
+    EXPECT_EQ(take(intake, id, 100, bytes.substr(100)).found.size(), 1U);
+    EXPECT_TRUE(test::content_of(snapshot_path(directory_, id)) == bytes);
   }
-  EXPECT_EQ(pieces, 29U);
-  EXPECT_EQ(sum.rows, checked.content->rows);
-  EXPECT_EQ(sum.hash, checked.content->rows_hash);
+}
+
+TEST_F(SnapshotIntakeTest, TheLatestByTimeAreKeptAndOtherFilesStay) {
+  const std::string place = snapshots_place(directory_);
+  fs::create_directory(place);
+  const auto others = {"/notes.txt", "/x.snapshot", "/7-0123456789abcdef.incoming"};
+  for (const char* other : others) test::put_file(place + other, "mine");
+  test::put_file(place + "/8-0123456789abcdef.snapshot", "");
+  std::vector<SnapshotInfo> kept;
+  int64_t made_ms = 1'000'000'000'000;
+  for (const uint64_t index : {100U, 9U, 1'000U, 20U, 99U, 3U, 10U}) {
+    const SnapshotInfo info{snapshot_id({Index{index}, 5, 1}), Index{index}, index, WallTime{made_ms += 300}};
+    test::put_file(place + "/new", std::string(info.bytes, 's'));
+    ASSERT_EQ(keep_snapshot(directory_, place + "/new", info.id), std::nullopt);
+    const std::chrono::system_clock::time_point made(std::chrono::milliseconds{made_ms});
+    fs::last_write_time(snapshot_path(directory_, info.id), std::chrono::file_clock::from_sys(made));
+    kept.insert(kept.begin(), info);
+    kept.resize(std::min(kept.size(), limits::kSnapshotsKept));
+    EXPECT_EQ(list_snapshots(directory_), kept);
+    EXPECT_EQ(find_snapshot(directory_, info.id), info);
+  }
+  for (const char* other : others) EXPECT_EQ(test::content_of(place + other), "mine");
+}
+
+TEST_F(SnapshotIntakeTest, ALongFileIsReadInBoundedParts) {
+  constexpr size_t kPart = limits::kSnapshotPartBytes;
+  SnapshotQuery query;
+  query.task = SnapshotTask::kPart;
+  query.id = id_;
+  query.ticket = 5;
+  EXPECT_TRUE(answer_query(directory_, query).found.empty());
+  const std::string bytes = "0123456789" + std::string(kPart - 10, 's') + "abcdefghij";
+  fs::create_directory(snapshots_place(directory_));
+  test::put_file(snapshot_path(directory_, id_), bytes);
+  for (const size_t offset : {size_t{0}, size_t{9}, size_t{11}, kPart + 9, kPart + 10, kPart + 11}) {
+    query.offset = offset;
+    const SnapshotAnswer answer = answer_query(directory_, query);
+    EXPECT_TRUE(answer.ticket == query.ticket && answer.failure.empty());
+    EXPECT_TRUE(answer.bytes == bytes.substr(std::min(offset, bytes.size()), kPart)) << offset;
+    EXPECT_EQ(answer.found.empty(), offset >= bytes.size());
+  }
 }
 
 TEST(SnapshotId, IsAnIndexAndAHash) {
+  EXPECT_EQ(snapshot_id({Index{12}, 0x0123456789abcdef, 5}), "12-0123456789abcdef");
+  EXPECT_EQ(index_in_snapshot_id(snapshot_id({Index{limits::kCounterMax}, 1, 5})),
+            Index{limits::kCounterMax});
   EXPECT_EQ(index_in_snapshot_id("12-0123456789abcdef"), Index{12});
-  for (const char* bad : {"", "-", "12", "0-0123456789abcdef", "012-0123456789abcdef", "12-0123456789abcde",
-                          "12-0123456789ABCDEF", "12-0123456789abcdefa", "../12-0123456789abcdef", "restore",
-                          "99999999999999999999-0123456789abcdef"})
+  for (const char* bad :
+       {"", "-", "12", "0-0123456789abcdef", "012-0123456789abcdef", "12-0123456789abcde",
+        "12-0123456789ABCDEF", "12-0123456789abcdefa", "../12-0123456789abcdef", "restore",
+        "-0123456789abcdef", "1-0123456789abcdeg", "1.0123456789abcdef", "a-0123456789abcdef",
+        "1/-0123456789abcdef", "1-01234567/9abcdef", "99999999999999999999-0123456789abcdef"})
     EXPECT_FALSE(is_snapshot_id(bad)) << bad;
 }
 

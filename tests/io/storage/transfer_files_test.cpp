@@ -5,11 +5,9 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include <condition_variable>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <mutex>
 
 #include "core/base/limits.h"
 #include "core/state/command.h"
@@ -19,46 +17,16 @@
 #include "io/storage/log_directory.h"
 #include "io/storage/snapshot_worker.h"
 #include "io/storage/transfer_files.h"
+#include "tests/io/storage/plain_files.h"
 #include "tests/io/storage/reading_process.h"
+#include "tests/io/storage/stored_states.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::transfer_files_test {
 namespace {
 
-using namespace std::chrono_literals;
+using namespace stored_states;
 namespace fs = std::filesystem;
-
-constexpr ClusterId kCluster{{1, 2}};
-constexpr Incarnation kGiver{5};
-constexpr Incarnation kTaker{6};
-constexpr size_t kMapBytes = 64 * limits::kMiB;
-
-Configuration configuration() {
-  return {kCluster, {{"a", kGiver, "", "", MemberState::kVoter}, {"b", kTaker, "", "", MemberState::kVoter}}};
-}
-
-// The state after this number of entries.
-Store state_of(uint64_t entries) {
-  Store store;
-  (void)store.apply(
-      {Index{1}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(configuration()))});
-  for (uint64_t i = 2; i <= entries; ++i) {
-    const PutOp put{"n", "key " + std::to_string(i), Blob(std::string(1000, 'v')), "", std::nullopt};
-    const Command command{{kGiver, i, i}, {}, put, {}};
-    (void)store.apply({Index{i}, Term{1}, EntryKind::kCommand, {}, Blob(encode_command(command))});
-  }
-  return store;
-}
-
-void write_checkpoint(const std::string& path, Incarnation incarnation, Store store) {
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, kMapBytes);
-  auto& checkpoint_store = std::get<CheckpointStore>(opened);
-  ASSERT_FALSE(checkpoint_store.begin());
-  std::vector<Row> rows;
-  store.for_each_row(
-      [&](std::string_view key, const RowValue& value) { rows.push_back({std::string(key), value}); });
-  ASSERT_FALSE(checkpoint_store.write(rows));
-  ASSERT_FALSE(checkpoint_store.commit(incarnation, {store.base(), store.hash()}));
-}
 
 class TransferFiles : public ::testing::Test {
  protected:
@@ -226,52 +194,6 @@ TEST_F(TransferFiles, AnUnusableSnapshotChangesNothing) {
   EXPECT_EQ(checkpoint_index(), Index{500});
 }
 
-// If an intact checkpoint store is ahead of its log, the log may have lost entries, and votes with them. So
-// the whole data directory is quarantined.
-TEST_F(TransferFiles, ACheckpointAheadOfItsLogIsNotQuarantinedAlone) {
-  {
-    const LogDirectory log = log_with(20);
-    write_checkpoint(checkpoint_path(taker()), kTaker, state_of(100));
-  }
-  std::vector<std::string> said;
-  OpenData how = opening();
-  how.say = [&](const std::string& line) { said.push_back(line); };
-  {
-    const std::variant<OpenedData, std::string> opened = open_data(how);
-    ASSERT_TRUE(std::holds_alternative<OpenedData>(opened)) << std::get<std::string>(opened);
-    const auto& data = std::get<OpenedData>(opened);
-    EXPECT_EQ(data.directory.recovered.incarnation, Incarnation{4711});
-    EXPECT_TRUE(data.directory.recovered.entries.empty());
-    ASSERT_TRUE(data.rebuild);
-    EXPECT_EQ(data.rebuild->cluster, kCluster);
-  }
-  EXPECT_TRUE(fs::exists(taker() + "/aside-1/image.mdb"));
-  ASSERT_EQ(said.size(), 1U);
-  EXPECT_NE(said[0].find("begins empty"), std::string::npos) << said[0];
-  // The next start must know it too, until the node has joined.
-  const std::variant<OpenedData, std::string> again = open_data(how);
-  EXPECT_TRUE(std::get<OpenedData>(again).rebuild);
-  how.has_peers = false;
-}
-
-// A complete log makes up for a damaged checkpoint store.
-TEST_F(TransferFiles, ADamagedCheckpointIsQuarantinedAlone) {
-  {
-    const LogDirectory log = log_with(1);
-    std::ofstream(checkpoint_path(taker())) << std::string(100'000, 'x');
-  }
-  OpenData how;
-  how.path = taker();
-  how.map_bytes = kMapBytes;
-  how.incarnation = [] { return Incarnation{4711}; };
-  how.progress = [](uint64_t, uint64_t) {};
-  how.say = [](const std::string&) {};
-  const std::variant<OpenedData, std::string> opened = open_data(how);
-  ASSERT_TRUE(std::holds_alternative<OpenedData>(opened)) << std::get<std::string>(opened);
-  EXPECT_EQ(std::get<OpenedData>(opened).directory.recovered.incarnation, kTaker);
-  EXPECT_FALSE(std::get<OpenedData>(opened).rebuild);
-}
-
 // A later version may have written it. Without it, the node could not tell that its disk was rolled back.
 TEST_F(TransferFiles, ADiskWithAnUnknownRecordOfEpochsIsNotUsed) {
   {
@@ -286,11 +208,11 @@ TEST_F(TransferFiles, ADiskWithAnUnknownRecordOfEpochsIsNotUsed) {
 }
 
 TEST_F(TransferFiles, FilesOfAnEarlierProcessAreDeleted) {
-  for (const std::string& path : {taken().made, taken().incoming, taker() + "/image.new"})
-    std::ofstream(path) << "x";
+  const std::string leftovers[] = {taken().made, taken().made + ".new", taken().incoming,
+                                   taker() + "/image.new", taker() + "/image.new-lock"};
+  for (const std::string& path : leftovers) std::ofstream(path) << "x";
   ASSERT_FALSE(install());
-  for (const std::string& path : {taken().made, taken().incoming, taker() + "/image.new"})
-    EXPECT_FALSE(fs::exists(path));
+  for (const std::string& path : leftovers) EXPECT_FALSE(fs::exists(path));
 }
 
 TEST_F(TransferFiles, AnEmptyCheckpointStoreGivesNoSnapshot) {
@@ -327,6 +249,9 @@ TEST_F(TransferFiles, ADamagedCheckpointStoreGivesNoSnapshot) {
     EXPECT_EQ(error->fault, CheckpointFault::kDamaged) << error->text;
     EXPECT_FALSE(fs::exists(taken().made));
     EXPECT_FALSE(fs::exists(taken().made + ".new"));
+    const test::MutantGuard guard(Mutant::kGiveUnchecked);
+    EXPECT_TRUE(std::holds_alternative<Snapshot>(
+        write_transfer_copy(checkpoint_store, taken().arrived, [] { return false; })));
   }
   ASSERT_TRUE(!checkpoint_store.begin() && !checkpoint_store.write(rows) &&
               !checkpoint_store.commit(kGiver, {state.base(), state.hash()}));
@@ -338,27 +263,15 @@ TEST_F(TransferFiles, ADamagedCheckpointStoreGivesNoSnapshot) {
 TEST_F(TransferFiles, TheWorkerReadsAndWritesParts) {
   const Snapshot snapshot = give(2'000);
   fs::rename(taken().arrived, taken().made);
-  std::mutex mutex;
-  std::condition_variable came;
-  size_t notified = 0;
-  SnapshotWorker worker(taken(), [&] {
-    const std::lock_guard lock(mutex);
-    ++notified;
-    came.notify_all();
-  });
-  const auto next = [&] {
-    std::unique_lock lock(mutex);
-    EXPECT_TRUE(came.wait_for(lock, 60s, [&] { return notified > 0; }));
-    --notified;
-    return *worker.take_done();
-  };
+  SnapshotWorker worker(taken(), [] {});
+  const auto next = [&] { return *test::eventually([&] { return worker.take_done(); }); };
   worker.read({"b", snapshot, 0});
   EXPECT_TRUE(std::get<SnapshotWorker::Read>(next()).bytes.empty()) << "nobody has said what it is";
   worker.made(snapshot);
   for (uint64_t offset = 0; offset < snapshot.bytes; offset += limits::kTransferPartBytes) {
     worker.read({"b", snapshot, offset});
     const auto read = std::get<SnapshotWorker::Read>(next());
-    ASSERT_FALSE(read.bytes.empty());
+    ASSERT_EQ(read.bytes.size(), std::min<uint64_t>(limits::kTransferPartBytes, snapshot.bytes - offset));
     worker.keep({snapshot, offset, Blob(read.bytes)});
     EXPECT_EQ(std::get<PartWritten>(next()).failure, "");
   }
@@ -367,6 +280,38 @@ TEST_F(TransferFiles, TheWorkerReadsAndWritesParts) {
   ASSERT_FALSE(install());
   EXPECT_TRUE(complaints_.empty());
   EXPECT_EQ(fs::exists(checkpoint_path(taker())), true);
+  const Snapshot later = give(10);
+  fs::rename(taken().arrived, taken().made);
+  worker.made(later);
+  worker.read({"b", snapshot, 0});
+  EXPECT_TRUE(std::get<SnapshotWorker::Read>(next()).bytes.empty()) << "only the latest one is offered";
+  worker.read({"b", later, 7});
+  EXPECT_EQ(std::get<SnapshotWorker::Read>(next()).bytes, test::content_of(taken().made).substr(7));
+}
+
+TEST_F(TransferFiles, PartsComeInAnyOrderAndAreDeletedOnAFullDisk) {
+  const Snapshot snapshot{Index{9}, 1, 6};
+  SnapshotWorker worker(taken(), [] {});
+  const auto next = [&] { return *test::eventually([&] { return worker.take_done(); }); };
+  const auto keeps = [&](const Snapshot& of, uint64_t offset, const std::string& bytes) {
+    worker.keep({of, offset, Blob(bytes)});
+    const auto written = std::get<PartWritten>(next());
+    EXPECT_EQ(written.offset, offset);
+    return written.failure.empty();
+  };
+  EXPECT_TRUE(keeps(snapshot, 0, "ab"));
+  {
+    const test::FullDisk full(taken().incoming);
+    EXPECT_FALSE(keeps(snapshot, 2, "cdef"));
+  }
+  worker.arrive(snapshot);
+  EXPECT_NE(std::get<SnapshotWorker::Arrived>(next()).failure, "");
+  EXPECT_FALSE(fs::exists(taken().incoming) || fs::exists(taken().arrived));
+  EXPECT_TRUE(keeps({Index{9}, 2, 100}, 6, "of another snapshot"));
+  EXPECT_TRUE(keeps(snapshot, 4, "ef") && keeps(snapshot, 0, "ab") && keeps(snapshot, 2, "cd"));
+  worker.arrive(snapshot);
+  EXPECT_EQ(std::get<SnapshotWorker::Arrived>(next()).failure, "");
+  EXPECT_EQ(test::content_of(taken().arrived), "abcdef");
 }
 
 }  // namespace

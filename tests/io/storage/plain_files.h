@@ -1,0 +1,65 @@
+// Whole files, full disks and small log segments for tests, and waiting for the threads that write files.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "core/base/ceiling.h"
+
+namespace patronus::test {
+
+// Empty if there is no such file.
+inline std::string content_of(const std::string& path) {
+  std::ostringstream bytes;
+  bytes << std::ifstream(path, std::ios::binary).rdbuf();
+  return bytes.str();
+}
+inline void put_file(const std::string& path, const std::string& content) {
+  std::ofstream(path, std::ios::binary) << content;
+}
+
+// While this exists, writes to the file fail as on a full disk (io/storage/file.h).
+class FullDisk {
+ public:
+  explicit FullDisk(const std::string& path) : mark_(path + ".full") { put_file(mark_, ""); }
+  ~FullDisk() { std::filesystem::remove(mark_); }
+  FullDisk(const FullDisk&) = delete;
+  FullDisk& operator=(const FullDisk&) = delete;
+
+ private:
+  std::string mark_;
+};
+
+// While this exists, the log's segments have this size.
+class SegmentSize {
+ public:
+  explicit SegmentSize(size_t bytes) {
+    low_[static_cast<size_t>(Ceiling::kSegmentBytes)] = bytes;
+    ceilings = &low_;
+  }
+  ~SegmentSize() { ceilings = nullptr; }
+  SegmentSize(const SegmentSize&) = delete;
+  SegmentSize& operator=(const SegmentSize&) = delete;
+
+ private:
+  Ceilings low_{};
+};
+
+// Calls `take` until its result converts to true, and returns that result. Throws if a thread hangs.
+template <typename Take>
+auto eventually(const Take& take) {
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::minutes(2);
+  while (std::chrono::steady_clock::now() < give_up) {
+    if (auto taken = take()) return taken;
+    std::this_thread::sleep_for(std::chrono::microseconds(200));
+  }
+  throw std::runtime_error("a thread hangs");
+}
+
+}  // namespace patronus::test
