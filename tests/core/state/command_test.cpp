@@ -183,6 +183,8 @@ WriteResult result() {
   r.created = coin();
   r.succeeded = coin();
   r.failed_compare = *rc::gen::arbitrary<uint32_t>();
+  r.id = brief();
+  r.number = *rc::gen::arbitrary<uint64_t>();
   r.steps.resize(few());
   for (StepResult& step : r.steps) {
     step = {static_cast<StepKind>(*rc::gen::inRange(1, 5)), text(), std::nullopt, number()};
@@ -251,6 +253,46 @@ TEST(CommandCodec, RefusesWhatIsAboveTheLimits) {
   EXPECT_FALSE(taken(BatchOp{"n", std::vector<Compare>(limits::kBatchOpsMax + 1), {}, {}}));
 }
 
+// tests/fixtures pins the limits of sizes and enumerations, but not the conditions on numbers and ids.
+TEST(CommandCodec, RefusesNumbersAndIdsOutOfRange) {
+  constexpr int64_t kTtlMax = limits::kKeyTtlSecondsMax * 1000;
+  constexpr int64_t kStampMax = limits::kStampMax;
+  const auto expect_range = [](int64_t first, int64_t last, WriteOp (*op_with)(int64_t)) {
+    for (const int64_t number : {first - 1, first, last, last + 1}) {
+      const Command command{{Incarnation{1}, 1, 1}, std::nullopt, op_with(number)};
+      const std::optional<Command> decoded = decode_command(encode_command(command));
+      EXPECT_TRUE(number < first || number > last ? !decoded : decoded == command)
+          << number << " in operation " << command.op.index();
+    }
+  };
+  expect_range(0, kTtlMax, [](int64_t n) -> WriteOp { return PutOp{"n", "k", {}, "", {}, n}; });
+  expect_range(0, kTtlMax,
+               [](int64_t n) -> WriteOp { return BatchOp{"n", {}, {{StepKind::kPut, "k", {}, "", n}}, {}}; });
+  expect_range(1, kStampMax, [](int64_t n) -> WriteOp { return OpenSessionOp{"s", "u", 1, n, 1, "", ""}; });
+  expect_range(1, kStampMax, [](int64_t n) -> WriteOp { return OpenSessionOp{"s", "u", 1, 1, n, "", ""}; });
+  expect_range(0, kStampMax, [](int64_t n) -> WriteOp { return RefreshSessionOp{"s", 1, n}; });
+  expect_range(1, kStampMax, [](int64_t n) -> WriteOp { return CorrectTimeOp{n}; });
+  expect_range(1, 3, [](int64_t n) -> WriteOp {
+    return CreateUserOp{"u", "e", "", static_cast<UserRole>(n), "p", false};
+  });
+  expect_range(0, 1'000'000, [](int64_t n) -> WriteOp {
+    return VerdictsOp{{}, {{{}, PathStatus::kUp, 0, 0, static_cast<uint32_t>(n), 0}}};
+  });
+  expect_range(0, 100, [](int64_t n) -> WriteOp {
+    return VerdictsOp{{}, {{{}, PathStatus::kUp, 0, 0, 0, static_cast<uint8_t>(n)}}};
+  });
+  for (const char* id : {"", "a b"})
+    EXPECT_FALSE(decode_command(encode_command({{Incarnation{1}, 1, 1}, {}, RemoveNodeOp{id, false}})));
+}
+
+TEST(CommandCodec, RecognizesACorrectionOfTheTime) {
+  for (const bool corrects : {true, false}) {
+    const WriteOp op = corrects ? AccountOp{CorrectTimeOp{1}} : AccountOp{ExpireSessionsOp{}};
+    EXPECT_EQ(corrects_time(op), corrects);
+    EXPECT_EQ(corrects_time(encode_command({{Incarnation{1}, 1, 1}, {}, op})), corrects);
+  }
+}
+
 // The first byte is the protocol version that the operation needs.
 TEST(CommandCodec, BeginsWithTheVersionThatKnowsIt) {
   const Origin origin{Incarnation{1}, 1, 1};
@@ -292,6 +334,16 @@ RC_GTEST_PROP(ResultCodec, DecodesWhatItEncoded, ()) {
   const std::string bytes = encode_result(r);
   RC_ASSERT(decode_result(bytes) == r);
   refuses_all_but_the_whole(bytes, decode_result);
+}
+
+TEST(ResultCodec, KeepsEachOutcomeAndTheLongestNames) {
+  WriteResult r;
+  r.steps = {{StepKind::kGet, std::string(limits::kKeyBytesMax, 'k'), std::nullopt, 0}};
+  r.id = std::string(limits::kAccountIdBytesMax, 'i');
+  for (uint8_t outcome = 1; outcome <= static_cast<uint8_t>(Outcome::kNoSuchSite); ++outcome) {
+    r.outcome = static_cast<Outcome>(outcome);
+    EXPECT_TRUE(decode_result(encode_result(r)) == r) << int{outcome};
+  }
 }
 
 RC_GTEST_PROP(ResultCodec, SurvivesDamage, ()) {

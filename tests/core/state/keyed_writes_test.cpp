@@ -10,6 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/state/idempotency/keyed_writes.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::keyed_writes_test {
 namespace {
@@ -150,6 +151,14 @@ TEST(KeyedWritesBudget, AUserAboveTheBudgetIsToldWhenThereWillBeSpace) {
   EXPECT_FALSE(program.write(kept, at + wait - 1));
   EXPECT_EQ(kept.wait_ms(), 1);
   EXPECT_TRUE(program.write(kept, at + wait));
+}
+
+TEST(KeyedWritesBudget, TheMutantRemovesRecentResponses) {
+  const test::MutantGuard guard(Mutant::kEvictRecentResponses);
+  KeyedWrites kept = with_limits(2'000);
+  Program program("u");
+  for (int64_t at = 0; at < 100; ++at) program.write(kept, at);
+  EXPECT_FALSE(program.first_answer(kept));
 }
 
 // If one user fills the budget, others can still write.

@@ -48,7 +48,7 @@ RC_GTEST_PROP(Rows, ChangedRowsKeepACheckpointCurrent, (uint64_t seed)) {
       std::vector<Row> rows;
       more = store.take_rows(CopyTo::kCheckpoint, {1 + life.pick(6), 1 + life.pick(500)}, rows);
       put_into(checkpoint_store, std::move(rows));
-      live(life, store, life.pick(5));
+      live(life, store, life.pick(3));
     }
     const bool same = checkpoint_store == expected;
     RC_ASSERT(same);

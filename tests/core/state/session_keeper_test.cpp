@@ -4,6 +4,7 @@
 #include "core/base/limits.h"
 #include "core/node/upkeep.h"
 #include "core/state/store.h"
+#include "tests/core/node/lone_node.h"
 #include "tests/core/state/accounts_world.h"
 #include "tests/mutant_guard.h"
 
@@ -169,6 +170,20 @@ TEST(SessionKeeper, ProposesAgainSoonIfOneEntryCantEndAll) {
   const Now soon{keeper.deadline(), WallTime{}};
   EXPECT_LE(soon.mono - at.mono, std::chrono::milliseconds(50));
   EXPECT_TRUE(keeper.expiry_is_due(world.accounts.next_expiry(), world.now.lease_ms, soon));
+}
+
+TEST(SessionKeeper, ALeaderEndsMoreSessionsThanOneEntryCanWithoutWaitingForARetry) {
+  LoneNode node;
+  for (size_t i = 0; i <= limits::kSessionsExpiredPerApplyMax; ++i) {
+    const std::string user = std::to_string(i / limits::kSessionsPerUserMax);
+    if (i % limits::kSessionsPerUserMax == 0)
+      node.write(CreateUserOp{user, user + "@x", "", UserRole::kViewer, "p", false});
+    node.write(OpenSessionOp{std::to_string(i), user, 1, 100, kMinute, "", ""});
+  }
+  EXPECT_GT((*node).store().accounts().session_count(), limits::kSessionsExpiredPerApplyMax);
+  const Instant end = node.now().mono + limits::kExpiryRetry / 2;
+  while (node.now().mono < end) node.pass(std::min((*node).deadline(), end) - node.now().mono);
+  EXPECT_EQ((*node).store().accounts().session_count(), 0U);
 }
 
 }  // namespace

@@ -22,10 +22,10 @@ inline CheckpointStore checkpoint_of(const Store& store) {
   CheckpointStore checkpoint_store;
   std::string last;
   store.for_each_row([&](std::string_view key, const RowValue& value) {
-    RC_ASSERT(key > last);
-    RC_ASSERT(key.size() <= limits::kRowKeyBytesMax);
+    // RC_ASSERT is too slow for each row.
+    if (key <= last || key.size() > limits::kRowKeyBytesMax) RC_FAIL("a key is out of order or too long");
     last = key;
-    checkpoint_store.emplace(key, value.text());
+    checkpoint_store.emplace_hint(checkpoint_store.end(), key, value.text());
   });
   return checkpoint_store;
 }

@@ -3,233 +3,159 @@
 
 #include <rapidcheck/gtest.h>
 
-#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "core/base/limits.h"
 #include "core/state/store.h"
 #include "tests/core/state/feeder.h"
+#include "tests/core/state/key_model.h"
+#include "tests/core/state/restarted_state.h"
 
 namespace patronus::store_model_test {
 namespace {
 
 using namespace feeder;
 
-// ---- The model: a map, with the rules in their simplest form.
+using test::Dice;
+using test::KeyModel;
+using test::require;
 
-struct ModelRecord {
-  std::string value;
-  uint64_t created = 0;
-  uint64_t modified = 0;
-  uint64_t version = 0;
-};
-using Model = std::map<std::string, ModelRecord>;
+// Few keys and values, so that operations conflict. One name begins with another.
+class Writes {
+ public:
+  Writes(Dice& dice, const KeyModel& model) : dice_(dice), model_(model) {}
 
-bool matches(const Model& model, const std::string& key, const Expected& expected) {
-  if (!expected) return true;
-  const auto at = model.find(key);
-  return (at == model.end() ? 0 : at->second.modified) == expected->value;
-}
-
-ModelRecord& model_put(Model& model, const std::string& key, std::string_view value, uint64_t at) {
-  ModelRecord& record = model[key];
-  if (record.version == 0) record.created = at;
-  record.value = value;
-  record.modified = at;
-  ++record.version;
-  return record;
-}
-
-template <typename T>
-bool relates(CompareRelation relation, const T& a, const T& b) {
-  switch (relation) {
-    case CompareRelation::kEqual:
-      return a == b;
-    case CompareRelation::kNotEqual:
-      return a != b;
-    case CompareRelation::kLess:
-      return a < b;
-    default:
-      return a > b;
-  }
-}
-
-bool model_holds(const Model& model, const Compare& c) {
-  const auto at = model.find(c.key);
-  const bool there = at != model.end();
-  switch (c.target) {
-    case CompareTarget::kExists:
-      return relates<uint64_t>(c.relation, there ? 1 : 0, c.number);
-    case CompareTarget::kVersion:
-      return relates<uint64_t>(c.relation, there ? at->second.version : 0, c.number);
-    case CompareTarget::kModRevision:
-      return relates<uint64_t>(c.relation, there ? at->second.modified : 0, c.number);
-    default:
-      if (!there) return c.relation == CompareRelation::kNotEqual;
-      return relates<std::string>(c.relation, at->second.value, std::string(c.value.view()));
-  }
-}
-
-uint64_t model_delete_prefix(Model& model, const std::string& prefix) {
-  return std::erase_if(model, [&](const auto& one) { return one.first.starts_with(prefix); });
-}
-
-std::optional<Record> numbers(const ModelRecord& r) {
-  return Record{{}, "", Index{r.created}, Index{r.modified}, r.version};
-}
-std::optional<Record> whole(const Model& model, const std::string& key) {
-  const auto at = model.find(key);
-  if (at == model.end()) return std::nullopt;
-  const ModelRecord& r = at->second;
-  return Record{Blob(r.value), "", Index{r.created}, Index{r.modified}, r.version};
-}
-
-WriteResult model_write(Model& model, const PutOp& op, uint64_t at) {
-  WriteResult result;
-  result.revision = Index{at};
-  const auto old = model.find(op.key);
-  if (!matches(model, op.key, op.expected)) {
-    result.outcome = Outcome::kPreconditionFailed;
-    if (old != model.end()) result.record = *numbers(old->second);
-    return result;
-  }
-  result.created = old == model.end();
-  result.record = *numbers(model_put(model, op.key, op.value.view(), at));
-  return result;
-}
-
-WriteResult model_write(Model& model, const DeleteOp& op, uint64_t at) {
-  WriteResult result;
-  result.revision = Index{at};
-  const auto old = model.find(op.key);
-  if (!matches(model, op.key, op.expected)) {
-    result.outcome = Outcome::kPreconditionFailed;
-    if (old != model.end()) result.record = *numbers(old->second);
-  } else if (model.erase(op.key) == 0) {
-    result.outcome = Outcome::kNotFound;
-  }
-  return result;
-}
-
-WriteResult model_write(Model& model, const BatchOp& op, uint64_t at) {
-  WriteResult result;
-  result.revision = Index{at};
-  for (size_t i = 0; i < op.compare.size() && result.succeeded; ++i) {
-    result.succeeded = model_holds(model, op.compare[i]);
-    if (!result.succeeded) result.failed_compare = static_cast<uint32_t>(i);
-  }
-  if (!result.succeeded && !op.otherwise) {
-    result.outcome = Outcome::kCompareFailed;
-    return result;
-  }
-  for (const BatchStep& s : result.succeeded ? op.then : *op.otherwise) {
-    StepResult done{s.kind, s.key, std::nullopt, 0};
-    switch (s.kind) {
-      case StepKind::kPut:
-        done.record = numbers(model_put(model, s.key, s.value.view(), at));
-        break;
-      case StepKind::kGet:
-        done.record = whole(model, s.key);
-        break;
-      case StepKind::kDelete:
-        done.deleted = model.erase(s.key);
-        break;
-      case StepKind::kDeletePrefix:
-        done.deleted = model_delete_prefix(model, s.key);
-        break;
-      case StepKind::kBranch:  // any_steps() makes none
-        break;
+  std::string ns() { return dice_.percent(30) ? "nn" : "n"; }
+  std::string key() { return std::string(1 + dice_.below(3), 'k') + (dice_.percent(30) ? "/x" : ""); }
+  WriteOp next() {
+    const KeyModel::Name name{ns(), key()};
+    Expected expected;
+    if (dice_.percent(30)) expected = Index{near(model_.find(name).mod_revision.value)};
+    const uint64_t kind = dice_.below(6);
+    if (kind == 0) return DeleteOp{name.first, name.second, expected};
+    if (kind < 4) return PutOp{name.first, name.second, value(), type(), expected, ttl_ms()};
+    BatchOp op{name.first, compares(name.first), steps(), {}};
+    if (dice_.percent(50)) op.otherwise = steps();
+    if (dice_.percent(20)) {
+      op.branches.push_back({compares(op.ns), steps(), steps()});
+      op.then.push_back(step(StepKind::kBranch, ""));
     }
-    result.steps.push_back(std::move(done));
+    return op;
   }
-  return result;
+
+ private:
+  Blob value() { return Blob(std::string(dice_.below(3), "v\0\xff"[dice_.below(3)])); }
+  std::string type() { return std::string(dice_.below(3), 't'); }
+  int64_t ttl_ms() { return dice_.percent(30) ? static_cast<int64_t>(1'000 * (1 + dice_.below(3))) : 0; }
+  uint64_t near(uint64_t number) {
+    return dice_.percent(50) ? number : number + dice_.below(3) - (number > 0 ? 1 : 0);
+  }
+  std::string range_end() {
+    if (dice_.percent(70)) return "";
+    return dice_.percent(50) ? std::string(1, '\0') : key();
+  }
+  std::vector<Compare> compares(const std::string& ns) {
+    using enum CompareTarget;
+    constexpr CompareTarget kTargets[] = {kExists, kVersion, kModRevision, kCreateRevision, kValue};
+    std::vector<Compare> all(dice_.below(3));
+    for (Compare& one : all) {
+      one = {key(),
+             kTargets[dice_.below(5)],
+             static_cast<CompareRelation>(1 + dice_.below(4)),
+             dice_.below(2),
+             value(),
+             range_end()};
+      const Record record = model_.find({ns, one.key});
+      if (dice_.percent(50)) one.value = record.value;
+      if (one.target == kVersion) one.number = near(record.version);
+      if (one.target == kModRevision) one.number = near(record.mod_revision.value);
+      if (one.target == kCreateRevision) one.number = near(record.create_revision.value);
+    }
+    return all;
+  }
+  std::vector<BatchStep> steps() {
+    std::vector<BatchStep> all(dice_.below(5));
+    for (BatchStep& one : all) {
+      one = step(static_cast<StepKind>(1 + dice_.below(4)), key());
+      if (one.kind == StepKind::kPut) {
+        one = {one.kind, one.key, value(), type(), ttl_ms()};
+        one.keeps_value = dice_.percent(15);
+        one.keeps_life = one.ttl_ms == 0 && dice_.percent(15);
+      }
+      if (one.kind == StepKind::kDeletePrefix && dice_.percent(20)) one.key.clear();
+      if (one.kind == StepKind::kGet || one.kind == StepKind::kDelete) one.end = range_end();
+      if (one.kind == StepKind::kGet) one.number = static_cast<uint32_t>(dice_.below(3));
+      one.returns_old = one.kind != StepKind::kGet && dice_.percent(30);
+    }
+    return all;
+  }
+
+  Dice& dice_;
+  const KeyModel& model_;
+};
+
+void compare_keys(const KeyModel& model, const Store& store, const ListQuery& query) {
+  require(store.keys() == model.keys.size(), "the number of keys is the model's");
+  const ListPage page = store.list(query);
+  size_t matches = 0;
+  for (auto [name, record] : model.keys) {
+    const Record* found = store.get(name.first, name.second);
+    require(found != nullptr && *found == record, "a key is the model's");
+    if (name.first != query.ns || !name.second.starts_with(query.prefix) || name.second <= query.after_key)
+      continue;
+    if (query.keys_only) record.value = Blob();
+    if (matches < page.items.size())
+      require(page.items[matches].key == name.second && page.items[matches].record == record,
+              "a page lists the matching keys in order");
+    ++matches;
+  }
+  require(page.items.size() == std::min(matches, query.limit) && page.more == (matches > query.limit),
+          "a page ends at its limit");
 }
 
-// ---- Few keys and few values, so that operations conflict.
-
-std::string any_key() { return *rc::gen::element<std::string>("a", "ab", "abc", "b", "ba", "c"); }
-std::string any_value() { return *rc::gen::element<std::string>("", "x", "y", "\xff"); }
-uint64_t any_number(uint64_t now) { return *rc::gen::inRange<uint64_t>(0, now + 1); }
-
-Expected any_expected(const Model& model, const std::string& key, uint64_t now) {
-  const auto at = model.find(key);
-  switch (*rc::gen::inRange(0, 4)) {
-    case 0:
-      return Index{any_number(now)};
-    case 1:
-      return Index{at == model.end() ? 0 : at->second.modified};
-    default:
-      return std::nullopt;
+void compare_changes(const KeyModel& model, const ChangeLog& log) {
+  require(log.all().size() == model.changes.size(), "watches get as many changes as the model made");
+  Index revision;
+  uint32_t number = 0;
+  auto found = log.all().begin();
+  for (const KeyModel::Change& change : model.changes) {
+    number = change.revision == revision ? number + 1 : 0;
+    require(number > 0 || log.after(revision) == found, "a watch resumes at the next revision");
+    revision = change.revision;
+    require(found->revision == revision && found->number == number && found->ns == change.name.first &&
+                found->key == change.name.second && found->record == change.record,
+            "a change is the model's");
+    ++found;
   }
 }
 
-std::vector<BatchStep> any_steps() {
-  std::vector<BatchStep> steps(*rc::gen::inRange<size_t>(0, 5));
-  for (BatchStep& s : steps) {
-    s.kind = static_cast<StepKind>(*rc::gen::inRange(1, 5));
-    s.key =
-        s.kind == StepKind::kDeletePrefix ? *rc::gen::element<std::string>("", "a", "ab", "z") : any_key();
-    if (s.kind == StepKind::kPut) s.value = Blob(any_value());
+void run_history(uint64_t seed) {
+  Dice dice(seed);
+  test::RestartedState state;
+  KeyModel model;
+  Writes writes(dice, model);
+  for (int i = 0; i < 30; ++i) {
+    state.pass(dice.pause_ms(1));
+    const WriteOp op = writes.next();
+    const WriteResult expected = model.write(op, state.store.applied().next(), state.now.lease_ms);
+    require(state.write(op) == expected, "the result is the model's");
+    if (dice.percent(4)) state.restart();
+    compare_keys(model, state.store,
+                 {writes.ns(), dice.percent(50) ? writes.key() : "", dice.percent(50) ? writes.key() : "",
+                  1 + dice.below(4), dice.percent(30)});
   }
-  return steps;
+  compare_changes(model, state.store.change_log());
 }
 
-BatchOp any_batch(uint64_t now) {
-  BatchOp op{"n", {}, any_steps(), std::nullopt};
-  op.compare.resize(*rc::gen::inRange<size_t>(0, 3));
-  for (Compare& c : op.compare) {
-    c = {any_key(), static_cast<CompareTarget>(*rc::gen::inRange(1, 5)),
-         static_cast<CompareRelation>(*rc::gen::inRange(1, 5)), 0, Blob(any_value())};
-    c.number = c.target == CompareTarget::kModRevision ? any_number(now) : any_number(2);
-  }
-  if (*rc::gen::arbitrary<bool>()) op.otherwise = any_steps();
-  return op;
-}
+RC_GTEST_PROP(StoreModel, EveryWriteDoesWhatTheModelDoes, (uint64_t seed)) { run_history(seed); }
 
-WriteOp any_write(const Model& model, uint64_t now) {
-  const std::string key = any_key();
-  switch (*rc::gen::inRange(0, 4)) {
-    case 0:
-      return DeleteOp{"n", key, any_expected(model, key, now)};
-    case 1:
-      return any_batch(now);
-    default:
-      return PutOp{"n", key, Blob(any_value()), "", any_expected(model, key, now)};
-  }
-}
-
-void same_content(const Store& store, const Model& model) {
-  RC_ASSERT(store.keys() == model.size());
-  const ListPage all = store.list({"n", "", "", 1000, false});
-  RC_ASSERT(all.items.size() == model.size());
-  RC_ASSERT(!all.more);
-  size_t i = 0;
-  for (const auto& [key, record] : model) {
-    RC_ASSERT(all.items[i].key == key);
-    RC_ASSERT(std::optional(all.items[i].record) == whole(model, key));
-    RC_ASSERT(*store.get("n", key) == all.items[i].record);
-    ++i;
-  }
-}
-
-// The other operations have their own tests.
-template <typename Op>
-WriteResult model_write(Model&, const Op&, uint64_t) {
-  return {};
-}
-
-RC_GTEST_PROP(StoreModel, EveryWriteDoesWhatTheModelDoes, ()) {
-  Feeder feeder;
-  Model model;
-  const int steps = *rc::gen::inRange(1, 40);
-  for (int i = 0; i < steps; ++i) {
-    const uint64_t at = feeder.store.applied().value + 1;
-    const WriteOp op = any_write(model, at);
-    const WriteResult expected = std::visit([&](const auto& one) { return model_write(model, one, at); }, op);
-    RC_ASSERT(feeder.write(op) == expected);
-    same_content(feeder.store, model);
-  }
+TEST(StoreModel, NoticesTheMutants) {
+  using enum Mutant;
+  for (const Mutant mutant : {kKeepExpired, kExpireEarly, kCompareFirstOfRange, kForgetDeletion,
+                              kForgetExpiryAtStart, kForgetErasedRow, kIgnoreExpected, kKeepDeleted})
+    EXPECT_TRUE(test::fails_with(mutant, run_history)) << static_cast<int>(mutant);
 }
 
 // Pages of any size together give the complete list, and only the last page says that there are no more.
@@ -237,13 +163,10 @@ RC_GTEST_PROP(StoreModel, PagesTogetherAreTheWholeList, ()) {
   Feeder feeder;
   const auto keys = *rc::gen::container<std::vector<std::string>>(
       rc::gen::nonEmpty(rc::gen::container<std::string>(rc::gen::element('a', 'b', 'c'))));
-  Model model;
-  for (const std::string& key : keys) {
-    feeder.put(key, "v");
-    model[key] = {};
-  }
+  std::set<std::string> model(keys.begin(), keys.end());
+  for (const std::string& key : keys) feeder.put(key, "v");
   const std::string prefix = *rc::gen::element<std::string>("", "a", "ab", "c");
-  std::erase_if(model, [&](const auto& one) { return !one.first.starts_with(prefix); });
+  std::erase_if(model, [&](const std::string& key) { return !key.starts_with(prefix); });
   const auto limit = *rc::gen::inRange<size_t>(1, 5);
   std::vector<std::string> listed;
   ListPage page;
@@ -257,23 +180,26 @@ RC_GTEST_PROP(StoreModel, PagesTogetherAreTheWholeList, ()) {
     }
     if (!listed.empty()) cursor = listed.back();
   } while (page.more);
-  std::vector<std::string> expected;
-  for (const auto& [key, record] : model) expected.push_back(key);
+  const std::vector<std::string> expected(model.begin(), model.end());
   RC_ASSERT(listed == expected);
 }
 
 // If everything is deleted, the size must be as at the start. Otherwise an empty store would fill up.
-RC_GTEST_PROP(StoreModel, DeletingAllKeysFreesAllSpace, ()) {
+RC_GTEST_PROP(StoreModel, DeletingAllKeysFreesAllSpace, (uint64_t seed)) {
   Feeder feeder;
   const size_t empty = feeder.store.bytes();
-  Model model;
-  for (int i = 0; i < 20; ++i) feeder.write(any_write(model, feeder.store.applied().value));
-  feeder.write(BatchOp{"n", {}, {step(StepKind::kDeletePrefix, "")}, {}});
+  Dice dice(seed);
+  const KeyModel model;
+  for (int i = 0; i < 20; ++i) feeder.write(Writes(dice, model).next());
+  for (const char* ns : {"n", "nn"}) feeder.write(BatchOp{ns, {}, {step(StepKind::kDeletePrefix, "")}, {}});
   RC_ASSERT(feeder.store.bytes() == empty);
   RC_ASSERT(feeder.store.keys() == 0U);
 }
 
 // ---- The hash.
+
+std::string any_key() { return *rc::gen::element<std::string>("a", "ab", "abc", "b", "ba", "c"); }
+std::string any_value() { return *rc::gen::element<std::string>("", "x", "y", "\xff"); }
 
 // Random puts with few keys and values.
 std::vector<PutOp> any_puts() {
@@ -289,14 +215,18 @@ uint64_t hash_after(const std::vector<PutOp>& puts) {
   return feeder.store.hash();
 }
 
-RC_GTEST_PROP(StoreHash, TheSameEntriesGiveTheSame, ()) {
+RC_GTEST_PROP(StoreHash, TheSameEntriesGiveTheSame, (uint64_t seed)) {
   Feeder one;
   Feeder other;
-  Model model;
+  Dice dice(seed);
+  const KeyModel model;
   for (int i = 0; i < 20; ++i) {
-    const WriteOp op = any_write(model, one.store.applied().value);
+    const WriteOp op = Writes(dice, model).next();
+    // A batch with branches has no idempotency key, since its response can't be stored.
+    const auto* batch = std::get_if<BatchOp>(&op);
+    const bool may_have_key = batch == nullptr || batch->branches.empty();
     const std::optional<IdempotencyKey> name =
-        *rc::gen::arbitrary<bool>() ? std::optional(key(std::to_string(i % 5))) : std::nullopt;
+        may_have_key && dice.percent(50) ? std::optional(key(std::to_string(i % 5))) : std::nullopt;
     RC_ASSERT(one.write(op, name) == other.write(op, name));
     RC_ASSERT(one.store.hash() == other.store.hash());
   }

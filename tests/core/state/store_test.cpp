@@ -385,6 +385,7 @@ TEST(StoreKeyed, ResponsesHaveABudgetOfTheirOwn) {
       << "what is stored is still answered";
   EXPECT_EQ(feeder.write(PutOp{"n", "k", Blob("1"), "", {}}, key("new")).outcome, Outcome::kKeyCapReached);
   EXPECT_EQ(feeder.store.get("n", "k"), nullptr);
+  EXPECT_EQ(feeder.store.response_wait_ms(), 600'000);
   EXPECT_EQ(feeder.write(PutOp{"n", "k", Blob("1"), "", {}}, key("new"), 600'000).outcome, Outcome::kOk);
 }
 

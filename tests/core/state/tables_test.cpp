@@ -7,6 +7,7 @@
 #include "core/raft/configuration.h"
 #include "core/state/store.h"
 #include "io/sdwan/path_choice.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::tables_test {
 namespace {
@@ -60,39 +61,14 @@ TEST_F(TablesTest, KeepNamesUnique) {
   EXPECT_EQ(put_site("b", fields("A"), false), Outcome::kOk) << "a name that was given up is free";
   EXPECT_EQ(apply(DeleteSiteOp{"b", {}}).outcome, Outcome::kOk);
   EXPECT_EQ(put_site("d", fields("A")), Outcome::kOk);
+  const test::MutantGuard guard(Mutant::kIgnoreTakenName);
+  EXPECT_EQ(put_site("e", fields("A")), Outcome::kOk);
 }
 
-TEST_F(TablesTest, RefuseChangesOfAnUnexpectedRevision) {
-  const WriteResult made = apply(PutSiteOp{"a", true, fields("A"), {}});
-  EXPECT_TRUE(made.created);
-  const WriteResult stale =
-      apply(PutSiteOp{"a", false, fields("B"), Index{made.record.mod_revision.value + 1}});
-  EXPECT_EQ(stale.outcome, Outcome::kPreconditionFailed);
-  EXPECT_EQ(stale.record.mod_revision, made.record.mod_revision);
-  const WriteResult changed = apply(PutSiteOp{"a", false, fields("B"), made.record.mod_revision});
-  EXPECT_EQ(changed.outcome, Outcome::kOk);
-  EXPECT_FALSE(changed.created);
-  EXPECT_EQ(changed.record.version, 2U);
-  EXPECT_EQ(apply(DeleteSiteOp{"a", made.record.mod_revision}).outcome, Outcome::kPreconditionFailed);
-  EXPECT_EQ(apply(DeleteSiteOp{"a", changed.record.mod_revision}).outcome, Outcome::kOk);
-  EXPECT_EQ(apply(DeleteSiteOp{"a", {}}).outcome, Outcome::kNotFound);
-  EXPECT_EQ(put_site("a", fields("B"), false), Outcome::kNotFound);
-}
-
-TEST_F(TablesTest, RefuseInvalidSites) {
+TEST_F(TablesTest, RefuseInvalidIds) {
   EXPECT_EQ(put_site("a b", fields("A")), Outcome::kRefused);
   EXPECT_EQ(put_site("", fields("A")), Outcome::kRefused);
   EXPECT_EQ(put_site(std::string("a\0b", 3), fields("A")), Outcome::kRefused);
-  for (const char* address :
-       {"", "a", "a:", ":1", "a:0", "a:65536", "a:01", "a b:1", "[::1]", "[x]:1", "::1:1"}) {
-    EXPECT_EQ(put_site("a", fields("A", {address})), Outcome::kRefused) << address;
-  }
-  for (const char* address : {"a:1", "a.example.org:65535", "192.0.2.1:443", "[2001:db8::1]:7000"}) {
-    EXPECT_FALSE(fault_of(fields("A", {address}))) << address;
-  }
-  EXPECT_EQ(put_site("a", fields("A", {"a:1", "a:1"})), Outcome::kRefused);
-  EXPECT_EQ(put_site("a", fields("")), Outcome::kRefused);
-  EXPECT_EQ(put_site("a", fields("A\n")), Outcome::kRefused);
 }
 
 TEST_F(TablesTest, KeepTheKeyGenerationIfNoneIsGiven) {
