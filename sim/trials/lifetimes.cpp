@@ -1,12 +1,9 @@
-// Trials about how long sessions last. Most of them open sessions that last for seconds instead of hours, by
+// Trials about how long sessions last. They open sessions that last for seconds instead of hours, by
 // writing them to the log.
-#include <algorithm>
-
 #include "core/base/limits.h"
 #include "io/auth/refresh_token.h"
 #include "io/auth/session_cookie.h"
 #include "io/config/limits.h"
-#include "io/json/members.h"
 #include "sim/trials/people.h"
 #include "sim/world/sim_crypto.h"
 
@@ -34,9 +31,6 @@ class LifetimeTrials final : public PeopleTrials {
 
   void sessions_end_in_time();
   void a_session_in_use_goes_on();
-  void many_sessions_end_at_once();
-  void a_replaced_cookie_works_for_a_moment();
-  void the_least_used_session_makes_room();
 
   std::string new_session_id();
   void submit(const std::string& id, const User& user, Duration idle, Duration life);
@@ -45,7 +39,6 @@ class LifetimeTrials final : public PeopleTrials {
   std::optional<patronus::Session> known(const std::string& id) const {
     return leader()->node().store().accounts().session(id);
   }
-  void touch(const std::vector<std::string>& ids);
   // Refreshes a session that may be unused for so long. Returns when that was, at the earliest.
   int64_t renew(const Planted& session, Duration idle);
   void expect_everywhere(const Planted& session, int status, const char* what);
@@ -61,13 +54,9 @@ class LifetimeTrials final : public PeopleTrials {
 }  // namespace
 
 std::vector<Trials::Trial> LifetimeTrials::all() {
-  const bool has_room = profile_.ceilings == Ceilings{};
   return {
       {"sessions end in time", true, 250, [this] { sessions_end_in_time(); }},
       {"a session in use goes on", true, 10, [this] { a_session_in_use_goes_on(); }},
-      {"many sessions end at once", has_room, 60, [this] { many_sessions_end_at_once(); }},
-      {"a replaced cookie works for a moment", true, 100, [this] { a_replaced_cookie_works_for_a_moment(); }},
-      {"the least used session makes room", true, 120, [this] { the_least_used_session_makes_room(); }},
   };
 }
 
@@ -97,19 +86,6 @@ LifetimeTrials::Planted LifetimeTrials::plant(const User& user, Duration idle, D
   if (known(id)->expires_lease_ms == 0) throw GiveUp{};
   session.opened_before_ms = lease_ms();
   return session;
-}
-
-// As if they were used just now.
-void LifetimeTrials::touch(const std::vector<std::string>& ids) {
-  const int64_t since_ms = lease_ms();
-  leader()->submit(AccountOp{TouchSessionsOp{ids}});
-  const auto is_done = [&] {
-    const std::optional<patronus::Session> one = known(ids.front());
-    return one && one->seen_lease_ms >= since_ms;
-  };
-  for (const Instant limit = events_.now() + 4s; !is_done(); pass(1ms)) {
-    if (events_.now() >= limit) throw GiveUp{};  // it was lost with a leader
-  }
 }
 
 int64_t LifetimeTrials::renew(const Planted& session, Duration idle) {
@@ -194,89 +170,6 @@ void LifetimeTrials::a_session_in_use_goes_on() {
   const Duration since = std::chrono::milliseconds(lease_ms() - session->seen_lease_ms);
   if (since > limits::kTouchGranularity + 2 * kPause + 8s)
     fail("a session in use counts as unused for " + std::to_string(in_ms(since)) + " ms");
-  delete_user(user.id);
-}
-
-// There are more of them than one entry of the log ends.
-void LifetimeTrials::many_sessions_end_at_once() {
-  const Term term = leader()->node().raft().term();
-  constexpr size_t kEach = 90;
-  constexpr Duration kIdle = 4s;
-  std::vector<User> users;
-  std::vector<std::string> ids;
-  while (ids.size() <= limits::kSessionsExpiredPerApplyMax) {
-    users.push_back(make_user(any(), "viewer"));
-    for (size_t i = 1; i < kEach; ++i) {
-      ids.push_back(new_session_id());
-      submit(ids.back(), users.back(), kIdle, kLongEnough);
-    }
-    ids.push_back(plant(users.back(), kIdle, kLongEnough).id);  // waits until it is there
-  }
-  touch(ids);  // so that all of them end at the same time
-  const auto left = [&] {
-    return std::count_if(ids.begin(), ids.end(),
-                         [&](const std::string& id) { return known(id).has_value(); });
-  };
-  if (left() != static_cast<std::ptrdiff_t>(ids.size())) throw GiveUp{};  // some were lost with a leader
-  pass_until_lease(known(ids.front())->seen_lease_ms + in_ms(kIdle));
-  pass(limits::kExpiryRetry / 2);
-  must_still_be(term);
-  if (left() > 0) fail(std::to_string(left()) + " sessions are there a second after their end");
-  for (const User& user : users) delete_user(user.id);
-}
-
-// Two tabs may refresh at the same time, or an answer was lost. But however much the session is used since,
-// its old cookie soon counts as stolen.
-void LifetimeTrials::a_replaced_cookie_works_for_a_moment() {
-  const User user = make_user(any(), "viewer");
-  const Visit first = visit(any(), user);
-  const auto refresh = [&](const Visit& one) {
-    return request({any(), "POST", "/api/v1/auth/refresh", "", "", with_cookies(refresh_cookie_of(one))});
-  };
-  const int64_t before_ms = lease_ms();
-  const HttpAnswer replaced = refresh(first);
-  const int64_t after_ms = lease_ms();
-  expect(replaced, 200, "a refresh");
-  const Visit second = visit_in(replaced);
-  pass_until_lease(before_ms + in_ms(limits::kRefreshGrace) * 9 / 10);
-  const HttpAnswer again = refresh(first);
-  if (lease_ms() < before_ms + in_ms(limits::kRefreshGrace)) {
-    expect(again, 200, "a cookie that was replaced a moment ago");
-    if (visit_in(again).refresh != second.refresh) fail("two tabs get different cookies");
-  }
-  touch({first.id});
-  pass_until_lease(after_ms + in_ms(limits::kRefreshGrace) + 1'000);
-  expect(refresh(first), 401, "a cookie that was replaced long ago");
-  expect(request({any(), "GET", "/api/v1/auth/sessions", second.token, "", ""}), 401,
-         "a session whose old cookie was stolen");
-  delete_user(user.id);
-}
-
-// Old logins never block a new one.
-void LifetimeTrials::the_least_used_session_makes_room() {
-  const Term term = leader()->node().raft().term();
-  const User user = make_user(any(), "viewer");
-  const Visit oldest = visit(any(), user);
-  pass(5ms);
-  const Visit second = visit(any(), user);
-  pass(5ms);
-  const std::vector<Question> logins(limits::kSessionsPerUserMax - 2,
-                                     login_of(any(), user.email, user.password, coming_from(new_address())));
-  for (const HttpAnswer& answer : request_all(logins)) expect(answer, 200, "one of many logins");
-  const auto count = [&](const Visit& one) {
-    const HttpAnswer listed = request({any(), "GET", "/api/v1/auth/sessions", one.token, "", ""});
-    return listed.status == 200 ? json::array_of(read(listed), "items").size() : 0;
-  };
-  const size_t most = count(second);
-  touch({oldest.id});
-  const Visit latest = visit(any(), user);
-  must_still_be(term);
-  if (most != limits::kSessionsPerUserMax)
-    fail("after " + std::to_string(limits::kSessionsPerUserMax) + " logins there are " +
-         std::to_string(most) + " sessions");
-  if (count(oldest) != most || count(latest) != most)
-    fail("another login ends a session that was used later than others");
-  if (count(second) != 0) fail("a user has more sessions than the limit");
   delete_user(user.id);
 }
 

@@ -115,6 +115,31 @@ TEST_F(DetectionTest, TheClusterFollowsALineThatChanges) {
   EXPECT_NEAR(tables_.paths().at(path())->verdict.latency_us, 200'000, 20'000);
 }
 
+// The score stays good, so only the policy's limit can degrade the path.
+TEST_F(DetectionTest, EachLimitOfAPolicyDegradesAPathUntilItsLineRecovers) {
+  using Delays = std::vector<Duration>;
+  const std::pair<PolicyFields, Delays (*)(size_t)> cases[] = {
+      {{"p", true, "s1", "s2", PathPreference::kScore, 20'000, {}, {}}, [](size_t) { return Delays{40ms}; }},
+      {{"p", true, "s1", "s2", PathPreference::kScore, {}, 1'000, {}},
+       [](size_t count) { return Delays{count % 2 == 0 ? 1ms : 6ms}; }},
+      {{"p", true, "s1", "s2", PathPreference::kScore, {}, {}, 10'000},
+       [](size_t count) { return count % 25 == 0 ? Delays{} : Delays{1ms}; }}};
+  add_policy();
+  for (const auto& one : cases) {
+    apply(PutPolicyOp{"p", false, one.first, {}});
+    size_t count = 0;
+    for (const bool is_bad : {true, false}) {
+      world_.line = [&](const UdpAddress& from, const UdpAddress& to, std::string&) {
+        return is_bad && from == place(1) && to == place(2) ? one.second(++count) : Delays{1ms};
+      };
+      world_.run(90s);
+      EXPECT_EQ(path_held(), is_bad ? PathStatus::kDegraded : PathStatus::kUp);
+      EXPECT_GE(tables_.paths().at(path())->verdict.score, limits::kScoreDegraded);
+    }
+    EXPECT_NEAR(tables_.paths().at(path())->verdict.latency_us, 2'000, limits::kLatencyFollowedUs);
+  }
+}
+
 // A path that is down counts as up only when all recent probes were answered, whichever node leads.
 TEST_F(DetectionTest, APathThatIsHeldToBeDownStaysSoWhileItLosesNowAndThen) {
   add_policy();

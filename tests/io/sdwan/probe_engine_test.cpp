@@ -6,6 +6,7 @@
 
 #include "core/base/random.h"
 #include "io/sdwan/limits.h"
+#include "io/sdwan/score.h"
 #include "tests/io/sdwan/engine_fixture.h"
 
 namespace patronus::sdwan::test::probe_engine_test {
@@ -214,7 +215,48 @@ TEST_F(EngineTest, ProbesNoPathOfAPolicyThatIsOff) {
   EXPECT_EQ(figures().paths, 1U);
 }
 
+TEST_F(EngineTest, StopsProbingAPolicyOrASiteThatIsDeleted) {
+  add_policy();
+  const ResponderCounts& counts = (**sites_[0]).counts();
+  const auto probes_after = [&](TableOp op) {
+    apply(std::move(op));
+    world_.run(2s);
+    const ResponderCounts before = counts;
+    world_.run(5s);
+    return std::pair(counts.forwards > before.forwards, counts.probes > before.probes);
+  };
+  EXPECT_EQ(probes_after(DeleteSiteOp{"s4", {}}), std::pair(true, true));
+  EXPECT_EQ(probes_after(DeletePolicyOp{"p", {}}), std::pair(false, true));
+  EXPECT_EQ(probes_after(DeleteSiteOp{"s1", {}}), std::pair(false, false));
+}
+
+TEST_F(EngineTest, APathHasOneSampleASecondWithTheFiguresOfItsLine) {
+  add_policy();
+  node_->leads = false;
+  const std::unique_ptr<NodeAt> fast = add_node(101, 250ms);
+  size_t count = 0;
+  world_.line = [&](const UdpAddress& from, const UdpAddress& to, std::string&) {
+    if (from == place(100)) return std::vector<Duration>{};
+    if (from != place(1) || to != place(2)) return std::vector<Duration>{1ms};
+    return std::vector<Duration>{++count % 2 == 0 ? 119ms : 79ms};
+  };
+  world_.run(60s);
+  const WallTime now = world_.now().wall;
+  const std::vector<Sample> samples = (**fast).since(path(), WallTime{now.unix_ms - 10'000});
+  ASSERT_NEAR(static_cast<double>(samples.size()), 10, 1);
+  const Sample& last = samples.back();
+  EXPECT_GE(last.at.unix_ms, now.unix_ms - 1'250);
+  EXPECT_TRUE(last.answered);
+  EXPECT_NEAR(last.latency_us, 100'000, 1'400);
+  EXPECT_NEAR(last.jitter_us, 40'000, 100);
+  EXPECT_EQ(last.score, line_score(last.latency_us, last.jitter_us, 0));
+  sites_[1]->die();
+  world_.run(20s);
+  EXPECT_FALSE((**fast).latest(path())->answered);
+}
+
 TEST_F(EngineTest, GivesNoVerdictsWhenItHearsNobodyAtAll) {
+  add_policy();
   world_.run(15s);
   const size_t before = node().verdicts.size();
   bool is_dark = true;
@@ -232,6 +274,7 @@ TEST_F(EngineTest, GivesNoVerdictsWhenItHearsNobodyAtAll) {
   EXPECT_EQ(node().remark, "");
   for (size_t i = before; i < node().verdicts.size(); ++i) {
     for (const EndpointVerdict& verdict : node().verdicts[i].endpoints) EXPECT_TRUE(verdict.reachable);
+    for (const PathVerdict& verdict : node().verdicts[i].paths) EXPECT_EQ(verdict.status, PathStatus::kUp);
   }
   for (uint8_t i = 1; i <= 4; ++i) EXPECT_EQ(held(i), true);
 }
