@@ -61,13 +61,6 @@ HttpAnswer TableTrials::sure_head(Question question) {
   return judged(std::move(answer));
 }
 
-void TableTrials::expect_problem(const HttpAnswer& answer, int status, std::string_view code,
-                                 const std::string& what) const {
-  expect(answer, status, what);
-  const std::string told = text_between(answer.body, "\"code\":\"", "\"");
-  if (told != code) fail(what + " is refused as " + told + ", not as " + std::string(code));
-}
-
 TableTrials::Json TableTrials::json_in(const HttpAnswer& answer) const {
   std::variant<Json, json::Error> parsed = json::parse(answer.body);
   if (std::holds_alternative<json::Error>(parsed)) fail("this is no JSON: " + answer.body);
@@ -127,18 +120,6 @@ std::vector<TableTrials::Json> TableTrials::list(HostId node, const std::string&
   return items;
 }
 
-std::string TableTrials::in_query(const std::string& text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += kDigits[byte / 16];
-    out += kDigits[byte % 16];
-  }
-  return out;
-}
-
 void TableTrials::tidily(const std::function<void()>& trial) {
   const Store& store = leader()->node().store();
   const size_t most = profile_.ceilings[static_cast<size_t>(Ceiling::kStateBytes)];
@@ -151,20 +132,6 @@ void TableTrials::tidily(const std::function<void()>& trial) {
     delete_by_force();
     throw;
   }
-}
-
-void TableTrials::tidily_unmeasured(const std::function<void()>& trial) {
-  const auto measure = [this](bool on) {
-    for (Host* one : nodes_) one->measure(on);
-  };
-  measure(false);
-  try {
-    tidily(trial);
-  } catch (const GiveUp&) {
-    measure(profile_.probes);
-    throw;
-  }
-  measure(profile_.probes);
 }
 
 void TableTrials::delete_all() {
@@ -276,30 +243,6 @@ void TableTrials::check_summary(HostId node) {
     fail("the summary counts other policies than the list: " + before.serialize());
 }
 
-std::string TableTrials::take_snapshot(HostId node) {
-  const HttpAnswer made = ask({node, "POST", "/api/v1/snapshots", admin_.token, "", ""});
-  if (made.status == 503) throw GiveUp{};  // another one is being made, or there is no checkpoint yet
-  expect(made, 201, "taking a snapshot");
-  return text_between(made.body, "\"id\":\"", "\"");
-}
-
-void TableTrials::restore(HostId node, const std::string& snapshot) {
-  const uint32_t boots = host(node).boots();
-  const std::string body = R"({"id":")" + snapshot + R"(","keep_sessions":true})";
-  const HttpAnswer begun = ask({node, "POST", "/api/v1/snapshots/restore", admin_.token, body, ""});
-  if (begun.status == 409) throw GiveUp{};  // an earlier restore is still under way
-  expect(begun, 202, "a restore");
-  std::string state;
-  for (const Instant limit = events_.now() + 90s; state != "done" && events_.now() < limit;) {
-    pass(300ms);
-    const HttpAnswer shown = ask(get(node, "/api/v1/snapshots/restore"));
-    if (host(node).boots() != boots) throw GiveUp{};  // it restarted with a whole state
-    state = text_between(shown.body, "\"state\":\"", "\"");
-    if (state == "failed" || state == "none") fail("a restore comes to nothing: " + shown.body);
-  }
-  if (state != "done") fail("a restore is " + state + " after a minute and a half");
-}
-
 void TableTrials::restart(Host& one) {
   one.crash(tape_.chance(300));
   one.start();
@@ -311,48 +254,6 @@ void TableTrials::restart(Host& one) {
   if (!is_filled()) return;  // it was lost again, or has many rows
   if (const auto wrong = difference(one.database(), one.node().store()))
     fail("the database of " + one.name() + " after a restart: " + *wrong);
-}
-
-// A client without a response repeats the request, perhaps at another node. It is done once.
-HttpAnswer TableTrials::ask_perhaps_twice(Question question) {
-  if (profile_.few_responses || tape_.chance(700)) return sure(question);
-  question.headers += "Idempotency-Key: table" + std::to_string(++users_) + "\r\n";
-  const HttpAnswer first = sure(question);
-  question.node = any();
-  const HttpAnswer second = sure(question);
-  if (second.status != first.status || (first.status < 300 && second.body != first.body))
-    fail("a repeated " + question.method + " is answered " + std::to_string(second.status) + " " +
-         second.body + ", not " + std::to_string(first.status) + " " + first.body);
-  return second;
-}
-
-TableTrials::Seen TableTrials::seen_now() const {
-  const Host* first = leader();
-  return {first, first->boots(), first->node().store().tables().version()};
-}
-
-// Programs that follow the tables read them only if their version has changed. A leader with a slow disk may
-// be the last to apply a write.
-void TableTrials::must_be_news(const Seen& before) {
-  const auto is_same = [&] {
-    const Seen now = seen_now();
-    return now.host == before.host && now.boots == before.boots && now.version == before.version;
-  };
-  for (const Instant limit = events_.now() + 3s; is_same(); pass(1ms)) {
-    if (events_.now() < limit) continue;
-    if (is_upset()) throw GiveUp{};
-    fail("sites or policies have changed, and the version of the tables has not");
-  }
-}
-
-// What changes by itself is left out.
-TableTrials::Json TableTrials::settled(Json shown) {
-  auto& fields = shown.get<Fields>();
-  for (const char* name : {"status", "last_seen", "selected_path"}) fields.erase(name);
-  if (const auto endpoints = fields.find("endpoints"); endpoints != fields.end()) {
-    for (Json& endpoint : endpoints->second.get<picojson::array>()) endpoint.get<Fields>().erase("reachable");
-  }
-  return shown;
 }
 
 }  // namespace patronus::sim

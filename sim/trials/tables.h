@@ -3,8 +3,6 @@
 
 #include <functional>
 #include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 #include "io/json/value.h"
@@ -22,19 +20,12 @@ class TableTrials : public Trials {
   // be deleted once no policy names it.
   void tidily(const std::function<void()>& trial);
 
-  // The same, but no node measures lines meanwhile. Some trials make more endpoints than nodes should probe.
-  void tidily_unmeasured(const std::function<void()>& trial);
-
   // Like ask(), but gives up if an upset may be why the request is refused for now.
   HttpAnswer sure(const Question& question);
   // Any number of requests, some of them at a time.
   std::vector<HttpAnswer> all_sure(const std::vector<Question>& questions);
-  // Perhaps sends a write twice, with an Idempotency-Key. Both must have the same answer.
-  HttpAnswer ask_perhaps_twice(Question question);
   // The same for HEAD, whose answer has no body.
   HttpAnswer sure_head(Question question);
-  void expect_problem(const HttpAnswer& answer, int status, std::string_view code,
-                      const std::string& what) const;
   Json json_in(const HttpAnswer& answer) const;
 
   // For a site or policy. It tells tidily() that a trial has made it.
@@ -47,28 +38,11 @@ class TableTrials : public Trials {
   Json read(HostId node, const std::string& path);
   // A complete list, read in pages of any size.
   std::vector<Json> list(HostId node, const std::string& path, const std::string& filter = {});
-  static std::string in_query(const std::string& text);
-
-  // A site or policy as it is shown, without what changes by itself.
-  static Json settled(Json shown);
-
-  // A node's tables at some moment.
-  struct Seen {
-    const Host* host = nullptr;
-    uint32_t boots = 0;
-    uint64_t version = 0;
-  };
-  Seen seen_now() const;
-  // Fails if the tables still have the same version after a change.
-  void must_be_news(const Seen& before);
 
   // A filtered list of paths has exactly those that match.
   void check_filters(HostId node);
   // The summary counts what the lists show.
   void check_summary(HostId node);
-  // Takes a snapshot on this node, and returns its id.
-  std::string take_snapshot(HostId node);
-  void restore(HostId node, const std::string& snapshot);
   // Kills a node and starts it. Its database is then filled again, and must hold what the state has.
   void restart(Host& one);
 
