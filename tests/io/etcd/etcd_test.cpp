@@ -4,9 +4,11 @@
 
 #include <regex>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "io/etcd/errors.h"
+#include "io/limits.h"
 #include "tests/io/api/api_node.h"
 
 namespace patronus::etcd::etcd_test {
@@ -72,6 +74,54 @@ TEST_F(Etcd, ReadsWhatEtcdsGatewayReads) {
   for (const char* body : {"null", " \n"}) ask("cluster/member/list", body);
   for (const char* body : {R"({"key":"YQ"})", R"({"key":[256]})", R"({"key":"YQ==")"})
     ask("kv/range", body, 400);
+}
+
+TEST_F(Etcd, WrongRequestsAreRefusedAndChangeNothing) {
+  const std::string put = R"({"request_put":{"key":"YQ=="}})";
+  std::string many = put;
+  for (size_t i = 0; i < limits::kBatchOpsMax; ++i) many += "," + put;
+  const std::tuple<const char*, std::string, const char*> cases[] = {
+      {"kv/put", "{", "at byte"},
+      {"kv/put", "[]", "JSON object"},
+      {"kv/put", "", "key is not provided"},
+      {"kv/put", R"({"key":"!"})", "base64"},
+      {"kv/put", R"({"key":1})", "a text"},
+      {"kv/put", R"({"key":"/w=="})", "UTF-8"},
+      {"kv/put", R"({"key":"AQ=="})", "can't be stored"},
+      {"kv/put", R"({"key":"YQ==","lease":"x"})", "whole number"},
+      {"kv/put", R"({"key":"YQ==","prevKv":1})", "true or false"},
+      {"kv/put", R"({"key":"YQ==","value":"YQ==","ignore_value":true})", "value is provided"},
+      {"kv/put", R"({"key":"YQ==","lease":1,"ignore_lease":true})", "lease is provided"},
+      {"kv/range", "{}", "key is not provided"},
+      {"kv/range", R"({"key":"YQ==","sort_order":3})", "known choice"},
+      {"kv/deleterange", R"({"key":")" + std::string(600, 'Y') + R"("})", "at most"},
+      {"kv/txn", R"({"success":{}})", "a list"},
+      {"kv/txn", R"({"success":[{}]})", "key not found"},
+      {"kv/txn", R"({"success":[)" + many + "]}", "too many operations"},
+      {"kv/txn", R"({"failure":[)" + put + R"(,{"request_txn":{"success":[)" + put + "]}}]}",
+       "duplicate key"},
+      {"kv/txn", R"({"success":[{"request_delete_range":{"key":"YQ=="}},)" + put + "]}", "duplicate key"},
+      {"kv/txn", R"({"compare":[{"key":"YQ==","version":-1}]})", "negative"},
+      {"kv/compaction", R"({"revision":99999999})", "future revision"},
+      {"lease/grant", R"({"TTL":9000000001})", "too large lease TTL"},
+      {"watch", "{}", "create_request"},
+      {"watch", R"({"create_request":{"key":"Yg==","range_end":"YQ=="}})", "range is empty"},
+      {"auth/authenticate", R"({"name":"nobody","password":"x"})", "authentication failed"}};
+  ask("kv/put", R"({"key":"YQ=="})");
+  for (const auto& [path, body, words] : cases)
+    EXPECT_NE(ask(path, body, 400).find(words), std::string::npos) << path << " " << body;
+  EXPECT_EQ(ask("kv/compaction", R"({"revision":1})"), "{}");
+  EXPECT_EQ(ask("kv/range", R"({"key":"AA==","range_end":"AA=="})"),
+            R"({"kvs":[{"key":"YQ==","version":"1"}],"count":"1"})");
+}
+
+TEST_F(Etcd, AllBoundsOfARangeApplyTogether) {
+  const uint64_t a = (*api_.node).store().applied().value + 1;
+  for (const std::string key : {"YQ==", "Yg==", "Yw==", "Yw=="}) ask("kv/put", R"({"key":")" + key + "\"}");
+  EXPECT_EQ(
+      ask("kv/range", R"({"key":"AA==","range_end":"AA==","limit":0,"min_create_revision":)" +
+                          std::to_string(a + 1) + R"(,"max_mod_revision":)" + std::to_string(a + 2) + "}"),
+      R"({"kvs":[{"key":"Yg==","version":"1"}],"count":"3"})");
 }
 
 TEST_F(Etcd, AStreamMayHaveSeveralMessages) {
@@ -175,6 +225,63 @@ TEST_F(Etcd, KeysEndWithTheirLease) {
   EXPECT_EQ(ask("lease/keepalive", R"({"ID":"123"})"), "{\"result\":{\"ID\":\"123\"}}\n");
   EXPECT_EQ(ask("kv/put", R"({"key":"YQ==","lease":"123"})", 404),
             error("etcdserver: requested lease not found", 5));
+}
+
+TEST_F(Etcd, LeasesAreListedAndComparedByTheirIds) {
+  EXPECT_EQ(ask("lease/leases", "{}"), "{}");
+  for (const char* body : {R"({"TTL":30,"ID":2})", R"({"TTL":30,"ID":1})"}) ask("lease/grant", body);
+  EXPECT_EQ(ask("lease/leases", "{}"), R"({"leases":[{"ID":"1"},{"ID":"2"}]})");
+  ask("kv/put", R"({"key":"YQ==","lease":2})");
+  const auto holds = [&](const std::string& result, const std::string& lease) {
+    return ask("kv/txn", R"({"compare":[{"key":"YQ==","target":"LEASE","result":")" + result +
+                             R"(","lease":)" + lease + "}]}") == R"({"succeeded":true})";
+  };
+  EXPECT_TRUE(holds("GREATER", "1") && holds("LESS", "3"));
+  EXPECT_FALSE(holds("GREATER", "2") || holds("LESS", "2"));
+}
+
+TEST_F(Etcd, TransactionsNestMoreThanOnce) {
+  EXPECT_EQ(ask("kv/txn", R"({"success":[{"request_txn":{"compare":[{"key":"YQ==","version":1}],"failure":[)"
+                          R"({"request_txn":{"success":[{"request_put":{"key":"YQ=="}}]}}]}}]})"),
+            R"({"succeeded":true,"responses":[{"response_txn":{"responses":[{"response_txn":)"
+            R"({"succeeded":true,"responses":[{"response_put":{}}]}}]}}]})");
+}
+
+TEST_F(Etcd, AWatchWaitsForARevisionOfTheFuture) {
+  const std::string second = std::to_string((*api_.node).store().applied().value + 2);
+  const ConnId conn =
+      api_.send("POST /v3/watch", R"({"create_request":{"key":"YQ==","start_revision":)" + second + "}}");
+  (void)api_.output(conn);
+  ask("kv/put", R"({"key":"YQ=="})");
+  EXPECT_EQ(api_.output(conn), "");
+  ask("kv/put", R"({"key":"YQ=="})");
+  EXPECT_NE(api_.output(conn).find(R"("version":"2")"), std::string::npos);
+}
+
+TEST_F(Etcd, OnlyAWatchThatAsksForProgressGetsIt) {
+  const ConnId asks =
+      api_.send("POST /v3/watch", R"({"create_request":{"key":"YQ==","progress_notify":true}})");
+  const ConnId silent = api_.send("POST /v3/watch", R"({"create_request":{"key":"YQ=="}})");
+  for (const ConnId conn : {asks, silent}) (void)api_.output(conn);
+  constexpr auto kStep = std::chrono::milliseconds(200);
+  for (Duration time{}; time <= limits::kWatchProgressInterval; time += kStep) api_.node.pass(kStep);
+  EXPECT_NE(plain(api_.output(asks)).find("{\"result\":{}}\n"), std::string::npos);
+  EXPECT_EQ(api_.output(silent), "");
+}
+
+// Patroni asks for both when it starts.
+TEST_F(Etcd, TheLeaderIsOneOfTheMembersThatAnybodyMayList) {
+  const std::string leader = api_.ask("POST /v3/maintenance/status").text("leader");
+  api_.status = status_of(*api_.node, api_.node.now());
+  NodeView& other = api_.status->nodes.emplace_back();
+  other.id = "b";
+  other.address = "b:8443";
+  api_.token.clear();
+  const picojson::value members = api_.ask("POST /v3/cluster/member/list").json().get("members");
+  ASSERT_EQ(members.get<picojson::array>().size(), 2U);
+  EXPECT_EQ(members.get(0).get("name").to_str() + members.get(1).get("name").to_str(), "ab");
+  EXPECT_EQ(members.get(0).get("ID").to_str(), leader);
+  EXPECT_NE(members.get(1).get("ID").to_str(), leader);
 }
 
 TEST_F(Etcd, WatchesARange) {

@@ -4,102 +4,20 @@
 
 #include <gtest/gtest.h>
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
-#include "core/state/accounts/api_token.h"
-#include "io/auth/api_token_text.h"
 #include "io/redis/limits.h"
-#include "sim/world/sim_crypto.h"
-#include "tests/core/node/lone_node.h"
-#include "tests/io/driver/idle_ports.h"
+#include "tests/io/redis/redis_fixture.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::redis::redis_server_test {
 namespace {
 
-constexpr ConnId kConn{1};
-const std::string kNil = "$-1\r\n";
-const std::string kOk = "+OK\r\n";
-
-std::string number(int64_t value) { return ":" + std::to_string(value) + "\r\n"; }
-std::string text(const std::string& value) {
-  return "$" + std::to_string(value.size()) + "\r\n" + value + "\r\n";
-}
-std::string error(const std::string& what) { return "-" + what + "\r\n"; }
-
-class RedisServer : public ::testing::Test, private Server::Listener, private test::IdlePorts {
- protected:
-  RedisServer() {
-    secret_ = make_token("app", UserRole::kOperator);
-    connect(kConn);
-    EXPECT_EQ(say("AUTH app " + secret_), kOk);
-  }
-
-  std::string make_token(const std::string& name, UserRole role, std::vector<std::string> namespaces = {}) {
-    const std::string secret = auth::new_api_token(crypto_);
-    const std::string key = auth::api_token_id(secret, crypto_);
-    const ApiToken token{name, role, std::move(namespaces), 0, 0, "u"};
-    EXPECT_TRUE(node_.write(
-        BatchOp{std::string(kApiTokenNamespace), {}, {{StepKind::kPut, key, Blob(encode(token)), ""}}, {}}));
-    return secret;
-  }
-  void revoke(const std::string& secret) {
-    (void)node_.write(BatchOp{std::string(kApiTokenNamespace),
-                              {},
-                              {{StepKind::kDelete, auth::api_token_id(secret, crypto_), {}, ""}},
-                              {}});
-  }
-  void connect(ConnId conn) { server_.accept(conn, {"192.0.2.7", true}); }
-
-  // Sends lines as people type them, and returns all replies.
-  std::string say(const std::string& lines, ConnId conn = kConn) { return send(lines + "\r\n", conn); }
-  std::string send(const std::string& bytes, ConnId conn = kConn) {
-    server_.received(conn, bytes, node_.now());
-    do {
-      std::vector<api::CoreRequest> asked = std::exchange(asked_, {});
-      for (api::CoreRequest& request : asked) answer(std::move(request));
-      server_.flush(node_.now());
-    } while (!asked_.empty() || server_.deadline() == Instant{});
-    return std::exchange(output_[conn], {});
-  }
-
- private:
-  void on_core_request(api::CoreRequest&& request) override { asked_.push_back(std::move(request)); }
-  void answer(api::CoreRequest&& request) {
-    ++core_requests_;
-    if (auto* write = std::get_if<ClientWrite>(&request)) {
-      server_.answered(write->request, failure_ ? *failure_ : node_.write(std::move(write->op)).value(),
-                       node_.now());
-    } else if (const auto* read = std::get_if<ClientRead>(&request)) {
-      ReadResult result;
-      result.lease_ms = (*node_).cluster_stamp(node_.now()).lease_ms;
-      if (failure_) result.failure = ReadFailure::kNoLeader;
-      server_.answered(read->request, result, node_.now());
-    }
-  }
-  size_t write(ConnId conn, std::string&& bytes) override {
-    output_[conn] += bytes;
-    return bytes.size();
-  }
-  void close(ConnId conn) override { closed_.push_back(conn); }
-  Now now() override { return node_.now(); }
-
- protected:
-  test::LoneNode node_;
-  sim::SimCrypto crypto_{"secret", 1};
-  Metrics metrics_;
-  WriteShares shares_;
-  Server server_{{"1", std::chrono::seconds(1)}, *node_, crypto_, shares_, *this, *this, metrics_};
-  std::string secret_;
-  std::map<ConnId, std::string> output_;
-  std::vector<ConnId> closed_;
-  std::vector<api::CoreRequest> asked_;
-  std::optional<WriteResult> failure_;
-  size_t core_requests_ = 0;
-};
+using namespace fixture;
+using RedisServer = RedisFixture;
 
 // What its clients write would wait in its memory until the disk answers again.
 TEST_F(RedisServer, ANodeThatIsCutOffTakesNoWrites) {
@@ -192,7 +110,7 @@ TEST_F(RedisServer, ATransactionIsDoneCompletelyOrNotAtAll) {
   EXPECT_EQ(say("EXEC\r\nDISCARD"), error("ERR EXEC without MULTI") + error("ERR DISCARD without MULTI"));
   EXPECT_EQ(say("MULTI\r\nEXEC\r\nMULTI\r\nMULTI\r\nSET k 1\r\nDISCARD\r\nGET k"),
             kOk + "*0\r\n" + kOk + error("ERR MULTI calls can not be nested") + "+QUEUED\r\n" + kOk + kNil);
-  for (const char* wrong : {"LPUSH l 1", "SET k", "SET k v ODD", "SELECT 1", "WATCH k"}) {
+  for (const char* wrong : {"LPUSH l 1", "SET k", "SET k v ODD", "SELECT 1", "PING", "WATCH k"}) {
     const std::string replies = say("MULTI\r\nSET k 1\r\n" + std::string(wrong) + "\r\nEXEC\r\nGET k");
     EXPECT_TRUE(replies.starts_with(kOk + "+QUEUED\r\n-ERR ")) << replies;
     EXPECT_TRUE(replies.ends_with("\r\n" + aborted + kNil)) << replies;
@@ -229,6 +147,41 @@ TEST_F(RedisServer, KeysExpire) {
   EXPECT_EQ(say("INCR other\r\nGET k"), number(1) + kNil);
 }
 
+TEST_F(RedisServer, EachUnitOfTimeGivesTheSameExpiry) {
+  node_.pass(std::chrono::milliseconds(100));  // in a cluster's first millisecond, keys get one more
+  const int64_t wall_ms = (*node_).cluster_stamp(node_.now()).wall_ms;
+  const int64_t end_ms = (wall_ms / 1'000 + 60) * 1'000;
+  const std::string seconds = std::to_string(end_ms / 1'000);
+  const std::string ms = std::to_string(end_ms);
+  const std::string left = std::to_string(end_ms - wall_ms);
+  for (const std::string& command :
+       {"SET k v EXAT " + seconds, "SET k v PXAT " + ms, "GETEX k EXAT " + seconds, "GETEX k PXAT " + ms,
+        "GETEX k PX " + left, "EXPIREAT k " + seconds + " GT", "PEXPIREAT k " + ms + " XX"}) {
+    (void)say("SET k v EX 1\r\n" + command);
+    EXPECT_EQ(say("PTTL k"), number(end_ms - wall_ms)) << command;
+  }
+  EXPECT_EQ(say("EXPIREAT k " + seconds + " NX\r\nPEXPIREAT k " + ms + " LT"), number(0) + number(0));
+  for (const std::string past : {"EXPIREAT k -1000", "PEXPIREAT k 1", "PEXPIRE k -1000"})
+    EXPECT_EQ(say("SET k v\r\n" + past + "\r\nGET k"), kOk + number(1) + kNil) << past;
+}
+
+TEST_F(RedisServer, ReadsAreLinearizable) {
+  EXPECT_EQ(say("GET k"), kNil);
+  EXPECT_EQ(consistency_, Consistency::kLinearizable);
+  const test::MutantGuard mutant(Mutant::kReadOwnState);
+  EXPECT_EQ(say("GET k"), kNil);
+  EXPECT_EQ(consistency_, Consistency::kStale);
+}
+
+TEST_F(RedisServer, WhatIsTooLargeIsRefusedAndTheConnectionContinues) {
+  const auto set = [&](size_t bytes) {
+    return send("*3\r\n" + text("SET") + text("k") + text(std::string(bytes, 'x')));
+  };
+  EXPECT_TRUE(set(limits::kRedisRequestBytesMax).starts_with("-ERR a command has at most "));
+  EXPECT_TRUE(set(limits::kValueBytesMax + 1).starts_with("-ERR string exceeds "));
+  EXPECT_EQ(say("GET k"), kNil);
+}
+
 TEST_F(RedisServer, NumbersCount) {
   EXPECT_EQ(say("INCR n\r\nINCRBY n 9\r\nDECR n\r\nDECRBY n 12\r\nGET n"),
             number(1) + number(10) + number(9) + number(-3) + text("-3"));
@@ -262,7 +215,7 @@ TEST_F(RedisServer, ScanListsEachKeyOnce) {
   std::string cursor = "0";
   size_t found = 0;
   do {
-    const std::string reply = say("SCAN " + cursor + " MATCH s:* COUNT 7");
+    const std::string reply = say("SCAN " + cursor + " MATCH s:* COUNT 7 TYPE string");
     ASSERT_TRUE(reply.starts_with("*2\r\n$")) << reply;
     const size_t at = reply.find("\r\n", 4) + 2;
     cursor = reply.substr(at, reply.find("\r\n", at) - at);
@@ -274,6 +227,7 @@ TEST_F(RedisServer, ScanListsEachKeyOnce) {
   } while (cursor != "0");
   EXPECT_EQ(found, 60U);
   EXPECT_EQ(say("SCAN x"), error("ERR invalid cursor"));
+  EXPECT_TRUE(say("SCAN 12345").starts_with("-ERR invalid cursor"));
   EXPECT_EQ(say("SCAN 0 COUNT 0"), error("ERR syntax error"));
   EXPECT_EQ(say("SCAN 0 TYPE hash"), "*2\r\n$1\r\n0\r\n*0\r\n");
 }
@@ -375,6 +329,7 @@ TEST_F(RedisServer, WhatIsUnknownIsNamed) {
   EXPECT_EQ(say("CLIENT KILL x"), error("ERR unknown subcommand 'KILL'. Try CLIENT HELP."));
   EXPECT_TRUE(say("SET \"a\\n\" v").starts_with("-ERR this key can't be stored: "));
   EXPECT_TRUE(say("SET \"\\xff\" v").starts_with("-ERR this key can't be stored: "));
+  EXPECT_TRUE(say("DEL a \"\"").starts_with("-ERR this key can't be stored: "));
   EXPECT_TRUE(say("INFO").find("loading:0\r\n") != std::string::npos);
   EXPECT_TRUE(say("COMMAND INFO get none").starts_with("*2\r\n*10\r\n$3\r\nget\r\n:2\r\n"));
   EXPECT_EQ((metrics_.redis_commands[{"unknown", true}]), 1U);
