@@ -31,7 +31,7 @@ OTHER_NODE := $(FASTEST)/patronusd
 package test test-full bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim mutants run example start stop restart format lint lint-latest clean help
+.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-latest clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -129,6 +129,13 @@ run_seeds = mkdir -p build/failures && \
   $(1)/patronus-sim --seeds $(SEEDS) --jobs $(JOBS) --keep-failures build/failures --resume build/seeds-$(SEEDS)
 sim: build-mutants ## run simulator seeds, SEEDS=1..5000; continues where it was stopped
 	@$(call run_seeds,$(MUTANTS))
+
+SCENARIO ?= sim/scenarios/network-partition.scenario
+sim-demo: deps ## run a scenario file in the simulator and draw it as a page; SCENARIO=FILE, SEED=1
+	@$(BUILD) mutants patronus-sim
+	@mkdir -p build && rm -f build/sim-demo.html
+	@$(MUTANTS)/patronus-sim --scenario '$(SCENARIO)' --seed $(or $(SEED),1) --transcript --html build/sim-demo.html; \
+	  status=$$?; [ ! -e build/sim-demo.html ] || echo "Open this page in a browser: $(CURDIR)/build/sim-demo.html"; exit $$status
 
 # Where the simulator's time goes. Options in PROFILE, such as PROFILE='--long --seeds 1..10'.
 sim-profile: build-mutants ## where the simulator spends its time

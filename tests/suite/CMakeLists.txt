@@ -77,6 +77,7 @@ suite_test(computes deploy/build ${PYTHON} ${ROOT}/tests/deploy/build_test.py)
 # The simulator. `make swarm` is the soak.
 set(SIM ${ROOT}/build-mutants/patronus-sim)
 suite_test(computes sim/swarm ${SIM} --seeds 1..300 --jobs 1)
+suite_test(computes sim/scenarios ${PYTHON} ${ROOT}/tests/sim/scenarios_test.py ${SIM})
 suite_test(computes sim/long ${SIM} --long --seeds 1..8 --jobs 1)
 suite_test(computes sim/minimise ${PYTHON} ${ROOT}/tests/sim/minimise_test.py ${SIM})
 suite_test(computes sim/minimise_interrupted ${PYTHON} ${ROOT}/tests/sim/minimise_test.py ${SIM} interrupted)
@@ -85,7 +86,7 @@ suite_test(computes sim/mutants ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SI
 suite_test(computes sim/asan ${ROOT}/build-asan/patronus-sim --seeds 100001..100004 --jobs 1)
 suite_test(computes sim/full_swarm ${SIM} --seeds 301..2000 --jobs 2)
 only_in_full(sim/long sim/minimise sim/mutants sim/asan sim/full_swarm)
-set_tests_properties(sim/mutants sim/mutants_sample sim/full_swarm PROPERTIES PROCESSORS 2)
+set_tests_properties(sim/scenarios sim/mutants sim/mutants_sample sim/full_swarm PROPERTIES PROCESSORS 2)
 
 # What compiles the programs once more.
 foreach(WAY plain_cmake newer_debian)

@@ -37,7 +37,7 @@ Profile profile_of(const Settings& settings, Tape& tape) {
   p.log_retention = drawn.log_retention;
   p.chunks = drawn.chunks;
   p.certificates = drawn.certificates;
-  p.comparison_interval = track.between(200ms, 2s);
+  p.comparison_interval = track.between(1s, 3s);
   p.frame_loss = p.duplication = p.reordering = settings.loses_messages;
   if (settings.appends_one_entry) p.ceilings[static_cast<size_t>(Ceiling::kAppendBytes)] = 1;
   p.databases = true;
