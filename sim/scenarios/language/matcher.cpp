@@ -112,7 +112,7 @@ bool Matcher::take_form(std::string_view form, Step& step) {
       for (const std::string& word : words) want("\"" + word + "\"");
       return false;
     }
-    if (is_condition && !step.is_negated) step.is_negated = skip("not");
+    if (is_condition && !step.is_negated && part != "=") step.is_negated = skip("not");
   }
   return true;
 }
