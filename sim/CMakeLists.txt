@@ -5,16 +5,20 @@
 add_library(patronus_sim_crypto STATIC world/sim_crypto.cpp)
 target_link_libraries(patronus_sim_crypto PRIVATE patronus_options PUBLIC patronus_auth)
 
-# Who may do what, according to the manual. Unit tests use it too.
+# The reference model. It links nothing of the product. Unit tests use its table of permissions.
 add_library(patronus_sim_permissions STATIC model/permissions.cpp)
 target_link_libraries(patronus_sim_permissions PRIVATE patronus_options)
+file(GLOB MODEL_SOURCES CONFIGURE_DEPENDS model/*.cpp)
+list(FILTER MODEL_SOURCES EXCLUDE REGEX "/permissions\\.cpp$")
+add_library(patronus_sim_model STATIC ${MODEL_SOURCES})
+target_link_libraries(patronus_sim_model PRIVATE patronus_options PUBLIC patronus_sim_permissions lib::picojson)
 
 # Embeds the HTML page that shows a run.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page/page.html)
 file(READ page/page.html PAGE)
 configure_file(page/page_text.inc.in ${CMAKE_CURRENT_BINARY_DIR}/page_text.inc @ONLY)
 file(GLOB_RECURSE SIM_SOURCES CONFIGURE_DEPENDS *.cpp)
-list(FILTER SIM_SOURCES EXCLUDE REGEX "/(main|sim_crypto|model/permissions)\\.cpp$")
+list(FILTER SIM_SOURCES EXCLUDE REGEX "/sim/(main|world/sim_crypto|model/.*)\\.cpp$")
 # Lists the function of each file that makes its group of trials.
 set(GROUPS "")
 foreach(FILE ${SIM_SOURCES})
@@ -27,7 +31,7 @@ file(CONFIGURE OUTPUT groups.inc CONTENT "${GROUPS}")
 add_library(patronus_simulation STATIC ${SIM_SOURCES})
 target_include_directories(patronus_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_sim_crypto
-  patronus_sim_permissions)
+  patronus_sim_model)
 add_executable(patronus-sim main.cpp)
 target_link_libraries(patronus-sim PRIVATE patronus_options lib::cli11 patronus_simulation Threads::Threads)
 # The simulator allocates much and often: with this allocator it is a quarter faster.
@@ -35,5 +39,5 @@ if(NOT PATRONUS_SANITIZE)
   target_link_libraries(patronus-sim PRIVATE lib::jemalloc)
 endif()
 patronus_header_set(simulation_headers ${STANDARD_HEADERS} sim/world/world.h sim/trials/trials.h LIBRARIES lib::picojson)
-patronus_precompile(standard_headers patronus_sim_crypto)
+patronus_precompile(standard_headers patronus_sim_crypto patronus_sim_model)
 patronus_precompile(simulation_headers patronus_simulation patronus-sim)

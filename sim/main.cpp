@@ -36,6 +36,7 @@ struct Options {
   std::string mutant;
   uint64_t runs_max = 20'000;
   bool shows_trials = false;
+  bool shows_responses = false;
   bool shows_states = false;
   bool replays = false;
 };
@@ -200,6 +201,8 @@ void add_run_options(CLI::App& app, Options& options) {
   app.add_option("--trial", wanted_trial,
                  "run only the trials whose name contains this text, after a moment without faults");
   app.add_flag("--trials", options.shows_trials, "print how often each trial was run");
+  app.add_flag("--responses", options.shows_responses,
+               "of a range: print how often each operation of the model got each status");
   app.add_flag("--states", options.shows_states,
                "of a range: print how often nodes entered each state of the protocol");
   app.add_flag("--stop-at-first", options.seeds.stop_at_first, "stop at the first violation");
@@ -286,6 +289,10 @@ int run(int argc, char** argv) {
     for (const auto& [trial, count] : totals.trials)
       std::printf("%6llu times, %5llu given up: %s\n", static_cast<unsigned long long>(count.done),
                   static_cast<unsigned long long>(count.given_up), trial.c_str());
+  }
+  if (options.shows_responses) {
+    for (const auto& [response, count] : totals.responses)
+      std::printf("%8llu  %s\n", static_cast<unsigned long long>(count), response.c_str());
   }
   if (options.shows_states) std::printf("%s", totals.states.table().c_str());
   if (totals.failures.empty()) return 0;

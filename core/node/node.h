@@ -95,6 +95,9 @@ class Node {
   // Requests of this node's clients without a response yet.
   size_t unanswered() const { return requests_.unanswered() + transfer_requests_.unanswered(); }
 
+  // The Origin::sequence that the next write of this node gets. The node must have started.
+  uint64_t next_sequence() const { return requests_.next_sequence(); }
+
   // Checks a membership change without starting it. kOk: as far as this node knows, it would begin.
   [[nodiscard]] Outcome try_member_op(Now now, const MemberOp& op) const;
 

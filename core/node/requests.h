@@ -53,6 +53,7 @@ class Requests : public Duty {
   void retry_and_expire(Now now, Effects& out);
   Instant deadline() const { return std::min({writes_->deadline(), reads_.deadline(), next_retry_}); }
 
+  uint64_t next_sequence() const { return writes_->next_sequence(); }
   size_t unanswered() const { return writes_->size() + reads_.size(); }
 
  private:

@@ -307,12 +307,8 @@ void Checkers::note_applied(const Entry& entry) {
   if (!is_new && known->second != reference_.hash())
     throw Violation("state hash", "a node's state is not the reference's at " + at(entry.index));
   const std::optional<Restoration>& restored = reference_.staging().last();
-  const bool was_restored = restored && restored->revision == entry.index;
-  if (was_restored) {
-    restores_.check(reference_, events_.now());
-    restored_();
-  }
-  note_changes(entry.index, was_restored);
+  if (restored && restored->revision == entry.index) restores_.check(reference_, events_.now());
+  if (on_commit_) on_commit_(entry, applied, reference_);
   if (!applied.origin) return;
   const std::optional<Command> command = decode_command(entry.payload.view());
   const auto effect = [&](const Blob& value, const Record& record) {
@@ -322,31 +318,12 @@ void Checkers::note_applied(const Entry& entry) {
     one.revision = entry.index.value;
   };
   if (applied.result.outcome != patronus::Outcome::kOk) return;
-  if (const auto* put = std::get_if<PutOp>(&command->op)) effect(put->value, applied.result.record);
-  // With branches, results and steps don't correspond. The clients whose values are counted use none.
-  if (const auto* batch = std::get_if<BatchOp>(&command->op); batch != nullptr && batch->branches.empty()) {
+  if (const auto* put = std::get_if<PutOp>(&command->op); put != nullptr && put->ns == "sim")
+    effect(put->value, applied.result.record);
+  if (const auto* batch = std::get_if<BatchOp>(&command->op); batch != nullptr && batch->ns == "sim") {
     for (size_t i = 0; applied.result.succeeded && i < applied.result.steps.size(); ++i) {
       if (applied.result.steps[i].record) effect(batch->then[i].value, *applied.result.steps[i].record);
     }
-  }
-}
-
-void Checkers::note_changes(Index index, bool was_restored) {
-  std::map<std::string, Index> keys;
-  for (const ListItem& item : reference_.list({"sim", "", "", 1'000, true}).items)
-    keys[item.key] = item.record.mod_revision;
-  std::map<std::string, bool> changes;
-  for (const auto& [key, revision] : keys) {
-    if (revision == index) changes[key] = true;
-  }
-  for (const auto& [key, revision] : keys_) {
-    if (!keys.contains(key)) changes[key] = false;
-  }
-  keys_ = std::move(keys);
-  if (was_restored) {
-    changes_of_keys_[index.value] = std::nullopt;
-  } else if (!changes.empty()) {
-    changes_of_keys_[index.value] = std::move(changes);
   }
 }
 

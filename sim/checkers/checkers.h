@@ -18,10 +18,12 @@ namespace patronus::sim {
 
 class Checkers {
  public:
-  // `restored` is called for each committed entry that finishes a restore.
+  // Called once for each committed entry, with its result and the state after it.
+  using OnCommit = std::function<void(const Entry&, const Applied&, const Store&)>;
+
   Checkers(const std::vector<std::unique_ptr<Host>>& hosts, const Events& events,
-           const ResponseLimits& responses, std::function<void()> restored)
-      : hosts_(hosts), events_(events), restored_(std::move(restored)), twin_(responses), restores_(hosts) {
+           const ResponseLimits& responses, OnCommit on_commit = nullptr)
+      : hosts_(hosts), events_(events), on_commit_(std::move(on_commit)), twin_(responses), restores_(hosts) {
     reference_.set_response_limits(responses);
   }
 
@@ -47,10 +49,6 @@ class Checkers {
   // True if a restore replaced the keys at this revision.
   bool was_restored_at(uint64_t revision) const { return restores_.was_restored_at(revision); }
   size_t restores() const { return restores_.count(); }
-  // The committed changes of the clients' keys, by revision (see Watcher::ChangesIn).
-  const std::map<uint64_t, std::optional<std::map<std::string, bool>>>& changes_of_keys() const {
-    return changes_of_keys_;
-  }
   // How many leaders were elected by a leadership transfer (cause "transfer").
   uint64_t transfers() const { return transfers_; }
   // How many leaders were elected because the one before was silent or gone.
@@ -94,15 +92,13 @@ class Checkers {
   void lawful_change(const Configuration& from, const Configuration& to, Index index) const;
   void state_hash(const Host& host, Seen& seen);
   void note_applied(const Entry& entry);
-  // Compares the clients' keys with those before the entry.
-  void note_changes(Index index, bool was_restored);
   void exactly_once(const OpHistory& history) const;
   // A read sees every write that was acknowledged to any client before the read began, whatever the key.
   void reads_are_recent(const Op& op);
 
   const std::vector<std::unique_ptr<Host>>& hosts_;
   const Events& events_;
-  std::function<void()> restored_;
+  OnCommit on_commit_;
   std::map<HostId, Seen> seen_;
   std::map<Term, NodeId> leaders_;
   // The logs with which nodes asked for votes. If a disk was rolled back, there may be several in a term.
@@ -124,10 +120,8 @@ class Checkers {
   };
   std::map<uint64_t, Effect> effects_;  // by the value written
   RestoreChecker restores_;
-  std::map<uint64_t, std::optional<std::map<std::string, bool>>> changes_of_keys_;
   // The highest revision of an acknowledged write, by the time at which a client knew of it.
   std::map<Instant, uint64_t> acknowledged_;
-  std::map<std::string, Index> keys_;  // of the clients, and when each was written last
 };
 
 }  // namespace patronus::sim

@@ -37,9 +37,7 @@ void World::demand_progress() {
   for (uint32_t i = 0; i < profile_.clients; ++i) clients_[i]->finish();
   for (auto& user : users_) user->finish();
   restorer_.finish();
-  watcher_.finish();
-  listener_.finish();
-  planner_.finish();
+  generator_.finish();
   joiner_.finish();
   courier_.finish();
   for (auto& locker : lockers_) locker->stay();
@@ -53,11 +51,15 @@ void World::demand_progress() {
     for (size_t i = 0; i < users_.size(); ++i) {
       if (!users_[i]->idle()) return "user " + std::to_string(i + 1);
     }
-    return !operator_.idle() ? "the operator" : !planner_.idle() ? "whoever plans the network" : "";
+    if (!operator_.idle() || !generator_.idle()) return operator_.idle() ? "the generator" : "the operator";
+    const auto is_current = [](const auto& watcher) { return watcher->is_current(); };
+    return std::all_of(watchers_.begin(), watchers_.end(), is_current) ? "" : "a watcher";
   };
   while (!who_waits().empty() && events_.next() <= limit) events_.step();
   if (const std::string who = who_waits(); !who.empty())
     throw Violation("liveness", who + " still waits for an answer after all is healed");
+  for (auto& watcher : watchers_) watcher->stop();
+  auditor_.stop();
   // Nodes that the operator forgot to undrain would stay drained, and a draining node can't get a vote.
   if (profile_.churn || profile_.wipes || profile_.rollbacks) {
     for (const auto& host : hosts_) host->take_in_again();

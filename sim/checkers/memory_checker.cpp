@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "sim/workload/generator.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {
@@ -27,9 +28,10 @@ constexpr size_t kSegmentsBesides = 4;
 }  // namespace
 
 // Counts all that send requests: clients, the final write through each node, users with two tabs, clients of
-// locks, the operator, the restorer and the planner.
+// locks, the operator, the restorer and the generator.
 size_t MemoryChecker::askers() const {
-  return profile_.clients + profile_.nodes + profile_.extras + 2 * profile_.users + profile_.lockers + 3;
+  return profile_.clients + profile_.nodes + profile_.extras + 2 * profile_.users + profile_.lockers + 2 +
+         kGeneratorClients;
 }
 
 void MemoryChecker::after_step(const Host& host) const {

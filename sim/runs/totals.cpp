@@ -28,6 +28,7 @@ void Totals::add(uint64_t seed, Outcome&& outcome) {
     trials[trial].done += count.done;
     trials[trial].given_up += count.given_up;
   }
+  for (const auto& [response, count] : outcome.responses) responses[response] += count;
   states.add(outcome.states);
   if (!outcome.violation.empty()) failures.emplace_back(seed, std::move(outcome));
 }

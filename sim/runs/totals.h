@@ -30,6 +30,7 @@ struct Totals {
   Duration simulated{};
   std::map<std::string, uint64_t> faults;
   std::map<std::string, Examiner::Count> trials;
+  std::map<std::string, uint64_t> responses;
   StateCounts states;
   std::vector<std::pair<uint64_t, Outcome>> failures;
 };

@@ -40,7 +40,7 @@ SmallWorld::SmallWorld(Examination& outside, const Profile& profile, const Speci
       low_ceilings_(profile_.ceilings),
       trace_(outside.trace.keeps()),
       network_(events_, tape_, profile_, *this),
-      checkers_(hosts_, events_, profile_.responses, [] {}),
+      checkers_(hosts_, events_, profile_.responses),
       examination_{.profile = profile_,
                    .events = events_,
                    .tape = outside.tape,

@@ -9,7 +9,7 @@ void Exchange::ask(HostId node, std::string request, Duration timeout, Done done
 }
 
 void Exchange::ask_in_parts(HostId node, std::vector<Part> parts, uint32_t requests, Duration timeout,
-                            Done done) {
+                            Done done, ListenPort port) {
   parts_ = std::move(parts);
   sent_ = 0;
   awaited_ = requests;
@@ -19,11 +19,12 @@ void Exchange::ask_in_parts(HostId node, std::vector<Part> parts, uint32_t reque
   events_.after(timeout, [this, conn = conn_] {
     if (conn == conn_) finish(std::nullopt);
   });
-  network_.dial(id_, conn_, node, ListenPort::kHttp);
+  network_.dial(id_, conn_, node, port);
 }
 
-void Exchange::follow(HostId node, std::string request, Duration timeout, Piece piece, Done done) {
-  ask(node, std::move(request), timeout, std::move(done));
+void Exchange::follow(HostId node, std::string request, Duration timeout, Piece piece, Done done,
+                      ListenPort port) {
+  ask_in_parts(node, {{Duration{}, std::move(request)}}, 1, timeout, std::move(done), port);
   piece_ = std::move(piece);
 }
 
@@ -45,7 +46,7 @@ void Exchange::send_next(ConnId conn) {
 void Exchange::received(ConnId conn, std::string bytes) {
   if (const auto talk = talks_.find(conn); talk != talks_.end()) talk->second->heard_ += bytes;
   if (conn != conn_) return;
-  if (piece_) return piece_(bytes);
+  if (piece_) return Piece(piece_)(bytes);  // a copy, since it may call stop()
   input_ += bytes;
   while (std::optional<HttpAnswer> answer = take_answer(input_)) {
     if (--awaited_ == 0) return finish(std::move(answer));

@@ -42,10 +42,12 @@ class Exchange {
     Duration pause{};
     std::string text;
   };
-  void ask_in_parts(HostId node, std::vector<Part> parts, uint32_t requests, Duration timeout, Done done);
+  void ask_in_parts(HostId node, std::vector<Part> parts, uint32_t requests, Duration timeout, Done done,
+                    ListenPort port = ListenPort::kHttp);
   // The same for a stream: passes on the response as it arrives, and calls `done` when the stream has ended.
   using Piece = std::function<void(const std::string& bytes)>;
-  void follow(HostId node, std::string request, Duration timeout, Piece piece, Done done);
+  void follow(HostId node, std::string request, Duration timeout, Piece piece, Done done,
+              ListenPort port = ListenPort::kHttp);
   // Ends the exchange as if its time was up.
   void stop() { finish(std::nullopt); }
 

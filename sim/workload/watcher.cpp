@@ -9,50 +9,72 @@ namespace patronus::sim {
 
 using namespace std::chrono_literals;
 
-Watcher::Watcher(const Profile& profile, Events& events, Tape& tape, Network& network, Trace& trace,
-                 ChangesIn committed)
+Watcher::Watcher(uint32_t index, const Profile& profile, Events& events, Tape& tape, Network& network,
+                 Trace& trace, model::Model& model, const Generator& generator)
     : profile_(profile),
       events_(events),
-      tape_(tape.track("watcher")),
-      any_node_(tape_, profile.nodes),
+      tape_(tape.track("watcher-" + std::to_string(index + 1))),
+      any_node_(tape_, profile.nodes + profile.extras),
       trace_(trace),
-      committed_(std::move(committed)),
-      exchange_(kWatcherHost, events, network) {}
+      model_(model),
+      generator_(generator),
+      exchange_(kWatcherHost + index, events, network) {}
+
+int64_t Watcher::now_ms() const { return (events_.now() - Instant{}) / 1ms; }
 
 void Watcher::start() {
   if (profile_.watches) rest();
 }
 
+void Watcher::stop() {
+  is_stopped_ = true;
+  exchange_.stop();
+}
+
+bool Watcher::is_current() const {
+  return seen_ == 0 || model_.expected_events(*watch_, seen_, model_.revision()).empty();
+}
+
 void Watcher::rest() {
   events_.after(tape_.pause(1ms, 300ms), [this] {
-    if (finishing_) return;
-    if (token_.empty()) return log_in();
-    watch();
+    if (!is_stopped_) connect();
   });
 }
 
-void Watcher::log_in() {
-  exchange_.ask(any_node_(), login_request(), 6s, [this](const std::optional<HttpAnswer>& answer) {
-    if (answer && answer->status == 200) token_ = text_between(answer->body, "\"access_token\":\"", "\"");
-    events_.after(300ms, [this] { rest(); });
-  });
-}
-
-void Watcher::watch() {
-  std::string headers = "Authorization: Bearer " + token_ + "\r\n";
-  if (seen_ > 0) headers += "Last-Event-ID: " + std::to_string(seen_) + "\r\n";
-  // The second watch sees a part of what the first one does, which must not come twice.
-  const std::string request =
-      tape_.chance(300) ? json_post("/api/v1/state/watch", headers,
-                                    R"({"watches":[{"namespace":"sim"},{"namespace":"sim","prefix":"k"}]})")
-                        : "GET /api/v1/state/sim/watch HTTP/1.1\r\nHost: sim\r\n" + headers + "\r\n";
-  if (seen_ > 0) ++resumed_;
+void Watcher::connect() {
+  if (generator_.credentials().empty()) return rest();
+  Draw draw{tape_, profile_, model_, generator_.credentials()};
+  if (!watch_ || (is_current() && tape_.chance(300))) {
+    watch_ = draw_watch(draw);
+    seen_ = tape_.chance(500) ? std::max<int64_t>(model_.revision() - draw.number(40), 0) : 0;
+  }
+  model::Request request = *watch_;
+  const bool is_socket = request.args.contains("Upgrade");
+  const std::string next = std::to_string(seen_ + 1);
+  if (seen_ > 0 && request.is_etcd()) {
+    request.body = model::object(
+        {{"create_request", model::with(request.body.get("create_request"), {{"start_revision", next}})}});
+  } else if (seen_ > 0 && (is_socket || (request.args.contains("namespace") && tape_.chance(500)))) {
+    request.args["from_revision"] = next;
+  } else if (seen_ > 0) {
+    request.args["Last-Event-ID"] = std::to_string(seen_);
+  }
+  resumed_ += seen_ > 0 ? 1 : 0;
+  // The first administrator gets the audit records too, and has the right to all watches.
+  const model::Credential* caller =
+      is_socket || !tape_.chance(300) ? generator_.founder_session() : &draw.pick_of(draw.credentials);
+  if (caller == nullptr) return rest();
+  call_ = model_.begin("", request, *caller, now_ms());
   input_.clear();
-  text_.clear();
-  changes_.clear();
+  body_.clear();
+  events_since_.clear();
   is_open_ = false;
+  const HostId node = any_node_();
+  if (trace_.keeps())
+    trace_.line(events_.now(), "watcher", "asks n" + std::to_string(node + 1) + ": " + describe(request));
   exchange_.follow(
-      any_node_(), request, tape_.between(50ms, 4s), [this](const std::string& bytes) { take(bytes); },
+      node, encode_request(request, *caller, "watch"), tape_.between(50ms, 4s),
+      [this](const std::string& bytes) { take(bytes); },
       [this](const std::optional<HttpAnswer>&) { rest(); });
 }
 
@@ -61,17 +83,29 @@ void Watcher::take(const std::string& bytes) {
   if (!is_open_) {
     const size_t end = input_.find("\r\n\r\n");
     if (end == std::string::npos) return;
-    if (!input_.starts_with("HTTP/1.1 200 ")) return refused(input_);
+    const auto status = static_cast<int>(number_after(input_, "HTTP/1.1 "));
+    if (status != 200 && status != 101) return take_refusal(status);
+    model_.check_admission(*call_, 0, now_ms());
     input_.erase(0, end + 4);
     is_open_ = true;
   }
-  while (take_chunk()) {
+  const bool is_socket = watch_->args.contains("Upgrade");
+  while (is_socket ? take_frame()
+                   : take_chunk() || (watch_->is_etcd() ? take_etcd_line() : take_server_sent_event())) {
   }
-  for (size_t end = text_.find("\n\n"); end != std::string::npos; end = text_.find("\n\n")) {
-    const std::string event = text_.substr(0, end + 1);
-    text_.erase(0, end + 2);
-    take_event(event);
+}
+
+void Watcher::take_refusal(int status) {
+  if (status == 410) {
+    begin_again();
+  } else if (status == 401 && profile_.time_may_be_corrected()) {
+    seen_ = 0;  // the access token may be outdated for good
+  } else if (status == 401 || status == 403) {
+    model_.check_admission(*call_, status, now_ms());
+  } else if (status != 503) {
+    throw Violation("model", describe(call_->request) + " gets " + input_);
   }
+  exchange_.stop();
 }
 
 // RFC 9112, section 7.1.
@@ -81,58 +115,71 @@ bool Watcher::take_chunk() {
   size_t size = 0;
   std::from_chars(input_.data(), input_.data() + line, size, 16);
   if (size == 0 || input_.size() < line + 2 + size + 2) return false;
-  text_ += input_.substr(line + 2, size);
+  body_ += input_.substr(line + 2, size);
   input_.erase(0, line + 2 + size + 2);
   return true;
 }
 
-void Watcher::take_event(const std::string& event) {
-  const bool is_put = event.find("event: put\n") != std::string::npos;
-  if (is_put || event.find("event: delete\n") != std::string::npos) {
-    ++received_;
-    const std::string key = text_between(event, "\"key\":\"", "\"");
-    const uint64_t revision = number_after(event, "\"mod_revision\":");
-    if (revision <= seen_ || (!changes_.empty() && revision < changes_.rbegin()->first))
-      throw Violation("watch",
-                      "revision " + std::to_string(revision) + " of key " + key + " comes late or twice");
-    changes_[revision][key] = is_put;
-  }
-  if (event.find("\nid: ") != std::string::npos) check(number_after(event, "\nid: "));
+bool Watcher::take_server_sent_event() {
+  const size_t end = body_.find("\n\n");
+  if (end == std::string::npos) return false;
+  const std::string event = body_.substr(0, end + 1);
+  body_.erase(0, end + 2);
+  const std::string type = text_between(event, "event: ", "\n");
+  if (type == "compacted") begin_again();
+  if (type == "put" || type == "delete")
+    events_since_.push_back(
+        model::with(decode_json(text_between(event, "\ndata: ", "\n"), false), {{"event", type}}));
+  if (const uint64_t id = number_after(event, "\nid: "); id != 0) reach(static_cast<int64_t>(id));
+  return true;
 }
 
-// All changes between the last event that had an id and this one.
-void Watcher::check(uint64_t revision) {
-  const uint64_t since = std::exchange(seen_, revision);
-  const std::map<uint64_t, Changes> got = std::exchange(changes_, {});
-  if (since == 0) return;
-  if (revision < since)
-    throw Violation("watch",
-                    "revision " + std::to_string(revision) + " comes after " + std::to_string(since));
-  std::map<uint64_t, Changes> wanted;
-  const auto& committed = committed_();
-  for (auto at = committed.upper_bound(since); at != committed.end() && at->first <= revision; ++at) {
-    if (!at->second)
-      throw Violation("watch", "changes lead past a restore at revision " + std::to_string(at->first));
-    if (!at->second->empty()) wanted[at->first] = *at->second;
+bool Watcher::take_etcd_line() {
+  const size_t end = body_.find('\n');
+  if (end == std::string::npos) return false;
+  const model::Json result = decode_json(body_.substr(0, end), true).get("result");
+  body_.erase(0, end + 1);
+  events_since_ = model::list_of(result, "events");
+  if (model::flag_of(result, "canceled")) {
+    begin_again();
+  } else if (seen_ == 0 || !model::flag_of(result, "created")) {
+    reach(model::number_of(result.get("header"), "revision"));
   }
-  if (got != wanted) {
-    throw Violation("watch", "between revisions " + std::to_string(since) + " and " +
-                                 std::to_string(revision) + " came " + std::to_string(got.size()) +
-                                 " revisions rather than " + std::to_string(wanted.size()));
-  }
+  return true;
 }
 
-void Watcher::refused(const std::string& head) {
-  const uint64_t status = number_after(head, "HTTP/1.1 ");
-  if (status == 401) token_.clear();
-  if (status == 410) {
-    if (trace_.keeps())
-      trace_.line(events_.now(), "watcher",
-                  "must begin again: changes since revision " + std::to_string(seen_) + " are compacted");
-    seen_ = 0;
-  }
-  if (status != 401 && status != 410 && status != 503) throw Violation("watch", "is answered " + head);
-  exchange_.stop();
+// RFC 6455, section 5.2. Servers don't mask, and this one sends no fragments.
+bool Watcher::take_frame() {
+  if (input_.size() < 2) return false;
+  const auto byte = [&](size_t at) { return static_cast<unsigned char>(input_[at]); };
+  const size_t begin = byte(1) < 126 ? 2 : byte(1) == 126 ? 4 : 10;
+  if (input_.size() < begin) return false;
+  size_t size = begin == 2 ? byte(1) : 0;
+  for (size_t at = 2; at < begin; ++at) size = size << 8U | byte(at);
+  if (input_.size() < begin + size) return false;
+  const model::Json message =
+      byte(0) == 0x81 ? decode_json(input_.substr(begin, size), false) : model::object();
+  input_.erase(0, begin + size);
+  const std::string type = model::text_of(message, "type");
+  if (type == "reset") seen_ = 0;
+  // What probes find, and who leads or belongs to the cluster, is not in the model.
+  if (type == "audit" || type == "policy" ||
+      (type == "site" && model::text_of(message.get("data"), "action") != "status"))
+    events_since_.push_back(model::object({{"type", type}, {"data", message.get("data")}}));
+  if (model::has(message, "revision")) reach(model::number_of(message, "revision"));
+  return true;
 }
+
+void Watcher::reach(int64_t revision) {
+  const model::List events = std::exchange(events_since_, {});
+  const int64_t before = std::exchange(seen_, revision);
+  received_ += events.size();
+  if (before != 0) return model_.check_events(*watch_, events, before, revision);
+  if (revision < call_->began && !watch_->args.contains("Upgrade"))
+    throw Violation("model", describe(*watch_) + " begins at revision " + std::to_string(revision) +
+                                 ", before it was asked for");
+}
+
+void Watcher::begin_again() { model_.check_compacted(*watch_, std::exchange(seen_, 0)); }
 
 }  // namespace patronus::sim

@@ -1,67 +1,67 @@
-// A client that watches the keys that others write. It often reconnects to another node and resumes after the
-// last event. Every change must arrive exactly once, in order.
+// A client that follows a watch or the WebSocket of events through changing nodes, and resumes where it was.
+// Whenever the stream names a revision, the model checks what has come since the last one.
 #pragma once
 
-#include <functional>
-#include <map>
+#include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 
+#include "sim/model/model.h"
 #include "sim/workload/any_node.h"
 #include "sim/workload/exchange.h"
-#include "sim/world/events.h"
-#include "sim/world/network.h"
-#include "sim/world/profile.h"
-#include "sim/world/tape.h"
-#include "sim/world/trace.h"
+#include "sim/workload/generator.h"
 
 namespace patronus::sim {
 
-inline constexpr HostId kWatcherHost = 3060;
+inline constexpr HostId kWatcherHost = 3060;  // the first of them
+inline constexpr uint32_t kWatchers = 2;
 
 class Watcher {
  public:
-  // The keys that an entry changed, and whether each exists since. nullopt if the entry restored a snapshot:
-  // no watch may continue past it.
-  using Changes = std::map<std::string, bool>;
-  using ChangesIn = std::function<const std::map<uint64_t, std::optional<Changes>>&()>;  // by revision
-
-  Watcher(const Profile& profile, Events& events, Tape& tape, Network& network, Trace& trace,
-          ChangesIn committed);
+  Watcher(uint32_t index, const Profile& profile, Events& events, Tape& tape, Network& network, Trace& trace,
+          model::Model& model, const Generator& generator);
   Watcher(const Watcher&) = delete;
   Watcher& operator=(const Watcher&) = delete;
 
   Exchange& exchange() { return exchange_; }
   void start();
-  // Makes it start nothing new.
-  void finish() { finishing_ = true; }
-  // The number of changes received, and of streams that resumed an earlier one.
+  // True if nothing is missing up to the model's latest revision.
+  bool is_current() const;
+  void stop();
   uint64_t received() const { return received_; }
   uint64_t resumed() const { return resumed_; }
 
  private:
+  int64_t now_ms() const;
   void rest();
-  void log_in();
-  void watch();
+  void connect();
   void take(const std::string& bytes);
+  void take_refusal(int status);
+  // Each removes one part from the front of its input, and returns false if that is incomplete.
   bool take_chunk();
-  void take_event(const std::string& event);
-  void check(uint64_t revision);
-  void refused(const std::string& head);
+  bool take_frame();
+  bool take_server_sent_event();
+  bool take_etcd_line();
+  void reach(int64_t revision);
+  void begin_again();
 
   const Profile& profile_;
   Events& events_;
   Track& tape_;
   AnyNode any_node_;
   Trace& trace_;
-  ChangesIn committed_;
+  model::Model& model_;
+  const Generator& generator_;
   Exchange exchange_;
-  bool finishing_ = false;
-  std::string token_;
-  std::string input_;                    // bytes not decoded yet
-  std::string text_;                     // decoded chunks: events not handled yet
-  bool is_open_ = false;                 // the response headers were read
-  uint64_t seen_ = 0;                    // the last event id; 0 before the first
-  std::map<uint64_t, Changes> changes_;  // after seen_, by revision
+  std::optional<model::Request> watch_;
+  std::shared_ptr<model::Call> call_;  // of the present connection
+  int64_t seen_ = 0;          // everything up to this revision has come; 0: it begins with the present
+  model::List events_since_;  // that revision
+  std::string input_;
+  std::string body_;  // without the framing of chunks
+  bool is_open_ = false;
+  bool is_stopped_ = false;
   uint64_t received_ = 0;
   uint64_t resumed_ = 0;
 };

@@ -214,6 +214,11 @@ class Host final : private Ports {
   const Disk& disk() const { return disk_; }
   const std::map<Term, NodeId>& votes(Incarnation incarnation) { return disk_.votes(incarnation); }
   const std::vector<Term>& wiped_terms(Incarnation incarnation) { return disk_.wiped_terms(incarnation); }
+  // Called before the node gets a client's write.
+  void set_on_write(std::function<void(const Node&, const ClientWrite&)> on_write) {
+    on_write_ = std::move(on_write);
+  }
+
   HostId id() const { return id_; }
   // The setup token that this node printed last; empty if it printed none.
   const std::string& setup_token() const { return setup_token_; }
@@ -232,6 +237,8 @@ class Host final : private Ports {
   Now now() override { return clock(); }
   void before_event(Now at, const Event* event) override {
     if (replay_) replay_->before(at, event);
+    if (const auto* write = std::get_if<ClientWrite>(event); write != nullptr && on_write_)
+      on_write_(node(), *write);
   }
   void after_event(const Effects& effects) override {
     if (replay_) replay_->after(node(), effects);
@@ -352,6 +359,7 @@ class Host final : private Ports {
   std::unique_ptr<Files> files_;  // null: it has only simulated ones
   std::unique_ptr<Driver> driver_;
   std::unique_ptr<Prober> prober_;  // goes before the driver
+  std::function<void(const Node&, const ClientWrite&)> on_write_;
   std::unique_ptr<Replay> replay_;  // null: what the node does is not repeated
   Lines* lines_ = nullptr;
   bool measures_ = false;

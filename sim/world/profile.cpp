@@ -56,6 +56,7 @@ void stretch(Track& tape, Profile& p) {
   p.election_timeout = tape.between(500ms, 1s);
   p.heartbeat_interval = p.election_timeout / (5 + tape.choose(3));
   p.think_max = tape.pause(1s, 5s);
+  p.generator_pause_max = p.think_max;
   p.trouble_interval = tape.between(2s, 20s);
   p.down_max = 10s;
   p.files = false;
@@ -121,7 +122,17 @@ void draw_features(Track& tape, Profile& p) {
     draw_ceilings(tape, p.ceilings);
     p.value_bytes = std::min<decltype(p.value_bytes)>(p.value_bytes, 8'000);  // a value for each key must fit
   }
-  p.watches = tape.chance(500);
+  p.generates = true;
+  p.generator_pause_max = tape.pause(5ms, 100ms);
+  p.watches = tape.chance(700);
+  if (p.has_low(Ceiling::kStateBytes) && tape.chance(250)) {
+    p.fills_quota = true;
+    p.ceilings[static_cast<size_t>(Ceiling::kStateBytes)] = 30'000;
+    p.generator_pause_max = std::min<Duration>(p.generator_pause_max, 20ms);
+    p.segment_bytes = std::max<size_t>(p.segment_bytes, 128 * limits::kKiB);
+    p.value_bytes = std::min<size_t>(p.value_bytes, 500);
+    p.examined = false;
+  }
   if (tape.chance(700)) p.comparison_interval = tape.between(200ms, 2s);
   // Nodes write their measurements. A trial demands that nothing is written in a cluster without a courier.
   p.probes = p.tables && p.courier && tape.chance(850);
@@ -171,7 +182,7 @@ void shorten_for_losses(Track& tape, Profile& p) {
   p.lockers = 0;
   p.think_max = std::max<Duration>(p.think_max, 100ms);
   for (bool* feature :
-       {&p.examined, &p.trusts_reports, &p.courier, &p.probes, &p.tables, &p.watches, &p.joins})
+       {&p.examined, &p.trusts_reports, &p.courier, &p.probes, &p.tables, &p.watches, &p.joins, &p.generates})
     *feature = false;
 }
 
@@ -281,6 +292,7 @@ std::string Profile::describe() const {
   name(versions, "versions");
   name(operators, "operators");
   name(tables, "tables");
+  name(fills_quota, "full-quota");
   name(probes, "probes");
   name(few_responses, short_responses ? "short-responses" : "few-responses");
   name(has_wishes(*this), "priorities");

@@ -96,11 +96,14 @@ struct Profile {
   // Responses are kept for less time than clients retry, so clients don't retry.
   bool short_responses = false;
   bool frame_damage = false;
-  bool clones = false;  // copies of machines run at other addresses for a while
-  bool loses = false;   // in a last phase any disks are rolled back, and clones may take part
-  bool joins = false;   // machines join with join tokens
-  bool tables = false;  // a client creates, changes and deletes sites and policies
-  bool probes = false;  // nodes measure the lines of sites all the time, not only in trials
+  bool clones = false;     // copies of machines run at other addresses for a while
+  bool loses = false;      // in a last phase any disks are rolled back, and clones may take part
+  bool joins = false;      // machines join with join tokens
+  bool generates = false;  // clients send random requests that the model checks (sim/workload/generator.h)
+  Duration generator_pause_max{};
+  bool fills_quota = false;  // their values are so large that the state is often full
+  bool tables = false;       // they create, change and delete sites and policies too
+  bool probes = false;       // nodes measure the lines of sites all the time, not only in trials
   Duration probe_interval = std::chrono::milliseconds(100);
   // Each rare turn happens about once in this many calls; 0: never, except by itself.
   std::array<uint32_t, kRareTurns> rare_turns{};
@@ -109,11 +112,12 @@ struct Profile {
   // At the end an operator replaces disks and takes nodes down, guided only by what the nodes report.
   bool trusts_reports = false;
   bool certificates = false;  // they identify the other end of a stream between nodes
-  // A client reads at all nodes what it has just written.
-  bool watches = false;  // a client watches the keys that others write
-  bool courier = false;
-  bool databases = false;  // each node copies rows to a database, which is sometimes lost
-  bool files = false;      // beside the first node's simulated disk, production writes real files
+  bool watches = false;       // clients watch what the generator writes
+  bool courier = false;       // a client reads at all nodes what it has just written
+  bool databases = false;     // each node copies rows to a database, which is sometimes lost
+  bool files = false;         // beside the first node's simulated disk, production writes real files
+
+  bool has_low(Ceiling which) const { return ceilings[static_cast<size_t>(which)] != 0; }
 
   // How long `time` may last if it is measured by the slowest clock.
   Duration by_slowest_clock(Duration time) const {

@@ -33,16 +33,16 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
                 [this](uint64_t term) { return checkers_.leader_of(Term{term}); }),
       restorer_(profile_, events_, tape, network_, trace_,
                 [this](uint64_t revision) { return checkers_.was_restored_at(revision); }),
-      watcher_(profile_, events_, tape, network_, trace_,
-               [this]() -> const auto& { return checkers_.changes_of_keys(); }),
-      listener_(profile_, events_, tape, network_, [this]() -> const Tables& { return checkers_.tables(); }),
-      planner_(profile_, events_, tape, network_, trace_,
-               [this]() -> const Tables& { return checkers_.tables(); }),
+      auditor_(profile_),
+      generator_(profile_, events_, tape, network_, trace_, auditor_.model()),
       joiner_(profile_, events_, tape, network_, trace_),
       courier_(profile_, events_, tape, network_, trace_),
       examiner_(profile_, events_, tape, network_, trace_,
                 {[this] { return wanted_hosts(); }, [this] { wait_until_ready(wanted_hosts()); }}),
-      checkers_(hosts_, events_, profile_.responses, [this] { planner_.restored(); }),
+      checkers_(hosts_, events_, profile_.responses,
+                [this](const Entry& entry, const Applied& applied, const Store& state) {
+                  auditor_.after_commit(entry, applied, state, events_.now());
+                }),
       locks_(profile_, [this]() -> const Keys& { return checkers_.keys(); }),
       changes_(profile_, hosts_),
       stamps_(profile_, hosts_),
@@ -81,6 +81,8 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
         },
         snapshot_terms_));
     hosts_.back()->use_lines(lines_);
+    hosts_.back()->set_on_write(
+        [this](const Node& node, const ClientWrite& write) { auditor_.before_write(node, write); });
     if (trace_.keeps()) hosts_.back()->set_on_down([this](const Host& host) { record_down(host); });
   }
   for (HostId id = 0; id < profile_.clients + profile_.nodes + profile_.extras; ++id) {
@@ -97,6 +99,9 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
   }
   for (uint32_t i = 0; i < profile_.lockers; ++i)
     lockers_.push_back(std::make_unique<Locker>(i, profile_, events_, tape, network_, trace_, locks_));
+  for (uint32_t i = 0; i < kWatchers; ++i)
+    watchers_.push_back(std::make_unique<Watcher>(i, profile_, events_, tape, network_, trace_,
+                                                  auditor_.model(), generator_));
   history_.reserve(4096);
 }
 
@@ -153,9 +158,8 @@ void World::start_clients() {
   for (uint32_t i = 0; i < profile_.clients; ++i) clients_[i]->start();
   for (auto& locker : lockers_) locker->start();
   restorer_.start();
-  watcher_.start();
-  listener_.start();
-  planner_.start();
+  generator_.start();
+  for (auto& watcher : watchers_) watcher->start();
   joiner_.start();
   courier_.start();
 }
@@ -274,6 +278,7 @@ void World::report(Outcome& outcome) const {
     outcome.sessions.refusals_after_end += counts.refusals_after_end;
   }
   outcome.states = states_;
+  outcome.responses = generator_.responses();
   report_counts(outcome);
   outcome.trace = trace_.lines();
   outcome.hosts = static_cast<uint32_t>(hosts_.size());
@@ -287,10 +292,10 @@ void World::report_counts(Outcome& outcome) const {
   if (checkers_.transfers() > 0) outcome.faults["handed over"] = checkers_.transfers();
   if (operator_.refused() > 0) outcome.faults["move refused"] = operator_.refused();
   if (restorer_.begun() > 0) outcome.faults["restore begun"] = restorer_.begun();
-  if (watcher_.received() > 0) outcome.faults["event watched"] = watcher_.received();
-  if (watcher_.resumed() > 0) outcome.faults["watch resumed"] = watcher_.resumed();
-  if (listener_.received() > 0) outcome.faults["event heard"] = listener_.received();
-  if (listener_.resumed() > 0) outcome.faults["socket resumed"] = listener_.resumed();
+  for (const auto& watcher : watchers_) {
+    outcome.faults["event watched"] += watcher->received();
+    outcome.faults["watch resumed"] += watcher->resumed();
+  }
   if (restorer_.done() > 0) outcome.faults["restore done"] = restorer_.done();
   if (readiness_.elections() > 0) outcome.faults["calm election"] = readiness_.elections();
   if (joiner_.tokens() > 0) outcome.faults["join token"] = joiner_.tokens();
@@ -305,9 +310,6 @@ void World::report_counts(Outcome& outcome) const {
     outcome.faults["lease lost"] += locker->lost();
   }
   if (locks_.handovers() > 0) outcome.faults["lock passed on at the end"] = locks_.handovers();
-  if (planner_.written() > 0) outcome.faults["table write"] = planner_.written();
-  if (planner_.refused() > 0) outcome.faults["table write refused"] = planner_.refused();
-  if (planner_.read() > 0) outcome.faults["table read"] = planner_.read();
   if (checkers_.restores() > 0) outcome.faults["restored"] = checkers_.restores();
   for (const auto& host : hosts_) {
     host->report_files(outcome.faults);

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/checkers/auditor.h"
 #include "sim/checkers/calm_checker.h"
 #include "sim/checkers/change_checker.h"
 #include "sim/checkers/checkers.h"
@@ -23,11 +24,10 @@
 #include "sim/trials/examiner.h"
 #include "sim/workload/client.h"
 #include "sim/workload/courier.h"
-#include "sim/workload/event_listener.h"
+#include "sim/workload/generator.h"
 #include "sim/workload/joiner.h"
 #include "sim/workload/locker.h"
 #include "sim/workload/operator.h"
-#include "sim/workload/planner.h"
 #include "sim/workload/restorer.h"
 #include "sim/workload/session_client.h"
 #include "sim/workload/watcher.h"
@@ -61,6 +61,7 @@ struct Outcome {
   SessionCounts sessions;
   std::map<std::string, uint64_t> faults;  // how often each kind happened
   std::map<std::string, Examiner::Count> trials;
+  std::map<std::string, uint64_t> responses;  // see Generator::responses()
   StateCounts states;
   std::vector<std::string> trace;
   uint32_t hosts = 0;
@@ -232,9 +233,8 @@ class World final : private Network::Hosts {
     if (host == kScenarioHost) return scenario_client_;
     if (host == kOperatorHost) return operator_.exchange();
     if (host == kRestorerHost) return restorer_.exchange();
-    if (host == kPlannerHost) return planner_.exchange();
-    if (host == kWatcherHost) return watcher_.exchange();
-    if (host == kListenerHost) return listener_.exchange();
+    if (host >= kGeneratorHost) return generator_.exchange(host - kGeneratorHost);
+    if (host >= kWatcherHost) return watchers_[host - kWatcherHost]->exchange();
     if (host >= kExaminerHost && host < kExaminerHost + kExaminerHands)
       return examiner_.exchange(host - kExaminerHost);
     if (host >= kCourierHost && host <= kCourierHost + kCourierReaders)
@@ -268,9 +268,9 @@ class World final : private Network::Hosts {
   std::vector<std::unique_ptr<Locker>> lockers_;
   Operator operator_;
   Restorer restorer_;
-  Watcher watcher_;
-  EventListener listener_;
-  Planner planner_;
+  Auditor auditor_;
+  Generator generator_;
+  std::vector<std::unique_ptr<Watcher>> watchers_;
   Joiner joiner_;
   Courier courier_;
   Examiner examiner_;

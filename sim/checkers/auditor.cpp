@@ -1,0 +1,87 @@
+#include "sim/checkers/auditor.h"
+
+#include <algorithm>
+
+#include "core/state/restore/staged_rows.h"
+#include "sim/workload/generator.h"
+#include "sim/workload/http_text.h"
+
+namespace patronus::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+bool has_staged_lifetimes(const Staging& staging) {
+  for (const auto& [number, piece] : staging.pieces()) {
+    StagedReader in(piece.view());
+    while (const std::optional<StagedRow> row = in.next()) {
+      if (row->ttl_ms != 0 || row->lease) return true;
+    }
+  }
+  return false;
+}
+
+model::Rules rules_of(const Profile& profile) {
+  const auto limit = [&](Ceiling which, size_t usual) {
+    return profile.has_low(which) ? profile.ceilings[static_cast<size_t>(which)] : usual;
+  };
+  return {.staleness_ms = profile.by_slowest_clock(3 * profile.election_timeout) / 1ms + 100,
+          .quota_bytes = static_cast<int64_t>(limit(Ceiling::kStateBytes, size_t{384} << 20U)),
+          .users_per_page = limit(Ceiling::kUsersPage, 100),
+          .forgets_changes = profile.has_low(Ceiling::kChangeLogBytes)};
+}
+
+}  // namespace
+
+Auditor::Auditor(const Profile& profile) : model_(rules_of(profile)), is_on_(profile.generates) {}
+
+void Auditor::before_write(const Node& node, const ClientWrite& write) {
+  if (!is_on_) return;
+  const auto* edit = std::get_if<EditOp>(&write.op);
+  const std::string label = edit == nullptr
+                                ? write.x_request_id
+                                : redis_label(write.authority->user, edit->ns, edit->edits.at(0).key);
+  numbered_.insert_or_assign({node.raft().incarnation(), node.next_sequence()}, Numbered{label, write.op});
+}
+
+void Auditor::describe_command(const Command& command, const WriteResult& result, model::LogEntry& to) const {
+  // If the node refused the write, one of its own may have got the number.
+  const auto numbered = numbered_.find({command.origin.incarnation, command.origin.sequence});
+  if (numbered != numbered_.end() && numbered->second.op == command.op) to.label = numbered->second.label;
+  to.origin =
+      std::to_string(command.origin.incarnation.value) + " " + std::to_string(command.origin.sequence);
+  to.chosen_id = result.id;
+  to.chosen_number = static_cast<int64_t>(result.number);
+  to.lacked_quota = result.outcome == patronus::Outcome::kQuotaExceeded ||
+                    std::any_of(result.edits.begin(), result.edits.end(), [](const EditResult& edit) {
+                      return edit.outcome == EditOutcome::kQuotaFull;
+                    });
+  if (const auto* batch = std::get_if<BatchOp>(&command.op);
+      batch != nullptr && batch->ns == kApiTokenNamespace)
+    to.chosen_id = batch->then.at(0).key;
+  const auto* account = std::get_if<AccountOp>(&command.op);
+  const auto* user = account == nullptr ? nullptr : std::get_if<CreateUserOp>(account);
+  if (user != nullptr && user->first && result.outcome == patronus::Outcome::kOk)
+    to.founder = model::object(
+        {{"email", kSimEmail}, {"name", user->name}, {"role", "admin"}, {"password", kSimPassword}});
+}
+
+void Auditor::after_commit(const Entry& entry, const Applied& applied, const Store& state, Instant now) {
+  if (!is_on_) return;
+  model::LogEntry result{.lease_ms = entry.stamp.lease_ms,
+                         .wall_ms = entry.stamp.wall_ms,
+                         .used_bytes = static_cast<int64_t>(state.bytes())};
+  // A write that its node has given up is void if it arrives after later ones of that node. If another write
+  // were, its response would fit no revision.
+  if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused)
+    describe_command(decode_command(entry.payload.view()).value(), applied.result, result);
+  if (const std::optional<Restoration>& restored = state.staging().last();
+      restored && restored->revision == entry.index) {
+    result.restored = static_cast<int64_t>(restored->begun.snapshot.value);
+    result.restores_lifetimes = has_staged_lifetimes(state.staging());
+  }
+  model_.commit(result, (now - Instant{}) / 1ms);
+}
+
+}  // namespace patronus::sim

@@ -1,0 +1,264 @@
+// Users, sessions, tokens for programs and the audit log (deploy/docs/accounts.md).
+#include <algorithm>
+#include <cctype>
+
+#include "sim/model/state.h"
+
+namespace patronus::sim::model {
+namespace {
+
+using Items = std::vector<std::pair<std::string, Json>>;
+
+std::string in_lower_case(std::string text) {
+  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return text;
+}
+
+Json user_item(const std::string& id, const Row& user) {
+  const Json& fields = user.fields;
+  return object({{"id", id},
+                 {"email", fields.get("email")},
+                 {"name", fields.get("name")},
+                 {"role", fields.get("role")},
+                 {"disabled", flag_of(fields, "disabled")},
+                 {"created_at", anything()},
+                 {"mod_revision", user.modified}});
+}
+
+Response user_response(int status, const std::string& id) {
+  return {.later = [=](const State& state) -> Response {
+    if (!state.users.contains(id)) return {204};
+    return {status, user_item(id, state.users.at(id)), state.users.at(id).modified};
+  }};
+}
+
+const Row& existing_user(const Execution& run) {
+  const auto user = run.state.users.find(run.arg("id"));
+  if (user == run.state.users.end()) refuse(404, "not_found");
+  if (run.has_arg("If-Match") && run.number_arg("If-Match") != user->second.modified)
+    refuse(412, "precondition_failed");
+  return user->second;
+}
+
+void put_user(Execution& run, const std::string& id, const Json& fields) {
+  const std::string email = in_lower_case(text_of(fields, "email"));
+  for (const auto& [other, user] : run.state.users) {
+    if (other != id && text_of(user.fields, "email") == email) refuse(409, "email_taken");
+  }
+  run.put_row(run.state.users, id, with(fields, {{"email", email}}));
+}
+
+size_t end_sessions(Execution& run, const std::string& user, const std::string& except = {}) {
+  return std::erase_if(run.state.sessions,
+                       [&](const auto& one) { return one.second == user && one.first != except; });
+}
+
+Response create_user(Execution& run) {
+  put_user(run, run.chosen_id, run.request.body);
+  const Json& fields = run.state.users.at(run.chosen_id).fields;
+  run.audit("user.create", run.chosen_id, Json(text_of(fields, "email") + ", " + text_of(fields, "role")));
+  return user_response(201, run.chosen_id);
+}
+
+Response change_user(Execution& run) {
+  Json fields = existing_user(run).fields;
+  const Json& changes = run.request.body;
+  std::string detail;
+  for (const std::string name : {"email", "name", "role", "disabled", "password"}) {
+    if (!has(changes, name)) continue;
+    // See log_in().
+    if (name == "email") fields = with(fields, {{"until " + text_of(fields, "email"), run.revision}});
+    fields = with(fields, {{name, changes.get(name)}});
+    detail += detail.empty() ? "" : ", ";
+    detail += name == "disabled" && !flag_of(changes, name) ? "enabled" : name;
+    if (name == "email" || name == "role") detail += " " + in_lower_case(text_of(changes, name));
+  }
+  put_user(run, run.arg("id"), fields);
+  if (flag_of(fields, "disabled") || has(changes, "password")) end_sessions(run, run.arg("id"));
+  run.audit("user.update", run.arg("id"), Json(detail));
+  return user_response(200, run.arg("id"));
+}
+
+Response delete_user(Execution& run) {
+  existing_user(run);
+  run.state.users.erase(run.arg("id"));
+  end_sessions(run, run.arg("id"));
+  run.audit("user.delete", run.arg("id"));
+  return {204};
+}
+
+Response get_user(Execution& run) {
+  existing_user(run);
+  return user_response(200, run.arg("id"));
+}
+
+Response list_users(Execution& run) {
+  Items items;
+  for (const auto& [id, user] : run.state.users) items.emplace_back(id, user_item(id, user));
+  return {200, run.page(items, run.rules.users_per_page)};
+}
+
+// A login that is under way while its user gets another address may still succeed.
+Response log_in(Execution& run) {
+  const std::string email = in_lower_case(text_of(run.request.body, "email"));
+  const auto user = std::find_if(run.state.users.begin(), run.state.users.end(), [&](const auto& one) {
+    const Json& fields = one.second.fields;
+    const bool has_email = text_of(fields, "email") == email ||
+                           (run.is_entry && number_of(fields, "until " + email) > run.began);
+    return has_email && !flag_of(fields, "disabled") &&
+           fields.get("password") == run.request.body.get("password");
+  });
+  if (user == run.state.users.end()) refuse(401, "login_failed");
+  run.state.sessions[run.chosen_id] = user->first;
+  run.done.audit.push_back(
+      {run.revision, user->first, "session.open", run.chosen_id, beginning_with("from ")});
+  return {.later = [id = run.chosen_id](const State& state) -> Response {
+    if (!state.sessions.contains(id)) return {401};
+    const std::string& owner = state.sessions.at(id);
+    return {200, object({{"user", user_item(owner, state.users.at(owner))},
+                         {"access_token", anything()},
+                         {"token_type", "Bearer"},
+                         {"expires_in", 900},
+                         {"session_id", id}})};
+  }};
+}
+
+Response log_out(Execution& run) {
+  if (run.state.sessions.erase(run.credential.id) > 0)
+    run.audit("session.end", run.credential.id, Json("1 ended"));
+  return {204};
+}
+
+Response change_password(Execution& run) {
+  const std::string& id = run.credential.principal;
+  if (!run.state.users.contains(id)) refuse(401, "unauthorized");
+  const Json fields = run.state.users.at(id).fields;
+  if (fields.get("password") != run.request.body.get("current_password")) {
+    // Only a password that was right when the node checked it gets into the log.
+    if (run.is_entry) refuse(412, "precondition_failed");
+    refuse(422, "wrong_password");
+  }
+  put_user(run, id, with(fields, {{"password", run.request.body.get("new_password")}}));
+  run.audit("user.password", id);
+  return {200, object({{"sessions_ended", end_sessions(run, id, run.credential.id)}})};
+}
+
+Json session_item(const Execution& run, const std::string& id) {
+  Json item = object({{"id", id}, {"current", id == run.credential.id}});
+  for (const char* name : {"created_at", "last_seen", "expires_at", "idle_seconds", "address", "user_agent"})
+    item = with(item, {{name, anything()}});
+  return item;
+}
+
+Response list_sessions(Execution& run) {
+  List items;
+  for (const auto& [id, user] : run.state.sessions) {
+    if (user == run.credential.principal) items.push_back(session_item(run, id));
+  }
+  return {200, object({{"items", items}})};
+}
+
+Response end_other_sessions(Execution& run) {
+  const size_t ended = end_sessions(run, run.credential.principal, run.credential.id);
+  if (ended > 0) run.audit("session.end", "", Json(std::to_string(ended) + " ended"));
+  return {200, object({{"sessions_ended", ended}})};
+}
+
+Response end_session(Execution& run) {
+  const auto session = run.state.sessions.find(run.arg("id"));
+  if (session == run.state.sessions.end() ||
+      (run.rank != Rank::kAdmin && session->second != run.credential.principal))
+    refuse(404, "not_found");
+  run.state.sessions.erase(session);
+  run.audit("session.end", run.arg("id"), Json("1 ended"));
+  return {204};
+}
+
+Json token_item(const std::string& id, const Row& token) {
+  const Json& fields = token.fields;
+  return object({{"id", id},
+                 {"name", fields.get("name")},
+                 {"role", fields.get("role")},
+                 {"namespaces", list_of(fields, "namespaces")},
+                 {"created_at", anything()},
+                 {"created_by", fields.get("created_by")},
+                 {"expires_at", fields.get("expires_at")}});
+}
+
+Response create_token(Execution& run) {
+  const Json& wanted = run.request.body;
+  if (has(wanted, "expires_at") && run.number_arg("_expires_ms") <= run.latest_wall_ms)
+    refuse(422, "invalid_fields");
+  run.put_row(run.state.tokens, run.chosen_id,
+              with(wanted, {{"created_by", run.credential.principal},
+                            {"expires_ms", run.number_arg("_expires_ms")}}));
+  run.audit("token.create", run.chosen_id, Json(text_of(wanted, "name") + ", " + text_of(wanted, "role")));
+  return {201, with(token_item(run.chosen_id, run.state.tokens.at(run.chosen_id)), {{"token", anything()}})};
+}
+
+Response revoke_token(Execution& run) {
+  if (run.state.tokens.erase(run.arg("id")) == 0) refuse(404, "not_found");
+  run.audit("token.revoke", run.arg("id"));
+  return {204};
+}
+
+Response list_tokens(Execution& run) {
+  List items;
+  for (const auto& [id, token] : run.state.tokens) items.push_back(token_item(id, token));
+  return {200, object({{"items", items}})};
+}
+
+Response get_caller(Execution& run) {
+  if (run.rank == Rank::kNobody) refuse(401, "unauthorized");
+  const std::string& id = run.credential.principal;
+  if (run.credential.kind == Credential::Kind::kToken)
+    return {200, object({{"token", token_item(id, run.state.tokens.at(id))}})};
+  return {200, object({{"user", user_item(id, run.state.users.at(id))},
+                       {"session", session_item(run, run.credential.id)}})};
+}
+
+// The latest record is the first. A cursor stands for the revision `_below`.
+Response list_audit(Execution& run) {
+  Items items;
+  for (auto record = run.past.audit.rbegin(); record != run.past.audit.rend(); ++record) {
+    const bool is_wanted = (!run.has_arg("user") || record->user == run.arg("user")) &&
+                           (!run.has_arg("action") || record->action == run.arg("action"));
+    const bool is_listed = !run.has_arg("_below") || record->revision < run.number_arg("_below");
+    if (is_wanted && is_listed && record->revision <= run.revision)
+      items.emplace_back("", with(audit_item(*record), {{"at", anything()}}));
+  }
+  return {200, with(run.page(items), {{"revision", run.revision}})};
+}
+
+constexpr Operation kAccountOperations[] = {
+    {"POST /api/v1/users", create_user},
+    {"PUT /api/v1/users/{id}", change_user},
+    {"DELETE /api/v1/users/{id}", delete_user},
+    {"GET /api/v1/users/{id}", get_user},
+    {"GET /api/v1/users", list_users},
+    {.action = "POST /api/v1/auth/login", .run = log_in, .is_checked_again = false},
+    {.action = "POST /api/v1/auth/logout", .run = log_out, .is_checked_again = false},
+    {"POST /api/v1/auth/change-password", change_password},
+    {"GET /api/v1/auth/sessions", list_sessions},
+    {"DELETE /api/v1/auth/sessions", end_other_sessions},
+    {"DELETE /api/v1/auth/sessions/{id}", end_session},
+    {.action = "GET /api/v1/auth/me", .run = get_caller, .is_stale = true},
+    {"POST /api/v1/tokens", create_token},
+    {"DELETE /api/v1/tokens/{id}", revoke_token},
+    {"GET /api/v1/tokens", list_tokens},
+    {.action = "GET /api/v1/audit", .run = list_audit, .is_stale = true},
+};
+
+}  // namespace
+
+Json audit_item(const AuditRecord& record) {
+  return object({{"revision", record.revision},
+                 {"user_id", record.user},
+                 {"action", record.action},
+                 {"object", record.object},
+                 {"detail", record.detail}});
+}
+
+std::span<const Operation> account_operations() { return kAccountOperations; }
+
+}  // namespace patronus::sim::model

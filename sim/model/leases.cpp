@@ -1,0 +1,90 @@
+// Leases and locks over HTTP. Clients that wait in a lock's queue are those of sim/workload/locker.h.
+#include <algorithm>
+
+#include "sim/model/state.h"
+
+namespace patronus::sim::model {
+namespace {
+
+Response lease_response(int status, int64_t id) {
+  return {.later = [=](const State& state) -> Response {
+    if (!state.leases.contains(id)) return {404, object({{"code", "lease_not_found"}})};
+    const int64_t seconds = state.leases.at(id).ttl_ms / 1000;
+    return {status, object({{"id", lease_text(id)}, {"ttl_seconds", seconds}, {"expires_at", anything()}})};
+  }};
+}
+
+Lease& living_lease(Execution& run, const std::string& id) {
+  if (!run.state.leases.contains(lease_number(id))) refuse(404, "lease_not_found");
+  return run.state.leases.at(lease_number(id));
+}
+
+Response grant_lease(Execution& run) {
+  const int64_t ttl_ms = number_of(run.request.body, "ttl_seconds") * 1000;
+  run.state.leases[lease_number(run.chosen_id)] = {ttl_ms, run.lease_ms + ttl_ms};
+  return lease_response(201, lease_number(run.chosen_id));
+}
+
+Response get_lease(Execution& run) { return lease_response(200, lease_number(run.arg("id"))); }
+
+Response renew_lease(Execution& run) {
+  Lease& lease = living_lease(run, run.arg("id"));
+  lease.expires_ms = run.lease_ms + lease.ttl_ms;
+  return get_lease(run);
+}
+
+Response revoke_lease(Execution& run) {
+  living_lease(run, run.arg("id"));
+  run.end_lease(lease_number(run.arg("id")));
+  return {204};
+}
+
+Response acquire_lock(Execution& run) {
+  const std::string name = run.arg("namespace") + "/" + run.arg("name");
+  const std::string id = text_of(run.request.body, "lease");
+  Lease& lease = living_lease(run, id);
+  if (!run.state.locks.contains(name)) {
+    // The node chooses the token. One that isn't higher than all before differs from this.
+    run.state.last_fencing_token = std::max(run.state.last_fencing_token + 1, run.chosen_number);
+    run.state.locks[name] = {lease_number(id), run.state.last_fencing_token};
+  }
+  const Lock& lock = run.state.locks.at(name);
+  if (lock.lease != lease_number(id)) refuse(409, "lock_held");
+  lease.expires_ms = run.lease_ms + lease.ttl_ms;
+  return {200, object({{"fencing_token", lock.fencing_token}, {"lease", id}})};
+}
+
+Response release_lock(Execution& run) {
+  const auto lock = run.state.locks.find(run.arg("namespace") + "/" + run.arg("name"));
+  if (lock == run.state.locks.end() || lock->second.fencing_token != run.number_arg("fencing_token"))
+    refuse(404, "lock_not_held");
+  run.state.locks.erase(lock);
+  return {204};
+}
+
+Response list_locks(Execution& run) {
+  const std::string prefix = run.arg("namespace") + "/";
+  std::vector<std::pair<std::string, Json>> items;
+  for (const auto& [full_name, lock] : run.state.locks) {
+    if (!full_name.starts_with(prefix)) continue;
+    const std::string name = full_name.substr(prefix.size());
+    items.emplace_back(name, object({{"name", name}, {"fencing_token", lock.fencing_token}, {"waiting", 0}}));
+  }
+  return {200, run.page(items)};
+}
+
+constexpr Operation kLeaseOperations[] = {
+    {"POST /api/v1/leases", grant_lease},
+    {"GET /api/v1/leases/{id}", get_lease},
+    {"POST /api/v1/leases/{id}", renew_lease},
+    {"DELETE /api/v1/leases/{id}", revoke_lease},
+    {"POST /api/v1/locks/{namespace}/{name}", acquire_lock},
+    {"DELETE /api/v1/locks/{namespace}/{name}", release_lock},
+    {"GET /api/v1/locks/{namespace}", list_locks},
+};
+
+}  // namespace
+
+std::span<const Operation> lease_operations() { return kLeaseOperations; }
+
+}  // namespace patronus::sim::model

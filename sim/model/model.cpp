@@ -1,0 +1,337 @@
+#include "sim/model/model.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/world/violation.h"
+
+namespace patronus::sim::model {
+namespace {
+
+// An entry may be committed this long after it was stamped.
+constexpr int64_t kCommitDelayMaxMs = 30'000;
+// How far a node's wall time may be ahead of the model's estimate.
+constexpr int64_t kWallErrorMs = 500;
+// No request adds more than this to the state, besides twice its own size.
+constexpr int64_t kOverheadMaxBytes = 4'096;
+
+const std::map<std::string_view, Operation>& all_operations() {
+  static const auto kAll = [] {
+    std::map<std::string_view, Operation> all;
+    for (const auto operations : {key_operations(), lease_operations(), etcd_operations(),
+                                  account_operations(), table_operations()}) {
+      for (const Operation& operation : operations) all.emplace(operation.action, operation);
+    }
+    return all;
+  }();
+  return kAll;
+}
+
+Operation operation_of(const Request& request) {
+  return request.is_redis() ? Operation{"redis", run_redis} : all_operations().at(request.action);
+}
+
+std::string arg_of(const Request& request, const std::string& name) {
+  return request.args.contains(name) ? request.args.at(name) : "";
+}
+
+Rights rights_of(const State& state, const Call& call, int64_t wall_ms) {
+  const auto rank_of = [](const Row& row) {
+    const std::string role = text_of(row.fields, "role");
+    return role == "admin" ? Rank::kAdmin : role == "operator" ? Rank::kOperator : Rank::kViewer;
+  };
+  const Credential& credential = call.credential;
+  if (credential.is_damaged) return {};
+  if (credential.kind == Credential::Kind::kSession && !call.request.is_redis() &&
+      state.sessions.contains(credential.id))
+    return {rank_of(state.users.at(credential.principal))};
+  if (credential.kind != Credential::Kind::kToken || !state.tokens.contains(credential.id)) return {};
+  const Row& token = state.tokens.at(credential.id);
+  const int64_t expires_ms = number_of(token.fields, "expires_ms");
+  if (expires_ms != 0 && expires_ms <= wall_ms) return {};
+  Rights rights{rank_of(token), true};
+  for (const Json& space : list_of(token.fields, "namespaces")) rights.namespaces.insert(space.to_str());
+  return rights;
+}
+
+// The status that refuses the caller; 0: the caller may do everything that the request names.
+int refusal_of(const Rights& rights, const Request& request) {
+  const auto space_of = [](const std::string& lock) { return lock.substr(0, lock.find('/')); };
+  bool may = permits(rights, request.action, arg_of(request, "namespace") + arg_of(request, "_namespace"));
+  for (const Json& watch : list_of(request.body, "watches"))
+    may = may && permits(rights, request.action, text_of(watch, "namespace"));
+  for (const Words& words : request.commands)
+    may = may && permits(rights, "redis " + words[0], arg_of(request, "_namespace"));
+  if (request.args.contains("lock"))
+    may = may && permits(rights, request.action, space_of(request.args.at("lock")));
+  for (const Json& compare : list_of(request.body, "compare")) {
+    if (text_of(compare, "target") == "lock")
+      may = may && permits(rights, request.action, space_of(text_of(compare, "key")));
+  }
+  return may ? 0 : rights.rank == Rank::kNobody ? 401 : 403;
+}
+
+// Does all of the request or nothing.
+Response run_request(Execution& run) {
+  const State before = run.state;
+  const History done = run.done;
+  try {
+    return operation_of(run.request).run(run);
+  } catch (const Refusal& refusal) {
+    run.state = before;
+    run.done = done;
+    return refusal.response;
+  }
+}
+
+bool fits(const Response& expected, const Response& response) {
+  return expected.status == response.status && expected.etag == response.etag &&
+         matches(expected.body, response.body);
+}
+
+std::string stored_name(const Call& call) {
+  const std::string key = arg_of(call.request, "Idempotency-Key");
+  return key.empty() ? "" : call.credential.principal + " " + key;
+}
+
+int64_t bytes_of(const State& state) {
+  size_t bytes = 0;
+  for (const auto& [space, keys] : state.spaces) {
+    for (const auto& [name, key] : keys) bytes += name.size() + key.value.size();
+  }
+  return static_cast<int64_t>(bytes);
+}
+
+[[noreturn]] void mismatch(const Call& call, const std::string& what) {
+  throw Violation("model", describe(call.request) + " with " + describe(call.credential) +
+                               ", sent at revision " + std::to_string(call.began) + ", " + what);
+}
+
+}  // namespace
+
+std::vector<std::string> modelled_actions() {
+  std::vector<std::string> names;
+  for (const auto& [action, operation] : all_operations()) names.emplace_back(action);
+  return names;
+}
+
+Model::Model(const Rules& rules) : rules_(rules), moments_{{std::make_shared<const State>()}} {}
+
+std::shared_ptr<Call> Model::begin(const std::string& label, Request request, Credential credential,
+                                   int64_t now_ms) {
+  auto call = std::make_shared<Call>(Call{std::move(request), std::move(credential), revision(), now_ms});
+  if (!label.empty()) calls_[label] = call;
+  return call;
+}
+
+bool Model::is_free(const std::string& label) const {
+  return !calls_.contains(label) || calls_.at(label)->revision != 0 || calls_.at(label)->has_ended;
+}
+
+bool Model::permits_now(const Request& request, const Credential& credential) const {
+  return refusal_of(rights_of(state(), {request, credential}, moments_.back().wall_ms), request) == 0;
+}
+
+bool Model::was_restored_between(int64_t after, int64_t last) const {
+  return restores_.upper_bound(after) != restores_.upper_bound(last);
+}
+
+void Model::commit(const LogEntry& entry, int64_t now_ms) {
+  const bool is_known = calls_.contains(entry.label) && origins_.insert(entry.origin).second;
+  Call outsider;
+  Call& call = is_known ? *calls_.at(entry.label) : outsider;
+  State next = state();
+  Execution run{next, call.request, call.credential, history_, rules_, revision() + 1, entry.lease_ms};
+  run.expire();
+  if (is_known) execute(call, entry, run, now_ms);
+  if (entry.founder) run.put_row(next.users, founder_ = entry.chosen_id, *entry.founder);
+  if (entry.restored != 0) {
+    restore(entry, run);
+    restores_.insert(run.revision);
+  }
+  history_.changes.insert(history_.changes.end(), run.done.changes.begin(), run.done.changes.end());
+  history_.audit.insert(history_.audit.end(), run.done.audit.begin(), run.done.audit.end());
+  wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);
+  if (entry.used_bytes < bytes_of(next))
+    throw Violation("model", "at revision " + std::to_string(run.revision) +
+                                 ", the quota counts fewer bytes than the keys have");
+  auto shared = next == state() ? moments_.back().state : std::make_shared<const State>(std::move(next));
+  moments_.push_back({std::move(shared), entry.lease_ms, entry.wall_ms, now_ms, entry.used_bytes, is_known});
+}
+
+void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t now_ms) {
+  const std::string is_in_log = "is in the log at revision " + std::to_string(run.revision);
+  if (call.revision != 0) mismatch(call, is_in_log + ", and at " + std::to_string(call.revision) + " too");
+  if (call.has_ended) mismatch(call, is_in_log + ", although its client was told that it has no effect");
+  if (!admissions(call, now_ms).contains(0))
+    mismatch(call, is_in_log + ", although the caller may not do that");
+  call.revision = run.revision;
+  const Rights rights = rights_of(run.state, call, entry.wall_ms);
+  const int refusal = operation_of(call.request).is_checked_again ? refusal_of(rights, call.request) : 0;
+  const auto stored = stored_.find(stored_name(call));
+  if (refusal != 0) {
+    call.expected = {refusal};
+  } else if (stored != stored_.end()) {
+    const bool is_same = stored->second.request == call.request;
+    call.expected =
+        is_same ? stored->second.response : Response{422, object({{"code", "idempotency_key_reused"}})};
+  } else if (entry.lacked_quota) {
+    check_quota(call, entry, run.state, run.state);
+    call.expected = {507};
+  } else {
+    const State before = run.state;
+    run.rank = rights.rank;
+    run.began = call.began;
+    run.is_entry = true;
+    run.chosen_id = entry.chosen_id;
+    run.chosen_number = entry.chosen_number;
+    call.expected = run_request(run);
+    check_quota(call, entry, before, run.state);
+    if (!stored_name(call).empty()) stored_[stored_name(call)] = {call.request, call.expected};
+  }
+}
+
+bool Model::is_nearly_full(const Call& call, int64_t first) const {
+  size_t size = call.request.body.serialize().size();
+  for (const Words& words : call.request.commands) {
+    for (const std::string& word : words) size += word.size();
+  }
+  // Redis clients leave a thirty-second of the quota to others. A put may store the largest value again.
+  const int64_t reserved = call.request.is_redis() ? rules_.quota_bytes / 32 : 0;
+  return std::any_of(moments_.begin() + first, moments_.end(), [&](const Moment& moment) {
+    const int64_t kept = call.request.is_etcd() ? bytes_of(*moment.state) : 0;
+    return moment.used_bytes + 2 * static_cast<int64_t>(size) + kOverheadMaxBytes + reserved + kept >
+           rules_.quota_bytes;
+  });
+}
+
+// Leases, and keys with a lease, may use a reserve of a sixty-fourth beyond the quota.
+void Model::check_quota(const Call& call, const LogEntry& entry, const State& before,
+                        const State& after) const {
+  if (entry.lacked_quota && (call.request.action.starts_with("DELETE") || !is_nearly_full(call, revision())))
+    mismatch(call, "is refused for lack of quota at " + std::to_string(entry.used_bytes) + " bytes");
+  if (bytes_of(after) > bytes_of(before) &&
+      entry.used_bytes > std::max(rules_.quota_bytes * 65 / 64, moments_.back().used_bytes))
+    mismatch(call, "lets the state grow to " + std::to_string(entry.used_bytes) +
+                       " bytes, which is beyond the quota");
+}
+
+// What is equal keeps its revisions. Watches don't get these changes, but begin again.
+void Model::restore(const LogEntry& entry, Execution& run) const {
+  const Moment& snapshot = at(entry.restored);
+  for (const auto& [space, saved] : snapshot.state->spaces) {
+    Keys restored;
+    for (auto [name, key] : saved) {
+      const bool is_temporary = key.expires_ms != 0 || key.lease != 0;
+      if ((is_temporary && !entry.restores_lifetimes) ||
+          (key.lease != 0 && !run.state.leases.contains(key.lease)))
+        continue;
+      if (key.expires_ms != 0) key.expires_ms += run.lease_ms - snapshot.lease_ms;
+      const Key* now = run.find(space, name);
+      const bool is_equal = now != nullptr && std::tie(now->value, now->type, now->expires_ms, now->lease) ==
+                                                  std::tie(key.value, key.type, key.expires_ms, key.lease);
+      restored[name] = is_equal ? *now : run.put(space, name, key);
+    }
+    run.state.spaces.at(space) = restored;
+  }
+  run.done.changes.clear();
+  for (const auto table : {&State::sites, &State::policies}) {
+    Rows& rows = run.state.*table;
+    const Rows& saved = (*snapshot.state).*table;
+    std::erase_if(rows, [&](const auto& row) { return !saved.contains(row.first); });
+    for (auto [id, row] : saved) {
+      // A probe key that was replaced stays replaced.
+      const int64_t generation = rows.contains(id) ? number_of(rows.at(id).fields, "key_generation") : 0;
+      if (generation > number_of(row.fields, "key_generation"))
+        row.fields = with(row.fields, {{"key_generation", generation}});
+      if (!rows.contains(id) || rows.at(id).fields != row.fields) run.put_row(rows, id, row.fields);
+    }
+  }
+}
+
+int64_t Model::oldest_known(const Call& call) const {
+  int64_t oldest = call.began;
+  while (oldest > call.credential.since && at(oldest).committed_ms > call.began_ms - rules_.staleness_ms)
+    --oldest;
+  return oldest;
+}
+
+std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
+  std::set<int> statuses{refusal_of(rights_of(state(), call, wall_ms(now_ms) + kWallErrorMs), call.request)};
+  const int64_t earliest_ms = wall_ms(call.began_ms) - kWallErrorMs;
+  const State* last = nullptr;
+  for (int64_t revision = oldest_known(call); revision <= this->revision(); ++revision) {
+    const State* state = at(revision).state.get();
+    if (std::exchange(last, state) != state)
+      statuses.insert(refusal_of(rights_of(*state, call, earliest_ms), call.request));
+  }
+  return statuses;
+}
+
+bool Model::fits_since(int64_t first, const Response& expected, const Response& response) const {
+  if (!expected.later) return fits(expected, response);
+  return std::any_of(moments_.begin() + first, moments_.end(),
+                     [&](const Moment& moment) { return fits(expected.later(*moment.state), response); });
+}
+
+std::optional<Response> Model::read_at(int64_t revision, const Call& call, int64_t now_ms) const {
+  const Moment& moment = at(revision);
+  State copy = *moment.state;
+  Execution run{copy, call.request, call.credential, history_, rules_, revision, moment.lease_ms};
+  run.rank = rights_of(copy, call, 0).rank;
+  run.latest_wall_ms = wall_ms(now_ms) + kWallErrorMs;
+  run.lag_ms = (now_ms - moment.committed_ms) * 11 / 10 + kCommitDelayMaxMs;
+  const Response response = run_request(run);
+  if (copy != *moment.state) return std::nullopt;
+  return response.later ? response.later(copy) : response;
+}
+
+void Model::check_not_done(Call& call) {
+  if (call.revision != 0)
+    mismatch(call, "is in the log at revision " + std::to_string(call.revision) +
+                       ", although its client was told that it has no effect");
+  call.has_ended = true;
+}
+
+void Model::check_admission(const Call& call, int status, int64_t now_ms) const {
+  const std::set<int> statuses = admissions(call, now_ms);
+  const auto text = [](int one) { return one == 0 ? "admitted" : "refused with " + std::to_string(one); };
+  if (!statuses.contains(status))
+    mismatch(call, "is " + text(status) + ", but must be " + text(*statuses.begin()));
+}
+
+void Model::check(Call& call, const Response& response, int64_t now_ms) const {
+  call.has_ended = true;
+  const std::string got = "gets " + describe(response);
+  if (call.revision != 0) {
+    if (fits_since(call.revision, call.expected, response)) return;
+    const Response& expected =
+        call.expected.later ? call.expected.later(*at(call.revision).state) : call.expected;
+    mismatch(call, got + ", but at its revision " + std::to_string(call.revision) + " the model has " +
+                       describe(expected));
+  }
+  // Without an entry, the call is refused, repeats a stored response, or reads one of the states that it may
+  // see.
+  if (admissions(call, now_ms).contains(response.status)) return;
+  check_admission(call, 0, now_ms);
+  if (response.status == 507 && call.request.is_redis() && is_nearly_full(call, oldest_known(call))) return;
+  const auto stored = stored_.find(stored_name(call));
+  if (stored != stored_.end() && stored->second.request == call.request &&
+      fits_since(call.began, stored->second.response, response))
+    return;
+  const std::string consistency = arg_of(call.request, "consistency");
+  const bool is_stale = consistency == "stale" || flag_of(call.request.body, "serializable") ||
+                        (consistency.empty() && operation_of(call.request).is_stale);
+  const int64_t wanted = whole_number(arg_of(call.request, "min_revision")).value_or(0);
+  const int64_t first = is_stale ? std::max(oldest_known(call), wanted) : call.began;
+  for (int64_t candidate = revision(); candidate >= first; --candidate) {
+    const std::optional<Response> expected = read_at(candidate, call, now_ms);
+    if (expected && fits(*expected, response)) return;
+  }
+  const std::optional<Response> latest = read_at(revision(), call, now_ms);
+  mismatch(call, got + ", which fits no revision from " + std::to_string(first) + " to " +
+                     std::to_string(revision()) + "; at the last one " +
+                     (latest ? "the model has " + describe(*latest) : "it needs an entry"));
+}
+
+}  // namespace patronus::sim::model

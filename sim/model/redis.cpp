@@ -1,0 +1,221 @@
+// The commands of Redis (deploy/docs/redis.md). A reply is a number, null, a list, or a text that begins with
+// its type: '+' for a status, '$' for a string, '-' for an error.
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "sim/model/state.h"
+
+namespace patronus::sim::model {
+namespace {
+
+// One command in the selected database.
+struct Redis {
+  Execution& run;
+  const Words& words;
+  std::string space = run.arg("_namespace");
+
+  const Key* key(size_t at = 1) const { return run.find(space, words[at]); }
+  std::string value() const { return key() == nullptr ? "" : key()->value; }
+  Json reply(size_t at = 1) const { return key(at) == nullptr ? Json() : Json("$" + key(at)->value); }
+  int64_t number(size_t at) const { return whole_number(words[at]).value(); }
+  bool has(const char* option) const {
+    return std::find(words.begin() + 2, words.end(), option) != words.end();
+  }
+  // When the key ends, by itself or with its lease; 0: never.
+  int64_t end_ms() const {
+    return key()->lease == 0 ? key()->expires_ms : run.state.leases.at(key()->lease).expires_ms;
+  }
+  // What the option EX or PX says; 0 without them.
+  int64_t wanted_end_ms() const {
+    const auto option = std::find_if(words.begin() + 2, words.end(),
+                                     [](const auto& word) { return word == "EX" || word == "PX"; });
+    return option == words.end()
+               ? 0
+               : run.lease_ms + whole_number(option[1]).value() * (*option == "EX" ? 1000 : 1);
+  }
+  // A change of the value keeps its type and its end.
+  void change(const std::string& value) const {
+    Key changed = key() == nullptr ? Key() : *key();
+    changed.value = value;
+    run.put(space, words[1], changed);
+  }
+  void end_at(int64_t end_ms) const {
+    if (end_ms != 0 && end_ms <= run.lease_ms) {
+      run.erase(space, words[1]);
+    } else {
+      run.put(space, words[1], {key()->value, key()->type, end_ms});
+    }
+  }
+  Json as(const Words& other) const;
+};
+
+Json redis_set(const Redis& r) {
+  const Json old = r.reply();
+  const bool is_unmet = r.has(r.key() == nullptr ? "XX" : "NX");
+  Key key{.value = r.words[2], .expires_ms = r.wanted_end_ms()};
+  if (r.has("KEEPTTL") && r.key() != nullptr)
+    std::tie(key.expires_ms, key.lease) = std::tie(r.key()->expires_ms, r.key()->lease);
+  if (!is_unmet) r.run.put(r.space, r.words[1], key);
+  return r.has("GET") ? old : is_unmet ? Json() : Json("+OK");
+}
+
+Json redis_mset(const Redis& r) {
+  for (size_t i = 1; i < r.words.size(); i += 2) r.run.put(r.space, r.words[i], {r.words[i + 1]});
+  return Json("+OK");
+}
+
+Json redis_append(const Redis& r) {
+  r.change(r.value() + r.words[2]);
+  return to_json(r.value().size());
+}
+
+Json redis_incrby(const Redis& r) {
+  const std::optional<int64_t> old = r.key() == nullptr ? 0 : whole_number(r.value());
+  if (!old) return beginning_with("-ERR value is not an integer");
+  const int64_t step = r.number(2);
+  using Limits = std::numeric_limits<int64_t>;
+  if (step > 0 ? *old > Limits::max() - step : *old < Limits::min() - step)
+    return beginning_with("-ERR increment or decrement would overflow");
+  r.change(std::to_string(*old + step));
+  return to_json(*old + step);
+}
+
+Json redis_del(const Redis& r) {
+  return to_json(std::count_if(r.words.begin() + 1, r.words.end(),
+                               [&](const auto& key) { return r.run.erase(r.space, key); }));
+}
+
+Json redis_getdel(const Redis& r) {
+  Json old = r.reply();
+  r.run.erase(r.space, r.words[1]);
+  return old;
+}
+
+Json redis_expire(const Redis& r) {
+  if (r.key() == nullptr) return to_json(0);
+  const int64_t old = r.end_ms();
+  const int64_t wanted =
+      r.run.lease_ms + std::max<int64_t>(r.number(2), 0) * (r.words[0] == "EXPIRE" ? 1000 : 1);
+  const bool is_unmet = (r.has("NX") && old != 0) || (r.has("XX") && old == 0) ||
+                        (r.has("GT") && (old == 0 || wanted <= old)) ||
+                        (r.has("LT") && old != 0 && wanted >= old);
+  if (!is_unmet) r.end_at(wanted);
+  return to_json(is_unmet ? 0 : 1);
+}
+
+Json redis_persist(const Redis& r) {
+  if (r.key() == nullptr || r.end_ms() == 0) return to_json(0);
+  r.end_at(0);
+  return to_json(1);
+}
+
+Json redis_getex(const Redis& r) {
+  Json old = r.reply();
+  if (r.has("PERSIST")) redis_persist(r);
+  if (r.key() != nullptr && r.wanted_end_ms() != 0) r.end_at(r.wanted_end_ms());
+  return old;
+}
+
+Json redis_ttl(const Redis& r) {
+  if (r.key() == nullptr || r.end_ms() == 0) return to_json(r.key() == nullptr ? -2 : -1);
+  return r.words[0] == "TTL" ? r.run.time_left(r.end_ms(), 1000, 500) : r.run.time_left(r.end_ms(), 1, 0);
+}
+
+Json redis_mget(const Redis& r) {
+  List values;
+  for (size_t i = 1; i < r.words.size(); ++i) values.push_back(r.reply(i));
+  return to_json(values);
+}
+
+Json redis_exists(const Redis& r) {
+  return to_json(std::count_if(r.words.begin() + 1, r.words.end(),
+                               [&](const auto& key) { return r.run.find(r.space, key) != nullptr; }));
+}
+
+Json redis_getrange(const Redis& r) {
+  const std::string value = r.value();
+  const auto place = [&](int64_t at) { return std::max<int64_t>(at < 0 ? std::ssize(value) + at : at, 0); };
+  const bool is_reversed = r.number(2) < 0 && r.number(3) < 0 && r.number(2) > r.number(3);
+  std::string part = "$";
+  for (int64_t at = place(r.number(2)); !is_reversed && at <= place(r.number(3)) && at < std::ssize(value);
+       ++at)
+    part += value[static_cast<size_t>(at)];
+  return Json(part);
+}
+
+Json redis_keys(const Redis& r) {
+  List names;
+  for (const auto& [name, key] : r.run.state.spaces.at(r.space)) {
+    if (fnmatch(r.words[1].c_str(), name.c_str(), 0) == 0) names.emplace_back("$" + name);
+  }
+  return to_json(names);
+}
+
+const std::map<std::string, Json (*)(const Redis&)> kRedisCommands = {
+    {"GET", [](const Redis& r) { return r.reply(); }},
+    {"SET", redis_set},
+    {"SETNX",
+     [](const Redis& r) {
+       return to_json(r.as({"SET", r.words[1], r.words[2], "NX"}) == Json("+OK") ? 1 : 0);
+     }},
+    {"SETEX", [](const Redis& r) { return r.as({"SET", r.words[1], r.words[3], "EX", r.words[2]}); }},
+    {"PSETEX", [](const Redis& r) { return r.as({"SET", r.words[1], r.words[3], "PX", r.words[2]}); }},
+    {"GETSET", [](const Redis& r) { return r.as({"SET", r.words[1], r.words[2], "GET"}); }},
+    {"MSET", redis_mset},
+    {"APPEND", redis_append},
+    {"INCRBY", redis_incrby},
+    {"DECRBY", [](const Redis& r) { return r.as({"INCRBY", r.words[1], std::to_string(-r.number(2))}); }},
+    {"INCR", [](const Redis& r) { return r.as({"INCRBY", r.words[1], "1"}); }},
+    {"DECR", [](const Redis& r) { return r.as({"INCRBY", r.words[1], "-1"}); }},
+    {"DEL", redis_del},
+    {"UNLINK", redis_del},
+    {"GETDEL", redis_getdel},
+    {"GETEX", redis_getex},
+    {"EXPIRE", redis_expire},
+    {"PEXPIRE", redis_expire},
+    {"PERSIST", redis_persist},
+    {"TTL", redis_ttl},
+    {"PTTL", redis_ttl},
+    {"MGET", redis_mget},
+    {"EXISTS", redis_exists},
+    {"GETRANGE", redis_getrange},
+    {"TYPE", [](const Redis& r) { return Json(r.key() == nullptr ? "+none" : "+string"); }},
+    {"DBSIZE", [](const Redis& r) { return to_json(r.run.state.spaces.at(r.space).size()); }},
+    {"KEYS", redis_keys},
+    // The generator asks for all keys in one step: SCAN 0 MATCH pattern COUNT 100.
+    {"SCAN", [](const Redis& r) { return to_json(List{Json("$0"), r.as({"KEYS", r.words[3]})}); }},
+};
+
+Json Redis::as(const Words& other) const { return kRedisCommands.at(other[0])({run, other}); }
+
+// A transaction that writes can read only some things, and return one value.
+bool is_possible_transaction(const std::vector<Words>& commands) {
+  bool writes = false;
+  bool reads_more = false;
+  int values = 0;
+  for (const Words& words : commands) {
+    const std::string& name = words[0];
+    const bool is_write = !permits({Rank::kViewer, true}, "redis " + name, "redis");
+    writes = writes || is_write;
+    reads_more = reads_more || !(is_write || name == "GET" || name.ends_with("TTL") ||
+                                 (name == "EXISTS" && words.size() == 2));
+    values += name.starts_with("GET") || std::count(words.begin(), words.end(), "GET") > 0 ? 1 : 0;
+  }
+  return !writes || (!reads_more && values <= 1);
+}
+
+}  // namespace
+
+Response run_redis(Execution& run) {
+  const std::vector<Words>& commands = run.request.commands;
+  const bool is_transaction = run.request.action == "redis EXEC";
+  if (is_transaction && !is_possible_transaction(commands))
+    return {200, beginning_with("-ERR a transaction that writes")};
+  List replies;
+  for (const Words& words : commands) replies.push_back(Redis{run, words}.as(words));
+  return {200, is_transaction ? to_json(replies) : replies.front()};
+}
+
+}  // namespace patronus::sim::model

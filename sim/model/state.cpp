@@ -1,0 +1,103 @@
+#include "sim/model/state.h"
+
+#include <algorithm>
+#include <iomanip>
+#include <sstream>
+#include <utility>
+
+namespace patronus::sim::model {
+
+void refuse(int status, const char* code, int64_t etag) {
+  const bool is_about_caller = status == 401 || status == 403;
+  throw Refusal{{status, is_about_caller ? Json() : object({{"code", code}}), etag}};
+}
+
+int64_t Execution::number_arg(const std::string& name) const {
+  std::string text = arg(name);
+  std::erase(text, '"');
+  return whole_number(text).value_or(0);
+}
+
+const Key* Execution::find(const std::string& space, const std::string& name) const {
+  const Keys& keys = state.spaces.at(space);
+  return keys.contains(name) ? &keys.at(name) : nullptr;
+}
+
+const Key& Execution::put(const std::string& space, const std::string& name, Key key) {
+  const Key* old = find(space, name);
+  key.created = old == nullptr ? revision : old->created;
+  key.modified = revision;
+  key.version = old == nullptr ? 1 : old->version + 1;
+  done.changes.push_back({revision, space, name, old == nullptr ? std::nullopt : std::optional(*old), key});
+  return state.spaces.at(space)[name] = std::move(key);
+}
+
+bool Execution::erase(const std::string& space, const std::string& name) {
+  const Key* old = find(space, name);
+  if (old == nullptr) return false;
+  done.changes.push_back({revision, space, name, *old, std::nullopt});
+  state.spaces.at(space).erase(name);
+  return true;
+}
+
+void Execution::put_row(Rows& rows, const std::string& id, Json fields) const {
+  Row& row = rows[id];
+  row = {std::move(fields), row.version == 0 ? revision : row.created, revision, row.version + 1};
+}
+
+void Execution::end_lease(int64_t id) {
+  state.leases.erase(id);
+  std::erase_if(state.locks, [&](const auto& lock) { return lock.second.lease == id; });
+  for (const char* space : kSpaces) {
+    for (const auto& [name, key] : Keys(state.spaces.at(space))) {
+      if (key.lease == id) erase(space, name);
+    }
+  }
+}
+
+void Execution::expire() {
+  for (const auto& [id, lease] : std::map(state.leases)) {
+    if (lease.expires_ms <= lease_ms) end_lease(id);
+  }
+  for (const char* space : kSpaces) {
+    for (const auto& [name, key] : Keys(state.spaces.at(space))) {
+      if (key.expires_ms != 0 && key.expires_ms <= lease_ms) erase(space, name);
+    }
+  }
+}
+
+void Execution::audit(std::string action, std::string object, Json detail) {
+  done.audit.push_back(
+      {revision, credential.principal, std::move(action), std::move(object), std::move(detail)});
+}
+
+Json Execution::time_left(int64_t expires_ms, int64_t unit_ms, int64_t rounding_ms) const {
+  const auto left = [&](int64_t now_ms) {
+    return (std::max<int64_t>(expires_ms - now_ms, 0) + rounding_ms) / unit_ms;
+  };
+  return between(left(lease_ms + lag_ms), left(lease_ms));
+}
+
+Json Execution::page(const std::vector<std::pair<std::string, Json>>& items, size_t limit_max) const {
+  const size_t limit =
+      has_arg("limit") ? std::min(limit_max, static_cast<size_t>(number_arg("limit"))) : limit_max;
+  List listed;
+  for (const auto& [id, item] : items) {
+    if (has_arg("_after") && id <= arg("_after")) continue;
+    if (listed.size() == limit) return object({{"items", listed}, {"cursor", beginning_with("")}});
+    listed.push_back(item);
+  }
+  return object({{"items", listed}, {"cursor", Json()}});
+}
+
+std::string lease_text(int64_t id) {
+  std::ostringstream out;
+  out << std::hex << std::setw(16) << std::setfill('0') << static_cast<uint64_t>(id);
+  return out.str();
+}
+
+int64_t lease_number(const std::string& text) {
+  return text.empty() ? 0 : static_cast<int64_t>(std::stoull(text, nullptr, 16));
+}
+
+}  // namespace patronus::sim::model

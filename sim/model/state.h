@@ -1,0 +1,169 @@
+// The model's state at one revision, and the execution of one request on it. The model is a single node
+// without disks, written from the manual. It uses nothing of core/state, and is slow wherever that is
+// simpler.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/model/json.h"
+#include "sim/model/permissions.h"
+#include "sim/model/request.h"
+
+namespace patronus::sim::model {
+
+// The namespaces that only the generator writes to.
+inline constexpr std::array<const char*, 4> kSpaces{"shop", "redis", "redis-1", "etcd"};
+inline constexpr const char* kUntyped = "application/octet-stream";
+
+struct Key {
+  std::string value = {};
+  std::string type = kUntyped;
+  int64_t expires_ms = 0;  // in lease time; 0: never
+  int64_t lease = 0;
+  int64_t created = 0;
+  int64_t modified = 0;
+  int64_t version = 0;
+  friend bool operator==(const Key&, const Key&) = default;
+};
+struct Lease {
+  int64_t ttl_ms = 0;
+  int64_t expires_ms = 0;
+  friend bool operator==(const Lease&, const Lease&) = default;
+};
+struct Lock {
+  int64_t lease = 0;
+  int64_t fencing_token = 0;
+  friend bool operator==(const Lock&, const Lock&) = default;
+};
+// A user, token, site or policy: the fields that its creator has sent, with defaults for the others.
+struct Row {
+  Json fields;
+  int64_t created = 0;
+  int64_t modified = 0;
+  int64_t version = 0;
+  friend bool operator==(const Row&, const Row&) = default;
+};
+using Keys = std::map<std::string, Key>;
+using Rows = std::map<std::string, Row>;  // by id
+
+struct State {
+  State() {
+    for (const char* space : kSpaces) spaces[space] = {};
+  }
+
+  std::map<std::string, Keys> spaces;
+  std::map<int64_t, Lease> leases;
+  std::map<std::string, Lock> locks;  // by "namespace/name"
+  int64_t last_fencing_token = 0;
+  Rows users;
+  std::map<std::string, std::string> sessions;  // the user of each
+  Rows tokens;
+  Rows sites;
+  Rows policies;
+  friend bool operator==(const State&, const State&) = default;
+};
+
+struct Change {
+  int64_t revision = 0;
+  std::string space;
+  std::string key;
+  std::optional<Key> before;
+  std::optional<Key> after;
+};
+struct AuditRecord {
+  int64_t revision = 0;
+  std::string user;
+  std::string action;
+  std::string object;
+  Json detail;
+};
+// What has happened, in the order of revisions.
+struct History {
+  std::vector<Change> changes;
+  std::vector<AuditRecord> audit;
+};
+
+// What differs between worlds.
+struct Rules {
+  int64_t staleness_ms = 0;  // after this time, every node knows of a change of rights, or refuses to serve
+  int64_t quota_bytes = 0;
+  size_t users_per_page = 0;
+  bool forgets_changes = false;  // the change log is so small that it is compacted
+};
+
+// Thrown by an operation. Nothing that it has done takes effect.
+struct Refusal {
+  Response response;
+};
+[[noreturn]] void refuse(int status, const char* code, int64_t etag = 0);
+
+struct Execution {
+  State& state;
+  const Request& request;
+  const Credential& credential;
+  const History& past;  // may reach beyond `revision`
+  const Rules& rules;
+  int64_t revision = 0;
+  int64_t lease_ms = 0;
+  Rank rank = Rank::kNobody;
+  int64_t began = 0;           // the latest revision when the request was sent
+  bool is_entry = false;       // the request is in the log, at `revision`
+  int64_t lag_ms = 0;          // of a read: how much later than `lease_ms` it may happen
+  int64_t latest_wall_ms = 0;  // at which a node may have refused the request by itself
+  // What a node chooses for a new object: its id, and a lock's fencing token.
+  std::string chosen_id = {};
+  int64_t chosen_number = 0;
+  History done = {};
+
+  bool has_arg(const std::string& name) const { return request.args.contains(name); }
+  // Empty or 0 if it is missing. Quotes around a number don't count.
+  std::string arg(const std::string& name) const { return has_arg(name) ? request.args.at(name) : ""; }
+  int64_t number_arg(const std::string& name) const;
+
+  const Key* find(const std::string& space, const std::string& name) const;
+  // Takes value, type, expiry and lease from `key`, and sets its revisions.
+  const Key& put(const std::string& space, const std::string& name, Key key);
+  bool erase(const std::string& space, const std::string& name);
+  void put_row(Rows& rows, const std::string& id, Json fields) const;
+  void end_lease(int64_t id);
+  // Removes the keys and leases whose time is over.
+  void expire();
+  void audit(std::string action, std::string object, Json detail = Json(""));
+
+  // The time that is left until `expires_ms`, in units of `unit_ms`, after `rounding_ms` were added.
+  Json time_left(int64_t expires_ms, int64_t unit_ms, int64_t rounding_ms) const;
+  // The page that `limit` and `_after` select from items with their ids, which are in the list's order.
+  Json page(const std::vector<std::pair<std::string, Json>>& items, size_t limit_max = 100) const;
+};
+
+struct Operation {
+  std::string_view action;
+  Response (*run)(Execution&);
+  bool is_stale = false;         // by default it reads what the node has, which may be older than the request
+  bool is_checked_again = true;  // the caller's rights count at the revision of the write too
+};
+std::span<const Operation> key_operations();
+std::span<const Operation> lease_operations();
+std::span<const Operation> etcd_operations();
+std::span<const Operation> account_operations();
+std::span<const Operation> table_operations();
+Response run_redis(Execution& run);
+
+// A key as the HTTP API lists it, and as etcd's API does.
+Json http_item(const std::string& name, const Key& key, bool with_value = true);
+Json etcd_item(const std::string& name, const Key& key, bool with_value = true);
+// Whether the key is in the range of an etcd request.
+bool is_in_range(const Json& request, const std::string& key);
+Json audit_item(const AuditRecord& record);
+// The HTTP API writes a lease's id in 16 hexadecimal digits.
+std::string lease_text(int64_t id);
+int64_t lease_number(const std::string& text);
+
+}  // namespace patronus::sim::model

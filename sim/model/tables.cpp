@@ -1,0 +1,144 @@
+// Sites, policies and their paths (deploy/docs/sites.md). What probes find is left to the procedures.
+#include <array>
+#include <set>
+
+#include "sim/model/state.h"
+
+namespace patronus::sim::model {
+namespace {
+
+bool is_about_sites(const Request& request) { return request.action.find("/sites") != std::string::npos; }
+Rows& table_of(Execution& run) { return is_about_sites(run.request) ? run.state.sites : run.state.policies; }
+std::string kind_of(const Execution& run) { return is_about_sites(run.request) ? "site" : "policy"; }
+
+Json table_item(const std::string& id, const Row& row) {
+  const Json item = with(row.fields, {{"id", id},
+                                      {"created_at", anything()},
+                                      {"create_revision", row.created},
+                                      {"mod_revision", row.modified},
+                                      {"version", row.version}});
+  if (!has(item, "endpoints")) return with(item, {{"selected_path", anything()}});
+  List endpoints;
+  for (const Json& endpoint : list_of(item, "endpoints"))
+    endpoints.push_back(with(endpoint, {{"reachable", anything()}}));
+  return with(item, {{"endpoints", endpoints}, {"status", anything()}, {"last_seen", anything()}});
+}
+
+const Row& existing_row(Execution& run) {
+  const auto row = table_of(run).find(run.arg("id"));
+  if (row == table_of(run).end()) refuse(404, "not_found");
+  if (run.has_arg("If-Match") && run.number_arg("If-Match") != row->second.modified)
+    refuse(412, "precondition_failed", row->second.modified);
+  return row->second;
+}
+
+// `defaults` has the fields that the request may leave out.
+Response write_row(Execution& run, const std::string& id, Json defaults) {
+  for (const auto& [name, value] : run.request.body.get<picojson::object>())
+    defaults = with(defaults, {{name, value}});
+  for (const auto& [other, row] : table_of(run)) {
+    if (other != id && row.fields.get("name") == defaults.get("name")) refuse(409, "name_taken");
+  }
+  const bool is_new = !run.has_arg("id");
+  run.audit(kind_of(run) + (is_new ? ".create" : ".update"), id, defaults.get("name"));
+  run.put_row(table_of(run), id, defaults);
+  return {.later = [id, is_new, is_site = is_about_sites(run.request),
+                    revision = run.revision](const State& state) -> Response {
+    const Rows& rows = is_site ? state.sites : state.policies;
+    const int status = is_new ? 201 : 200;
+    if (!rows.contains(id)) return {status, object({{"id", id}, {"mod_revision", revision}})};
+    return {status, table_item(id, rows.at(id)), rows.at(id).modified};
+  }};
+}
+
+Response write_site(Execution& run) {
+  if (!run.has_arg("id")) return write_row(run, run.chosen_id, object({{"key_generation", 1}}));
+  return write_row(run, run.arg("id"),
+                   object({{"key_generation", existing_row(run).fields.get("key_generation")}}));
+}
+
+Response write_policy(Execution& run) {
+  const std::string source = text_of(run.request.body, "source_site");
+  const std::string destination = text_of(run.request.body, "destination_site");
+  if (source == destination) refuse(422, "invalid_fields");
+  if (run.has_arg("id")) existing_row(run);
+  if (!run.state.sites.contains(source) || !run.state.sites.contains(destination))
+    refuse(422, "no_such_site");
+  return write_row(run, run.has_arg("id") ? run.arg("id") : run.chosen_id,
+                   object({{"enabled", true},
+                           {"prefer", "score"},
+                           {"max_latency_ms", Json()},
+                           {"max_jitter_ms", Json()},
+                           {"max_packet_loss_pct", Json()}}));
+}
+
+Response delete_row(Execution& run) {
+  existing_row(run);
+  for (const auto& [id, policy] : run.state.policies) {
+    if (text_of(policy.fields, "source_site") == run.arg("id") ||
+        text_of(policy.fields, "destination_site") == run.arg("id"))
+      refuse(409, "site_in_use");
+  }
+  table_of(run).erase(run.arg("id"));
+  run.audit(kind_of(run) + ".delete", run.arg("id"));
+  return {204};
+}
+
+Response get_row(Execution& run) {
+  const Row& row = existing_row(run);
+  return {200, table_item(run.arg("id"), row), row.modified};
+}
+
+Response list_rows(Execution& run) {
+  std::vector<std::pair<std::string, Json>> items;
+  for (const auto& [id, row] : table_of(run)) {
+    if (!run.has_arg("name") || text_of(row.fields, "name") == run.arg("name"))
+      items.emplace_back(id, table_item(id, row));
+  }
+  return {200, with(run.page(items), {{"revision", run.revision}})};
+}
+
+// Each endpoint of a policy's first site with each of the second.
+Response list_paths(Execution& run) {
+  std::set<std::array<std::string, 4>> paths;
+  for (const auto& [id, policy] : run.state.policies) {
+    const std::string source = text_of(policy.fields, "source_site");
+    const std::string destination = text_of(policy.fields, "destination_site");
+    if (run.has_arg("source_site") && run.arg("source_site") != source) continue;
+    for (const Json& from : list_of(run.state.sites.at(source).fields, "endpoints")) {
+      for (const Json& to : list_of(run.state.sites.at(destination).fields, "endpoints"))
+        paths.insert({source, text_of(from, "address"), destination, text_of(to, "address")});
+    }
+  }
+  std::vector<std::pair<std::string, Json>> items;
+  for (const auto& path : paths) {
+    Json item = object({{"source_site", path[0]},
+                        {"source_endpoint", path[1]},
+                        {"destination_site", path[2]},
+                        {"destination_endpoint", path[3]}});
+    for (const char* name : {"id", "status", "latency_ms", "jitter_ms", "packet_loss_pct", "score", "since"})
+      item = with(item, {{name, anything()}});
+    items.emplace_back("", item);
+  }
+  return {200, with(run.page(items), {{"revision", run.revision}})};
+}
+
+constexpr Operation kTableOperations[] = {
+    {"POST /api/v1/sites", write_site},
+    {"PUT /api/v1/sites/{id}", write_site},
+    {"DELETE /api/v1/sites/{id}", delete_row},
+    {"GET /api/v1/sites/{id}", get_row},
+    {.action = "GET /api/v1/sites", .run = list_rows, .is_stale = true},
+    {"POST /api/v1/policies", write_policy},
+    {"PUT /api/v1/policies/{id}", write_policy},
+    {"DELETE /api/v1/policies/{id}", delete_row},
+    {"GET /api/v1/policies/{id}", get_row},
+    {.action = "GET /api/v1/policies", .run = list_rows, .is_stale = true},
+    {.action = "GET /api/v1/paths", .run = list_paths, .is_stale = true},
+};
+
+}  // namespace
+
+std::span<const Operation> table_operations() { return kTableOperations; }
+
+}  // namespace patronus::sim::model

@@ -1,0 +1,42 @@
+#include "sim/workload/draw.h"
+
+namespace patronus::sim {
+
+std::string Draw::value(bool may_be_binary) const {
+  if (profile.fills_quota && chance(700)) return std::string(2'000 + tape.choose(5'000), 'q');
+  if (may_be_binary && chance(50)) return {"\xff\0\r\n", 4};
+  if (chance(300)) return "v" + std::to_string(serial);
+  return pick({"", "7", "-3", "two\r\n\"lines\"", "9223372036854775807"});
+}
+
+model::Key Draw::key_in(const std::string& space, const std::string& name) const {
+  const model::Keys& keys = state().spaces.at(space);
+  return keys.contains(name) ? keys.at(name) : model::Key();
+}
+
+model::Request Draw::paged(model::Request request) const {
+  if (chance(500)) request.args["limit"] = std::to_string(1 + number(3));
+  return request;
+}
+
+model::Request Draw::with_consistency(model::Request request) const {
+  if (chance(400)) request.args["consistency"] = pick({"linearizable", "stale"});
+  if (chance(200)) request.args["min_revision"] = std::to_string(model.revision());
+  return request;
+}
+
+model::Request Draw::with_condition(model::Request request, const model::Rows& rows) const {
+  const auto row = rows.find(request.args.at("id"));
+  if (row != rows.end() && chance(400))
+    request.args["If-Match"] = '"' + std::to_string(near(row->second.modified)) + '"';
+  return request;
+}
+
+// Worlds with few stored responses would evict them; sim/workload/client.h covers that.
+model::Request Draw::idempotent(model::Request request) const {
+  if (!profile.few_responses && chance(300))
+    request.args["Idempotency-Key"] = chance(100) ? "reused" : "g" + std::to_string(serial);
+  return request;
+}
+
+}  // namespace patronus::sim

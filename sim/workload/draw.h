@@ -1,0 +1,77 @@
+// How the generator draws requests. Few names and values make them meet often. A request has no expectation:
+// what it must do is in the model alone.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <iterator>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/model/model.h"
+#include "sim/world/profile.h"
+#include "sim/world/tape.h"
+
+namespace patronus::sim {
+
+struct Draw {
+  Track& tape;
+  const Profile& profile;
+  const model::Model& model;
+  const std::vector<model::Credential>& credentials;  // valid ones, and some that have ended
+  int64_t now_ms = 0;
+  uint64_t serial = 0;  // differs for each request
+  // A request about the caller's own account sets this. Otherwise the generator draws the caller.
+  std::optional<model::Credential> caller = {};
+
+  const model::State& state() const { return model.state(); }
+  bool chance(uint32_t permille) const { return tape.chance(permille); }
+  int64_t number(uint32_t bound) const { return tape.choose(bound); }
+  const auto& pick_of(const auto& all) const {
+    return *std::next(std::begin(all), tape.choose(static_cast<uint32_t>(std::size(all))));
+  }
+  std::string pick(std::initializer_list<const char*> words) const { return pick_of(words); }
+  // The id of an element of the map; sometimes, and if it is empty, one that doesn't exist.
+  std::string id_in(const auto& map) const { return map.empty() || chance(50) ? "none" : pick_of(map).first; }
+
+  std::string space() const { return pick_of(model::kSpaces); }
+  std::string key() const { return pick({"a", "ab", "b", "b/c", "\xc3\xa9"}); }
+  std::string prefix() const { return pick({"", "a", "b/", "x"}); }
+  std::string value(bool may_be_binary = true) const;
+  // Short enough to end during the run, or so long that a wrong unit shows.
+  int64_t seconds() const { return chance(400) ? 1'000 + number(3) : 1 + number(3); }
+  int64_t lease() const { return state().leases.empty() || chance(100) ? 7 : pick_of(state().leases).first; }
+  // Mostly the revision itself, else one beside it.
+  int64_t near(int64_t revision) const {
+    return chance(300) ? std::max<int64_t>(revision + number(3) - 1, 1) : revision;
+  }
+  model::Key key_in(const std::string& space, const std::string& name) const;
+
+  // These add optional parts to a request.
+  model::Request paged(model::Request request) const;
+  model::Request with_consistency(model::Request request) const;
+  model::Request with_condition(model::Request request, const model::Rows& rows) const;
+  model::Request idempotent(model::Request request) const;
+};
+
+struct Choice {
+  uint32_t weight;
+  model::Request (*draw)(Draw&);
+};
+std::span<const Choice> key_choices();
+std::span<const Choice> lease_choices();
+std::span<const Choice> etcd_choices();
+std::span<const Choice> redis_choices();
+std::span<const Choice> account_choices();
+std::span<const Choice> table_choices();
+
+model::Request draw_founder_login();
+model::Request draw_token(Draw& draw);
+// Of keys, by HTTP or like etcd, or of events.
+model::Request draw_watch(Draw& draw);
+// The range of an etcd request.
+model::Json draw_etcd_range(const Draw& draw);
+
+}  // namespace patronus::sim

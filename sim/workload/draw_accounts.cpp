@@ -1,0 +1,197 @@
+// Requests about users, sessions, tokens, the audit log, sites and policies. The first administrator is never
+// changed, since all other simulated clients use that account.
+#include "io/base/time_text.h"
+#include "sim/workload/draw.h"
+#include "sim/workload/http_text.h"
+
+namespace patronus::sim {
+namespace {
+
+using model::Json;
+using model::object;
+using model::Request;
+using model::with;
+
+std::string draw_role(const Draw& d) { return d.pick({"operator", "operator", "viewer", "admin"}); }
+std::string draw_email(const Draw& d) { return d.pick({"ann", "ANN", "bo", "cy", "di"}) + "@sim.example"; }
+// No two passwords are equal.
+std::string new_password(const Draw& d) { return "herons wait quietly " + std::to_string(d.serial); }
+
+std::string draw_user_id(const Draw& d) {
+  const std::string id = d.id_in(d.state().users);
+  return id == d.model.founder() ? "none" : id;
+}
+
+// Who ends a session by its id is judged by the role at two moments. So half of the users keep theirs.
+bool has_fixed_role(const Draw& d, const std::string& user) {
+  return user == d.model.founder() ||
+         (d.state().users.contains(user) && d.state().users.at(user).created % 2 == 0);
+}
+
+Request draw_new_user(Draw& d) {
+  return d.idempotent({"POST /api/v1/users",
+                       {},
+                       object({{"email", draw_email(d)},
+                               {"name", "Somebody"},
+                               {"role", draw_role(d)},
+                               {"password", new_password(d)}})});
+}
+
+Request draw_login(Draw& d) {
+  const std::string id = draw_user_id(d);
+  if (!d.state().users.contains(id)) return draw_new_user(d);
+  const Json& user = d.state().users.at(id).fields;
+  d.caller = model::Credential();
+  // All simulated clients have one address, and too many failures would lock it out.
+  const bool may_fail = d.serial < 1'000;
+  if (model::flag_of(user, "disabled") && !(may_fail && d.chance(200))) return draw_new_user(d);
+  const std::string email = may_fail && d.chance(100) ? draw_email(d) : model::text_of(user, "email");
+  return {"POST /api/v1/auth/login", {}, object({{"email", email}, {"password", user.get("password")}})};
+}
+
+Request draw_user_change(Draw& d) {
+  const std::string id = draw_user_id(d);
+  Json changes = object();
+  if (d.chance(200)) changes = with(changes, {{"email", draw_email(d)}});
+  if (d.chance(200)) changes = with(changes, {{"name", d.pick({"Somebody", "Nobody"})}});
+  if (!has_fixed_role(d, id) && d.chance(700)) changes = with(changes, {{"role", draw_role(d)}});
+  if (d.chance(300)) changes = with(changes, {{"disabled", d.chance(400)}});
+  if (d.chance(150)) changes = with(changes, {{"password", new_password(d)}});
+  return d.idempotent(d.with_condition({"PUT /api/v1/users/{id}", {{"id", id}}, changes}, d.state().users));
+}
+
+// A request that a user makes about their own account; without a session for it, a login.
+Request as_a_user(Draw& d, Request request, bool needs_fixed_role = false) {
+  std::vector<model::Credential> sessions;
+  for (const model::Credential& one : d.credentials) {
+    const bool fits =
+        needs_fixed_role ? has_fixed_role(d, one.principal) : one.principal != d.model.founder();
+    if (one.kind == model::Credential::Kind::kSession && fits) sessions.push_back(one);
+  }
+  if (sessions.empty()) return draw_login(d);
+  d.caller = d.pick_of(sessions);
+  return request;
+}
+
+Request draw_password_change(Draw& d) {
+  Request request = as_a_user(d, {"POST /api/v1/auth/change-password"});
+  if (request.action != "POST /api/v1/auth/change-password") return request;
+  const auto user = d.state().users.find(d.caller->principal);
+  const bool is_wrong = user == d.state().users.end() || (d.serial < 1'000 && d.chance(150));
+  const Json current = is_wrong ? Json("a wrong password") : user->second.fields.get("password");
+  request.body = object({{"current_password", current}, {"new_password", new_password(d)}});
+  return d.idempotent(request);
+}
+
+Request draw_session_end(Draw& d) {
+  std::string id = d.id_in(d.state().sessions);
+  if (id != "none" && d.state().sessions.at(id) == d.model.founder()) id = "none";
+  return as_a_user(d, d.idempotent({"DELETE /api/v1/auth/sessions/{id}", {{"id", id}}}), true);
+}
+
+// The filter selects only records that the model has. A small audit log would lack some of them.
+Request draw_audit_search(Draw& d) {
+  if (d.profile.has_low(Ceiling::kAuditRecords)) return {"GET /api/v1/auth/me"};
+  Request request = d.with_consistency(d.paged({"GET /api/v1/audit"}));
+  if (d.chance(500)) request.args["user"] = d.chance(500) ? draw_user_id(d) : d.id_in(d.state().tokens);
+  if (!request.args.contains("user") || d.chance(300))
+    request.args["action"] = d.pick(
+        {"user.update", "user.delete", "token.create", "token.revoke", "site.create", "policy.update"});
+  return request;
+}
+
+constexpr Choice kAccountChoices[] = {
+    {2, draw_new_user},
+    {4, draw_user_change},
+    {1,
+     [](Draw& d) {
+       return d.idempotent(
+           d.with_condition({"DELETE /api/v1/users/{id}", {{"id", draw_user_id(d)}}}, d.state().users));
+     }},
+    {1, [](Draw& d) { return Request{"GET /api/v1/users/{id}", {{"id", d.id_in(d.state().users)}}}; }},
+    {1, [](Draw& d) { return d.paged({"GET /api/v1/users"}); }},
+    {6, draw_login},
+    {1, [](Draw& d) { return as_a_user(d, {"POST /api/v1/auth/logout"}); }},
+    {1, draw_password_change},
+    {1, [](Draw& d) { return as_a_user(d, {"GET /api/v1/auth/sessions"}); }},
+    {1,
+     [](Draw& d) { return as_a_user(d, d.idempotent({"DELETE /api/v1/auth/sessions", {{"others", "1"}}})); }},
+    {1, draw_session_end},
+    {2, [](Draw&) { return Request{"GET /api/v1/auth/me"}; }},
+    {3, draw_token},
+    {1, [](Draw& d) { return Request{"DELETE /api/v1/tokens/{id}", {{"id", d.id_in(d.state().tokens)}}}; }},
+    {1, [](Draw&) { return Request{"GET /api/v1/tokens"}; }},
+    {2, draw_audit_search},
+};
+
+Json draw_site(const Draw& d) {
+  model::List endpoints;
+  for (int64_t port = 1 + d.number(2), last = port + d.number(2); port <= last; ++port) {
+    endpoints.push_back(object({{"address", "192.0.2.1:" + std::to_string(port)},
+                                {"interface_type", d.pick({"lte", "fiber"})},
+                                {"cost_per_gb", static_cast<double>(d.number(3)) / 4}}));
+  }
+  const Json site = object({{"name", "site " + std::to_string(d.number(4))}, {"endpoints", endpoints}});
+  return d.chance(200) ? with(site, {{"key_generation", 1 + d.number(3)}}) : site;
+}
+
+Json draw_policy(const Draw& d) {
+  Json policy = object({{"name", "policy " + std::to_string(d.number(3))},
+                        {"source_site", d.id_in(d.state().sites)},
+                        {"destination_site", d.id_in(d.state().sites)}});
+  if (d.chance(200)) policy = with(policy, {{"enabled", false}});
+  if (d.chance(400)) policy = with(policy, {{"prefer", d.pick({"score", "latency", "loss", "cost"})}});
+  if (d.chance(500))
+    policy = with(policy, {{d.pick({"max_latency_ms", "max_jitter_ms", "max_packet_loss_pct"}), 12.5}});
+  return policy;
+}
+
+Request draw_table_request(Draw& d) {
+  const bool is_site = d.state().sites.size() < 2 || d.chance(500);
+  const std::string path = is_site ? " /api/v1/sites" : " /api/v1/policies";
+  const model::Rows& rows = is_site ? d.state().sites : d.state().policies;
+  const std::string method = d.pick({"POST", "POST", "POST", "PUT", "PUT", "DELETE", "GET", "LIST"});
+  const Json body = method[0] != 'P' ? Json() : is_site ? draw_site(d) : draw_policy(d);
+  if (method == "POST") return d.idempotent({method + path, {}, body});
+  if (method == "LIST" && is_site && d.chance(300)) return {"GET" + path, {{"name", "site 1"}}};
+  if (method == "LIST") return d.with_consistency(d.paged({"GET" + path}));
+  const Request request{method + path + "/{id}", {{"id", d.id_in(rows)}}, body};
+  return method == "GET" ? d.with_consistency(request) : d.idempotent(d.with_condition(request, rows));
+}
+
+Request draw_paths(Draw& d) {
+  Request request = d.with_consistency({"GET /api/v1/paths"});
+  if (d.chance(300)) request.args["source_site"] = d.id_in(d.state().sites);
+  return request;
+}
+
+constexpr Choice kTableChoices[] = {{10, draw_table_request}, {1, draw_paths}};
+
+}  // namespace
+
+Request draw_founder_login() {
+  return {"POST /api/v1/auth/login", {}, object({{"email", kSimEmail}, {"password", kSimPassword}})};
+}
+
+Request draw_token(Draw& draw) {
+  if (draw.state().tokens.size() >= 8)
+    return {"DELETE /api/v1/tokens/{id}", {{"id", draw.id_in(draw.state().tokens)}}};
+  Request request{
+      "POST /api/v1/tokens", {}, object({{"name", draw.pick({"bot", "job"})}, {"role", draw_role(draw)}})};
+  if (draw.chance(400)) {
+    model::List spaces{Json(draw.space())};
+    if (const Json other(draw.space()); other != spaces[0]) spaces.push_back(other);
+    request.body = with(request.body, {{"namespaces", spaces}});
+  }
+  if (!draw.profile.time_may_be_corrected() && draw.chance(250)) {
+    const int64_t expires_ms = draw.model.wall_ms(draw.now_ms) + 200 + draw.number(3'000);
+    request.args["_expires_ms"] = std::to_string(expires_ms);
+    request.body = with(request.body, {{"expires_at", rfc3339(expires_ms)}});
+  }
+  return request;
+}
+
+std::span<const Choice> account_choices() { return kAccountChoices; }
+std::span<const Choice> table_choices() { return kTableChoices; }
+
+}  // namespace patronus::sim

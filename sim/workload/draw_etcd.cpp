@@ -1,0 +1,120 @@
+// Requests like those of etcd's clients.
+#include "sim/workload/draw.h"
+
+namespace patronus::sim {
+namespace {
+
+using model::Json;
+using model::object;
+using model::Request;
+using model::with;
+
+Json draw_etcd_read(const Draw& d) {
+  Json read = draw_etcd_range(d);
+  if (d.chance(100)) return with(read, {{"count_only", true}});
+  if (d.chance(300)) read = with(read, {{"limit", 1 + d.number(3)}});
+  if (d.chance(200)) read = with(read, {{"keys_only", true}});
+  if (d.chance(300)) {
+    read = with(read, {{"sort_order", d.pick({"NONE", "ASCEND", "DESCEND"})},
+                       {"sort_target", d.pick({"KEY", "VERSION", "CREATE", "MOD", "VALUE"})}});
+  }
+  if (!d.chance(200)) return read;
+  const std::string bound = d.pick({"min_mod", "max_mod", "min_create", "max_create"}) + "_revision";
+  return with(read, {{bound, d.near(d.key_in("etcd", d.key()).modified)}});
+}
+
+Request draw_etcd_whole_read(Draw& d) {
+  Json read = with(draw_etcd_read(d), {{"serializable", d.chance(200)}});
+  const bool keeps_changes = !d.profile.restores && !d.profile.has_low(Ceiling::kChangeLogBytes);
+  if (keeps_changes && d.chance(200))
+    read = with(read, {{"revision", std::max<int64_t>(d.model.revision() + 5 - d.number(30), 1)}});
+  return {"POST /v3/kv/range", {}, read};
+}
+
+Json draw_etcd_put(const Draw& d, const std::string& key) {
+  Json put = object({{"key", key}, {"prev_kv", d.chance(400)}});
+  put = d.chance(100) ? with(put, {{"ignore_value", true}})
+                      : with(put, {{"value", d.value().substr(0, 3'000)}});
+  if (d.chance(100)) return with(put, {{"ignore_lease", true}});
+  return d.chance(250) ? with(put, {{"lease", std::to_string(d.lease())}}) : put;
+}
+
+Json draw_etcd_comparison(const Draw& d) {
+  const Json range = draw_etcd_range(d);
+  const model::Key key = d.key_in("etcd", model::text_of(range, "key"));
+  const std::string target = d.pick({"VERSION", "CREATE", "MOD", "VALUE", "LEASE"});
+  const std::string result =
+      target == "LEASE" ? d.pick({"EQUAL", "NOT_EQUAL"}) : d.pick({"EQUAL", "NOT_EQUAL", "LESS", "GREATER"});
+  const Json compare = with(range, {{"target", target}, {"result", result}});
+  if (target == "VERSION") return with(compare, {{"version", d.near(key.version)}});
+  if (target == "CREATE") return with(compare, {{"create_revision", d.near(key.created)}});
+  if (target == "MOD") return with(compare, {{"mod_revision", d.near(key.modified)}});
+  if (target == "LEASE")
+    return with(compare, {{"lease", std::to_string(d.chance(500) ? key.lease : d.lease())}});
+  return with(compare, {{"value", d.chance(500) ? key.value.substr(0, 30) : "7"}});
+}
+
+// etcd refuses a transaction that may write a key twice, so each write takes its key out of `unwritten`.
+Json draw_etcd_txn(const Draw& d, std::vector<std::string>& unwritten, int depth) {
+  model::List compares;
+  for (int64_t left = d.number(3); left > 0; --left) compares.push_back(draw_etcd_comparison(d));
+  Json txn = object({{"compare", compares}});
+  for (const char* branch : {"success", "failure"}) {
+    model::List steps;
+    for (int64_t left = d.number(3); left > 0; --left) {
+      const int64_t kind = d.number(5);
+      if (kind == 4 && depth == 0) {
+        steps.push_back(object({{"request_txn", draw_etcd_txn(d, unwritten, 1)}}));
+      } else if (kind == 0 || unwritten.empty()) {
+        steps.push_back(object({{"request_range", draw_etcd_read(d)}}));
+      } else {
+        const std::string key = d.pick_of(unwritten);
+        std::erase(unwritten, key);
+        steps.push_back(
+            kind == 1 ? object({{"request_delete_range", object({{"key", key}, {"prev_kv", d.chance(500)}})}})
+                      : object({{"request_put", draw_etcd_put(d, key)}}));
+      }
+    }
+    txn = with(txn, {{branch, steps}});
+  }
+  return txn;
+}
+
+Request draw_etcd_whole_txn(Draw& d) {
+  std::vector<std::string> unwritten{"a", "ab", "b", "b/c"};
+  return {"POST /v3/kv/txn", {}, draw_etcd_txn(d, unwritten, 0)};
+}
+
+Request about_an_etcd_lease(const Draw& d, const std::string& verb) {
+  return {"POST /v3/lease/" + verb, {}, object({{"ID", std::to_string(d.lease())}, {"keys", d.chance(700)}})};
+}
+
+constexpr Choice kEtcdChoices[] = {
+    {4, draw_etcd_whole_read},
+    {4, [](Draw& d) { return Request{"POST /v3/kv/put", {}, draw_etcd_put(d, d.key())}; }},
+    {1,
+     [](Draw& d) {
+       return Request{"POST /v3/kv/deleterange", {}, with(draw_etcd_range(d), {{"prev_kv", d.chance(500)}})};
+     }},
+    {4, draw_etcd_whole_txn},
+    {2,
+     [](Draw& d) {
+       return Request{"POST /v3/lease/grant", {}, object({{"ID", d.number(3)}, {"TTL", d.seconds() - 1}})};
+     }},
+    {1, [](Draw& d) { return about_an_etcd_lease(d, "revoke"); }},
+    {1, [](Draw& d) { return about_an_etcd_lease(d, "keepalive"); }},
+    {1, [](Draw& d) { return about_an_etcd_lease(d, "timetolive"); }},
+};
+
+}  // namespace
+
+Json draw_etcd_range(const Draw& draw) {
+  const int64_t kind = draw.number(4);
+  if (kind == 0) return object({{"key", draw.key()}});
+  if (kind == 1) return object({{"key", "a"}, {"range_end", draw.pick({"b", "b/c", "c"})}});
+  return object({{"key", kind == 2 ? draw.key() : "a"}, {"range_end", std::string(1, '\0')}});
+}
+
+std::span<const Choice> etcd_choices() { return kEtcdChoices; }
+
+}  // namespace patronus::sim

@@ -1,0 +1,225 @@
+#include "sim/workload/generator.h"
+
+#include <algorithm>
+
+namespace patronus::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration kGeneratorPatience = 6s;  // longer than a node takes to refuse a request
+constexpr size_t kCredentialsKept = 12;
+
+// Replaces one character, often the last.
+std::string with_one_character_changed(Track& tape, std::string secret) {
+  char& changed =
+      tape.chance(300) ? secret.back() : secret[tape.choose(static_cast<uint32_t>(secret.size()))];
+  changed = changed == 'A' ? 'Q' : 'A';
+  return secret;
+}
+
+}  // namespace
+
+std::string redis_label(const std::string& token, const std::string& space, const std::string& first_key) {
+  return token + " " + space + " " + first_key;
+}
+
+Generator::Client::Client(uint32_t index, const Profile& profile, Events& events, Tape& whole_tape,
+                          Network& network)
+    : name("generator " + std::to_string(index + 1)),
+      tape(whole_tape.track("generator-" + std::to_string(index + 1))),
+      any_node(tape, profile.nodes + profile.extras),
+      exchange(kGeneratorHost + index, events, network) {}
+
+Generator::Generator(const Profile& profile, Events& events, Tape& tape, Network& network, Trace& trace,
+                     model::Model& model)
+    : profile_(profile), events_(events), trace_(trace), model_(model) {
+  for (uint32_t i = 0; i < kGeneratorClients; ++i)
+    clients_.push_back(std::make_unique<Client>(i, profile, events, tape, network));
+  // Each world leaves out some families of operations, so that the others meet more often.
+  families_ = {account_choices()};
+  for (const auto family :
+       {account_choices(), key_choices(), lease_choices(), etcd_choices(), redis_choices()})
+    families_.insert(families_.end(), tape.track("generator").choose(3), family);
+  if (profile.tables) families_.insert(families_.end(), 3, table_choices());
+  if (profile.fills_quota) families_.insert(families_.end(), 4, key_choices());
+}
+
+int64_t Generator::now_ms() const { return (events_.now() - Instant{}) / 1ms; }
+
+void Generator::start() {
+  if (!profile_.generates || is_finishing_) return;
+  running_ = kGeneratorClients;
+  for (const auto& client : clients_) rest(*client);
+}
+
+void Generator::finish() {
+  is_finishing_ = true;
+  for (const auto& client : clients_) client->any_node.take_turns();
+  for (const char* space : model::kSpaces)
+    last_reads_.push_back({"GET /api/v1/state/{namespace}", {{"namespace", space}}});
+  for (const char* path : {"users", "tokens"}) last_reads_.push_back({std::string("GET /api/v1/") + path});
+  for (const char* path : {"sites", "policies", "paths"})
+    last_reads_.push_back({std::string("GET /api/v1/") + path, {{"consistency", "linearizable"}}});
+}
+
+void Generator::rest(Client& client) {
+  events_.after(client.tape.pause(1ms, is_finishing_ ? 20ms : profile_.generator_pause_max),
+                [this, &client] { act(client); });
+}
+
+const model::Credential* Generator::founder_session() const {
+  const auto found =
+      std::find_if(credentials_.begin(), credentials_.end(),
+                   [&](const model::Credential& one) { return one.principal == model_.founder(); });
+  return found == credentials_.end() ? nullptr : &*found;
+}
+
+// Keys that expire, or fill the quota, would disturb the checks of a calm cluster.
+std::optional<model::Request> Generator::closing_request() const {
+  if (!last_reads_.empty()) return last_reads_.front();
+  for (const auto& [space, keys] : model_.state().spaces) {
+    const model::List steps{model::object({{"op", "delete_prefix"}, {"key", ""}})};
+    if (!keys.empty())
+      return model::Request{
+          "POST /api/v1/state/{namespace}/batch", {{"namespace", space}}, model::object({{"then", steps}})};
+  }
+  if (model_.state().leases.empty()) return std::nullopt;
+  return model::Request{"DELETE /api/v1/leases/{id}",
+                        {{"id", model::lease_text(model_.state().leases.begin()->first)}}};
+}
+
+void Generator::act(Client& client) {
+  // The last client that runs sends the closing requests.
+  if (is_finishing_ && (running_ > 1 || !closing_request())) {
+    --running_;
+    return;
+  }
+  if (founder_session() == nullptr) return send(client, draw_founder_login(), {});
+  if (is_finishing_) return send(client, *closing_request(), *founder_session());
+  if (const auto next = std::exchange(client.next, std::nullopt))
+    return send(client, next->first, next->second);
+  Draw draw{client.tape, profile_, model_, credentials_, now_ms(), ++serial_};
+  const model::Request request = draw_request(draw);
+  send(client, request, draw_caller(draw, request));
+}
+
+model::Request Generator::draw_request(Draw& draw) const {
+  const std::span<const Choice> family = draw.pick_of(families_);
+  std::vector<const Choice*> lots;
+  for (const Choice& choice : family) lots.insert(lots.end(), choice.weight, &choice);
+  const model::Request request = draw.pick_of(lots)->draw(draw);
+  const auto may = [&](const model::Credential& one) { return model_.permits_now(request, one); };
+  // Only tokens can use Redis.
+  const bool lacks_token = request.is_redis() && std::none_of(credentials_.begin(), credentials_.end(), may);
+  return lacks_token && !draw.chance(300) ? draw_token(draw) : request;
+}
+
+model::Credential Generator::draw_caller(const Draw& draw, const model::Request& request) const {
+  if (draw.caller) return *draw.caller;
+  std::vector<model::Credential> permitted;
+  std::copy_if(credentials_.begin(), credentials_.end(), std::back_inserter(permitted),
+               [&](const model::Credential& one) { return model_.permits_now(request, one); });
+  model::Credential caller = draw.pick_of(permitted.empty() || draw.chance(250) ? credentials_ : permitted);
+  if (draw.chance(10)) return {};
+  caller.is_damaged = draw.chance(40);
+  if (caller.is_damaged) caller.secret = with_one_character_changed(draw.tape, caller.secret);
+  return caller;
+}
+
+void Generator::send(Client& client, const model::Request& request, const model::Credential& credential) {
+  std::string label = "g-" + std::to_string(++serial_);
+  if (request.is_redis()) {
+    const model::Words& first = request.commands[0];
+    label = redis_label(credential.id, request.args.at("_namespace"), first.size() > 1 ? first[1] : "");
+    if (!model_.is_free(label)) return rest(client);
+  }
+  const std::shared_ptr<model::Call> call = model_.begin(label, request, credential, now_ms());
+  const HostId node = client.any_node();
+  if (trace_.keeps())
+    trace_.line(
+        events_.now(), client.name,
+        "asks n" + std::to_string(node + 1) + ": " + describe(request) + " with " + describe(credential));
+  // Most clients give up soon, so that a node that hangs doesn't hold them for the rest of the faults.
+  const Duration patience =
+      is_finishing_ || client.tape.chance(150) ? kGeneratorPatience : client.tape.pause(100ms, 600ms);
+  const std::string bytes = encode_request(request, credential, label);
+  if (!request.is_redis()) {
+    return client.exchange.ask(
+        node, bytes, patience, [this, &client, call](const std::optional<HttpAnswer>& response) {
+          // After a correction of the cluster's time, a session's access token must be replaced. etcd's
+          // errors don't say so.
+          const bool is_outdated =
+              response && call->credential.kind == model::Credential::Kind::kSession &&
+              !call->credential.is_damaged &&
+              (call->request.is_etcd() ? response->status == 401 && profile_.time_may_be_corrected()
+                                       : must_refresh(profile_, *response));
+          if (is_outdated)
+            std::erase_if(credentials_,
+                          [&](const model::Credential& one) { return one.id == call->credential.id; });
+          take(client, *call,
+               response && !is_outdated ? decode_http(call->request, *response) : WireResult());
+        });
+  }
+  client.input.clear();
+  const auto on_bytes = [&client, call](const std::string& more) {
+    if (decode_redis(call->request, call->credential, client.input += more)) client.exchange.stop();
+  };
+  const auto on_end = [this, &client, call](const std::optional<HttpAnswer>&) {
+    take(client, *call, decode_redis(call->request, call->credential, client.input).value_or(WireResult()));
+  };
+  client.exchange.follow(node, bytes, patience, on_bytes, on_end, ListenPort::kRedis);
+}
+
+void Generator::take(Client& client, model::Call& call, const WireResult& result) {
+  const bool has_response = result.kind == WireResult::Kind::kResponse;
+  const std::string without = result.kind == WireResult::Kind::kNotDone ? "not done" : "unknown";
+  trace_.fold(static_cast<uint64_t>(events_.now().ns), static_cast<uint64_t>(call.revision),
+              static_cast<uint64_t>(result.response.status));
+  if (trace_.keeps())
+    trace_.line(events_.now(), client.name,
+                "result: " + (has_response ? describe(result.response) : without));
+  ++responses_[call.request.action + ": " +
+               (has_response ? std::to_string(result.response.status) : without)];
+  if (result.kind == WireResult::Kind::kNotDone) model::Model::check_not_done(call);
+  if (has_response) {
+    model_.check(call, result.response, now_ms());
+    learn(client, call, result.response);
+  }
+  if (call.request.args.contains("Idempotency-Key") && client.tape.chance(has_response ? 300 : 800))
+    client.next = {call.request, call.credential};
+  rest(client);
+}
+
+void Generator::learn(Client& client, const model::Call& call, const model::Response& response) {
+  using Kind = model::Credential::Kind;
+  const model::Json& body = response.body;
+  if (!last_reads_.empty() && last_reads_.front() == call.request) last_reads_.pop_front();
+  if (model::has(body, "access_token")) {
+    credentials_.push_back({Kind::kSession, model::text_of(body, "session_id"),
+                            model::text_of(body.get("user"), "id"), "", model::text_of(body, "access_token"),
+                            call.revision});
+  }
+  if (call.request.action == "POST /api/v1/tokens" && response.status == 201) {
+    const std::string id = model::text_of(body, "id");
+    credentials_.push_back(
+        {Kind::kToken, id, id, model::text_of(body, "name"), model::text_of(body, "token"), call.revision});
+  }
+  if (credentials_.size() > kCredentialsKept)
+    credentials_.erase(credentials_.begin() + 1 + client.tape.choose(kCredentialsKept / 2));
+  if (model::text_of(body, "cursor").empty()) return;
+  model::Request next = call.request;
+  const model::Json& last = model::list_of(body, "items").back();
+  next.args["cursor"] = model::text_of(body, "cursor");
+  if (model::has(last, "revision")) {
+    next.args["_below"] = std::to_string(model::number_of(last, "revision"));
+  } else {
+    next.args["_after"] = model::text_of(last, model::has(last, "id")    ? "id"
+                                               : model::has(last, "key") ? "key"
+                                                                         : "name");
+  }
+  client.next = {next, call.credential};
+}
+
+}  // namespace patronus::sim

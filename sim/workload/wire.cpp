@@ -1,0 +1,168 @@
+#include "sim/workload/wire.h"
+
+#include <cctype>
+#include <functional>
+#include <vector>
+
+#include "io/base/percent.h"
+#include "io/json/base64.h"
+#include "io/json/json.h"
+#include "sim/world/violation.h"
+
+namespace patronus::sim {
+namespace {
+
+using model::Json;
+
+// Replaces the texts that are base64 on the wire.
+void recode_bytes(Json& json, bool is_etcd, const std::function<std::string(const std::string&)>& recode,
+                  const std::string& name = {}) {
+  const bool is_bytes = is_etcd ? name == "key" || name == "keys" || name == "value" || name == "range_end"
+                                : name == "value_base64";
+  if (json.is<std::string>() && is_bytes) json = Json(recode(json.get<std::string>()));
+  if (json.is<model::List>()) {
+    for (Json& item : json.get<model::List>()) recode_bytes(item, is_etcd, recode, name);
+  }
+  if (!json.is<picojson::object>()) return;
+  // Of an etcd header, the model knows only the revision.
+  if (name == "header")
+    std::erase_if(json.get<picojson::object>(), [](const auto& field) { return field.first != "revision"; });
+  for (auto& [field, value] : json.get<picojson::object>()) recode_bytes(value, is_etcd, recode, field);
+}
+
+std::string encode_http(const model::Request& request, const model::Credential& credential,
+                        const std::string& label) {
+  std::string target = request.action;
+  std::string query;
+  std::string headers = "Host: sim\r\nX-Request-Id: " + label + "\r\n";
+  for (const auto& [name, value] : request.args) {
+    if (const size_t at = target.find("{" + name + "}"); at != std::string::npos) {
+      target.replace(at, name.size() + 2, percent_encoded(value));
+    } else if (std::isupper(static_cast<unsigned char>(name[0])) != 0) {
+      headers += name + ": " + value + "\r\n";
+    } else if (name[0] != '_') {
+      query += (query.empty() ? "?" : "&") + name + "=" + percent_encoded(value);
+    }
+  }
+  if (!credential.secret.empty()) headers += "Authorization: Bearer " + credential.secret + "\r\n";
+  Json body = request.body;
+  recode_bytes(body, request.is_etcd(), json::base64_encode);
+  if (body.is<picojson::object>()) headers += "Content-Type: application/json\r\n";
+  const std::string text = body.is<picojson::object>() ? body.serialize()
+                           : body.is<std::string>()    ? body.to_str()
+                                                       : "";
+  if (!request.action.starts_with("GET"))
+    headers += "Content-Length: " + std::to_string(text.size()) + "\r\n";
+  return target + query + " HTTP/1.1\r\n" + headers + "\r\n" + text;
+}
+
+// Everything that a Redis client sends on a new connection.
+std::vector<model::Words> redis_pipeline(const model::Request& request, const model::Credential& credential) {
+  std::vector<model::Words> pipeline;
+  if (!credential.secret.empty())
+    pipeline.push_back({"AUTH", credential.name.empty() ? "default" : credential.name, credential.secret});
+  if (request.args.at("_namespace") != "redis")
+    pipeline.push_back({"SELECT", request.args.at("_namespace").substr(6)});
+  const bool is_transaction = request.action == "redis EXEC";
+  if (is_transaction) pipeline.push_back({"MULTI"});
+  pipeline.insert(pipeline.end(), request.commands.begin(), request.commands.end());
+  if (is_transaction) pipeline.push_back({"EXEC"});
+  return pipeline;
+}
+
+// Removes one reply from the front of the input; nullopt if it is incomplete.
+std::optional<Json> take_redis_reply(std::string_view& input) {
+  const size_t end = input.find("\r\n");
+  if (end == std::string_view::npos) return std::nullopt;
+  const std::string line(input.substr(0, end));
+  input.remove_prefix(end + 2);
+  const int64_t number = model::whole_number(std::string_view(line).substr(1)).value_or(0);
+  if (line == "$-1") return Json();
+  if (line[0] == ':') return Json(number);
+  if (line[0] == '$') {
+    const auto size = static_cast<size_t>(number);
+    if (input.size() < size + 2) return std::nullopt;
+    Json text("$" + std::string(input.substr(0, size)));
+    input.remove_prefix(size + 2);
+    return text;
+  }
+  if (line[0] != '*') return Json(line);
+  model::List items;
+  while (std::ssize(items) < number) {
+    std::optional<Json> item = take_redis_reply(input);
+    if (!item) return std::nullopt;
+    items.push_back(std::move(*item));
+  }
+  return Json(items);
+}
+
+WireResult decode_etcd_error(int status, const Json& body) {
+  const std::string message = model::text_of(body, "message");
+  if (model::number_of(body, "code") == 14)
+    return {message == "etcdserver: no leader" ? WireResult::Kind::kNotDone : WireResult::Kind::kUnknown};
+  if (message == "etcdserver: mvcc: database space exceeded") return {WireResult::Kind::kResponse, {507}};
+  return {WireResult::Kind::kResponse,
+          {status, model::object({{"code", body.get("code")}, {"message", message}})}};
+}
+
+}  // namespace
+
+std::string encode_request(const model::Request& request, const model::Credential& credential,
+                           const std::string& label) {
+  if (!request.is_redis()) return encode_http(request, credential, label);
+  std::string bytes;
+  for (const model::Words& words : redis_pipeline(request, credential)) {
+    bytes += "*" + std::to_string(words.size()) + "\r\n";
+    for (const std::string& word : words) bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+  }
+  return bytes;
+}
+
+Json decode_json(const std::string& text, bool is_etcd) {
+  std::variant<Json, json::Error> parsed = json::parse(text);
+  if (!std::holds_alternative<Json>(parsed)) throw Violation("model", "a node sends malformed JSON: " + text);
+  recode_bytes(std::get<Json>(parsed), is_etcd,
+               [](const std::string& coded) { return json::base64_decode(coded).value_or("(not base64)"); });
+  return std::get<Json>(std::move(parsed));
+}
+
+WireResult decode_http(const model::Request& request, const HttpAnswer& response) {
+  using enum WireResult::Kind;
+  const int status = response.status;
+  if (status == 401 || status == 403) return {kResponse, {status}};
+  const auto etag = static_cast<int64_t>(number_after(response.headers, "ETag: \""));
+  if (status == 200 && request.action == "GET /api/v1/state/{namespace}/{key}" &&
+      !request.args.contains("meta")) {
+    const std::string type = text_between(response.headers, "Content-Type: ", "\r\n");
+    return {kResponse, {status, model::object({{"content_type", type}, {"value", response.body}}), etag}};
+  }
+  const Json body = response.body.empty() ? Json() : decode_json(response.body, request.is_etcd());
+  if (status < 400) return {kResponse, {status, body, etag}};
+  if (request.is_etcd()) return decode_etcd_error(status, body);
+  if (model::text_of(body, "code") == "quota_exceeded") return {kResponse, {status}};
+  if (status > 500 || status == 429) return {model::flag_of(body, "maybe_applied") ? kUnknown : kNotDone};
+  return {kResponse, {status, model::object({{"code", model::text_of(body, "code")}}), etag}};
+}
+
+// The first of these errors in a pipeline is the cause of all later ones.
+std::optional<WireResult> decode_redis(const model::Request& request, const model::Credential& credential,
+                                       std::string_view input) {
+  using enum WireResult::Kind;
+  model::List replies;
+  for (size_t left = redis_pipeline(request, credential).size(); left > 0; --left) {
+    std::optional<Json> reply = take_redis_reply(input);
+    if (!reply) return std::nullopt;
+    replies.push_back(std::move(*reply));
+  }
+  for (const Json& reply : replies) {
+    const std::string text = reply.to_str();
+    if (text.starts_with("-NOAUTH") || text.starts_with("-WRONGPASS")) return WireResult{kResponse, {401}};
+    if (text.starts_with("-NOPERM")) return WireResult{kResponse, {403}};
+    if (text.starts_with("-OOM")) return WireResult{kResponse, {507}};
+    if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-TRYAGAIN")) return WireResult{kNotDone};
+    if (text.starts_with("-UNCERTAIN")) return WireResult{kUnknown};
+  }
+  return WireResult{kResponse, {200, replies.back()}};
+}
+
+}  // namespace patronus::sim

@@ -1,0 +1,32 @@
+// Encodes the model's requests for HTTP, etcd and Redis, and decodes what nodes send back.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "sim/model/request.h"
+#include "sim/workload/http_text.h"
+
+namespace patronus::sim {
+
+struct WireResult {
+  enum class Kind {
+    kResponse,
+    kNotDone,  // the node promises that the request has no effect
+    kUnknown,
+  };
+  Kind kind = Kind::kUnknown;
+  model::Response response = {};
+};
+
+// `label` is the X-Request-Id of a request over HTTP.
+std::string encode_request(const model::Request& request, const model::Credential& credential,
+                           const std::string& label);
+WireResult decode_http(const model::Request& request, const HttpAnswer& response);
+// nullopt until `input` has the replies to all commands that encode_request() has written.
+std::optional<WireResult> decode_redis(const model::Request& request, const model::Credential& credential,
+                                       std::string_view input);
+// Parses JSON, and decodes its keys and values from base64. Throws a Violation if it is malformed.
+model::Json decode_json(const std::string& text, bool is_etcd);
+
+}  // namespace patronus::sim
