@@ -88,14 +88,8 @@ std::vector<ClusterEvent> EventFinder::find(const Store& store) {
     since_ms = std::min_element(found.begin(), found.end(), is_older)->wall_ms;
   }
   add_statuses(store, since_ms, found);
-  std::stable_partition(found.begin(), found.end(),
-                        [](const ClusterEvent& event) { return event.is_for_admins; });
   seen_ = store.applied();
-  if (!found.empty()) {
-    std::string& last = found.back().text;
-    last.pop_back();
-    last += ",\"revision\":" + std::to_string(seen_.value) + "}";
-  }
+  for (ClusterEvent& event : found) event.found_at = seen_;
   return found;
 }
 

@@ -17,14 +17,14 @@ struct ClusterEvent {
   Index revision;  // of a site's or path's status: it changed at this revision or shortly before
   int64_t wall_ms = 0;
   bool is_for_admins = false;
-  std::string text;  // the message, in JSON
+  std::string text;     // the message, in JSON
+  Index found_at = {};  // with all events that were found together, a client knows everything up to here
 };
 
 class EventFinder {
  public:
-  // What happened since the last call, in order; but records for administrators come first. The last event
-  // names the revision up to which the client knows all. The first call returns the latest past events, and
-  // so does one after a long time.
+  // What happened since the last call, in order. The first call returns the latest past events, and so does
+  // one after a long time.
   [[nodiscard]] std::vector<ClusterEvent> find(const Store& store);
   // Events up to this revision may be missing.
   [[nodiscard]] Index forgotten() const { return forgotten_; }

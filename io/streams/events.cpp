@@ -75,13 +75,24 @@ EventReader::EventReader(ConnId conn, std::optional<Index> seen, bool is_admin, 
 MessageSource::State EventReader::send(websocket::Connection& to, size_t room) {
   if (!reset_.empty()) to.send(std::exchange(reset_, {}));
   if (next_ < shared_.first_) return State::kTooSlow;
+  const auto is_wanted = [&](const ClusterEvent& event) {
+    return event.revision > seen_ && (is_admin_ || !event.is_for_admins);
+  };
+  const auto& latest = shared_.latest_;
   size_t sent = 0;
-  for (; next_ < shared_.first_ + shared_.latest_.size(); ++next_) {
-    const ClusterEvent& event = shared_.latest_[next_ - shared_.first_];
-    if (event.revision <= seen_ || (event.is_for_admins && !is_admin_)) continue;
+  for (; next_ < shared_.first_ + latest.size(); ++next_) {
+    const auto event = latest.begin() + static_cast<std::ptrdiff_t>(next_ - shared_.first_);
+    if (!is_wanted(*event)) continue;
     if (sent >= room) return State::kHasMore;
-    to.send(event.text);
-    sent += event.text.size();
+    // Of the events that were found together, the last one that this client gets says where to resume.
+    const auto following = std::find_if(std::next(event), latest.end(), is_wanted);
+    if (following != latest.end() && following->found_at == event->found_at) {
+      to.send(event->text);
+    } else {
+      to.send(event->text.substr(0, event->text.size() - 1) +
+              ",\"revision\":" + std::to_string(event->found_at.value) + "}");
+    }
+    sent += event->text.size();
   }
   return State::kSentAll;
 }

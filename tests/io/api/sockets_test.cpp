@@ -73,6 +73,18 @@ TEST_F(SocketsTest, EventsArriveOnceAndCanBeResumed) {
 }
 
 // A search finds only the latest records. A client that lacks others must not continue as if it had all.
+// The node finds the old site's event together with the token's, and the client gets only the latter.
+TEST_F(SocketsTest, AClientThatResumesIsToldTheNextRevision) {
+  create_site("Bern");
+  const uint64_t seen = (*api_.node).store().applied().value;
+  ASSERT_EQ(api_.ask("POST /api/v1/tokens", R"({"name":"bot","role":"viewer"})").status, 201);
+  const std::string revision = std::to_string((*api_.node).store().applied().value);
+  const ConnId conn = open("events?from_revision=" + std::to_string(seen + 1));
+  const std::string heard = head_ + messages(conn);
+  EXPECT_TRUE(has(heard, "token.create") && !has(heard, "Bern")) << heard;
+  EXPECT_TRUE(has(heard, "},\"revision\":" + revision + "}")) << heard;
+}
+
 TEST_F(SocketsTest, AClientIsToldThatItLacksEvents) {
   const ConnId conn = open("events");
   const uint64_t revision = (*api_.node).store().applied().value;
