@@ -115,14 +115,12 @@ Access::Login Access::log_in(Session& session, std::string_view name, std::strin
 }
 
 std::optional<std::string> Access::obstacle(Session& session, const CommandInfo& info, Now now) const {
-  if (info.command == Command::kAuth || info.command == Command::kHello || info.command == Command::kQuit)
-    return std::nullopt;
   const std::optional<ApiToken> token =
       session.token.empty() ? std::nullopt : node_.store().api_token(session.token);
-  if (!token || has_expired(*token, node_.cluster_stamp(now))) {
-    session.token.clear();
-    return std::string(kNoAuthentication);
-  }
+  if (!token || has_expired(*token, node_.cluster_stamp(now))) session.token.clear();
+  if (info.command == Command::kAuth || info.command == Command::kHello || info.command == Command::kQuit)
+    return std::nullopt;
+  if (session.token.empty()) return std::string(kNoAuthentication);
   if (info.kind == CommandKind::kWrite && token->role < UserRole::kOperator)
     return "NOPERM User " + session.user + " has no permissions to run the '" + std::string(info.name) +
            "' command";

@@ -165,7 +165,6 @@ TEST_F(RedisPermissions, OneRefusedCommandDiscardsATransaction) {
 
 TEST_F(RedisPermissions, AConnectionLosesItsRightsWhenItsTokenIsRevokedOrExpires) {
   for (const std::string& command : commands()) {
-    if (command == "HELLO") continue;  // it asks only whether the connection has authenticated
     for (const bool expires : {false, true}) {
       const TestCaller caller = callers_.token(Rank::kAdmin, {}, 10);
       (void)log_in(caller);
