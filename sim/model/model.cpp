@@ -168,13 +168,10 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
   call.revision = run.revision;
   const Rights rights = rights_of(run.state, call, entry.wall_ms);
   const int refusal = operation_of(call.request).is_checked_again ? refusal_of(rights, call.request) : 0;
-  const auto stored = stored_.find(stored_name(call));
   if (refusal != 0) {
     call.expected = {refusal};
-  } else if (stored != stored_.end()) {
-    const bool is_same = stored->second.request == call.request;
-    call.expected =
-        is_same ? stored->second.response : Response{422, object({{"code", "idempotency_key_reused"}})};
+  } else if (const std::optional<Response> stored = stored_for(call)) {
+    call.expected = *stored;
   } else if (entry.lacked_quota) {
     check_quota(call, entry, run.state, run.state);
     call.expected = {507};
@@ -189,6 +186,13 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
     check_quota(call, entry, before, run.state);
     if (!stored_name(call).empty()) stored_[stored_name(call)] = {call.request, call.expected};
   }
+}
+
+std::optional<Response> Model::stored_for(const Call& call) const {
+  const auto stored = stored_.find(stored_name(call));
+  if (stored == stored_.end()) return std::nullopt;
+  return stored->second.request == call.request ? stored->second.response
+                                                : Response{422, object({{"code", "idempotency_key_reused"}})};
 }
 
 bool Model::is_nearly_full(const Call& call, int64_t first) const {
@@ -315,9 +319,8 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   if (admissions(call, now_ms).contains(response.status)) return;
   check_admission(call, 0, now_ms);
   if (response.status == 507 && call.request.is_redis() && is_nearly_full(call, oldest_known(call))) return;
-  const auto stored = stored_.find(stored_name(call));
-  if (stored != stored_.end() && stored->second.request == call.request &&
-      fits_since(call.began, stored->second.response, response))
+  if (const std::optional<Response> stored = stored_for(call);
+      stored && fits_since(call.began, *stored, response))
     return;
   const std::string consistency = arg_of(call.request, "consistency");
   const bool is_stale = consistency == "stale" || flag_of(call.request.body, "serializable") ||

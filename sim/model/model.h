@@ -97,6 +97,7 @@ class Model {
 
   const Moment& at(int64_t revision) const { return moments_.at(static_cast<size_t>(revision)); }
   void execute(Call& call, const LogEntry& entry, Execution& run, int64_t now_ms);
+  std::optional<Response> stored_for(const Call& call) const;
   void check_quota(const Call& call, const LogEntry& entry, const State& before, const State& after) const;
   void restore(const LogEntry& entry, Execution& run) const;
   // The oldest revision by which a node may judge the call's credential.

@@ -6,6 +6,18 @@
 #include <utility>
 
 namespace patronus::sim::model {
+namespace {
+
+void erase_keys(Execution& run, const auto& is_selected) {
+  for (const auto& [space, keys] : run.state.spaces) {
+    for (auto at = keys.begin(); at != keys.end();) {
+      const auto& [name, key] = *at++;
+      if (is_selected(key)) run.erase(space, std::string(name));
+    }
+  }
+}
+
+}  // namespace
 
 void refuse(int status, const char* code, int64_t etag) {
   const bool is_about_caller = status == 401 || status == 403;
@@ -48,22 +60,14 @@ void Execution::put_row(Rows& rows, const std::string& id, Json fields) const {
 void Execution::end_lease(int64_t id) {
   state.leases.erase(id);
   std::erase_if(state.locks, [&](const auto& lock) { return lock.second.lease == id; });
-  for (const char* space : kSpaces) {
-    for (const auto& [name, key] : Keys(state.spaces.at(space))) {
-      if (key.lease == id) erase(space, name);
-    }
-  }
+  erase_keys(*this, [&](const Key& key) { return key.lease == id; });
 }
 
 void Execution::expire() {
   for (const auto& [id, lease] : std::map(state.leases)) {
     if (lease.expires_ms <= lease_ms) end_lease(id);
   }
-  for (const char* space : kSpaces) {
-    for (const auto& [name, key] : Keys(state.spaces.at(space))) {
-      if (key.expires_ms != 0 && key.expires_ms <= lease_ms) erase(space, name);
-    }
-  }
+  erase_keys(*this, [&](const Key& key) { return key.expires_ms != 0 && key.expires_ms <= lease_ms; });
 }
 
 void Execution::audit(std::string action, std::string object, Json detail) {

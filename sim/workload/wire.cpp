@@ -158,8 +158,9 @@ std::optional<WireResult> decode_redis(const model::Request& request, const mode
     const std::string text = reply.to_str();
     if (text.starts_with("-NOAUTH") || text.starts_with("-WRONGPASS")) return WireResult{kResponse, {401}};
     if (text.starts_with("-NOPERM")) return WireResult{kResponse, {403}};
-    if (text.starts_with("-OOM")) return WireResult{kResponse, {507}};
-    if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-TRYAGAIN")) return WireResult{kNotDone};
+    if (text.starts_with("-OOM command")) return WireResult{kResponse, {507}};
+    if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-TRYAGAIN") || text.starts_with("-OOM the log"))
+      return WireResult{kNotDone};
     if (text.starts_with("-UNCERTAIN")) return WireResult{kUnknown};
   }
   return WireResult{kResponse, {200, replies.back()}};
