@@ -38,6 +38,6 @@ target_link_libraries(patronus-sim PRIVATE patronus_options lib::cli11 patronus_
 if(NOT PATRONUS_SANITIZE)
   target_link_libraries(patronus-sim PRIVATE lib::jemalloc)
 endif()
-patronus_header_set(simulation_headers ${STANDARD_HEADERS} sim/world/world.h sim/trials/trials.h LIBRARIES lib::picojson)
+patronus_header_set(simulation_headers ${STANDARD_HEADERS} sim/world/world.h sim/scenarios/procedures/trials.h LIBRARIES lib::picojson)
 patronus_precompile(standard_headers patronus_sim_crypto patronus_sim_model)
 patronus_precompile(simulation_headers patronus_simulation patronus-sim)

@@ -1,5 +1,6 @@
 // patronus-sim: runs seeds or tapes, and reports violations.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <csignal>
@@ -239,6 +240,18 @@ bool use_scenario(Options& options) {
   return true;
 }
 
+// Returns false and prints an error if no trial has such a name. Every world that is examined lists them all.
+bool is_wanted_trial_known() {
+  const std::string wanted = std::exchange(wanted_trial, "(none)");
+  const Outcome quiet = run_world(Tape::from_decisions({}), false);
+  wanted_trial = wanted;
+  const auto is_wanted = [&](const auto& trial) { return trial.first.find(wanted) != std::string::npos; };
+  if (std::any_of(quiet.trials.begin(), quiet.trials.end(), is_wanted)) return true;
+  std::fprintf(stderr, "patronus-sim: --trial '%s' is part of no trial's name; there are:\n", wanted.c_str());
+  for (const auto& [name, count] : quiet.trials) std::fprintf(stderr, "  %s\n", name.c_str());
+  return false;
+}
+
 int run(int argc, char** argv) {
   CLI::App app(
       "patronus-sim: the production node in a simulated world. A seed gives the same run every time.",
@@ -264,6 +277,7 @@ int run(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   if (transcript->count() > 0 && options.transcript_file.empty()) options.transcript_file = "-";
   if (!options.scenario_file.empty() && !use_scenario(options)) return kExitUsage;
+  if (!wanted_trial.empty() && !is_wanted_trial_known()) return kExitUsage;
   if (!range.empty() && !parse_range(range, options)) {
     std::fprintf(stderr, "patronus-sim: --seeds '%s' is not a range; use for example 1..5000\n",
                  range.c_str());
@@ -295,7 +309,9 @@ int run(int argc, char** argv) {
       std::printf("%8llu  %s\n", static_cast<unsigned long long>(count), response.c_str());
   }
   if (options.shows_states) std::printf("%s", totals.states.table().c_str());
-  if (totals.failures.empty()) return 0;
+  const std::vector<std::string> undecided = totals.undecided();
+  for (const std::string& line : undecided) std::printf("too many %s\n", line.c_str());
+  if (totals.failures.empty()) return undecided.empty() ? 0 : kExitViolation;
   std::printf("replay with: %s --seed %llu --trace FILE; make it small with --minimise TAPE\n",
               command_of(options).c_str(), static_cast<unsigned long long>(totals.failures.front().first));
   return kExitViolation;

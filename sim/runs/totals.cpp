@@ -33,6 +33,25 @@ void Totals::add(uint64_t seed, Outcome&& outcome) {
   if (!outcome.violation.empty()) failures.emplace_back(seed, std::move(outcome));
 }
 
+// The constants are allowances for short runs.
+std::vector<std::string> Totals::undecided() const {
+  std::vector<std::string> found;
+  const auto limit = [&](uint64_t count, uint64_t most, const std::string& what) {
+    if (count > most)
+      found.push_back(what + ": " + std::to_string(count) + ", where " + std::to_string(most) +
+                      " are allowed");
+  };
+  Examiner::Count all;
+  for (const auto& [name, count] : trials) {
+    limit(count.given_up, count.done + 8, "runs of '" + name + "' that gave up");
+    all.done += count.done;
+    all.given_up += count.given_up;
+  }
+  limit(all.given_up, all.done / 20 + 8, "trials that gave up");
+  limit(too_hard, seeds / 200 + 2, "histories that were too hard to judge");
+  return found;
+}
+
 void Totals::print_progress(uint64_t wanted, double seconds) const {
   std::fprintf(stderr, "\r%llu of %llu seeds, %.1f seeds/s, %zu violations ",
                static_cast<unsigned long long>(seeds), static_cast<unsigned long long>(wanted),

@@ -15,6 +15,9 @@ struct Totals {
   void add(uint64_t seed, Outcome&& outcome);
   void print_progress(uint64_t wanted, double seconds) const;
   void print(double seconds, uint32_t jobs) const;
+  // A check that ends without a result shows nothing. Says where that has happened too often; empty if
+  // nowhere.
+  std::vector<std::string> undecided() const;
 
   uint64_t seeds = 0;
   uint64_t events = 0;

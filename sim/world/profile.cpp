@@ -142,7 +142,7 @@ void draw_features(Track& tape, Profile& p) {
   // A quarter of the worlds has few faults and many trials.
   if (tape.chance(250)) {
     p.length = tape.between(500ms, 2s);
-    p.trials = 16;
+    p.trials = 12;
   }
   if (!wanted_trial.empty()) {
     p.lockers = 0;

@@ -108,7 +108,7 @@ struct Profile {
   // Each rare turn happens about once in this many calls; 0: never, except by itself.
   std::array<uint32_t, kRareTurns> rare_turns{};
   bool examined = false;  // after healing, an examiner tests what users rely on
-  uint32_t trials = 4;    // at most
+  uint32_t trials = 3;    // at most
   // At the end an operator replaces disks and takes nodes down, guided only by what the nodes report.
   bool trusts_reports = false;
   bool certificates = false;  // they identify the other end of a stream between nodes

@@ -98,8 +98,4 @@ std::string SimCrypto::mac(std::string_view label, std::string_view bytes) {
   return expand(hash64(label, secret_ + 3), bytes, auth::kMacBytes);
 }
 
-std::string StolenKey::sign(std::string_view, std::string_view bytes) {
-  return signature_of(public_key_, bytes);
-}
-
 }  // namespace patronus::sim

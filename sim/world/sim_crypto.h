@@ -27,14 +27,4 @@ class SimCrypto : public auth::Crypto {
   Random random_;
 };
 
-// Signs with the private key of this public key, whichever key it is asked to sign with.
-class StolenKey final : public SimCrypto {
- public:
-  explicit StolenKey(std::string public_key) : SimCrypto("", 0), public_key_(std::move(public_key)) {}
-  [[nodiscard]] std::string sign(std::string_view private_key, std::string_view bytes) override;
-
- private:
-  std::string public_key_;
-};
-
 }  // namespace patronus::sim

@@ -21,7 +21,7 @@
 #include "sim/checkers/stamp_checker.h"
 #include "sim/checkers/states.h"
 #include "sim/faults/rare_turns.h"
-#include "sim/trials/examiner.h"
+#include "sim/scenarios/procedures/examiner.h"
 #include "sim/workload/client.h"
 #include "sim/workload/courier.h"
 #include "sim/workload/generator.h"

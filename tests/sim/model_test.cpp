@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "sim/runs/totals.h"
 #include "sim/world/violation.h"
 #include "sim/world/world.h"
 
@@ -123,6 +124,19 @@ TEST_F(ModelTest, AWatchHasEachChangeOnceAndInOrder) {
        {model::List{events[1]}, {events[1], events[0]}, {events[0], events[1], events[1]}})
     EXPECT_THROW(model_.check_events(kWatch, wrong, 2, 4), Violation);
   EXPECT_THROW(model_.check_compacted(kWatch, 2), Violation);
+}
+
+TEST(Totals, TooManyChecksWithoutAResultFailARun) {
+  Totals totals;
+  totals.seeds = 1'000;
+  totals.trials = {{"often", {1'000, 20}}, {"rare", {10, 10}}};
+  totals.too_hard = 2;
+  EXPECT_TRUE(totals.undecided().empty());
+  totals.trials["rare"].given_up = 20;
+  EXPECT_EQ(totals.undecided().size(), 1U) << "one trial mostly gives up";
+  totals.trials["often"].given_up = 100;
+  totals.too_hard = 20;
+  EXPECT_EQ(totals.undecided().size(), 3U);
 }
 
 TEST(Generator, GetsASuccessForEveryOperationOfTheModel) {

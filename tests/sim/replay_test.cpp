@@ -6,7 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "sim/trials/node_alone.h"
 #include "sim/world/violation.h"
 #include "sim/world/world.h"
 
@@ -24,14 +23,24 @@ class ReplayTest : public ::testing::Test {
     replay_.after(node_, effects);
     note_writes(effects);
   }
-  static Boot boot() { return NodeAlone::empty_boot(NodeAlone::voters(1).front()); }
+  static Boot boot() {
+    Boot boot;
+    boot.id = "n1";
+    boot.incarnation = Incarnation{101};
+    boot.peer_address = "n1:7443";
+    boot.api_address = "n1:8443";
+    boot.election_timeout = 500ms;
+    boot.heartbeat_interval = 100ms;
+    boot.seed = 5;
+    return boot;
+  }
   void note_writes(const Effects& effects) {
     for (const Effect& effect : effects) {
       if (const auto* write = std::get_if<Persist>(&effect)) written_ = write->id;
     }
   }
   void step(Event&& event) {
-    now_.mono = now_.mono + NodeAlone::kHeartbeat;
+    now_.mono = now_.mono + 100ms;
     Effects effects;
     replay_.before(now_, &event);
     node_.step(now_, std::move(event), effects);
