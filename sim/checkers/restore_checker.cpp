@@ -1,5 +1,6 @@
 #include "sim/checkers/restore_checker.h"
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -58,11 +59,18 @@ void RestoreChecker::check(const Store& state, Instant now) {
   state.for_each_row([&](std::string_view key, const RowValue& value) {
     note(found, key, value.text(), state.base().stamp.lease_ms);
   });
-  if (found != wanted) {
-    throw Violation("restore", std::to_string(found.size()) +
-                                   " keys, sites and policies after the restore of " + id + " at index " +
-                                   std::to_string(restoration.revision.value) + " are not the " +
-                                   std::to_string(wanted.size()) + " that it holds");
+  if (const auto [got, held] = std::ranges::mismatch(found, wanted);
+      got != found.end() || held != wanted.end()) {
+    const auto describe = [](const Rows& rows, Rows::const_iterator row) {
+      std::string text =
+          row == rows.end() ? "no more rows" : row->first.substr(1) + " (" + row->second.first + ")";
+      std::ranges::replace(text, '\0', '/');
+      return text;
+    };
+    throw Violation("restore", "after the restore of " + id + " at index " +
+                                   std::to_string(restoration.revision.value) + ", the state has " +
+                                   describe(found, got) + " where the snapshot has " +
+                                   describe(wanted, held));
   }
   // Clients see the restore as one write of every key, at the time of its commit.
   Restored& restored = restores_[restoration.revision.value];

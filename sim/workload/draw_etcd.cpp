@@ -85,6 +85,14 @@ Request draw_etcd_whole_txn(Draw& d) {
   return {"POST /v3/kv/txn", {}, draw_etcd_txn(d, unwritten, 0)};
 }
 
+// If an id were granted again during a restore, a saved key's lease would have ended and be there too.
+Request draw_etcd_grant(Draw& d) {
+  const int64_t id = d.chance(400)        ? 0
+                     : d.profile.restores ? 10 + static_cast<int64_t>(d.serial)
+                                          : 1 + d.number(2);
+  return {"POST /v3/lease/grant", {}, object({{"ID", id}, {"TTL", d.seconds() - 1}})};
+}
+
 Request about_an_etcd_lease(const Draw& d, const std::string& verb) {
   return {"POST /v3/lease/" + verb, {}, object({{"ID", std::to_string(d.lease())}, {"keys", d.chance(700)}})};
 }
@@ -97,10 +105,7 @@ constexpr Choice kEtcdChoices[] = {
        return Request{"POST /v3/kv/deleterange", {}, with(draw_etcd_range(d), {{"prev_kv", d.chance(500)}})};
      }},
     {4, draw_etcd_whole_txn},
-    {2,
-     [](Draw& d) {
-       return Request{"POST /v3/lease/grant", {}, object({{"ID", d.number(3)}, {"TTL", d.seconds() - 1}})};
-     }},
+    {2, draw_etcd_grant},
     {1, [](Draw& d) { return about_an_etcd_lease(d, "revoke"); }},
     {1, [](Draw& d) { return about_an_etcd_lease(d, "keepalive"); }},
     {1, [](Draw& d) { return about_an_etcd_lease(d, "timetolive"); }},
