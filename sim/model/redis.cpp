@@ -182,6 +182,7 @@ const std::map<std::string, Json (*)(const Redis&)> kRedisCommands = {
     {"EXISTS", redis_exists},
     {"GETRANGE", redis_getrange},
     {"TYPE", [](const Redis& r) { return Json(r.key() == nullptr ? "+none" : "+string"); }},
+    {"STRLEN", [](const Redis& r) { return to_json(r.value().size()); }},
     {"DBSIZE", [](const Redis& r) { return to_json(r.run.state.spaces.at(r.space).size()); }},
     {"KEYS", redis_keys},
     // The generator asks for all keys in one step: SCAN 0 MATCH pattern COUNT 100.

@@ -25,7 +25,7 @@ constexpr const char* kRedisShapes[] = {
     "EXPIRE key seconds|-1 NX|XX|GT|LT|",
     "PEXPIRE key milliseconds XX| GT|LT|",
     "GET key",
-    "GET|TYPE key",
+    "GET|TYPE|STRLEN key",
     "TTL|PTTL key",
     "MGET|EXISTS key key|",
     "GETRANGE key 0|1|-2|-9 -1|-3|1|50",
