@@ -89,6 +89,11 @@ Response get_row(Execution& run) {
   return {200, table_item(run.arg("id"), row), row.modified};
 }
 
+Response get_probe_key(Execution& run) {
+  const Json generation = existing_row(run).fields.get("key_generation");
+  return {200, object({{"site", run.arg("id")}, {"key_generation", generation}, {"key", anything()}})};
+}
+
 Response list_rows(Execution& run) {
   std::vector<std::pair<std::string, Json>> items;
   for (const auto& [id, row] : table_of(run)) {
@@ -129,6 +134,7 @@ constexpr Operation kTableOperations[] = {
     {"DELETE /api/v1/sites/{id}", delete_row},
     {"GET /api/v1/sites/{id}", get_row},
     {.action = "GET /api/v1/sites", .run = list_rows, .is_stale = true},
+    {"GET /api/v1/sites/{id}/probe-key", get_probe_key},
     {"POST /api/v1/policies", write_policy},
     {"PUT /api/v1/policies/{id}", write_policy},
     {"DELETE /api/v1/policies/{id}", delete_row},

@@ -165,7 +165,11 @@ Request draw_paths(Draw& d) {
   return request;
 }
 
-constexpr Choice kTableChoices[] = {{10, draw_table_request}, {1, draw_paths}};
+Request draw_probe_key(Draw& d) {
+  return d.with_consistency({"GET /api/v1/sites/{id}/probe-key", {{"id", d.id_in(d.state().sites)}}});
+}
+
+constexpr Choice kTableChoices[] = {{10, draw_table_request}, {1, draw_paths}, {1, draw_probe_key}};
 
 }  // namespace
 
