@@ -19,11 +19,11 @@ from pathlib import Path
 
 # The first pattern that matches the function's name decides.
 PARTS = [
-    ("checkers", r"sim::(Checkers|ChangeChecker|StampChecker|HealthChecker|MemoryChecker|Reference|History|check_|.*[Ll]inear|Trace)"
+    ("checkers", r"sim::(model::|Auditor|Checkers|ChangeChecker|StampChecker|HealthChecker|MemoryChecker|Reference|History|check_|.*[Ll]inear|Trace)"
                  r"|Invariants"),
     ("the simulated network", r"sim::Network"),
     ("the event heap", r"sim::Events"),
-    ("simulated clients", r"sim::(Client|SessionClient|Operator|Planner|Restorer|Exchange|take_answer|.*_request|json_post|text_between)"),
+    ("simulated clients", r"sim::(Client|SessionClient|Operator|Generator|Watcher|Restorer|Exchange|take_answer|.*_request|json_post|text_between)"),
     ("simulated machines and their disks", r"sim::(Host|Disk|Database|SimCrypto|difference)"),
     ("the rest of the simulated world", r"sim::"),
     ("checksums and hashes", r"patronus::(crc32c|hash64)|^crc32|XXH"),

@@ -34,7 +34,7 @@ std::string batch_of(const Op& op, const Profile& profile) {
           ? R"("target":"value","op":"=","value":")" + text_of(op.expected, profile) + "\""
           : R"("target":"mod_revision","op":"=","value":)" + std::to_string(op.expected_revision);
   const std::string otherwise = op.guard == Guard::kElse ? R"(,"else":[{"op":"get",)" + key + "}]" : "";
-  // No client reads the second key, but watchers must receive both changes.
+  // No client reads the second key.
   const std::string also =
       op.is_pair ? R"(,{"op":"put","key":"pair)" + std::to_string(op.client) + R"(","value":"x"})" : "";
   return R"({"compare":[{)" + key + "," + compare + R"(}],"then":[{"op":"put",)" + key + R"(,"value":")" +
