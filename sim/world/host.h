@@ -95,17 +95,10 @@ class Host final : private Ports {
     set_disk_full(false);
   }
   // Its next processes have an SD-WAN engine, which probes over these lines.
-  void use_lines(Lines& lines) {
-    lines_ = &lines;
-    measures_ = profile_.probes;
-  }
+  void use_lines(Lines& lines) { lines_ = &lines; }
   Lines& lines() const { return *lines_; }
-  // host_probes.cpp: whether it measures the lines of sites, also after a restart.
-  void measure(bool on);
   // Adds what it has measured since the last call to its history. Without that, it has none.
   void record_history();
-  // What its SD-WAN engine says about itself.
-  const std::string& probe_remark() const;
   // Submits an operator's write through this node.
   void submit(WriteOp op);
   // Stops the node in an orderly way, as SIGTERM does. Calls `after` when the process has ended.
@@ -362,7 +355,6 @@ class Host final : private Ports {
   std::function<void(const Node&, const ClientWrite&)> on_write_;
   std::unique_ptr<Replay> replay_;  // null: what the node does is not repeated
   Lines* lines_ = nullptr;
-  bool measures_ = false;
   std::map<std::string, std::vector<std::string>> history_;                // encoded points, by track
   std::map<std::string, std::pair<SnapshotInfo, std::string>> snapshots_;  // by id, with their bytes
   // Reads the snapshot that is restored. It returns few rows at a time, so that a small state comes in

@@ -13,9 +13,8 @@ void Host::start_prober() {
   machine.run = [this, process = process_](std::function<void()> what) {
     run_prober(process, std::move(what));
   };
-  prober_ = std::make_unique<Prober>(std::move(machine), profile_.probe_interval, hash64(name_, process_),
-                                     *lines_, events_, *driver_);
-  prober_->measure(measures_);
+  prober_ = std::make_unique<Prober>(std::move(machine), profile_.probe_interval, profile_.probes,
+                                     hash64(name_, process_), *lines_, events_, *driver_);
   prober_->start();
 }
 
@@ -30,12 +29,5 @@ void Host::run_prober(uint64_t process, std::function<void()> what) {
   what();
   if (prober_->take_work()) after_step();
 }
-
-void Host::measure(bool on) {
-  measures_ = on;
-  if (prober_) prober_->measure(on);
-}
-
-const std::string& Host::probe_remark() const { return prober_->remark(); }
 
 }  // namespace patronus::sim

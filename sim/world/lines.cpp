@@ -25,15 +25,10 @@ bool is_socket_of_node(const UdpAddress& address) { return !address.is_v6 && add
 
 class Lines::Endpoint final : private sdwan::ResponderWorld {
  public:
-  Endpoint(Lines& lines, const UdpAddress& where, std::string site, const std::string& key)
-      : lines_(lines), where_(where), site_(std::move(site)) {
-    begin(key);
-  }
-  // Starts the responder, or starts it again with another key.
-  void begin(const std::string& key) {
-    ++process_;
+  Endpoint(Lines& lines, const UdpAddress& where, const std::string& site, const std::string& key)
+      : lines_(lines), where_(where) {
     sdwan::ResponderWorld& world = *this;
-    responder_ = std::make_unique<sdwan::Responder>(sdwan::ResponderOptions{site_, key, true, true}, world);
+    responder_ = std::make_unique<sdwan::Responder>(sdwan::ResponderOptions{site, key, true, true}, world);
   }
   void received(const UdpAddress& from, std::string_view datagram) {
     responder_->wake();
@@ -47,9 +42,7 @@ class Lines::Endpoint final : private sdwan::ResponderWorld {
     return lines_.send(where_, to, datagram);
   }
   void look_up(size_t slot, const Address& name) override {
-    lines_.events_.after(kNameTakes, [this, slot, name, process = process_] {
-      if (process == process_) responder_->looked_up(slot, resolve(name));
-    });
+    lines_.events_.after(kNameTakes, [this, slot, name] { responder_->looked_up(slot, resolve(name)); });
   }
   // What was answered can wait until the next datagram.
   void wake_in_time() {
@@ -64,9 +57,7 @@ class Lines::Endpoint final : private sdwan::ResponderWorld {
 
   Lines& lines_;
   UdpAddress where_;
-  std::string site_;
   std::unique_ptr<sdwan::Responder> responder_;
-  uint64_t process_ = 0;
   bool wakes_ = false;
 };
 
@@ -84,12 +75,11 @@ UdpAddress Lines::open(HostId node, Receive receive) {
   socket.ip[0] = kNetOfNodes;
   socket.ip[3] = static_cast<uint8_t>(node + 1);
   socket.port = ++ports_;
-  sockets_[socket] = {node, std::move(receive)};
+  sockets_[socket] = std::move(receive);
   return socket;
 }
 
 sdwan::Sent Lines::send(const UdpAddress& from, const UdpAddress& to, std::string_view datagram) {
-  if (are_cut_) return sdwan::Sent::kLeft;
   Duration takes{};
   for (const UdpAddress* end : {&from, &to}) {
     if (is_socket_of_node(*end)) continue;
@@ -103,8 +93,7 @@ sdwan::Sent Lines::send(const UdpAddress& from, const UdpAddress& to, std::strin
 
 void Lines::arrive(const UdpAddress& from, const UdpAddress& to, const std::string& datagram) {
   if (const auto socket = sockets_.find(to); socket != sockets_.end()) {
-    if (on_arrival_) on_arrival_(socket->second.node, datagram);
-    socket->second.receive(datagram);
+    socket->second(datagram);
     return;
   }
   const std::optional<probe::Head> head = probe::read_head(datagram);
@@ -132,13 +121,6 @@ Lines::Endpoint* Lines::endpoint_at(const UdpAddress& where, const std::string& 
   return endpoints_.emplace(std::pair(where, site), std::move(endpoint)).first->second.get();
 }
 
-void Lines::install_key(const std::string& site, const std::string& key) {
-  keys_[site] = key;
-  for (const auto& [place, endpoint] : endpoints_) {
-    if (place.second == site) endpoint->begin(key);
-  }
-}
-
 // Once everything else is healed, lines stay as they are and lose nothing.
 const Lines::Line& Lines::line_at(const UdpAddress& where) {
   Drawn& drawn = lines_[where];
@@ -154,11 +136,6 @@ const Lines::Line& Lines::line_at(const UdpAddress& where) {
   return drawn.line;
 }
 
-Lines::Line Lines::line(const std::string& endpoint) {
-  const std::optional<UdpAddress> where = address_of(endpoint);
-  return where ? line_at(*where) : Line{{}, {}, 0, true};
-}
-
 void Lines::set(const std::string& endpoint, const Line& line) {
   if (const std::optional<UdpAddress> where = address_of(endpoint)) lines_[*where] = {line, Instant::never()};
 }
@@ -167,12 +144,10 @@ std::optional<UdpAddress> Lines::address_of(const std::string& endpoint) {
   if (const std::optional<UdpAddress> numbers = sdwan::parse_udp_address(endpoint)) return numbers;
   const std::optional<Address> name = parse_address(endpoint);
   if (!name) return std::nullopt;
-  const NameAnswer answer = resolve(*name);
-  return answer.addresses.empty() ? std::nullopt : sdwan::parse_udp_address(answer.addresses.front());
+  return sdwan::parse_udp_address(resolve(*name).addresses.front());
 }
 
 NameAnswer Lines::resolve(const Address& name) {
-  if (name.host.starts_with("nowhere")) return {{}, "there is no such name"};
   const uint64_t number = number_after(name.host, "line");
   const uint64_t last = number > 0 ? number : hash64(name.host);
   const std::string ip = (number > 0 ? "198.18." : "198.19.") + std::to_string(last >> 8 & 0xFF) + "." +

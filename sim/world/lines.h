@@ -32,7 +32,6 @@ class Lines {
     bool is_dead = false;
   };
   using Receive = std::function<void(const std::string& datagram)>;
-  using OnArrival = std::function<void(HostId node, std::string_view datagram)>;
 
   // `tables` returns the tables according to the committed log.
   Lines(const Profile& profile, Events& events, Tape& tape, std::function<const Tables&()> tables);
@@ -45,30 +44,17 @@ class Lines {
   void close(const sdwan::UdpAddress& socket) { sockets_.erase(socket); }
   [[nodiscard]] sdwan::Sent send(const sdwan::UdpAddress& from, const sdwan::UdpAddress& to,
                                  std::string_view datagram);
-  // Every name has an address, except those that begin with "nowhere". line7 and line8 have different ones.
+  // Every name has an address. line7 and line8 have different ones.
   [[nodiscard]] static NameAnswer resolve(const Address& name);
 
-  // The line of an endpoint with this address; a dead one if there is no such address.
-  [[nodiscard]] Line line(const std::string& endpoint);
   // From now on the line stays as it is.
   void set(const std::string& endpoint, const Line& line);
-  // A site's responders begin with the key of the site's key_generation. If that is renewed, they keep it
-  // until they get this one.
-  void install_key(const std::string& site, const std::string& key);
-  // Nothing arrives anywhere.
-  void cut_all(bool are_cut) { are_cut_ = are_cut; }
-  // Receives everything that arrives at a node.
-  void set_on_arrival(OnArrival on_arrival) { on_arrival_ = std::move(on_arrival); }
 
  private:
   class Endpoint;
   struct Drawn {
     Line line;
     Instant until;  // then it is drawn again
-  };
-  struct Socket {
-    HostId node = 0;
-    Receive receive;
   };
 
   [[nodiscard]] static std::optional<sdwan::UdpAddress> address_of(const std::string& endpoint);
@@ -83,12 +69,11 @@ class Lines {
   std::function<const Tables&()> tables_;
   SimCrypto crypto_;
   uint16_t ports_ = 0;
-  std::map<sdwan::UdpAddress, Socket> sockets_;
+  std::map<sdwan::UdpAddress, Receive> sockets_;
   std::map<sdwan::UdpAddress, Drawn> lines_;
   std::map<std::pair<sdwan::UdpAddress, std::string>, std::unique_ptr<Endpoint>> endpoints_;  // and site
-  std::map<std::string, std::string> keys_;                                                   // by site
-  bool are_cut_ = false;
-  OnArrival on_arrival_;
+  // By site. Responders keep their first key, also after the site's key was renewed.
+  std::map<std::string, std::string> keys_;
 };
 
 }  // namespace patronus::sim

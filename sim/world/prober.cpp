@@ -7,9 +7,10 @@ namespace patronus::sim {
 
 using namespace std::chrono_literals;
 
-Prober::Prober(Machine machine, Duration interval, uint64_t seed, Lines& lines, Events& events,
+Prober::Prober(Machine machine, Duration interval, bool measures, uint64_t seed, Lines& lines, Events& events,
                Driver& driver)
     : machine_(std::move(machine)),
+      measures_(measures),
       lines_(lines),
       events_(events),
       driver_(driver),
@@ -48,8 +49,7 @@ void Prober::propose(VerdictsOp&& verdicts) {
 }
 
 // The health checker takes any text for the reason of a failure.
-void Prober::turned(const std::string& remark) {
-  remark_ = remark;
+void Prober::turned(const std::string&) {
   driver_.sdwan_engine_ran("");
   driver_.set_probe_figures(engine_.figures());
 }

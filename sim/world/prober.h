@@ -28,19 +28,17 @@ class Prober final : private sdwan::World {
     std::function<void(std::function<void()>)> run;
   };
   // `seed` must be another one for each process. The driver must outlive this object.
-  Prober(Machine machine, Duration interval, uint64_t seed, Lines& lines, Events& events, Driver& driver);
+  // Unless `measures` is set, the engine runs as if there were no sites.
+  Prober(Machine machine, Duration interval, bool measures, uint64_t seed, Lines& lines, Events& events,
+         Driver& driver);
   ~Prober() override { lines_.close(socket_); }
   Prober(const Prober&) = delete;
   Prober& operator=(const Prober&) = delete;
 
   // Call this after the driver has started.
   void start() { engine_.start(); }
-  // Unless this is on, the engine runs as if there were no sites.
-  void measure(bool on) { measures_ = on; }
   // True if the driver has new work since the last call and must be flushed.
   [[nodiscard]] bool take_work() { return std::exchange(has_work_, false); }
-  // What the engine says about itself, for people.
-  const std::string& remark() const { return remark_; }
 
  private:
   // The cluster's time, as in production.
@@ -59,15 +57,14 @@ class Prober final : private sdwan::World {
   void turned(const std::string& remark) override;
 
   Machine machine_;
+  bool measures_;
   Lines& lines_;
   Events& events_;
   Driver& driver_;
   SimCrypto crypto_;
   sdwan::UdpAddress socket_;
   uint64_t timer_ = 0;
-  bool measures_ = false;
   bool has_work_ = false;
-  std::string remark_;
   sdwan::Engine engine_;
 };
 

@@ -103,7 +103,7 @@ struct Profile {
   Duration generator_pause_max{};
   bool fills_quota = false;  // their values are so large that the state is often full
   bool tables = false;       // they create, change and delete sites and policies too
-  bool probes = false;       // nodes measure the lines of sites all the time, not only in trials
+  bool probes = false;       // nodes measure the lines of sites
   Duration probe_interval = std::chrono::milliseconds(100);
   // Each rare turn happens about once in this many calls; 0: never, except by itself.
   std::array<uint32_t, kRareTurns> rare_turns{};

@@ -1,9 +1,5 @@
-// Trials at a node that lacks the latest entries of the log. Clients that have written elsewhere can read
-// their writes there, and permissions are the same there. They run in small worlds, where the trial alone
-// decides which node lags.
-#include <algorithm>
-#include <utility>
-
+// Trials at a node that lacks the latest entries of the log. They run in small worlds, where the trial alone
+// decides which node lags. The reference model (sim/model/) checks reads and permissions at such a node.
 #include "core/node/message.h"
 #include "io/auth/join_token.h"
 #include "io/json/base64.h"
@@ -17,7 +13,6 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr size_t kNarrowAppendBytes = 64 * limits::kKiB;
-constexpr std::string_view kRolesByRank[] = {"viewer", "operator", "admin"};  // each may do more
 
 class LagTrials final : public ApartTrials {
  public:
@@ -25,21 +20,6 @@ class LagTrials final : public ApartTrials {
   std::vector<Trial> all() override;
 
  private:
-  struct Somebody {
-    std::string id;
-    std::string token;
-    uint32_t role = 0;  // in kRolesByRank
-    bool is_program = false;
-    std::string scope;  // the only namespace of a program; empty: it may do all that its role permits
-  };
-  struct Wish {
-    Question question;
-    uint32_t role = 0;
-    bool is_for_keys = false;
-  };
-
-  void own_writes_are_seen_anywhere();
-  void new_rights_count_anywhere();
   void requests_see_earlier_writes();
   void a_narrow_link_suffices();
 
@@ -50,19 +30,12 @@ class LagTrials final : public ApartTrials {
   std::vector<HttpAnswer> ask_held_back(const std::vector<Question>& questions);
   // The log isn't compacted, and appends are small.
   Profile narrow_profile() const;
-  std::string draw_recency(uint64_t revision);
-  Somebody make_somebody(HostId node);
-  static bool may(const Somebody& one, const Wish& wish);
 };
 
 }  // namespace
 
 std::vector<Trials::Trial> LagTrials::all() {
   return {
-      {"own writes are seen anywhere", true,
-       [this] { try_apart(calm_profile(3), {}, &LagTrials::own_writes_are_seen_anywhere); }},
-      {"new rights count anywhere", true,
-       [this] { try_apart(calm_profile(3), {}, &LagTrials::new_rights_count_anywhere); }},
       {"news count anywhere", true,
        [this] { try_apart(calm_profile(3), {}, &LagTrials::requests_see_earlier_writes); }},
       {"a narrow link suffices", true,
@@ -76,8 +49,7 @@ HostId LagTrials::hold_back_one(HostId first) {
   expect_one_state();
   const HostId held = others(first)[tape_.choose(2)];
   const size_t entries = MessageBody(AppendRequest{}).index();
-  network_.set_filter(
-      [held, entries](HostId, HostId to, size_t kind) { return to != held || kind != entries; });
+  network_.set_filter([=](HostId, HostId to, size_t kind) { return to != held || kind != entries; });
   return held;
 }
 
@@ -119,126 +91,6 @@ void LagTrials::a_narrow_link_suffices() {
   const Index last = leader()->node().raft().commit();
   world().wait_until("a node does not catch up over a narrow link", 3 * needed / 2 + 10 * heartbeat,
                      [&] { return host(held).node().store().applied() >= last; });
-}
-
-// One of the ways to ask for an answer that isn't older than this revision.
-std::string LagTrials::draw_recency(uint64_t revision) {
-  const std::string least = "min_revision=" + std::to_string(revision);
-  switch (tape_.choose(5)) {
-    case 3:
-      return "?" + least;
-    case 4:
-      return "?consistency=linearizable";
-    default:
-      return "?consistency=stale&" + least;
-  }
-}
-
-void LagTrials::own_writes_are_seen_anywhere() {
-  const auto site = [](const std::string& name) {
-    return R"({"name":")" + name + R"(","endpoints":[{"address":"192.0.2.7:7000","interface_type":"lte"}]})";
-  };
-  const auto id_of = [&](const HttpAnswer& made) { return json::text_of(read(made), "id"); };
-  const auto make_site = [&](const std::string& name) {
-    return id_of(insist(ask_as_admin(any(), "POST", "/api/v1/sites", site(name)), 201, "a site"));
-  };
-  const std::string ends =
-      R"(","source_site":")" + make_site("here") + R"(","destination_site":")" + make_site("there") + "\"}";
-  for (int round = 0; round < 4; ++round) {
-    const HostId first = leader()->id();
-    const HostId held = hold_back_one(first);
-    const std::string name = "news " + std::to_string(++users_);
-    const std::vector<HttpAnswer> written =
-        ask_all({put(first, "news", name), ask_as_admin(first, "POST", "/api/v1/sites", site(name)),
-                 ask_as_admin(first, "POST", "/api/v1/policies", R"({"name":")" + name + ends)});
-    uint64_t revision = 0;
-    for (const HttpAnswer& answer : written) {
-      expect_written(answer, "a write");
-      revision = std::max(revision, number_after(answer.headers, "X-Patronus-Revision: "));
-    }
-    static constexpr const char* kOthers[] = {"/api/v1/paths", "/api/v1/cluster/history",
-                                              "/api/v1/metrics/summary"};
-    std::vector<Question> questions;
-    for (const std::string& path : {std::string("/api/v1/state/exam/news"), std::string("/api/v1/state/exam"),
-                                    std::string("/api/v1/sites"), "/api/v1/sites/" + id_of(written[1]),
-                                    std::string("/api/v1/policies"), "/api/v1/policies/" + id_of(written[2]),
-                                    std::string("/api/v1/audit"), std::string(kOthers[tape_.choose(3)])})
-      questions.push_back(get(held, path + draw_recency(revision)));
-    const std::vector<HttpAnswer> answers = ask_held_back(questions);
-    for (size_t i = 0; i < answers.size(); ++i) {
-      const std::string& path = questions[i].path;
-      expect(answers[i], 200, path);
-      if (const uint64_t shown = number_after(answers[i].headers, "X-Patronus-Revision: "); shown < revision)
-        fail(path + " is answered from revision " + std::to_string(shown) + ", after a write at " +
-             std::to_string(revision));
-      // The last one doesn't show names.
-      if (i + 1 < answers.size() && answers[i].body.find(name) == std::string::npos)
-        fail(path + " does not show '" + name + "', which was written before: " + answers[i].body);
-    }
-  }
-}
-
-LagTrials::Somebody LagTrials::make_somebody(HostId node) {
-  static constexpr const char* kScopes[] = {"elsewhere", "exam", ""};
-  Somebody one;
-  one.role = tape_.choose(3);
-  one.is_program = tape_.chance(600);
-  const std::string role(kRolesByRank[one.role]);
-  if (!one.is_program) {
-    const User user = make_user(node, role);
-    const Session session = log_in(node, user);
-    if (session.status != 200) fail("a new user can't log in: " + std::to_string(session.status));
-    one.id = user.id;
-    one.token = session.token;
-    return one;
-  }
-  one.scope = kScopes[tape_.choose(3)];
-  const std::string scope = one.scope.empty() ? "" : R"(,"namespaces":[")" + one.scope + "\"]";
-  const HttpAnswer made = ask(ask_as_admin(node, "POST", "/api/v1/tokens",
-                                           R"({"name":"program","role":")" + role + "\"" + scope + "}"));
-  expect(made, 201, "making a token");
-  one.id = json::text_of(read(made), "id");
-  one.token = json::text_of(read(made), "token");
-  return one;
-}
-
-bool LagTrials::may(const Somebody& one, const Wish& wish) {
-  return one.role >= wish.role && (one.scope.empty() || (wish.is_for_keys && one.scope == "exam"));
-}
-
-// The node doesn't know this user yet. It must fetch the user first, and then still check the permission.
-void LagTrials::new_rights_count_anywhere() {
-  for (int round = 0; round < 4; ++round) {
-    const HostId first = leader()->id();
-    const HostId held = hold_back_one(first);
-    const Somebody one = make_somebody(first);
-    const Wish wishes[] = {
-        {{held, "GET", "/api/v1/state/exam", one.token, "", ""}, 0, true},
-        {{held, "GET", "/api/v1/state/exam?consistency=stale", one.token, "", ""}, 0, true},
-        {{held, "PUT", "/api/v1/state/exam/k", one.token, "x", ""}, 1, true},
-        {{held, "POST", "/api/v1/state/exam/batch", one.token, R"({"then":[]})", ""}, 1, true},
-        {{held, "GET", "/api/v1/sites", one.token, "", ""}, 0, false},
-        {{held, "GET", "/api/v1/audit", one.token, "", ""}, 2, false},
-        {{held, "GET", "/api/v1/users", one.token, "", ""}, 2, false},
-    };
-    std::vector<Question> questions;
-    for (const Wish& wish : wishes) questions.push_back(wish.question);
-    questions.push_back(get(held, one.is_program ? "/api/v1/tokens" : "/api/v1/users/" + one.id));
-    const std::vector<HttpAnswer> answers = ask_held_back(questions);
-    const std::string who = "a new " + std::string(kRolesByRank[one.role]) +
-                            (one.is_program ? "'s token for '" + one.scope + "'" : std::string()) + ": ";
-    for (size_t i = 0; i < std::size(wishes); ++i) {
-      const std::string what = who + questions[i].method + " " + questions[i].path;
-      if (!may(one, wishes[i])) {
-        expect_problem(answers[i], 403, "forbidden", what);
-      } else {
-        expect_written(answers[i], what);
-      }
-    }
-    expect(answers.back(), 200, "who is new");
-    if (answers.back().body.find(one.id) == std::string::npos)
-      fail("a node does not know who is new: " + answers.back().body);
-  }
 }
 
 // Requests that don't just read must see what was written before too: a snapshot holds it, a new password

@@ -1,9 +1,9 @@
-// Trials about paths: what sites, paths and policies show must be what the lines do.
+// The health of a path outlives the leader that measured it, and the next leader goes on measuring.
 #include <algorithm>
 
-#include "io/json/members.h"
-#include "io/sdwan/probe_key.h"
-#include "sim/scenarios/procedures/lines.h"
+#include "io/base/time_text.h"
+#include "sim/scenarios/procedures/trials.h"
+#include "sim/world/lines.h"
 
 namespace patronus::sim {
 
@@ -11,173 +11,94 @@ using namespace std::chrono_literals;
 
 namespace {
 
-class PathTrials final : public LineTrials {
+constexpr const char* kSourceEndpoint = "line1.example:7000";
+constexpr const char* kDestinationEndpoint = "line2.example:7000";
+
+class PathTrials final : public Trials {
  public:
-  using LineTrials::LineTrials;
-  std::vector<Trial> all() override;
+  using Trials::Trials;
+  std::vector<Trial> all() override {
+    return {{"paths outlive their leader", profile_.probes && nodes_.size() >= 3,
+             [this] { paths_outlive_their_leader(); }}};
+  }
 
  private:
-  void paths_are_as_their_lines();
-  void make_policy(const std::string& source, const std::string& destination, bool enabled);
-  void change_a_line();
-  void renew_a_key();
-  void check_shown(HostId node);
-  void check_site(const Json& shown, const Host& one) const;
-  void check_figures(HostId node);
+  void paths_outlive_their_leader();
+  // Creates a site or a policy, and returns its id.
+  std::string create(const std::string& kind, const std::string& body);
+  // Waits until all nodes have this status for the path. Returns since when the path has it.
+  int64_t await_status(const PathKey& path, PathStatus status, const std::string& event);
+  void check_figures(const Host& node);
 };
 
 }  // namespace
 
-std::vector<Trials::Trial> PathTrials::all() {
-  return {
-      {"paths are as their lines", true, [this] { measuring([this] { paths_are_as_their_lines(); }); }},
-  };
-}
-
 std::unique_ptr<Trials> path_trials(Examination& shared) { return std::make_unique<PathTrials>(shared); }
 
-void PathTrials::paths_are_as_their_lines() {
-  const auto draw = [this] { return draw_line(); };
-  const std::string first = make_site(1 + tape_.choose(2), draw);
-  const std::string second = make_site(1 + tape_.choose(2), draw);
-  make_policy(first, second, true);
-  if (tape_.chance(300)) make_policy(first, second, true);
-  if (tape_.chance(700)) make_policy(second, first, tape_.chance(300));
-  await("sites are new");
-  check_shown(any());
-  restart(host(any()));
-  await("a node has restarted");
-  expect_changes();
-  if (tape_.chance(400)) {
-    renew_a_key();
-  } else {
-    change_a_line();
-  }
-  for (const Host* one : nodes_) check_shown(one->id());
-  check_choices(any());
-  check_filters(any());
-  check_summary(any());
-  check_figures(any());
-}
-
-void PathTrials::make_policy(const std::string& source, const std::string& destination, bool enabled) {
-  static constexpr const char* kPreferences[] = {"score", "latency", "loss", "cost"};
-  Fields fields{{"name", Json(new_name())},
-                {"enabled", Json(enabled)},
-                {"source_site", Json(source)},
-                {"destination_site", Json(destination)},
-                {"prefer", Json(kPreferences[tape_.choose(4)])}};
-  const Duration latency =
-      2 * (lines().line(places_.front().address).delay + lines().line(places_.back().address).delay);
-  // A path may have just this latency, and not a microsecond more.
-  const uint32_t limit = tape_.choose(3);
-  if (limit > 0) fields["max_latency_ms"] = Json(static_cast<double>(latency / 1us - (limit - 1)) / 1e3);
-  if (tape_.chance(300)) fields["max_packet_loss_pct"] = Json(tape_.choose(2) * 1.5);
-  (void)make("policies", fields);
-}
-
-// It becomes slower or faster, or it dies and comes back.
-void PathTrials::change_a_line() {
-  const std::string address = places_[tape_.choose(static_cast<uint32_t>(places_.size()))].address;
-  Lines::Line line = lines().line(address);
-  if (address == places_.front().address || tape_.chance(500)) {
-    line.delay = line.delay > 60ms ? tape_.between(1ms, 10ms) : tape_.between(200ms, 400ms);
-    lines().set(address, line);
-    return await("a line has another delay");
-  }
-  for (int i = 0; i < 2; ++i) {
-    line.is_dead = !line.is_dead;
-    lines().set(address, line);
-    await(line.is_dead ? "a line has died" : "a line has come back");
-  }
-}
-
-// Until its responders have the new key, the site counts as silent.
-void PathTrials::renew_a_key() {
-  const std::string site = places_.back().site;
-  const std::string place = "/api/v1/sites/" + site;
-  const std::string before = sure(get(any(), place + "/probe-key")).body;
-  Json shown = read(any(), place);
-  for (Json& endpoint : shown.get("endpoints").get<picojson::array>())
-    endpoint.get<Fields>().erase("reachable");
-  const Fields fields{{"name", shown.get("name")},
-                      {"endpoints", shown.get("endpoints")},
-                      {"key_generation", Json(int64_t{2})}};
-  expect(sure({any(), "PUT", place, admin_.token, Json(fields).serialize(), ""}), 200, "renewing a key");
-  silent_.insert(site);
-  await("a site's key was renewed");
-  const std::string text = sure(get(any(), place + "/probe-key")).body;
-  const std::optional<std::string> key = sdwan::read_probe_key(text, site);
-  if (!key || key == sdwan::read_probe_key(before, site)) fail("a renewed key is " + text);
-  lines().install_key(site, *key);
-  silent_.clear();
-  await("a site has its new key");
-}
-
-// The node shows the verdicts that are in its state.
-void PathTrials::check_shown(HostId node) {
-  Host& one = host(node);
-  const auto tables = [&]() -> const Tables& {
-    if (!one.is_up()) throw GiveUp{};
-    return one.node().store().tables();
+void PathTrials::paths_outlive_their_leader() {
+  calm_down();
+  Lines& lines = nodes_.front()->lines();
+  const auto create_site = [&](const std::string& address) {
+    lines.set(address, {tape_.between(1ms, 60ms)});
+    return create("sites", R"({"name":")" + address + R"(","endpoints":[{"address":")" + address +
+                               R"(","interface_type":"lte"}]})");
   };
-  const auto seen = [&] {
-    int64_t sum_ms = 0;
-    for (const Place& place : places_) {
-      const EndpointState* state = tables().endpoint(place.site, place.address);
-      sum_ms += state == nullptr ? 0 : state->seen_wall_ms;
-    }
-    return sum_ms;
+  const PathKey path{create_site(kSourceEndpoint), kSourceEndpoint, create_site(kDestinationEndpoint),
+                     kDestinationEndpoint};
+  (void)create("policies", R"({"name":"measured","source_site":")" + path.source_site +
+                               R"(","destination_site":")" + path.destination_site + "\"}");
+  const int64_t since_ms = await_status(path, PathStatus::kUp, "its policy was created");
+
+  Host& first = *leader();
+  first.crash(tape_.chance(300));
+  pass(profile_.by_slowest_clock(4 * profile_.election_timeout));
+  first.start();
+  wait_until_ready();
+  if (leader() == &first) throw GiveUp{};
+  calm_down();
+  pass(20 * profile_.probe_interval);
+  if (const int64_t now_ms = await_status(path, PathStatus::kUp, "an election"); now_ms != since_ms)
+    fail("an election changes a path's `since` from " + rfc3339(since_ms) + " to " + rfc3339(now_ms));
+
+  lines.set(kDestinationEndpoint, {.is_dead = true});
+  (void)await_status(path, PathStatus::kDown, "its line died");
+  lines.set(kDestinationEndpoint, {10ms});
+  (void)await_status(path, PathStatus::kUp, "its line came back");
+  check_figures(host(any()));
+}
+
+std::string PathTrials::create(const std::string& kind, const std::string& body) {
+  const HttpAnswer response = ask({any(), "POST", "/api/v1/" + kind, admin_.token, body, ""});
+  const bool is_unavailable = response.status == 503 || response.status == 504;
+  if (response.status == 507 || (is_unavailable && is_upset())) throw GiveUp{};
+  expect(response, 201, "creating one of the " + kind);
+  return text_between(response.body, R"("id":")", "\"");
+}
+
+int64_t PathTrials::await_status(const PathKey& path, PathStatus status, const std::string& event) {
+  const auto has_status = [&](const Host* node) {
+    if (!node->is_up()) return false;
+    const auto& paths = node->node().store().tables().paths();
+    const auto found = paths.find(path);
+    return found != paths.end() && found->second && found->second->verdict.status == status;
   };
-  // Until nothing was measured meanwhile.
-  for (int i = 0; i < 5; ++i) {
-    const auto before = tables().paths();
-    const int64_t seen_before = seen();
-    const std::vector<Json> paths = list(node, "/api/v1/paths");
-    const std::string place = "/api/v1/paths/" + json::text_of(paths.front(), "id");
-    const Json first = read(node, place);
-    const std::vector<Json> sites = list(node, "/api/v1/sites");
-    if (tables().paths() != before || seen() != seen_before) continue;
-    if (paths.size() != before.size() || first.serialize() != paths.front().serialize())
-      fail("a list has " + std::to_string(paths.size()) + " paths, and not first " + first.serialize());
-    auto path = paths.begin();
-    for (const auto& [key, state] : before) check_path(*path++, key, state);
-    for (const Json& site : sites) {
-      if (is_own(site)) check_site(site, one);
-    }
-    expect(sure_head(get(node, place)), 200, "HEAD " + place);
-    return;
+  const Instant limit = events_.now() + profile_.by_slowest_clock(60s);
+  for (; !std::all_of(nodes_.begin(), nodes_.end(), has_status); pass(50ms)) {
+    if (events_.now() < limit) continue;
+    if (is_upset()) throw GiveUp{};
+    fail("a path has the wrong status long after " + event);
   }
+  return nodes_.front()->node().store().tables().paths().at(path)->since_wall_ms;
 }
 
-// Here endpoints have been reachable or not for a while.
-void PathTrials::check_site(const Json& shown, const Host& one) const {
-  const std::string id = json::text_of(shown, "id");
-  const picojson::array& endpoints = json::array_of(shown, "endpoints");
-  size_t reachable = 0;
-  int64_t seen_ms = 0;
-  for (const Json& endpoint : endpoints) {
-    const std::string address = json::text_of(endpoint, "address");
-    const bool is_reachable = answers(id, address);
-    if (json::text_of(endpoint, "reachable") != (is_reachable ? "true" : "false"))
-      fail(address + " is shown as " + endpoint.serialize());
-    if (is_reachable) ++reachable;
-    if (const EndpointState* state = one.node().store().tables().endpoint(id, address))
-      seen_ms = std::max(seen_ms, state->seen_wall_ms);
-  }
-  check_status(shown, reachable, seen_ms);
-  const int64_t age_ms = one.node().cluster_stamp(one.clock()).wall_ms - seen_ms;
-  constexpr int64_t kAgeMaxMs = 75'000;
-  if (reachable > 0 && !profile_.time_may_be_corrected() && (age_ms < -1'000 || age_ms > kAgeMaxMs))
-    fail("a site that answers was last seen " + std::to_string(age_ms) + " ms ago");
-}
-
-// Each node counts what it probes and reaches itself.
-void PathTrials::check_figures(HostId node) {
+// Each node counts the endpoints that it probes and reaches itself. The counts must agree with the leader's.
+void PathTrials::check_figures(const Host& node) {
   std::string text;
-  for (const Instant limit = events_.now() + 10s; events_.now() < limit; pass(500ms)) {
-    if (!host(node).is_up()) throw GiveUp{};
-    const Tables& tables = host(node).node().store().tables();
+  for (const Instant limit = events_.now() + profile_.by_slowest_clock(10s); events_.now() < limit;
+       pass(500ms)) {
+    text = ask({node.id(), "GET", "/metrics", "", "", ""}).body;
+    if (!node.is_up()) throw GiveUp{};
+    const Tables& tables = node.node().store().tables();
     uint64_t reachable = 0;
     for (const auto& [id, site] : tables.sites()) {
       for (const SiteEndpoint& endpoint : site.fields.endpoints) {
@@ -185,9 +106,7 @@ void PathTrials::check_figures(HostId node) {
         if (state != nullptr && state->reachable) ++reachable;
       }
     }
-    const uint64_t all = tables.endpoint_count();
-    text = sure({node, "GET", "/metrics", "", "", ""}).body;
-    if (number_after(text, "\npatronus_endpoints ") == all &&
+    if (number_after(text, "\npatronus_endpoints ") == tables.endpoint_count() &&
         number_after(text, "\npatronus_endpoints_reachable ") == reachable)
       return;
   }

@@ -6,6 +6,7 @@
 
 #include "io/base/time_text.h"
 #include "io/json/members.h"
+#include "io/sdwan/probe_key.h"
 #include "tests/io/api/api_node.h"
 
 namespace patronus::api::paths_api_test {
@@ -69,6 +70,43 @@ TEST_F(PathsApi, APathShowsItsVerdict) {
   EXPECT_EQ(sources("status=down&destination_site=b"), "a:5 ");
   EXPECT_EQ(sources("status=up&source_site=b"), "");
   EXPECT_EQ(sources("destination_site=a"), "b:1 b:1 b:1 b:1 b:1 ");
+}
+
+TEST_F(PathsApi, SinceChangesWithTheStatusButNotWithTheFigures) {
+  const auto since_after = [&](PathStatus status, uint32_t latency_us) {
+    for (int i = 0; i < 10; ++i) api_.node.pass(std::chrono::milliseconds(200));
+    write(VerdictsOp{{}, {{path(1), status, latency_us, 0, 0, 90}}});
+    return json::text_of(get("paths/" + path_id(path(1))), "since");
+  };
+  const std::string first = since_after(kUp, 1'000);
+  EXPECT_EQ(since_after(kUp, 9'000), first);
+  EXPECT_NE(since_after(kDegraded, 9'000), first);
+}
+
+TEST_F(PathsApi, AFilteredListIsReadInFullPages) {
+  judge_paths();
+  using Pages = std::vector<std::string>;
+  for (const auto& [filter, wanted] :
+       {std::pair<std::string, Pages>{"limit=4", {"a:1 a:2 a:3 a:4 ", "a:5 b:1 b:1 b:1 ", "b:1 b:1 "}},
+        {"limit=2&status=up", {"a:1 a:3 ", "a:4 "}}}) {
+    std::string query = filter;
+    std::string cursor;
+    for (const std::string& page : wanted) {
+      EXPECT_EQ(sources(query), page) << query;
+      cursor = json::text_of(get("paths?" + query), "cursor");
+      query.assign(filter).append("&cursor=").append(cursor);
+    }
+    EXPECT_EQ(cursor, "-") << filter;
+  }
+}
+
+TEST_F(PathsApi, TheProbeKeyIsThatOfTheSitesGeneration) {
+  const auto shown = [&] {
+    return sdwan::read_probe_key(api_.ask("GET /api/v1/sites/b/probe-key").body, "b");
+  };
+  EXPECT_EQ(shown(), sdwan::probe_key("b", 1, api_.crypto));
+  write(PutSiteOp{"b", false, {"B", {{"b:1", "lte", 0}}, 2}, {}});
+  EXPECT_EQ(shown(), sdwan::probe_key("b", 2, api_.crypto));
 }
 
 TEST_F(PathsApi, APolicySelectsTheBestPathWithinItsLimits) {

@@ -8,6 +8,7 @@
 #include "core/base/random.h"
 #include "io/sdwan/limits.h"
 #include "io/sdwan/path_choice.h"
+#include "io/sdwan/score.h"
 #include "tests/io/sdwan/engine_fixture.h"
 
 namespace patronus::sdwan::test::probe_detection_test {
@@ -138,6 +139,28 @@ TEST_F(DetectionTest, EachLimitOfAPolicyDegradesAPathUntilItsLineRecovers) {
     }
     EXPECT_NEAR(tables_.paths().at(path())->verdict.latency_us, 2'000, limits::kLatencyFollowedUs);
   }
+}
+
+TEST_F(DetectionTest, TheStrictestEnabledPolicyJudgesTheExactFiguresOfASteadyLine) {
+  world_.line = [](const UdpAddress&, const UdpAddress&, std::string&) {
+    return std::vector<Duration>{10ms};
+  };
+  const auto put_policy = [&](const std::string& id, bool is_new, bool enabled, uint32_t latency_us) {
+    apply(PutPolicyOp{id, is_new, {id, enabled, "s1", "s2", PathPreference::kScore, latency_us, {}, {}}, {}});
+  };
+  const auto verdict_later = [&] {
+    world_.run(40s);
+    return tables_.paths().at(path()).value().verdict;
+  };
+  put_policy("exact", true, true, 20'000);
+  put_policy("strict", true, false, 19'999);
+  put_policy("wide", true, true, 90'000);
+  const auto score = line_score(20'000, 0, 0);
+  EXPECT_EQ(verdict_later(), (PathVerdict{path(), PathStatus::kUp, 20'000, 0, 0, score}));
+  put_policy("strict", false, true, 19'999);
+  EXPECT_EQ(verdict_later(), (PathVerdict{path(), PathStatus::kDegraded, 20'000, 0, 0, score}));
+  sites_[1]->die();
+  EXPECT_EQ(verdict_later(), (PathVerdict{path(), PathStatus::kDown, 0, 0, 1'000'000, 0}));
 }
 
 // A path that is down counts as up only when all recent probes were answered, whichever node leads.
