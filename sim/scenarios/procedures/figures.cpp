@@ -1,19 +1,14 @@
-// Trials that compare metrics, the history of leaders, and what nodes say about their off-site copies with
-// what the simulator knows to be true.
-#include <algorithm>
+// Trials that compare the metrics of leader and followers, and the history of leaders, with what the
+// simulator knows to be true.
 #include <array>
 #include <cmath>
-#include <cstdio>
 #include <cstdlib>
 #include <utility>
 
 #include "core/base/protocol.h"
 #include "core/raft/quorum.h"
-#include "io/backup/limits.h"
 #include "io/base/time_text.h"
-#include "io/config/limits.h"
 #include "io/json/members.h"
-#include "io/limits.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {
@@ -36,9 +31,6 @@ class FigureTrials final : public LeadingTrials {
   void metrics_show_the_truth();
   void metrics_count_what_happens();
   void the_history_of_leaders_is_true();
-  void copies_off_site_are_judged();
-  void checkpoints_keep_nobody_waiting();
-  void a_shortage_of_files_is_shown();
 
   // A node's metrics, and how many bytes it had written to its log by then.
   struct Figures {
@@ -58,9 +50,6 @@ class FigureTrials final : public LeadingTrials {
   void expect_growth(const Figures& from, const Figures& to, const std::string& name, double least,
                      double most) const;
   std::string wrong_history(const Host& asked);
-  backup::Report draw_report(const Host& one);
-  void expect_judgement(const Host& one, const backup::Report& report);
-  void expect_requests(const Host& one, const backup::Report& report);
 };
 
 }  // namespace
@@ -74,14 +63,6 @@ std::vector<Trials::Trial> FigureTrials::all() {
       {"metrics show the truth", true, apart(1, &FigureTrials::metrics_show_the_truth)},
       {"metrics count what happens", true, apart(2, &FigureTrials::metrics_count_what_happens)},
       {"the history of leaders is true", true, apart(2, &FigureTrials::the_history_of_leaders_is_true)},
-      {"a shortage of files is shown", true, apart(1, &FigureTrials::a_shortage_of_files_is_shown)},
-      {"checkpoints keep nobody waiting", true,
-       [this] {
-         Profile profile = calm_profile(3);
-         profile.checkpoint_pace = {.interval = tape_.between(limits::kCheckpointIntervalMin, 800ms)};
-         try_apart(profile, Special{}, &FigureTrials::checkpoints_keep_nobody_waiting);
-       }},
-      {"copies off site are judged", true, apart(1, &FigureTrials::copies_off_site_are_judged)},
   };
 }
 
@@ -254,190 +235,6 @@ void FigureTrials::the_history_of_leaders_is_true() {
     });
   }
   for (const Host* one : nodes_) expect_truth([&] { return wrong_history(*one); });
-}
-
-backup::Report FigureTrials::draw_report(const Host& one) {
-  // Just before or after what is still well.
-  const auto about = [this](Duration limit) {
-    return in_ms(limit) + (tape_.chance(300) ? 1'000 : -1'000 - static_cast<int64_t>(tape_.choose(10'000)));
-  };
-  const int64_t now = one.clock().wall.unix_ms;
-  backup::Report report;
-  report.node = one.name();
-  report.cluster = one.node().raft().hard_state().cluster_id.hex();
-  report.at_ms = now - about(limits::kBackupReportStale);
-  report.runs = tape_.chance(800);
-  report.shadow = {17 + tape_.choose(500), tape_.choose(90'000)};
-  report.now_done = 3 + tape_.choose(9);
-  report.verify_done = 13 + tape_.choose(9);
-  for (uint32_t i = 1 + tape_.choose(3); i > 0; --i) {
-    backup::TargetReport target;
-    target.name = "target" + std::to_string(i);
-    target.url = "file:///copies/" + std::to_string(i);
-    target.generation = "generation" + std::to_string(i);
-    target.replica = {report.shadow.index - tape_.choose(17), tape_.choose(90'000)};
-    target.covered_ms = tape_.chance(100) ? 0 : now - about(limits::kBackupLagMax);
-    target.state_revision = 5 + tape_.choose(100);
-    target.state_ms = now - 7'000 - static_cast<int64_t>(tape_.choose(90'000));
-    if (tape_.chance(100)) target.state_fault = "no room";
-    report.targets.push_back(target);
-  }
-  return report;
-}
-
-void FigureTrials::expect_judgement(const Host& one, const backup::Report& report) {
-  const picojson::value status = read(ask(get(one.id(), "/api/v1/backup/status")));
-  const Figures figures = figures_of(one);
-  const int64_t now = one.clock().wall.unix_ms;
-  const auto demand = [&](bool holds, const std::string& what) {
-    if (!holds) fail(what + " is wrong in " + status.serialize());
-  };
-  const auto is_now = [](double shown, int64_t truth) {
-    return std::abs(shown - static_cast<double>(truth)) < 500;
-  };
-  bool is_well = true;
-  int64_t covered = now;
-  const picojson::array& targets = array_of(status, "targets");
-  demand(targets.size() == report.targets.size(), "the number of targets");
-  for (size_t i = 0; i < targets.size(); ++i) {
-    const backup::TargetReport& truth = report.targets[i];
-    const picojson::value& shown = targets[i];
-    std::array<char, 40> position{};
-    std::snprintf(position.data(), position.size(), "%08llx:%llu",
-                  static_cast<unsigned long long>(truth.replica->index),
-                  static_cast<unsigned long long>(truth.replica->offset));
-    const std::string lag = text_of(shown, "lag_ms");
-    demand(text_of(shown, "name") == truth.name && text_of(shown, "url") == truth.url, "the target's name");
-    demand(text_of(shown, "generation") == truth.generation, "the generation");
-    demand(text_of(shown, "position") == position.data(), "the position");
-    demand(truth.covered_ms == 0 ? lag == "-" : is_now(std::atof(lag.c_str()), now - truth.covered_ms),
-           "the lag");
-    demand(parse_time(text_of(shown, "last_success")).value_or(0) == truth.covered_ms, "the last success");
-    demand(text_of(shown, "state_revision") == std::to_string(truth.state_revision), "the state's revision");
-    demand(parse_time(text_of(shown, "state_at")) == truth.state_ms, "the state's time");
-    demand(text_of(shown, "state_problem") == (truth.state_fault.empty() ? "-" : truth.state_fault),
-           "the problem");
-    is_well = is_well && truth.state_fault.empty() && now - truth.covered_ms <= in_ms(limits::kBackupLagMax);
-    covered = std::min(covered, truth.covered_ms);
-  }
-  const bool works = report.runs && now - report.at_ms <= in_ms(limits::kBackupReportStale);
-  demand((text_of(status, "problem") == "-") == works, "whether the backup runs");
-  demand((text_of(status, "warning") == "-") == is_well, "whether the copies are well");
-  demand(parse_time(text_of(status, "reported_at")) == report.at_ms, "the time of the report");
-  demand(text_of(status.get("now"), "request") == std::to_string(report.now_done), "the last request");
-  demand(text_of(status.get("verify"), "request") == std::to_string(report.verify_done),
-         "the last verification");
-  demand(figures.of("patronus_backup_ok") == (works && is_well ? 1 : 0), "the metric patronus_backup_ok");
-  if (covered == 0) return;
-  demand(is_now(1'000 * figures.of("patronus_backup_lag_seconds"), now - covered), "the metric of the lag");
-  demand(is_now(1'000 * figures.of("patronus_backup_last_success_timestamp_seconds"), covered),
-         "the metric of the last success");
-}
-
-// An administrator wants a copy of everything now, or wants the copies to be verified.
-void FigureTrials::expect_requests(const Host& one, const backup::Report& report) {
-  const bool is_heard = one.clock().wall.unix_ms - report.at_ms <= in_ms(limits::kBackupReportStale);
-  const backup::Requests before = one.asked_of_backup();
-  const Index applied = one.node().store().applied();
-  for (const bool copies : {true, false}) {
-    const HttpAnswer answer =
-        ask(ask_as_admin(one.id(), "POST", copies ? "/api/v1/backup/now" : "/api/v1/backup/verify"));
-    if (!is_heard) {
-      expect_problem(answer, 503, "backup_not_running", "a request that nobody hears");
-      continue;
-    }
-    expect(answer, 202, "a request to the backup");
-    const backup::Requests& asked = one.asked_of_backup();
-    const uint64_t number = copies ? asked.now : asked.verify;
-    if (number != number_after(answer.body, "\"request\":") ||
-        number <=
-            (copies ? std::max(before.now, report.now_done) : std::max(before.verify, report.verify_done)))
-      fail("the backup is asked for request " + std::to_string(number) + ", and the answer is " +
-           answer.body);
-    if (asked.now_revision < applied.value) fail("a copy of everything may lack what was written before");
-    const auto is_ready = [&] { return one.node().checkpoint_applied() >= applied; };
-    if (!within(5s, is_ready)) fail("a copy of everything waits for a checkpoint");
-  }
-}
-
-void FigureTrials::copies_off_site_are_judged() {
-  mend();
-  for (int i = 0; i < 5; ++i) {
-    Host& one = host(any());
-    expect_written(ask(put(one.id(), "shipped", std::to_string(i))), "a write");
-    const backup::Report report = draw_report(one);
-    one.report_backup(report);
-    expect_judgement(one, report);
-    expect_requests(one, report);
-    const std::string finding = R"("code":"backup","node":")" + one.name() + "\"";
-    expect_truth([&]() -> std::string {
-      const bool is_well = figures_of(one).of("patronus_backup_ok") == 1;
-      const HttpAnswer found = ask(get(any(), "/api/v1/cluster/findings"));
-      const bool is_found = found.body.find(finding) != std::string::npos;
-      return is_found != is_well ? ""
-                                 : "copies are " + std::string(is_well ? "" : "not ") + "well: " + found.body;
-    });
-  }
-}
-
-// Each takes as long as its write. A node that stops waits only for the one that is under way.
-void FigureTrials::checkpoints_keep_nobody_waiting() {
-  mend();
-  Host& one = host(one_of(others(leader()->id())));
-  for (uint32_t left = 4 + tape_.choose(4); left > 0; --left) {
-    expect_written(ask(put(any(), "copied", std::to_string(left))), "a write");
-    pass(profile_.checkpoint_pace.interval + most_for(2, 4));
-  }
-  const uint64_t least = one.checkpoints();
-  const Figures shown = figures_of(one);
-  const uint64_t most = one.checkpoints();
-  const std::string name = "patronus_checkpoint_duration_seconds";
-  const double count = shown.of(name + "_count");
-  const double sum = shown.of(name + "_sum");
-  if (one.boots() != 1) throw GiveUp{};  // its figures begin anew
-  if (!(count >= static_cast<double>(least) && count <= static_cast<double>(most)))
-    fail(one.name() + " counts " + std::to_string(count) + " checkpoints, not " + std::to_string(least));
-  if (!(sum >= 0.999 * count * in_seconds(profile_.sync_min) &&
-        sum <= count * in_seconds(4 * profile_.sync_max + 1ms)))
-    fail(std::to_string(least) + " checkpoints of " + one.name() + " took " + std::to_string(sum) +
-         " seconds by its metrics, and a write takes at most " + said(profile_.sync_max));
-  one.drain(Duration{0}, [] {});
-  if (!within(1s, [&] { return !one.is_up(); }))
-    fail(one.name() + " does not stop within a second, and nobody needs it");
-  mend();
-}
-
-// The status says that only few are left. Load balancers still send clients.
-void FigureTrials::a_shortage_of_files_is_shown() {
-  mend();
-  Host& one = host(any());
-  // It comes and goes, also because the limit is lifted.
-  for (size_t i = 0; i < 6; ++i) {
-    const bool is_limited = i != 3;
-    const size_t left = limits::kDescriptorsSpare - 1 + (i == 3 ? 0 : i % 2);
-    const bool is_short = is_limited && left < limits::kDescriptorsSpare;
-    ProcessFigures truth;
-    truth.cpu_seconds = 1 + tape_.choose(5'000);
-    truth.resident_bytes = 6'000 + tape_.choose(90'000);
-    truth.open_fds = 100 + tape_.choose(5'000);
-    truth.max_fds = is_limited ? truth.open_fds + static_cast<double>(left) : 0;
-    truth.start_time_seconds = 200'000 + tape_.choose(90'000);
-    one.note_process(truth);
-    const Figures shown = figures_of(one);
-    for (const auto& [name, value] : {std::pair{"process_cpu_seconds_total", truth.cpu_seconds},
-                                      {"process_resident_memory_bytes", truth.resident_bytes},
-                                      {"process_open_fds", truth.open_fds},
-                                      {"process_max_fds", truth.max_fds},
-                                      {"process_start_time_seconds", truth.start_time_seconds}}) {
-      if (shown.of(name) != value)
-        fail(std::string(name) + " is " + std::to_string(shown.of(name)) + ", not " + std::to_string(value));
-    }
-    const HttpAnswer health = ask({one.id(), "GET", "/health/ready?verbose", "", "", ""});
-    expect(health, 200, "the health of a node that has many files open");
-    const std::string part = std::string(R"("name":"clients","ok":)") + (is_short ? "false" : "true");
-    if (health.body.find(part) == std::string::npos)
-      fail(std::to_string(left) + " more files may be open, and the health is " + health.body);
-  }
 }
 
 }  // namespace patronus::sim

@@ -169,6 +169,27 @@ TEST_F(SocketsTest, AClientThatAnswersNoPingIsToldWhyItsConnectionEnds) {
   EXPECT_FALSE(has(other, "no ping was answered"));
 }
 
+TEST_F(SocketsTest, PingsAndTheLastFrameAreAnswered) {
+  const std::pair<std::string, std::string> cases[] = {{{"\x88\x82\0\0\0\0\x03\xe8", 8}, "\x88\x02\x03\xe8"},
+                                                       {{"\x81\x00", 2}, "\x88\x02\x03\xea"}};  // no mask
+  for (const auto& [last, close] : cases) {
+    const ConnId conn = open("events");
+    api_.receive(conn, std::string("\x81\x81\0\0\0\0x\x89\x82\0\0\0\0hi", 15));
+    EXPECT_EQ(api_.output(conn), "\x8a\x02hi");
+    api_.receive(conn, last);
+    EXPECT_EQ(api_.output(conn), close);
+    EXPECT_EQ(api_.services().metrics.http_connections, 0U);
+  }
+}
+
+TEST_F(SocketsTest, EndWhenTheNodeStops) {
+  const ConnId conn = open("metrics");
+  api_.server().set_draining(true);
+  EXPECT_TRUE(has(messages(conn), "\x03\xf4this node stops"));
+  for (int i = 0; i < 2; ++i) (void)messages(conn);
+  EXPECT_EQ(api_.services().metrics.http_connections, 0U);
+}
+
 TEST_F(SocketsTest, EndWithTheirSession) {
   const ConnId conn = open("events");
   api_.write(EndSessionsOp{"", "s", ""});

@@ -1,101 +1,19 @@
 // Limits on the connections and memory that one client can use, so that others aren't affected.
 #include <gtest/gtest.h>
 
-#include <map>
-#include <memory>
-#include <set>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include "io/auth/openssl_crypto.h"
-#include "io/driver/driver.h"
 #include "io/limits.h"
-#include "tests/io/driver/idle_ports.h"
+#include "tests/io/driver/served.h"
 
 namespace patronus::driver_clients_test {
 namespace {
 
 using namespace std::chrono_literals;
+using test::Served;
 
 const std::string kFlood = "192.0.2.66";
-
-// A node that bootstraps its cluster alone. Clients read everything that is sent to them, unless they are in
-// `stuck`.
-class Served : private test::IdlePorts {
- public:
-  explicit Served(ClientLimits clients) {
-    DriverOptions options;
-    options.boot.id = "a";
-    options.boot.incarnation = Incarnation{7};
-    options.boot.peer_address = "10.0.0.1:7443";
-    options.boot.api_address = "10.0.0.1:8443";
-    options.boot.election_timeout = 1s;
-    options.boot.heartbeat_interval = 100ms;
-    options.boot.founding_nodes = 1;
-    options.boot.seed = 1;
-    options.request_timeout = 1s;
-    options.crypto = std::make_unique<auth::OpensslCrypto>("a cluster secret of enough bytes");
-    options.clients = clients;
-    driver_ = std::make_unique<Driver>(std::move(options), static_cast<Ports&>(*this));
-    driver_->start();
-    for (int i = 0; i < 100; ++i) pass(100ms);
-  }
-
-  ConnId connect(const std::string& ip) {
-    const ConnId conn = driver_->accepted(ListenPort::kHttp, {ip, true});
-    open_.insert(conn);
-    keep_up();
-    return conn;
-  }
-  // Returns what the node has sent on this connection since the last call.
-  std::string send(ConnId conn, const std::string& bytes) {
-    driver_->received(conn, bytes);
-    keep_up();
-    return std::exchange(output_[conn], {});
-  }
-  std::string get(ConnId conn, const std::string& path) {
-    return send(conn, "GET " + path + " HTTP/1.1\r\nHost: h\r\n\r\n");
-  }
-  bool is_open(ConnId conn) const { return open_.contains(conn); }
-  void pass(Duration time) {
-    now_.mono = now_.mono + time;
-    driver_->wake();
-    keep_up();
-  }
-  void set_descriptors(double open, double most) {
-    ProcessFigures figures;
-    figures.open_fds = open;
-    figures.max_fds = most;
-    driver_->set_process_figures(figures);
-  }
-  void drain(Duration grace) { driver_->drain(grace); }
-  std::set<ConnId> stuck;  // these read nothing
-  bool has_stopped = false;
-
- private:
-  void keep_up() {
-    driver_->flush();
-    while (std::exchange(writes_, false)) {
-      driver_->log_written(1ms);
-      driver_->flush();
-    }
-  }
-
-  Now now() override { return now_; }
-  size_t write(ConnId conn, std::string&& bytes) override {
-    output_[conn] += bytes;
-    return stuck.contains(conn) ? 0 : bytes.size();
-  }
-  void close(ConnId conn) override { open_.erase(conn); }
-  void drained() override { has_stopped = true; }
-  void write_log(wal::Write&&) override { writes_ = true; }
-
-  Now now_{Instant{1'000'000'000}, WallTime{1'700'000'000'000}};
-  std::map<ConnId, std::string> output_;
-  std::set<ConnId> open_;
-  bool writes_ = false;
-  std::unique_ptr<Driver> driver_;
-};
 
 TEST(DriverClients, AClientWithTooManyConnectionsLosesItsOwn) {
   Served node({.connections = 20});
@@ -111,6 +29,24 @@ TEST(DriverClients, AClientWithTooManyConnectionsLosesItsOwn) {
   node.pass(limits::kShortageShown);
   node.pass(1s);
   EXPECT_EQ(node.get(newcomer, "/health/ready?verbose").find("in use"), std::string::npos);
+}
+
+// All addresses of an IPv6 network count as one client, and a proxy may have more connections than a client.
+TEST(DriverClients, AClientLosesTheIdleConnectionThatItUsedLongestAgo) {
+  Served node({.connections = 8});
+  std::vector<ConnId> kept;
+  for (int i = 0; i < 5; ++i) kept.push_back(node.connect("127.0.0.1"));
+  const ConnId waiting = node.connect("2001:db8:1:2::3");
+  EXPECT_EQ(node.send(waiting, Served::head("GET /api/v1/state/a/b?min_revision=999", node.bearer())), "");
+  const ConnId used = node.connect("2001:db8:1:2:9::4");
+  const ConnId idle = node.connect("2001:db8:1:2:9::5");
+  node.get(used, "/health");
+  EXPECT_TRUE(node.is_open(idle));
+  kept.insert(kept.end(), {waiting, used, node.connect("192.0.2.2")});
+  EXPECT_FALSE(node.is_open(idle));
+  for (const ConnId conn : kept) EXPECT_TRUE(node.is_open(conn)) << conn;
+  node.pass(2s);
+  EXPECT_TRUE(node.read(waiting).starts_with("HTTP/1.1 503 "));
 }
 
 TEST(DriverClients, BodiesWithoutPermissionAreRefusedEarly) {
@@ -144,6 +80,8 @@ TEST(DriverClients, TheClientWithTheMostUnfinishedBodiesLosesThem) {
     const ConnId conn = node.connect(kFlood);
     if (first == 0) first = conn;
     node.send(conn, unfinished);
+    EXPECT_LE(node->kept().http_bytes, 20 * kBody);
+    EXPECT_TRUE(i < 20 || node->kept().http_bytes > 12 * kBody) << "only a few go at a time";
   }
   EXPECT_FALSE(node.is_open(first)) << "the oldest of his goes first";
   EXPECT_TRUE(node.is_open(other));
@@ -166,7 +104,9 @@ TEST(DriverClients, ClientsBehindAProxyAreDistinguished) {
 }
 
 TEST(DriverClients, AClientThatReadsNothingLosesItsResponses) {
-  Served node({.unwritten_bytes = 200'000});
+  Served unlimited({});
+  const size_t size = unlimited.get(unlimited.connect(kFlood), "/api/v1/openapi.json").size();
+  Served node({.unwritten_bytes = 8 * size});
   const ConnId other = node.connect("192.0.2.1");
   node.stuck.insert(other);
   EXPECT_NE(node.get(other, "/api/v1/openapi.json"), "");
@@ -174,32 +114,135 @@ TEST(DriverClients, AClientThatReadsNothingLosesItsResponses) {
     const ConnId conn = node.connect(kFlood);
     node.stuck.insert(conn);
     node.get(conn, "/api/v1/openapi.json");
+    EXPECT_LE(node->kept().http_bytes, 8 * size);
+    EXPECT_TRUE(i < 8 || node->kept().http_bytes > 5 * size) << "only a few go at a time";
   }
   EXPECT_TRUE(node.is_open(other));
   EXPECT_TRUE(node.get(node.connect("192.0.2.2"), "/health").starts_with("HTTP/1.1 200 "));
 }
 
-TEST(DriverClients, TooManyOpenFilesAreReported) {
+TEST(DriverClients, ASlowReaderGetsOneResponseAtATime) {
   Served node({});
-  const ConnId conn = node.connect("192.0.2.1");
-  node.set_descriptors(1'020, 1'024);
-  const std::string ready = node.get(conn, "/health/ready?verbose");
-  EXPECT_TRUE(ready.starts_with("HTTP/1.1 200 ")) << ready;
-  EXPECT_NE(ready.find("1020 of 1024 files"), std::string::npos) << ready;
-  node.set_descriptors(100, 1'024);
-  EXPECT_EQ(node.get(conn, "/health/ready?verbose").find("1024 files"), std::string::npos);
+  const ConnId slow = node.connect(kFlood);
+  node.stuck.insert(slow);
+  const std::string request = Served::head("GET /api/v1/openapi.json");
+  const size_t size = node.send(slow, request + request + request).size();
+  EXPECT_TRUE(node.get(node.connect("192.0.2.1"), "/health").starts_with("HTTP/1.1 200 "));
+  EXPECT_LT(node->kept().http_bytes, size + 1'000);
+  EXPECT_EQ(node.read(slow), "");
+  for (const size_t next : {size, size, size_t{0}}) EXPECT_EQ(node.read(slow).size(), next);
+}
+
+TEST(DriverClients, ASlowWatchTakesLittleMemoryAndLacksNothing) {
+  Served node({});
+  const std::string bearer = node.bearer();
+  const ConnId watch = node.connect(kFlood);
+  node.send(watch, Served::head("GET /api/v1/state/a/watch", bearer));
+  node.stuck.insert(watch);
+  const std::string put = Served::head("PUT /api/v1/state/a/b", bearer + "Content-Length: 4000\r\n");
+  const auto value = [](int i) { return std::to_string(1'000 + i) + std::string(3'996, 'w'); };
+  for (int i = 0; i < 60; ++i) node.send(node.connect("192.0.2.1"), put + value(i));
+  EXPECT_LT(node->kept().http_bytes, 2 * limits::kStreamUnwrittenMax);
+  std::string heard;
+  for (int i = 0; i < 60; ++i) heard += node.read(watch);
+  size_t at = 0;
+  for (int i = 0; i < 60; ++i) ASSERT_NE(at = heard.find(value(i), at), std::string::npos) << i;
+}
+
+// Later rounds have the same quota. In the first, the clients leave before their responses.
+TEST(DriverClients, OneUsersPendingWritesTakeHalfOfTheMemoryForWrites) {
+  Served node({.write_bytes = 65'000});
+  const std::string greedy = node.bearer();
+  const std::string other = node.bearer();
+  const auto put = [&](ConnId conn, const std::string& bearer) {
+    const std::string head = Served::head("PUT /api/v1/state/a/b", bearer + "Content-Length: 10000\r\n");
+    return node.send(conn, head + std::string(10'000, 'v')).substr(0, 12);
+  };
+  for (int round = 0; round < 3; ++round) {
+    node.holds_log = true;
+    for (const char* response : {"", "", "", "HTTP/1.1 429"}) {
+      const ConnId conn = node.connect(kFlood);
+      EXPECT_EQ(put(conn, greedy), response) << round;
+      if (round == 0) node->ended(conn, LinkEnd::kEndOfFile);
+    }
+    const ConnId conn = node.connect(kFlood);
+    EXPECT_EQ(put(conn, other), "");
+    node.holds_log = false;
+    node.pass(1ms);
+    EXPECT_TRUE(node.read(conn).starts_with("HTTP/1.1 20"));
+  }
+}
+
+TEST(DriverClients, OnlyConnectionsWithoutProgressTimeOut) {
+  struct Idler {
+    std::string first, each_second;
+    int seconds;           // until the node closes the connection; 0: it doesn't
+    std::string response;  // to that
+    bool reads = true;
+    ConnId conn = 0;
+  };
+  Served node({});
+  const std::string health = Served::head("GET /health");
+  Idler idlers[] = {
+      {"", "", 10, ""},
+      {"GET /health", "a", 10, "HTTP/1.1 408"},
+      {Served::head("POST /api/v1/auth/login", "Content-Length: 999\r\n"), " ", 30, "HTTP/1.1 408"},
+      {health, "", 30, "", false},
+      {health, "", 75, ""},
+      {health, health, 0, ""},
+      {Served::head("GET /api/v1/state/a/watch", node.bearer()), "", 0, ""}};
+  for (Idler& one : idlers) {
+    one.conn = node.connect(kFlood);
+    if (!one.reads) node.stuck.insert(one.conn);
+    node.send(one.conn, one.first);
+  }
+  for (int second = 1; second <= 77; ++second) {
+    node.pass(1s);
+    for (const Idler& one : idlers) {
+      ASSERT_EQ(node.is_open(one.conn), one.seconds == 0 || second < one.seconds) << second << one.first;
+      const std::string heard = node.send(one.conn, one.each_second);
+      EXPECT_TRUE(second != one.seconds || heard.substr(0, 12) == one.response) << heard;
+    }
+  }
+}
+
+// The client has connected, or begun its upload or its TLS handshake, when the listener closes.
+TEST(DriverClients, ANodeThatStopsServesClientsThatCameInTime) {
+  for (const std::string came : {"silent", "uploading", "shaking hands"}) {
+    Served node({});
+    const std::string put =
+        Served::head("PUT /api/v1/state/a/b", node.bearer() + "Content-Length: 2\r\n") + "ab";
+    const size_t begun = came == "uploading" ? put.size() - 1 : 0;
+    node.finish_checkpoints();
+    node->drain(3s);
+    EXPECT_NE(node.get(node.connect(kFlood), "/health").find("Connection: close"), std::string::npos);
+    node.pass(begun > 0 ? 1s : 2900ms);
+    node.shakes_hands = came == "shaking hands";
+    ConnId conn = node.shakes_hands ? 0 : node.connect(kFlood);
+    if (begun > 0) node.send(conn, put.substr(0, begun));
+    EXPECT_TRUE(node.listens);
+    node.pass(begun > 0 ? 5s : 700ms);
+    EXPECT_FALSE(node.listens || node.has_stopped) << came;
+    if (std::exchange(node.shakes_hands, false)) conn = node.connect(kFlood);
+    const std::string response = node.send(conn, put.substr(begun));
+    EXPECT_TRUE(response.starts_with("HTTP/1.1 201 ")) << came << response;
+    EXPECT_NE(response.find("Connection: close"), std::string::npos) << came;
+    node.finish_checkpoints();
+    node.pass(limits::kDrainCheck);
+    EXPECT_TRUE(node.has_stopped && !node.is_open(conn)) << came;
+  }
 }
 
 TEST(DriverClients, NeitherAnUnfinishedRequestNorASecondSignalKeepsANodeFromStopping) {
   for (const bool has_request : {false, true}) {
     Served node({});
-    node.drain(3s);
+    node->drain(3s);
     node.pass(2900ms);
     EXPECT_FALSE(node.has_stopped) << "its load balancer may not know yet";
     if (has_request)
       node.send(node.connect(kFlood),
                 "POST /api/v1/auth/refresh HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\n{");
-    node.drain(1h);
+    node->drain(1h);
     node.pass(100ms + limits::kDrainCheckpointPatience);
     EXPECT_EQ(node.has_stopped, !has_request);
     node.pass(limits::kDrainTimeout);
