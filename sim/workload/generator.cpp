@@ -122,6 +122,12 @@ model::Credential Generator::draw_caller(const Draw& draw, const model::Request&
   std::copy_if(credentials_.begin(), credentials_.end(), std::back_inserter(permitted),
                [&](const model::Credential& one) { return model_.permits_now(request, one); });
   model::Credential caller = draw.pick_of(permitted.empty() || draw.chance(250) ? credentials_ : permitted);
+  // A change of rights races with requests of the caller that it concerns.
+  const auto changed =
+      std::find_if(credentials_.rbegin(), credentials_.rend(), [&](const model::Credential& one) {
+        return one.principal == changed_last_ || one.id == changed_last_;
+      });
+  if (changed != credentials_.rend() && draw.chance(200)) caller = *changed;
   if (draw.chance(10)) return {};
   caller.is_damaged = draw.chance(40);
   if (caller.is_damaged) caller.secret = with_one_character_changed(draw.tape, caller.secret);
@@ -136,6 +142,11 @@ void Generator::send(Client& client, const model::Request& request, const model:
     if (!model_.is_free(label)) return rest(client);
   }
   const std::shared_ptr<model::Call> call = model_.begin(label, request, credential, now_ms());
+  const auto is_changed = [&](const model::Credential& one) {
+    return one.principal == request.args.at("id") || one.id == request.args.at("id");
+  };
+  if (request.args.contains("id") && std::any_of(credentials_.begin(), credentials_.end(), is_changed))
+    changed_last_ = request.args.at("id");
   const HostId node = client.any_node();
   if (trace_.keeps())
     trace_.line(

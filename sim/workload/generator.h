@@ -81,6 +81,7 @@ class Generator {
   std::vector<model::Credential> credentials_;
   std::deque<model::Request> last_reads_;
   std::map<std::string, uint64_t> responses_;
+  std::string changed_last_;  // the user, session or token that a request named last
   uint64_t serial_ = 0;
   uint32_t running_ = 0;
   bool is_finishing_ = false;

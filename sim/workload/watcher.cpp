@@ -72,8 +72,10 @@ void Watcher::connect() {
   const HostId node = any_node_();
   if (trace_.keeps())
     trace_.line(events_.now(), "watcher", "asks n" + std::to_string(node + 1) + ": " + describe(request));
+  // A stream that stays silent about changes gives itself away with its progress event, after five seconds.
+  const Duration time = tape_.chance(300) ? 7s : tape_.between(50ms, 2s);
   exchange_.follow(
-      node, encode_request(request, *caller, "watch"), tape_.between(50ms, 4s),
+      node, encode_request(request, *caller, "watch"), time,
       [this](const std::string& bytes) { take(bytes); },
       [this](const std::optional<HttpAnswer>&) { rest(); });
 }
