@@ -4,15 +4,8 @@
 
 namespace patronus::sim {
 
-void Exchange::ask(HostId node, std::string request, Duration timeout, Done done) {
-  ask_in_parts(node, {{Duration{}, std::move(request)}}, 1, timeout, std::move(done));
-}
-
-void Exchange::ask_in_parts(HostId node, std::vector<Part> parts, uint32_t requests, Duration timeout,
-                            Done done, ListenPort port) {
-  parts_ = std::move(parts);
-  sent_ = 0;
-  awaited_ = requests;
+void Exchange::ask(HostId node, std::string request, Duration timeout, Done done, ListenPort port) {
+  request_ = std::move(request);
   input_.clear();
   done_ = std::move(done);
   conn_ = next_conn_++;
@@ -24,23 +17,13 @@ void Exchange::ask_in_parts(HostId node, std::vector<Part> parts, uint32_t reque
 
 void Exchange::follow(HostId node, std::string request, Duration timeout, Piece piece, Done done,
                       ListenPort port) {
-  ask_in_parts(node, {{Duration{}, std::move(request)}}, 1, timeout, std::move(done), port);
+  ask(node, std::move(request), timeout, std::move(done), port);
   piece_ = std::move(piece);
 }
 
 void Exchange::dialled(ConnId conn) {
   if (const auto talk = talks_.find(conn); talk != talks_.end()) return talk->second->opened();
-  if (conn == conn_) send_next(conn);
-}
-
-void Exchange::send_next(ConnId conn) {
-  while (conn == conn_ && sent_ < parts_.size()) {
-    Part& part = parts_[sent_];
-    if (const Duration pause = std::exchange(part.pause, Duration{}); pause > Duration{})
-      return events_.after(pause, [this, conn] { send_next(conn); });
-    ++sent_;
-    network_.write(id_, conn, part.text);
-  }
+  if (conn == conn_) network_.write(id_, conn, std::move(request_));
 }
 
 void Exchange::received(ConnId conn, std::string bytes) {
@@ -48,9 +31,7 @@ void Exchange::received(ConnId conn, std::string bytes) {
   if (conn != conn_) return;
   if (piece_) return Piece(piece_)(bytes);  // a copy, since it may call stop()
   input_ += bytes;
-  while (std::optional<HttpAnswer> answer = take_answer(input_)) {
-    if (--awaited_ == 0) return finish(std::move(answer));
-  }
+  if (std::optional<HttpAnswer> answer = take_answer(input_)) finish(std::move(answer));
 }
 
 void Exchange::ended(ConnId conn) {

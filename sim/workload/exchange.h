@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "sim/workload/http_text.h"
 #include "sim/world/events.h"
@@ -35,19 +34,13 @@ class Exchange {
   Exchange& operator=(const Exchange&) = delete;
 
   bool idle() const { return !done_; }
-  void ask(HostId node, std::string request, Duration timeout, Done done);
-  // Sends one part after the other, each after a pause. They contain `requests` requests; `done` gets the
-  // answer to the last.
-  struct Part {
-    Duration pause{};
-    std::string text;
-  };
-  void ask_in_parts(HostId node, std::vector<Part> parts, uint32_t requests, Duration timeout, Done done,
-                    ListenPort port = ListenPort::kHttp);
+  void ask(HostId node, std::string request, Duration timeout, Done done,
+           ListenPort port = ListenPort::kHttp);
   // The same for a stream: passes on the response as it arrives, and calls `done` when the stream has ended.
   using Piece = std::function<void(const std::string& bytes)>;
   void follow(HostId node, std::string request, Duration timeout, Piece piece, Done done,
               ListenPort port = ListenPort::kHttp);
+  void pause_reading(bool pause) { network_.pause_reading(id_, conn_, pause); }
   // Ends the exchange as if its time was up.
   void stop() { finish(std::nullopt); }
 
@@ -57,15 +50,12 @@ class Exchange {
 
  private:
   friend class Talk;
-  void send_next(ConnId conn);
   void finish(std::optional<HttpAnswer> answer);
 
   HostId id_;
   Events& events_;
   Network& network_;
-  std::vector<Part> parts_;
-  size_t sent_ = 0;       // of the parts
-  uint32_t awaited_ = 0;  // answers
+  std::string request_;
   std::string input_;
   Done done_;
   Piece piece_;
@@ -85,9 +75,6 @@ class Talk {
   Talk& operator=(const Talk&) = delete;
 
   void say(const std::string& text);
-  // Says nothing more, but still hears. The connection must be open.
-  void end_output() { client_.network_.end_output(client_.id_, conn_); }
-  void pause_reading(bool pause) { client_.network_.pause_reading(client_.id_, conn_, pause); }
 
   bool is_open() const { return is_open_; }
   // The node has closed the connection, or refused it.

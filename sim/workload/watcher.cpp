@@ -90,11 +90,19 @@ void Watcher::take(const std::string& bytes) {
     model_.check_admission(*call_, 0, now_ms());
     input_.erase(0, end + 4);
     is_open_ = true;
+    if (tape_.chance(200)) read_slowly();
   }
   const bool is_socket = watch_->args.contains("Upgrade");
   while (is_socket ? take_frame()
                    : take_chunk() || (watch_->is_etcd() ? take_etcd_line() : take_server_sent_event())) {
   }
+}
+
+void Watcher::read_slowly() {
+  exchange_.pause_reading(true);
+  events_.after(tape_.between(0ms, 2s), [this, call = call_] {
+    if (call == call_) exchange_.pause_reading(false);
+  });
 }
 
 void Watcher::take_refusal(int status) {

@@ -37,6 +37,7 @@ class Watcher {
   void rest();
   void connect();
   void take(const std::string& bytes);
+  void read_slowly();
   void take_refusal(int status);
   // Each removes one part from the front of its input, and returns false if that is incomplete.
   bool take_chunk();

@@ -94,7 +94,6 @@ class Disk {
   const CheckpointStore& checkpoint_store() const { return content_.checkpoint_store; }
   // Replaces the checkpoint store by the received snapshot.
   void install(CheckpointStore checkpoint_store);
-  void drop_snapshot() { content_.arrived.reset(); }
   // Restarts the log with this write, which is durable at once.
   void start_rebuild(const wal::Write& first);
   // Log and checkpoint store match again.

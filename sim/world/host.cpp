@@ -123,7 +123,6 @@ void Host::start() {
   }
   Ports& ports = *this;
   DriverOptions options = options_of(recovered, std::move(state));
-  options.clients = client_limits_;
   if (!announced_.empty()) options.boot.peer_address = announced_;
   options.boot.probes = lines_ != nullptr;
   start_replay(options, recovered);
@@ -263,11 +262,9 @@ void Host::after_step() {
 std::optional<ConnId> Host::accept(ListenPort listen_port) {
   // A frozen process's kernel would still complete the connection, but nobody would accept it. Here the
   // dialling end has to handle that.
-  const bool is_expected = handshakes_.erase(network_.newcomer()) > 0;  // it came before the listener closed
-  const bool listens = listens_to(listen_port) || (listen_port == ListenPort::kHttp && is_expected);
-  if (!is_up() || frozen_ || !listens) return std::nullopt;
+  if (!is_up() || frozen_ || !listens_to(listen_port)) return std::nullopt;
   // As if the client used TLS, through a load balancer on the same machine.
-  const ConnId conn = driver_->accepted(listen_port, {network_.address_of_newcomer(), special_.speaks_https});
+  const ConnId conn = driver_->accepted(listen_port, {"127.0.0.1", special_.speaks_https});
   after_step();
   return conn;
 }

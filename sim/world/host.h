@@ -118,20 +118,11 @@ class Host final : private Ports {
   void refuse_snapshot_queries(uint32_t count) { refused_queries_ = count; }
   // The port of the API address that the node announces. Takes effect at its next start.
   void set_api_port(uint16_t port) { api_port_ = port; }
-  // The address at which it says that other nodes reach it; empty: the usual one. And how many clients it
-  // takes. Both from its next start on.
+  // The address at which it says that other nodes reach it; empty: the usual one. From its next start on.
   void announce(const std::string& peer_address) { announced_ = peer_address; }
-  void limit_clients(const ClientLimits& limits) { client_limits_ = limits; }
-  // A client has connected, and its TLS handshake is under way. When it dials, it is accepted, even if the
-  // listener has closed meanwhile.
-  void begin_handshake(HostId client) { handshakes_[client] = events_.now(); }
   // The DNS server sends this node an answer.
   void tell_addresses(const NameAnswer& answer) {
     run(process_, [answer](Driver& driver) { driver.looked_up(NameAnswer(answer)); });
-  }
-  // What the process knows about itself.
-  void note_process(const ProcessFigures& figures) {
-    run(process_, [figures](Driver& driver) { driver.set_process_figures(figures); });
   }
   // How many lines of this kind it has written to its log.
   uint64_t told(NoticeKind kind) const {
@@ -157,15 +148,6 @@ class Host final : private Ports {
   void find_database_intact() {
     run(process_, [](Driver& driver) { driver.database_report({DatabaseState::kIntact, 0, ""}); });
   }
-  // What the process says that copies this node's database off site.
-  void report_backup(const backup::Report& report) {
-    run(process_, [report](Driver& driver) {
-      driver.expect_backup();
-      driver.set_backup(backup::Report(report));
-    });
-  }
-  // What the node last asked of that process.
-  const backup::Requests& asked_of_backup() const { return asked_of_backup_; }
   // Ends the faults that this host causes by itself.
   void heal() {
     is_healed_ = true;
@@ -238,19 +220,11 @@ class Host final : private Ports {
   }
   void dial(ConnId conn, const std::string& address, size_t attempt) override;
   size_t write(ConnId conn, std::string&& bytes) override;
-  bool ask_backup(const backup::Requests& wanted) override {
-    asked_of_backup_ = wanted;
-    return true;
-  }
+  bool ask_backup(const backup::Requests&) override { return true; }
   size_t backlog(ConnId conn) const override { return network_.queued(id_, conn); }
   size_t write_slowly(ConnId conn, const std::string& bytes) {
     return network_.queue(id_, conn, bytes, [this, conn, process = process_](size_t sent) {
       run(process, [conn, sent](Driver& driver) { driver.written(conn, sent); });
-    });
-  }
-  bool has_arrivals(ListenPort) const override {
-    return std::any_of(handshakes_.begin(), handshakes_.end(), [&](const auto& one) {
-      return events_.now() - one.second < limits::kDrainFirstRequest;
     });
   }
   // The node that the peer's certificate names; nullopt if this world has no certificates.
@@ -380,7 +354,6 @@ class Host final : private Ports {
   std::deque<std::function<void()>> while_frozen_;
   HostClock clock_;
   Special special_;
-  backup::Requests asked_of_backup_;
   Duration disk_slowness_{};
   bool database_is_damaged_ = false;
   bool disk_is_full_ = false;
@@ -395,8 +368,6 @@ class Host final : private Ports {
   uint32_t refused_queries_ = 0;
   uint16_t api_port_ = 8443;
   std::string announced_;
-  ClientLimits client_limits_;
-  std::map<HostId, Instant> handshakes_;
   uint64_t timer_ = 0;
   Instant timer_at_ = Instant::never();
   bool flush_due_ = false;

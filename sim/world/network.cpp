@@ -83,7 +83,6 @@ void Network::arrive_accept(StreamId id) {
   const HostId to = stream->ends[1].host;
   // If the first packet or its answer is lost, the dialling end waits until its own timeout.
   if (!reaches(from, to) || !reaches(to, from)) return;
-  newcomer_ = from;
   const bool refused =
       stream->refused || !hosts_.is_up(to) || (refusing_ && stream->listen_port == ListenPort::kPeer);
   const std::optional<ConnId> conn = refused ? std::nullopt : hosts_.on_accept(to, stream->listen_port);
@@ -373,12 +372,6 @@ void Network::close(HostId host, ConnId conn) {
                          [this, ended = id, other] { end_side(ended, other, LinkEnd::kReset); });
   }
   send_end(id, side);
-}
-
-void Network::end_output(HostId host, ConnId conn) {
-  const auto at = by_conn_.find({host, conn});
-  if (at != by_conn_.end() && streams_.at(at->second.first).established)
-    send_end(at->second.first, at->second.second);
 }
 
 void Network::send_end(StreamId id, int from) {

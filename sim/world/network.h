@@ -58,8 +58,6 @@ class Network {
   // The host at the other end of a stream; nullopt if the stream is gone.
   std::optional<HostId> other_end(HostId host, ConnId conn) const;
   void pause_reading(HostId host, ConnId conn, bool pause);
-  // The host sends nothing more on this stream, but still reads.
-  void end_output(HostId host, ConnId conn);
 
   // A client that pauses reading takes in only a little. A node queues the rest, and `sent` tells it when the
   // client has read on. queue() returns how many bytes were taken at once.
@@ -68,15 +66,6 @@ class Network {
   size_t queue(HostId host, ConnId conn, const std::string& bytes, Sent sent);
   size_t queued(HostId host, ConnId conn) const;
 
-  // For trials. The address from which a client comes; unless it is set, that of a load balancer on the
-  // node's own machine.
-  void set_address(HostId client, const std::string& ip) { addresses_[client] = ip; }
-  // For Hosts::on_accept(): who dials, and from where.
-  HostId newcomer() const { return newcomer_; }
-  std::string address_of_newcomer() const {
-    const auto at = addresses_.find(newcomer_);
-    return at == addresses_.end() ? "127.0.0.1" : at->second;
-  }
   // The addresses that nodes dial. No node has an address such as 192.0.2.7: the machine there refuses if the
   // last number is even, and is silent otherwise.
   enum class Place : uint8_t { kNode, kRefuses, kIsSilent };
@@ -179,8 +168,6 @@ class Network {
   bool refusing_ = false;
   Instant broke_one_;
   bool has_slow_clients_ = false;
-  HostId newcomer_ = 0;
-  std::map<HostId, std::string> addresses_;
   Places places_;
   Filter filter_;
   bool frame_faults_ = true;

@@ -2,7 +2,7 @@
 """Takes one protection after the other out and asks the simulator to notice: mutants_test.py SIM [EVERY], of which only each
 EVERYth is tried, as a sample.
 
-Mutants that only make a cluster slow or stuck in shapes the world always heals are shown by unit tests instead. A mutant that is in
+Mutants that concern one part alone, or shapes that the world always heals, are shown by unit tests instead. A mutant that is in
 neither place fails this test.
 """
 
@@ -68,7 +68,6 @@ CAUGHT = [
     ("keep-staged-rows", "what a restore has staged stays in memory for ever"),
     ("ignore-taken-name", "two sites may have one name"),
     ("no-copy-on-write", "scenario 50: a checkpoint mixes rows of several moments"),
-    ("give-unchecked", "a copy of a damaged image becomes another node's state"),
     ("evict-recent-responses", "scenario 54: a response makes way while its client may still try again"),
     ("keep-whole-log", "the log is never cut"),
     ("ready-without-vote", "scenario 55: disks are replaced one after the other, and the cluster is lost"),
@@ -84,14 +83,11 @@ CAUGHT = [
     ("join-twice", "a join token lets in more than one machine"),
     ("leak-uncommitted", "a leader counts committed entries as uncommitted, and refuses all writes in the end"),
     ("skip-pre-vote", "a node that was cut off deposes a healthy leader when it is back"),
-    ("dial-seldom", "after a long outage a node is dialled again only after as long again"),
     ("key-for-any-path", "a program that uses one key for several writes is told that all are done"),
     ("batch-by-viewer", "somebody whose role was taken away goes on writing by way of a node that lags"),
-    ("keep-signer", "after a rotation of keys all new tokens are refused"),
     ("guesses-apart", "who guesses passwords has as many tries at each node"),
     ("forget-deletion", "who follows keys is not told of a deletion"),
     ("keep-expired", "keys stay after their time"),
-    ("last-proxy-alone", "behind two proxies all clients count as one"),
     ("checkpoint-before-its-end", "scenario 21: the log is cut by an image of which only a part is there"),
     ("lease-from-log", "scenario 33: after a change of leader sessions live longer than they may"),
     ("lease-from-zero", "after a lost majority, sessions outlive their time by the age of the old cluster"),
@@ -103,7 +99,6 @@ CAUGHT = [
     ("skip-later-batches", "scenario 19: a damaged log counts as torn, and acknowledged writes are cut off"),
     ("key-of-session", "a write that is repeated after a new login is done twice"),
     ("count-full-disks", "one more node may fail than the status says, and all writes stop"),
-    ("recover-without-secret", "anybody can give an administrator another password"),
     ("use-codes-twice", "whoever reads a login code in a log is logged in to the application too"),
     ("keep-keys-of-leases", "keys stay after their lease has ended"),
     ("grant-held-lock", "two clients hold one lock"),
@@ -117,7 +112,6 @@ CAUGHT = [
     ("set-existing", "SET NX of the Redis protocol replaces what is there, so two clients hold one lock"),
     ("compare-first-of-range", "a transaction changes keys although one of its comparisons doesn't hold"),
     ("read-own-state", "a Redis client reads old values at a node that lags"),
-    ("repeat-lost-tokens", "after a lost majority, two holders of a lock have the same fencing token"),
     ("tokens-by-clock", "who has lost a lock still writes, since the next holder's fencing token isn't higher"),
     ("skip-waiter", "who waits first for a lock doesn't get it first"),
     ("last-waiter-first", "who waits longest for a lock may never get it"),

@@ -10,7 +10,7 @@
 #include "io/api/limits.h"
 #include "io/auth/limits.h"
 #include "io/limits.h"
-#include "sim/scenarios/procedures/talks.h"
+#include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {
 
@@ -18,12 +18,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-class LinkTrials final : public TalkTrials {
+class LinkTrials final : public ApartTrials {
  public:
-  using TalkTrials::TalkTrials;
+  using ApartTrials::ApartTrials;
   std::vector<Trial> all() override;
 
  private:
+  // The time until what is on its way has arrived.
+  void pass_on_the_way() { pass(2 * profile_.latency_max + 1ms); }
   void links_come_back();
   void a_name_has_several_addresses();
   void a_node_is_found_where_it_moved();

@@ -66,12 +66,4 @@ int64_t PeopleTrials::lease_ms() const {
   return first->node().cluster_stamp(first->clock()).lease_ms;
 }
 
-void PeopleTrials::pass_until_lease(int64_t ms) {
-  const Duration patience = profile_.by_slowest_clock(std::chrono::milliseconds(ms - lease_ms())) + 10s;
-  for (const Instant limit = events_.now() + patience; lease_ms() < ms;) {
-    if (events_.now() >= limit) throw GiveUp{};  // for some time nobody has led
-    pass(20ms);
-  }
-}
-
 }  // namespace patronus::sim

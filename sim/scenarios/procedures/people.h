@@ -39,8 +39,6 @@ class PeopleTrials : public Trials {
 
   // How long the cluster has had a leader. Sessions live by this time.
   int64_t lease_ms() const;
-  // Waits until that time has come.
-  void pass_until_lease(int64_t ms);
 
  private:
   HttpAnswer judged(HttpAnswer answer);

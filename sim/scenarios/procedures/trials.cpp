@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/json/json.h"
-#include "io/json/members.h"
 #include "io/snapshot/limits.h"
 #include "sim/world/violation.h"
 
@@ -41,25 +39,6 @@ void Trials::replace_disk(Host& one) {
   if (!has_vote(one)) fail(one.name() + " comes back with an empty disk in vain");
 }
 
-std::vector<std::string> Trials::items_of(const std::string& path, uint32_t page) {
-  const bool is_sized = path != "/api/v1/users";
-  std::vector<std::string> items;
-  std::string cursor;
-  for (int i = 0; i < 10'000; ++i) {
-    const HttpAnswer answer =
-        ask({any(), "GET",
-             path + (is_sized ? "?consistency=linearizable&limit=" + std::to_string(page) : "?") + cursor,
-             admin_.token, "", ""});
-    expect(answer, 200, "a page of " + path);
-    const picojson::value body = std::get<picojson::value>(json::parse(answer.body));
-    for (const picojson::value& item : json::array_of(body, "items")) items.push_back(item.serialize());
-    const std::string next = json::text_of(body, "cursor");
-    if (next == "-") return items;
-    cursor = "&cursor=" + next;
-  }
-  fail(path + " has no last page");
-}
-
 void Trials::become_admin() {
   admin_ = log_in(any(), {"", std::string(kSimEmail), std::string(kSimPassword)});
   if (admin_.status != 200) fail("the administrator can't log in: " + std::to_string(admin_.status));
@@ -92,13 +71,6 @@ void Trials::begin(uint32_t hand, const Question& question) {
   shared_.hands[hand]->ask(
       question.node, text_of(question.method, question.path, question.token, question.headers, question.body),
       patience, answer_to(hand, question.node));
-}
-
-HttpAnswer Trials::ask_in_parts(HostId node, std::vector<Exchange::Part> parts, uint32_t requests) {
-  Duration patience = kExaminerPatience;
-  for (const Exchange::Part& part : parts) patience += part.pause;
-  shared_.hands[0]->ask_in_parts(node, std::move(parts), requests, patience, answer_to(0, node));
-  return finish(0);
 }
 
 HttpAnswer Trials::finish(uint32_t hand) {

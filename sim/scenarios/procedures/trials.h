@@ -111,8 +111,6 @@ class Trials {
   void begin(uint32_t hand, const Question& question);
   HttpAnswer finish(uint32_t hand);
   bool is_under_way(uint32_t hand) const { return shared_.waits[hand]; }
-  // Sends a request in parts, and perhaps others before it on the same connection.
-  HttpAnswer ask_in_parts(HostId node, std::vector<Exchange::Part> parts, uint32_t requests);
   // Follows a stream, such as a watch. Don't use the hand for other requests meanwhile.
   class Stream {
    public:
@@ -161,8 +159,6 @@ class Trials {
   Question get(HostId node, const std::string& path) const {
     return {node, "GET", path, admin_.token, "", ""};
   }
-  // All items of a list as JSON texts, read in pages of this size.
-  std::vector<std::string> items_of(const std::string& path, uint32_t page);
   // Waits until every node must know that a session has ended.
   void pass_until_known() {
     pass(profile_.by_slowest_clock(3 * profile_.election_timeout) + std::chrono::milliseconds(100));
