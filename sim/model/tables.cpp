@@ -1,4 +1,4 @@
-// Sites, policies and their paths (deploy/docs/sites.md). What probes find is left to the procedures.
+// Sites, policies and their paths (deploy/docs/sites.md). What probes find is not modelled.
 #include <array>
 #include <set>
 

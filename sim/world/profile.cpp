@@ -136,7 +136,7 @@ void draw_features(Track& tape, Profile& p) {
   if (tape.chance(700)) p.comparison_interval = tape.between(200ms, 2s);
   // Nodes write their measurements. A trial demands that nothing is written in a cluster without a courier.
   p.probes = p.tables && p.courier && tape.chance(850);
-  p.probe_interval = p.probes ? tape.between(200ms, 300ms) : tape.between(100ms, 150ms);
+  p.probe_interval = tape.between(200ms, 300ms);
   // Verdicts about many paths are one entry.
   if (p.probes) p.segment_bytes = std::max<size_t>(p.segment_bytes, 64 * limits::kKiB);
   // A quarter of the worlds has few faults and many trials.

@@ -52,6 +52,7 @@ std::vector<Trials::Trial> DiskTrials::all() {
       profile.checkpoint_pace = {};
       profile.log_retention = {};
       profile.ceilings = {};
+      profile.duplication = false;  // a write that is forwarded twice would take twice the space
       try_apart(profile, Special{}, trial);
     };
   };

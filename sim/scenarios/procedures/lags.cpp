@@ -64,6 +64,7 @@ std::vector<HttpAnswer> LagTrials::ask_held_back(const std::vector<Question>& qu
 
 Profile LagTrials::narrow_profile() const {
   Profile profile = calm_profile(3);
+  profile.duplication = false;  // the link has no room for repeated messages
   profile.log_retention = {};
   profile.checkpoint_pace = {};
   profile.segment_bytes = 512 * limits::kKiB;
