@@ -200,8 +200,9 @@ bool is_possible_transaction(const std::vector<Words>& commands) {
     const std::string& name = words[0];
     const bool is_write = !permits({Rank::kViewer, true}, "redis " + name, "redis");
     writes = writes || is_write;
-    reads_more = reads_more || !(is_write || name == "GET" || name.ends_with("TTL") ||
-                                 (name == "EXISTS" && words.size() == 2));
+    const bool is_simple_read =
+        name == "GET" || name.ends_with("TTL") || (name == "EXISTS" && words.size() == 2);
+    reads_more = reads_more || (!is_write && !is_simple_read);
     values += name.starts_with("GET") || std::count(words.begin(), words.end(), "GET") > 0 ? 1 : 0;
   }
   return !writes || (!reads_more && values <= 1);

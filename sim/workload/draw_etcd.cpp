@@ -68,8 +68,9 @@ Json draw_etcd_txn(const Draw& d, std::vector<std::string>& unwritten, int depth
       } else if (kind == 0 || unwritten.empty()) {
         steps.push_back(object({{"request_range", draw_etcd_read(d)}}));
       } else {
-        const std::string key = d.pick_of(unwritten);
-        std::erase(unwritten, key);
+        const auto chosen = unwritten.begin() + d.number(static_cast<uint32_t>(unwritten.size()));
+        const std::string key = std::move(*chosen);
+        unwritten.erase(chosen);
         steps.push_back(
             kind == 1 ? object({{"request_delete_range", object({{"key", key}, {"prev_kv", d.chance(500)}})}})
                       : object({{"request_put", draw_etcd_put(d, key)}}));

@@ -40,7 +40,7 @@ model::Words draw_redis_command(const Draw& d) {
   for (std::string part; shape >> part;) {
     model::Words choices{""};
     for (const char c : part) c == '|' ? void(choices.emplace_back()) : choices.back().push_back(c);
-    const std::string word = d.pick_of(choices);
+    const std::string& word = d.pick_of(choices);
     if (word.empty()) continue;
     command.push_back(word == "key"            ? d.key()
                       : word == "value"        ? d.value()

@@ -175,7 +175,8 @@ void Generator::send(Client& client, const model::Request& request, const model:
   }
   client.input.clear();
   const auto on_bytes = [&client, call](const std::string& more) {
-    if (decode_redis(call->request, call->credential, client.input += more)) client.exchange.stop();
+    client.input += more;
+    if (decode_redis(call->request, call->credential, client.input)) client.exchange.stop();
   };
   const auto on_end = [this, &client, call](const std::optional<HttpAnswer>&) {
     take(client, *call, decode_redis(call->request, call->credential, client.input).value_or(WireResult()));
