@@ -31,7 +31,7 @@ OTHER_NODE := $(FASTEST)/patronusd
 package test test-full bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-latest clean help
+.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -95,9 +95,11 @@ image: ## build the container image
 # The programs of end-to-end tests are in $(1); $(2) is for tests/suite/run.sh.
 run_suite = deploy/package/build.sh $(1) $(1) $(OTHER_NODE) > /dev/null && tests/suite/run.sh $(1) $(2)
 
-test: lint-latest build-quick build-asan build-mutants ## check new code, build, and run the tests that every change must pass
+# clang-tidy takes seconds for each file. So it gets only the files that changed last, and the time that the suite leaves idle.
+test: lint-quick build-quick build-asan build-mutants ## check new code, build, and run the tests that every change must pass
 	@deploy/deps.sh test package
-	@$(call run_suite,build-quick)
+	@nice -n 19 tests/lint/lint.py --tidy-max 12 > build-lint/tidy.log 2>&1 & tidy=$$!; trap "kill $$tidy" INT TERM; \
+	  $(call run_suite,build-quick); suite=$$?; wait $$tidy; findings=$$?; cat build-lint/tidy.log; exit $$((suite || findings))
 
 test-full: lint build-nodes dist package build-asan build-mutants build-tsan ## all tests, with the programs for production; needs root
 	@deploy/deps.sh test package-test containers
@@ -296,10 +298,9 @@ format: ## format the C++ code
 	@deploy/deps.sh lint
 	@git ls-files '*.h' '*.cpp' | xargs clang-format-19 -i
 
-# clang-tidy is told how clang would compile, by a build directory of its own that is only configured. It takes seconds for
-# each file, so `make test` gives it only the files that changed last.
-lint-latest: LINT_OPTIONS := --tidy-max 12
-lint lint-latest: deps
+# clang-tidy is told how clang would compile, by a build directory of its own that is only configured.
+lint-quick: LINT_OPTIONS := --tidy-max 0
+lint lint-quick: deps
 	@deploy/deps.sh unit lint
 	@UNITY=OFF $(BUILD) lint
 	@tests/lint/lint.py $(LINT_OPTIONS)
