@@ -100,11 +100,15 @@ size_t append_events(std::string& events, const Changes& log, Changes::const_ite
   if (request.returns_old) old = records_before(log, first, last, request, compared);
   for (; first != last; ++first) {
     ++compared;
+    // A change that a filter leaves out is still what the key's next change replaces.
+    const bool is_tracked =
+        request.returns_old && first->ns == kNamespace && request.range().contains(first->key);
+    const Record* replaced =
+        is_tracked ? std::exchange(old[first->key], first->record ? &*first->record : nullptr) : nullptr;
     if (!request.wants(*first)) continue;
     if (!events.empty()) events += ',';
-    const Record* record = first->record ? &*first->record : nullptr;
     json::Writer out(events);
-    put_event(out, *first, request.returns_old ? std::exchange(old[first->key], record) : nullptr);
+    put_event(out, *first, replaced);
   }
   return events.size() - before;
 }

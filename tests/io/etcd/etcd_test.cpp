@@ -51,6 +51,17 @@ TEST_F(Etcd, PutsReadsAndDeletesRanges) {
   EXPECT_EQ(ask("kv/range", R"({"key":"YQ=="})"), "{}");
 }
 
+TEST_F(Etcd, AWatchOfDeletionsGetsTheValueThatTheSameBatchHasPut) {
+  ask("kv/put", R"({"key":"YQ==","value":"MQ=="})");
+  const ConnId watcher =
+      api_.send("POST /v3/watch", R"({"create_request":{"key":"YQ==","prev_kv":true,"filters":["NOPUT"]}})");
+  const std::string batch = R"({"then":[{"op":"put","key":"a","value":"2"},{"op":"delete","key":"a"}]})";
+  ASSERT_EQ(api_.ask("POST /api/v1/state/etcd/batch", batch).status, 200);
+  const std::string events = plain(api_.output(watcher));
+  EXPECT_NE(events.find(R"("prev_kv":{"key":"YQ==","version":"2","value":"Mg=="})"), std::string::npos)
+      << events;
+}
+
 TEST_F(Etcd, ResponsesHaveALimit) {
   const std::string value(1'200'000, 'A');
   for (const std::string key : {"YQ==", "Yg==", "Yw==", "ZA==", "ZQ=="})
