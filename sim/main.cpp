@@ -311,6 +311,8 @@ int run(int argc, char** argv) {
   if (options.shows_states) std::printf("%s", totals.states.table().c_str());
   const std::vector<std::string> undecided = totals.undecided();
   for (const std::string& line : undecided) std::printf("too many %s\n", line.c_str());
+  if (totals.failures.empty() && !options.scenario_file.empty())
+    std::printf("%s: all expectations hold with each seed\n", options.scenario_file.c_str());
   if (totals.failures.empty()) return undecided.empty() ? 0 : kExitViolation;
   std::printf("replay with: %s --seed %llu --trace FILE; make it small with --minimise TAPE\n",
               command_of(options).c_str(), static_cast<unsigned long long>(totals.failures.front().first));

@@ -102,12 +102,23 @@ int64_t bytes_of(const State& state) {
   return static_cast<int64_t>(bytes);
 }
 
+// Reads and deletions are served whatever the quota.
+bool may_add_bytes(const Request& request) {
+  const std::string& action = request.action;
+  const bool deletes = action.starts_with("DELETE") || action.ends_with("/deleterange") ||
+                       action.ends_with("/revoke") || action == "redis DEL" || action == "redis UNLINK" ||
+                       action == "redis GETDEL";
+  return !deletes && writes(request);
+}
+
 [[noreturn]] void mismatch(const Call& call, const std::string& what) {
   throw Violation("model", describe(call.request) + " with " + describe(call.credential) +
                                ", sent at revision " + std::to_string(call.began) + ", " + what);
 }
 
 }  // namespace
+
+bool writes(const Request& request) { return refusal_of({Rank::kViewer}, request) != 0; }
 
 std::vector<std::string> modelled_actions() {
   std::vector<std::string> names;
@@ -184,7 +195,7 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
     run.chosen_number = entry.chosen_number;
     call.expected = run_request(run);
     check_quota(call, entry, before, run.state);
-    if (!stored_name(call).empty()) stored_[stored_name(call)] = {call.request, call.expected};
+    if (!stored_name(call).empty()) stored_[stored_name(call)] = {call.request, call.expected, run.revision};
   }
 }
 
@@ -195,7 +206,8 @@ std::optional<Response> Model::stored_for(const Call& call) const {
                                                 : Response{422, object({{"code", "idempotency_key_reused"}})};
 }
 
-bool Model::is_nearly_full(const Call& call, int64_t first) const {
+bool Model::may_lack_quota(const Call& call, int64_t first) const {
+  if (!may_add_bytes(call.request)) return false;
   size_t size = call.request.body.serialize().size();
   for (const Words& words : call.request.commands) {
     for (const std::string& word : words) size += word.size();
@@ -212,7 +224,7 @@ bool Model::is_nearly_full(const Call& call, int64_t first) const {
 // Leases, and keys with a lease, may use a reserve of a sixty-fourth beyond the quota.
 void Model::check_quota(const Call& call, const LogEntry& entry, const State& before,
                         const State& after) const {
-  if (entry.lacked_quota && (call.request.action.starts_with("DELETE") || !is_nearly_full(call, revision())))
+  if (entry.lacked_quota && !may_lack_quota(call, revision()))
     mismatch(call, "is refused for lack of quota at " + std::to_string(entry.used_bytes) + " bytes");
   if (bytes_of(after) > bytes_of(before) &&
       entry.used_bytes > std::max(rules_.quota_bytes * 65 / 64, moments_.back().used_bytes))
@@ -318,10 +330,14 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   // see.
   if (admissions(call, now_ms).contains(response.status)) return;
   check_admission(call, 0, now_ms);
-  if (response.status == 507 && call.request.is_redis() && is_nearly_full(call, oldest_known(call))) return;
-  if (const std::optional<Response> stored = stored_for(call);
-      stored && fits_since(call.began, *stored, response))
-    return;
+  if (response.status == 507 && call.request.is_redis() && may_lack_quota(call, oldest_known(call))) return;
+  if (const std::optional<Response> stored = stored_for(call)) {
+    if (fits_since(call.began, *stored, response)) return;
+    // A node may find first that the object has gone since.
+    const Stored& first = stored_.at(stored_name(call));
+    if (first.request == call.request && first.revision <= call.began && response.status != 404)
+      mismatch(call, got + ", and not the stored response of revision " + std::to_string(first.revision));
+  }
   const std::string consistency = arg_of(call.request, "consistency");
   const bool is_stale = consistency == "stale" || flag_of(call.request.body, "serializable") ||
                         (consistency.empty() && operation_of(call.request).is_stale);

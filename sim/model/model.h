@@ -46,6 +46,8 @@ struct Call {
   bool has_ended = false;  // the client has learnt the result
 };
 
+// True unless a viewer may send it.
+bool writes(const Request& request);
 // The actions that the model has, except those of Redis.
 std::vector<std::string> modelled_actions();
 
@@ -93,6 +95,7 @@ class Model {
   struct Stored {
     Request request;
     Response response;
+    int64_t revision = 0;
   };
 
   const Moment& at(int64_t revision) const { return moments_.at(static_cast<size_t>(revision)); }
@@ -108,7 +111,7 @@ class Model {
   // nullopt if the call would change the state of this revision.
   std::optional<Response> read_at(int64_t revision, const Call& call, int64_t now_ms) const;
   bool was_restored_between(int64_t after, int64_t last) const;
-  bool is_nearly_full(const Call& call, int64_t first) const;
+  bool may_lack_quota(const Call& call, int64_t first) const;
 
   Rules rules_;
   std::vector<Moment> moments_;  // by revision

@@ -47,7 +47,15 @@ std::vector<std::string> Totals::undecided() const {
     all.done += count.done;
     all.given_up += count.given_up;
   }
-  limit(all.given_up, all.done / 20 + 8, "trials that gave up");
+  limit(all.given_up, all.done / 20 + 8, "procedures that gave up");
+  // The model accepts any request that is refused for now, or gets no response.
+  std::map<std::string, Examiner::Count> actions;
+  for (const auto& [response, count] : responses) {
+    Examiner::Count& action = actions[response.substr(0, response.rfind(": "))];
+    (response.find(": 20") != std::string::npos ? action.done : action.given_up) += count;
+  }
+  for (const auto& [action, count] : actions)
+    limit(count.given_up, 50 * count.done + 200, "requests " + action + " without success");
   limit(too_hard, seeds / 200 + 2, "histories that were too hard to judge");
   return found;
 }

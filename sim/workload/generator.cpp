@@ -136,7 +136,7 @@ model::Credential Generator::draw_caller(const Draw& draw, const model::Request&
 
 void Generator::send(Client& client, const model::Request& request, const model::Credential& credential) {
   std::string label = "g-" + std::to_string(++serial_);
-  if (request.is_redis()) {
+  if (request.is_redis() && model::writes(request)) {
     const model::Words& first = request.commands[0];
     label = redis_label(credential.id, request.args.at("_namespace"), first.size() > 1 ? first[1] : "");
     if (!model_.is_free(label)) return rest(client);

@@ -108,7 +108,8 @@ void Watcher::read_slowly() {
 void Watcher::take_refusal(int status) {
   if (status == 410) {
     begin_again();
-  } else if (status == 401 && profile_.time_may_be_corrected()) {
+  } else if (status == 401 && profile_.time_may_be_corrected() &&
+             call_->credential.kind == model::Credential::Kind::kSession) {
     seen_ = 0;  // the access token may be outdated for good
   } else if (status == 401 || status == 403) {
     model_.check_admission(*call_, status, now_ms());

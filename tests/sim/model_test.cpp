@@ -137,6 +137,8 @@ TEST(Totals, TooManyChecksWithoutAResultFailARun) {
   totals.trials["often"].given_up = 100;
   totals.too_hard = 20;
   EXPECT_EQ(totals.undecided().size(), 3U);
+  totals.responses = {{"redis GET: 200", 100}, {"redis GET: unknown", 1'000}, {"redis SET: not done", 1'000}};
+  EXPECT_EQ(totals.undecided().size(), 4U) << "an operation is never served";
 }
 
 TEST(Generator, GetsASuccessForEveryOperationOfTheModel) {

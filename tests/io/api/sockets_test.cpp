@@ -105,8 +105,10 @@ TEST_F(SocketsTest, OnlyAdministratorsGetAuditRecords) {
   const ConnId conn = open("events", "Authorization: Bearer " + api_.token_of("v", "s2", "viewer") + "\r\n");
   EXPECT_EQ(status(), 101) << head_;
   const std::string site = create_site("Bern");
+  ASSERT_EQ(api_.ask("POST /api/v1/tokens", R"({"name":"bot","role":"viewer"})").status, 201);
   const std::string heard = messages(conn);
   EXPECT_TRUE(has(heard, site) && !has(heard, R"("type":"audit")")) << heard;
+  EXPECT_GT(revision_in(heard), 0U) << "it can resume, although it doesn't get the last event";
 }
 
 TEST_F(SocketsTest, MeasurementsComeEverySecond) {
