@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/base/unicode.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {
@@ -337,7 +338,7 @@ Outcome outcome_of(World& world, const Tape& tape, const std::function<void()>& 
   try {
     run();
   } catch (const Violation& violation) {
-    outcome.violation = violation.what();
+    outcome.violation = for_terminal(violation.what(), "\n");  // it may quote any bytes of a response
     outcome.checker = violation.checker;
   }
   world.report(outcome);

@@ -9,6 +9,8 @@
 
 #include "core/node/message.h"
 #include "sim/page/html.h"
+#include "sim/world/violation.h"
+#include "sim/world/world.h"
 
 namespace patronus::sim::transcript_test {
 namespace {
@@ -110,6 +112,13 @@ TEST(Story, IsShorterAndEndsWithTheVerdict) {
   ASSERT_EQ(story.size(), 12U);
   EXPECT_EQ(story.front(), "… 90 lines before");
   EXPECT_EQ(story.back(), "then: election safety: n1 and n2 lead term 3");
+}
+
+TEST(Story, QuotesAnyBytesOfAViolationAsText) {
+  Tape tape = Tape::from_seed(1);
+  World world(tape, false);
+  const Outcome outcome = outcome_of(world, tape, [] { throw Violation("model", "got \x81\x1b[2J\nnext"); });
+  EXPECT_EQ(story_of(outcome, 10).back(), "then: model: got \\ufffd\\u001b[2J\nnext");
 }
 
 }  // namespace
