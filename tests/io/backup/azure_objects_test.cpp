@@ -19,6 +19,7 @@
 
 #include "io/backup/azure_objects.h"
 #include "io/backup/limits.h"
+#include "io/backup/object_requests.h"
 #include "io/json/base64.h"
 #include "tests/io/backup/azure_key.h"
 
@@ -265,9 +266,13 @@ TEST_F(AzureObjects, AreRemovedOnceAndForAll) {
 }
 
 TEST_F(AzureObjects, AreNotListedForEver) {
-  Service service(std::vector<std::string>(limits::kBackupListPagesMax,
-                                           answer_of("200 OK", page_of("", "<NextMarker>x</NextMarker>"))));
-  const std::variant<Listing, std::string> listed = open_at(service)->list("");
+  size_t pages = 0;
+  const std::variant<Listing, std::string> listed =
+      list_pages(Target{}, "", [&](const std::string&, const std::string&) {
+        ++pages;
+        return ListPage{{}, "next"};
+      });
+  EXPECT_EQ(pages, limits::kBackupListPagesMax);
   ASSERT_TRUE(std::holds_alternative<std::string>(listed));
   EXPECT_NE(std::get<std::string>(listed).find("too much"), std::string::npos);
 }
