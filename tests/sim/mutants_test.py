@@ -34,16 +34,13 @@ CAUGHT = [
     ("sequence-from-zero", "scenario 36: numbers of writes collide after a crash"),
     ("ignore-incarnation", "scenario 47: a wiped disk votes and acknowledges"),
     ("trust-old-disk", "scenario 49: a disk that went back in time votes and acknowledges"),
-    ("forget-epochs", "scenario 49: who was restarted no longer knows that a disk went back"),
     ("bootstrap-with-majority", "scenario 48: wiped nodes found a second cluster"),
-    ("trust-old-hello", "scenario 48: a node that has joined a cluster since still counts as empty"),
     ("no-refresh-grace", "scenario 38: of two tabs that refresh at once one is logged out"),
     ("no-reuse-detection", "scenario 38: a stolen refresh token goes unnoticed"),
     ("vouch-for-ever", "scenario 39: a node that is cut off accepts what was revoked"),
     ("count-one-majority", "scenario 23: in a joint configuration the incoming decide alone"),
     ("learner-counts", "learners' acknowledgements count towards commit"),
     ("keep-truncated-config", "scenario 25: a truncated configuration stays in force"),
-    ("change-before-own-term", "scenario 24: a leader changes the configuration before it knows which is in force"),
     ("promote-at-once", "an empty learner gets a vote, and the majority waits for it"),
     ("remove-unguarded", "scenario 27: a node is removed whatever becomes of the majority"),
     ("commit-by-one-less", "scenario 18: one voter less than a majority commits"),
@@ -84,7 +81,6 @@ CAUGHT = [
     ("leak-uncommitted", "a leader counts committed entries as uncommitted, and refuses all writes in the end"),
     ("skip-pre-vote", "a node that was cut off deposes a healthy leader when it is back"),
     ("key-for-any-path", "a program that uses one key for several writes is told that all are done"),
-    ("batch-by-viewer", "somebody whose role was taken away goes on writing by way of a node that lags"),
     ("guesses-apart", "who guesses passwords has as many tries at each node"),
     ("forget-deletion", "who follows keys is not told of a deletion"),
     ("keep-expired", "keys stay after their time"),
@@ -117,9 +113,7 @@ CAUGHT = [
     ("last-waiter-first", "who waits longest for a lock may never get it"),
     ("poll-for-locks", "a lock that was released stays unused for seconds, though clients wait for it"),
     ("expire-by-next-write", "nobody gets the lock of a client that died until somebody writes something"),
-    ("write-before-taking", "a client writes with a lock that it doesn't hold yet"),
     ("release-for-others", "a late release takes the lock from its next holder, so two clients work at once"),
-    ("keep-places", "a client that died while it waited for a lock holds up all others"),
     ("forget-renewal", "a lease ends although its client renews it"),
     ("expire-early", "keys are gone before their time"),
     ("forget-expiry-at-start", "after a restart, keys that expire stay in the state"),
@@ -140,9 +134,14 @@ def first_seed(sim: str, mutant: str) -> tuple[int, str] | None:
     return int(seed), what.strip()
 
 
+def mutants_in(source: str) -> list[str]:
+    """The enumerators of `Mutant` that a test names."""
+    return re.findall(r"\b(k[A-Z]\w+)" if "using enum Mutant;" in source else r"Mutant::(k\w+)", source)
+
+
 def untested() -> list[str]:
     """Mutants that are neither in the list nor in a unit test."""
-    in_tests = {name for path in (ROOT / "tests").rglob("*_test.cpp") for name in re.findall(r"Mutant::(k\w+)", path.read_text())}
+    in_tests = {name for path in (ROOT / "tests").rglob("*_test.cpp") for name in mutants_in(path.read_text())}
     in_list = {"k" + mutant.title().replace("-", "") for mutant, _ in CAUGHT}
     declared = re.findall(r"^  (k\w+),", (ROOT / "core/base/mutant.h").read_text(), re.MULTILINE)
     return [name for name in declared if name not in in_tests | in_list | {"kNone"}]
