@@ -212,6 +212,16 @@ TEST_F(FlushTest, TheNextLeaderLearnsTheCommitIndexBeforeItsElection) {
   EXPECT_EQ(std::get<AppendRequest>(a_.sent.front().message.body).commit, a_->raft().log().last_index());
 }
 
+TEST_F(FlushTest, AWriteThatTimesOutMayBeAppliedOnlyIfItWasForwarded) {
+  write_and_flush(1);
+  a_.pass(10s);
+  EXPECT_EQ(a_.refused, std::vector{Outcome::kNoLeader});
+  follow("b", kB, 2);
+  write_and_flush(1);
+  a_.pass(10s);
+  EXPECT_EQ(a_.refused, (std::vector{Outcome::kNoLeader, Outcome::kMaybeApplied}));
+}
+
 TEST_F(FlushTest, ForwardedWritesDoNotUseUpTheReserveOfAFullDisk) {
   lead();
   a_.step(LogRoom{log_reserve(limits::kWalSegmentBytes).margin + 1});

@@ -97,6 +97,9 @@ TEST_P(FullQuota, GivesNoRoomForAnExpiryThatComesBack) {
 TEST_P(FullQuota, HasAReserveForLeasesAndLocks) {
   EXPECT_EQ(state.write(LeaseOp{GrantLeaseOp{LeaseId{1}, 1'000}}).outcome, expected());
   if (GetParam() == 1) return;
+  const BatchStep plain = step(StepKind::kPut, "plain", "v");
+  for (const BatchOp& mixed : {batch({plain, leased_put("k", 1)}), batch({leased_put("k", 1), plain})})
+    EXPECT_EQ(state.write(mixed).outcome, Outcome::kQuotaExceeded) << "only if all keys have a lease";
   size_t leased = 0;
   while (state.write(batch({leased_put("k" + std::to_string(leased), 1, 500)})).outcome == Outcome::kOk)
     ++leased;

@@ -199,6 +199,20 @@ TEST_F(Etcd, ReadsAnEarlierRevisionOnlyIfNothingHasChanged) {
             error("etcdserver: mvcc: required revision is a future revision", 11));
 }
 
+TEST_F(Etcd, ReadsAtTheCompactedRevisionButNotBefore) {
+  ask("kv/put", R"({"key":"YQ=="})");
+  const ChangeLog& changes = (*api_.node).store().change_log();
+  const std::string value(limits::kValueBytesMax, 'v');
+  while (!changes.compacted())
+    ASSERT_LT(api_.ask("PUT /api/v1/state/other/k", value, "Content-Type: text/plain\r\n").status, 300);
+  const auto at = [](uint64_t revision) {
+    return R"({"key":"Yg==","revision":)" + std::to_string(revision) + "}";
+  };
+  EXPECT_EQ(ask("kv/range", at(changes.compacted().value)), "{}");
+  EXPECT_EQ(ask("kv/range", at(changes.compacted().value - 1), 400),
+            error("etcdserver: mvcc: required revision has been compacted", 11));
+}
+
 TEST_F(Etcd, RunsTransactions) {
   const std::string create =
       R"({"compare":[{"key":"YQ==","target":"CREATE","create_revision":0}],)"

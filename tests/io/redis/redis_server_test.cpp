@@ -192,6 +192,14 @@ TEST_F(RedisServer, NumbersCount) {
             kOk + error("ERR increment or decrement would overflow"));
 }
 
+TEST_F(RedisServer, AChangeOfAValueKeepsTheExpiry) {
+  for (const std::string change : {"APPEND k 0", "INCRBY k 9", "DECRBY k -9"}) {
+    EXPECT_EQ(say("SET k 1 EX 100"), kOk);
+    (void)say(change);
+    EXPECT_EQ(say("GET k\r\nPERSIST k"), text("10") + number(1)) << change;
+  }
+}
+
 TEST_F(RedisServer, SeveralKeysAtOnce) {
   EXPECT_EQ(say("MSET a 1 b 2 c 3"), kOk);
   EXPECT_EQ(say("MSET a 1 b"), error("ERR wrong number of arguments for 'mset' command"));

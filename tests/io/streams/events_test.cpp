@@ -1,11 +1,14 @@
-// Who watches the cluster's events must learn that a backup was restored.
+// The cluster's events: who watches them must learn that a backup was restored, and no more than a role
+// allows.
 #include "io/streams/events.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "core/state/store.h"
+#include "io/streams/event_finder.h"
 
 namespace patronus::events_test {
 namespace {
@@ -39,6 +42,21 @@ TEST(Events, AreResetForWhoSawTheLostCluster) {
   EXPECT_NE(heard(store, Index{900}).find("\"reset\""), std::string::npos) << "the backup may be older";
   EXPECT_EQ(heard(store, Index{1'002}), "");
   EXPECT_NE(heard(store, Index{2'000}).find("\"reset\""), std::string::npos);
+}
+
+TEST(Events, TellOnlyAdministratorsWhoAdmittedANode) {
+  Base base;
+  base.index = base.configuration_index = Index{1};
+  base.configuration = cluster(1);
+  auto store = std::get<Store>(StoreLoader(base).finish(std::nullopt));
+  (void)store.apply(
+      {Index{2}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(cluster(1)))});
+  const Command admit{{Incarnation{1}, 1, 1}, {}, AdmitNodeOp{"b", {}, "b:1", "b:2", "the-gatekeeper", {}}};
+  (void)store.apply({Index{3}, Term{1}, EntryKind::kCommand, {}, Blob(encode_command(admit))});
+  const std::vector<ClusterEvent> events = EventFinder().find(store);
+  ASSERT_EQ(events.size(), 2U) << "one for everybody, and the audit record";
+  for (const ClusterEvent& event : events)
+    EXPECT_EQ(event.text.find("the-gatekeeper") != std::string::npos, event.is_for_admins) << event.text;
 }
 
 }  // namespace
