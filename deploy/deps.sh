@@ -28,7 +28,7 @@ declare -A groups=(
   [fuzz]="clang-19 libclang-rt-19-dev llvm-19"
   [releases]="pkg-config zlib1g-dev libspdlog-dev"
   [profile]="python3 linux-perf"
-  [lint]="git clang-19 clang-format-19 clang-tidy-19 shellcheck python3 flake8 mypy"
+  [lint]="git clang-19 clang-format-19 clang-tidy-22 shellcheck python3 flake8 mypy"
 )
 
 missing=()

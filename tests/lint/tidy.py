@@ -10,7 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Optional
 
-CLANG_TIDY = "clang-tidy-19"
+# The first version that skips the headers of libraries, which is four times as fast.
+CLANG_TIDY = "clang-tidy-22"
 PROJECT_INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 

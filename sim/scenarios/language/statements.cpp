@@ -98,8 +98,9 @@ bool follows_one_of(Runner& run, const Step& step, const Host& host) {
 }
 
 bool reports_contradiction(Runner&, const Step&, const Host& host) {
-  return host.is_up() && std::ranges::any_of(status_of(host.node(), host.clock()).nodes,
-                                             [](const NodeView& view) { return bool(view.contradiction); });
+  return host.is_up() &&
+         std::ranges::any_of(status_of(host.node(), host.clock()).nodes,
+                             [](const NodeView& view) { return static_cast<bool>(view.contradiction); });
 }
 
 // clang-format off
