@@ -281,6 +281,9 @@ std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
     if (std::exchange(last, state) != state)
       statuses.insert(refusal_of(rights_of(*state, call, earliest_ms), call.request));
   }
+  // What a token never permitted, a node refuses to a Redis client without knowing whether it is revoked.
+  const Rights first = rights_of(*at(call.credential.since).state, call, earliest_ms);
+  if (call.request.is_redis() && refusal_of(first, call.request) == 403) statuses.insert(403);
   return statuses;
 }
 

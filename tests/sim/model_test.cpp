@@ -104,6 +104,15 @@ TEST_F(ModelTest, ARevokedTokenMayReadForAMomentAndNeverWrites) {
   EXPECT_THROW(check(send(kRead, token), value_of("x", 3)), Violation);
 }
 
+TEST_F(ModelTest, RedisMayRefuseARevokedTokenForWhatItNeverPermitted) {
+  const Credential token = make_token(object({{"role", "viewer"}}));
+  write({"DELETE /api/v1/tokens/{id}", {{"id", "token"}}}, root_);
+  now_ms_ += 1'000;
+  check(send({"redis DEL", {{"_namespace", "redis"}}, {}, {{"DEL", "a"}}}, token), {403});
+  EXPECT_THROW(check(send({"redis GET", {{"_namespace", "redis"}}, {}, {{"GET", "a"}}}, token), {403}),
+               Violation);
+}
+
 TEST_F(ModelTest, ADamagedTokenAndOneForAnotherNamespaceReadNothing) {
   write(put_of("x"), root_);
   Credential token = make_token(object({{"role", "admin"}, {"namespaces", model::List{Json("etcd")}}}));
