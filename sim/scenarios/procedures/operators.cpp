@@ -239,12 +239,16 @@ void OperatorTrials::any_node_passes_requests_on() {
   const std::vector<HostId> rest = others(named.id());
   const HostId asked = rest[tape_.choose(static_cast<uint32_t>(rest.size()))];
   const std::string node = "?node=" + named.name();
-  HttpAnswer status = ask(get(asked, "/api/v1/backup/status" + node));
-  // The link between two followers may still be dialled after a fault.
-  for (int i = 0; i < 40 && status.status == 503; ++i) {
-    pass(250ms);
-    status = ask(get(asked, "/api/v1/backup/status" + node));
-  }
+  // A link may still be dialled after a fault, or once more when the nodes' name gets its first answer.
+  const auto once_linked = [&](const auto& try_it) {
+    HttpAnswer answer = try_it();
+    for (int i = 0; i < 40 && answer.status == 503; ++i) {
+      pass(250ms);
+      answer = try_it();
+    }
+    return answer;
+  };
+  const HttpAnswer status = once_linked([&] { return ask(get(asked, "/api/v1/backup/status" + node)); });
   expect(status, 200, "the backup of another node");
   if (text_between(status.body, "\"node\":\"", "\"") != named.name())
     fail("asked for " + named.name() + ", " + host(asked).name() + " answers " + status.body);
@@ -252,10 +256,10 @@ void OperatorTrials::any_node_passes_requests_on() {
   const Session session = log_in(asked, viewer);
   expect(ask({asked, "POST", "/api/v1/admin/drain" + node, session.token, "", ""}), 403,
          "draining another node as a viewer");
-  expect(drain(asked, node), 200, "draining another node");
+  expect(once_linked([&] { return drain(asked, node); }), 200, "draining another node");
   expect(ask({named.id(), "GET", "/health/ready", "", "", ""}), 404, "the health of a drained node");
-  expect(ask({asked, "POST", "/api/v1/admin/undrain" + node, admin_.token, "", ""}), 200,
-         "taking another node in again");
+  const Question undrain{asked, "POST", "/api/v1/admin/undrain" + node, admin_.token, "", ""};
+  expect(once_linked([&] { return ask(undrain); }), 200, "taking another node in again");
   expect(ask(get(asked, "/api/v1/backup/status?node=nobody")), 404, "the backup of an unknown node");
   named.freeze();
   const HttpAnswer silent = ask(get(asked, "/api/v1/backup/status" + node));
