@@ -17,6 +17,8 @@ if [ ! -e "build-$preset/build.ninja" ] && { [ -e "build-$preset/Makefile" ] || 
   options+=(-G "Unix Makefiles")
 fi
 
+# With huge pages for its heap, clang is a tenth faster.
+export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1}
 # Errors and warnings go to standard error.
 cmake --preset "$preset" "${options[@]}" >/dev/null
 if [ $# -gt 0 ]; then cmake --build "build-$preset" -j "${JOBS:-$(nproc)}" --target "$@"; fi
