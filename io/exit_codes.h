@@ -1,4 +1,4 @@
-// Exit codes of patronusd besides 0. Those of patronusctl are in io/patronusctl/exit_codes.h.
+// Exit codes of patronusd besides 0. Those of patronusctl are in io/patronusctl/base/exit_codes.h.
 #pragma once
 
 namespace patronus {

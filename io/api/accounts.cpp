@@ -75,7 +75,7 @@ http::Response users_response(const std::vector<const User*>& users, bool more) 
   json::Writer out(body);
   out.begin_object().begin_array("items");
   for (const User* user : users) put_user(out, *user);
-  text_or_null(out.end(), "cursor", more ? std::string_view(users.back()->id) : std::string_view());
+  json::text_or_null(out.end(), "cursor", more ? std::string_view(users.back()->id) : std::string_view());
   out.finish();
   return json_response(200, std::move(body));
 }

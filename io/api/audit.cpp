@@ -24,7 +24,7 @@ const Object kAuditRecords{
 
 void put_record(json::Writer& out, const AuditRecord& record) {
   out.begin_object().field("revision", record.index.value).field("at", rfc3339(record.wall_ms));
-  text_or_null(out, "user_id", record.user);
+  json::text_or_null(out, "user_id", record.user);
   out.field("action", record.action).field("object", record.object).field("detail", record.detail).end();
 }
 

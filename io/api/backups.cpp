@@ -58,9 +58,9 @@ std::string text_of(const backup::LogPosition& position) {
 void write_target(json::Writer& out, const backup::TargetReport& target, const backup::Report& report,
                   int64_t now_ms) {
   out.begin_object().field("name", target.name).field("url", target.url);
-  text_or_null(out, "generation", target.generation);
-  text_or_null(out, "position", target.replica ? text_of(*target.replica) : "");
-  text_or_null(out, "local_position", target.generation.empty() ? "" : text_of(report.shadow));
+  json::text_or_null(out, "generation", target.generation);
+  json::text_or_null(out, "position", target.replica ? text_of(*target.replica) : "");
+  json::text_or_null(out, "local_position", target.generation.empty() ? "" : text_of(report.shadow));
   out.key("lag_ms");
   if (target.covered_ms == 0)
     out.null();
@@ -73,7 +73,7 @@ void write_target(json::Writer& out, const backup::TargetReport& target, const b
   else
     out.value(target.state_revision);
   time_or_null(out, "state_at", target.state_ms);
-  text_or_null(out, "state_problem", target.state_fault);
+  json::text_or_null(out, "state_problem", target.state_fault);
   out.key("verified");
   const auto verified =
       std::find_if(report.verified.begin(), report.verified.end(),
@@ -114,16 +114,16 @@ http::Response backup_status_response(const BackupView& view, const std::string&
   std::string body;
   json::Writer out(body);
   out.begin_object().field("node", node);
-  text_or_null(out, "problem", process_problem(view, now_ms));
-  text_or_null(out, "warning", target_problem(view, now_ms));
-  text_or_null(out, "cluster_id", report.cluster);
+  json::text_or_null(out, "problem", process_problem(view, now_ms));
+  json::text_or_null(out, "warning", target_problem(view, now_ms));
+  json::text_or_null(out, "cluster_id", report.cluster);
   out.field("litestream", report.runs);
   time_or_null(out, "reported_at", report.at_ms);
   out.begin_array("targets");
   for (const backup::TargetReport& target : report.targets) write_target(out, target, report, now_ms);
   out.end().begin_object("now").field("request", report.now_done);
   time_or_null(out, "covered", report.now_ms);
-  text_or_null(out, "problem", report.now_fault);
+  json::text_or_null(out, "problem", report.now_fault);
   out.end().begin_object("verify").field("request", report.verify_done).finish();
   return json_response(200, std::move(body));
 }

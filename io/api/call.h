@@ -14,9 +14,9 @@
 #include "io/api/operation.h"
 #include "io/api/problem.h"
 #include "io/auth/password_job.h"
-#include "io/driver/ports.h"
 #include "io/history/query.h"
 #include "io/http/message.h"
+#include "io/ports.h"
 #include "io/snapshot/snapshot_file.h"
 #include "io/streams/stream.h"
 

@@ -97,8 +97,8 @@ std::string cluster_json(const Status& status, bool in_full) {
   std::string body;
   json::Writer out(body);
   out.begin_object();
-  text_or_null(out, "cluster_id", status.cluster_id ? status.cluster_id.hex() : std::string());
-  text_or_null(out, "leader", status.leader);
+  json::text_or_null(out, "cluster_id", status.cluster_id ? status.cluster_id.hex() : std::string());
+  json::text_or_null(out, "leader", status.leader);
   out.field("healthy", status.writes == WriteService::kServed).field("degraded", is_degraded(status));
   out.field("writes", write_service_name(status.writes)).field("term", status.term.value);
   if (!status.waits_for.empty()) out.field("waits_for", status.waits_for);

@@ -29,7 +29,7 @@ Step get_health(Services& node, Call&, Now) {
   json::Writer out(body);
   const char* const word = status.draining ? "draining" : status.ready ? "ok" : "degraded";
   out.begin_object().field("status", word).field("node", status.id).field("role", status.role);
-  text_or_null(out, "leader", status.leader);
+  json::text_or_null(out, "leader", status.leader);
   out.field("term", status.term.value).field("version", node.version).finish();
   return json_response(200, std::move(body));
 }
@@ -81,7 +81,7 @@ Step get_leader(Services& node, Call&, Now) {
   std::string body;
   json::Writer out(body);
   out.begin_object().field("is_leader", leads);
-  text_or_null(out, "leader", status.leader);
+  json::text_or_null(out, "leader", status.leader);
   out.finish();
   return json_response(leads ? 200 : 503, std::move(body));
 }

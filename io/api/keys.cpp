@@ -108,7 +108,7 @@ std::string record_json(const std::string& key, const ReadResult& read) {
     // Rounded up, so that a key that still exists has at least a second.
     out.value(std::max<int64_t>((record.expires_lease_ms - read.lease_ms + 999) / 1000, 1));
   }
-  text_or_null(out, "lease", record.lease ? to_hex(record.lease.value) : std::string());
+  json::text_or_null(out, "lease", record.lease ? to_hex(record.lease.value) : std::string());
   out.finish();
   return body;
 }
@@ -299,7 +299,7 @@ http::Response list_response(const ReadResult& read, bool keys_only) {
     const std::string& last = page.stopped_at.empty() ? page.items.back().key : page.stopped_at;
     cursor = json::base64url_encode(last);
   }
-  text_or_null(out.end(), "cursor", cursor);
+  json::text_or_null(out.end(), "cursor", cursor);
   out.field("revision", read.revision.value).finish();
   return json_response(200, std::move(body));
 }

@@ -252,8 +252,8 @@ Step list_locks(Services& node, Call& call, Now) {
     out.field("waiting", locks[i].waiting).end();
   }
   const bool more = locks.size() > page->limit;
-  text_or_null(out.end(), "cursor",
-               more ? json::base64url_encode(locks[page->limit - 1].name) : std::string());
+  json::text_or_null(out.end(), "cursor",
+                     more ? json::base64url_encode(locks[page->limit - 1].name) : std::string());
   out.finish();
   return json_response(200, std::move(text));
 }

@@ -11,8 +11,8 @@
 #include "io/auth/key_ring.h"
 #include "io/auth/login_guard.h"
 #include "io/auth/remote.h"
-#include "io/driver/ports.h"
 #include "io/http/message.h"
+#include "io/ports.h"
 
 namespace patronus::api {
 

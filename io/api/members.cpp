@@ -21,7 +21,7 @@ Step list_nodes(Services& node, Call&, Now) {
   const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
-  text_or_null(out.begin_object(), "leader", status.leader);
+  json::text_or_null(out.begin_object(), "leader", status.leader);
   out.field("term", status.term.value).begin_array("nodes");
   for (const NodeView& one : status.nodes) {
     put_node(out, one);

@@ -77,7 +77,7 @@ std::string node_report(const OwnHealth& health) {
   if (health.revocations_end) out.field("revocations_end", *health.revocations_end);
   if (health.disk)
     out.field("disk_free_bytes", health.disk->free_bytes).field("disk_size_bytes", health.disk->size_bytes);
-  text_or_null(out, "backup_problem", health.backup_problem);
+  json::text_or_null(out, "backup_problem", health.backup_problem);
   out.field("has_backups", health.has_backups);
   if (!health.file_system.empty()) out.field("file_system", health.file_system);
   out.finish();

@@ -7,19 +7,13 @@
 #include "io/api/history.h"
 #include "io/api/operations.h"
 #include "io/api/services.h"
-#include "io/api/sites.h"
 #include "io/api/tables.h"
 #include "io/base/time_text.h"
 #include "io/history/recorder.h"
 #include "io/sdwan/limits.h"
+#include "io/sdwan/site_health.h"
 
 namespace patronus::api {
-
-std::string_view path_status_text(PathStatus status) {
-  static constexpr std::array<std::string_view, 4> kNames{"", "up", "degraded", "down"};
-  return kNames[static_cast<size_t>(status)];
-}
-
 namespace {
 
 constexpr std::string_view kPathStatuses = "up degraded down";
@@ -44,7 +38,7 @@ void put_path(json::Writer& out, const PathKey& key, const std::optional<PathSta
   out.field("destination_endpoint", key.destination_endpoint);
   if (state) {
     const PathVerdict& verdict = state->verdict;
-    out.field("status", path_status_text(verdict.status));
+    out.field("status", sdwan::path_status_text(verdict.status));
     out.field("latency_ms", verdict.latency_us / 1e3).field("jitter_ms", verdict.jitter_us / 1e3);
     out.field("packet_loss_pct", verdict.loss_ppm / 1e4).field("score", static_cast<unsigned>(verdict.score));
     time_or_null(out, "since", state->since_wall_ms);
@@ -66,9 +60,10 @@ Step paths_response(Services& node, const http::Request& request, const ReadResu
       is_past_cursor = id == wanted.after;
       continue;
     }
-    const bool fits = matches(request.param("source_site"), key.source_site) &&
-                      matches(request.param("destination_site"), key.destination_site) &&
-                      matches(request.param("status"), state ? path_status_text(state->verdict.status) : "");
+    const bool fits =
+        matches(request.param("source_site"), key.source_site) &&
+        matches(request.param("destination_site"), key.destination_site) &&
+        matches(request.param("status"), state ? sdwan::path_status_text(state->verdict.status) : "");
     if (!fits) continue;
     // A structured binding can't be captured.
     const auto put = [&path = key, &found = state](json::Writer& out) { put_path(out, path, found); };
@@ -256,7 +251,7 @@ Step summary_response(Services& node, const http::Request&, const ReadResult& re
   size_t reachable = 0;
   size_t never_seen = 0;
   for (const auto& [id, site] : tables.sites()) {
-    const SiteHealth health = health_of(tables, site);
+    const sdwan::SiteHealth health = sdwan::health_of(tables, site);
     reachable += health.reachable;
     if (health.seen_wall_ms == 0) ++never_seen;
     ++sites[health.status == "active" ? 0 : health.status == "degraded" ? 1 : 2];

@@ -52,7 +52,8 @@ void put_policy(json::Writer& out, const Tables& tables, const Policy& policy) {
   put_threshold(out, "max_jitter_ms", fields.max_jitter_us, 1e3);
   put_threshold(out, "max_packet_loss_pct", fields.max_loss_ppm, 1e4);
   const std::vector<const PathState*> choice = choice_of_paths(tables, policy);
-  text_or_null(out, "selected_path", choice.empty() ? std::string() : path_id(choice.front()->verdict.key));
+  json::text_or_null(out, "selected_path",
+                     choice.empty() ? std::string() : path_id(choice.front()->verdict.key));
   put_entity(out, policy);
   out.end();
 }

@@ -40,17 +40,8 @@ http::Response no_content() {
 
 std::string etag(Index revision) { return "\"" + std::to_string(revision.value) + "\""; }
 
-void text_or_null(json::Writer& out, std::string_view name, std::string_view text) {
-  out.key(name);
-  if (text.empty()) {
-    out.null();
-  } else {
-    out.value(text);
-  }
-}
-
 void time_or_null(json::Writer& out, std::string_view name, int64_t unix_ms) {
-  text_or_null(out, name, unix_ms == 0 ? std::string() : rfc3339(unix_ms));
+  json::text_or_null(out, name, unix_ms == 0 ? std::string() : rfc3339(unix_ms));
 }
 
 Problem write_problem(const WriteResult& result) {

@@ -20,8 +20,6 @@ namespace patronus::api {
 // The entity tag for something last changed at this revision.
 [[nodiscard]] std::string etag(Index revision);
 
-// Adds a field that is null if the text is empty.
-void text_or_null(json::Writer& out, std::string_view name, std::string_view text);
 // Adds a field that is null if the time is 0.
 void time_or_null(json::Writer& out, std::string_view name, int64_t unix_ms);
 

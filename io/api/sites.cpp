@@ -6,28 +6,12 @@
 #include "io/api/conditions.h"
 #include "io/api/operations.h"
 #include "io/api/services.h"
-#include "io/api/sites.h"
 #include "io/api/tables.h"
 #include "io/auth/refresh_token.h"
 #include "io/sdwan/probe_key.h"
+#include "io/sdwan/site_health.h"
 
 namespace patronus::api {
-
-// Active: all endpoints answer. Degraded: some do. Inactive: none does, or none was probed yet.
-SiteHealth health_of(const Tables& tables, const Site& site) {
-  SiteHealth health;
-  for (const SiteEndpoint& endpoint : site.fields.endpoints) {
-    const EndpointState* state = tables.endpoint(site.id, endpoint.address);
-    if (state == nullptr) continue;
-    if (state->reachable) ++health.reachable;
-    health.seen_wall_ms = std::max(health.seen_wall_ms, state->seen_wall_ms);
-    health.since_wall_ms = std::max(health.since_wall_ms, state->since_wall_ms);
-  }
-  if (health.reachable > 0)
-    health.status = health.reachable == site.fields.endpoints.size() ? "active" : "degraded";
-  return health;
-}
-
 namespace {
 
 const Object kEndpoint{"",
@@ -49,7 +33,7 @@ const Object kSite{"Site",
 const Object kSites{"", {{"items", list_of(kSite)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
 void put_site(json::Writer& out, const Tables& tables, const Site& site) {
-  const SiteHealth health = health_of(tables, site);
+  const sdwan::SiteHealth health = sdwan::health_of(tables, site);
   out.begin_object().field("id", site.id).field("name", site.fields.name).field("status", health.status);
   out.begin_array("endpoints");
   for (const SiteEndpoint& endpoint : site.fields.endpoints) {

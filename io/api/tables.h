@@ -59,7 +59,7 @@ class Page {
     return true;
   }
   http::Response finish() && {
-    text_or_null(out_.end(), "cursor", more_ ? last_ : std::string());
+    json::text_or_null(out_.end(), "cursor", more_ ? last_ : std::string());
     out_.field("revision", revision_.value).finish();
     return json_response(200, std::move(body_));
   }

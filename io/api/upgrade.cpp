@@ -69,7 +69,7 @@ Step upgrade_response(const NodeContext& node) {
   out.begin_object().field("cluster_version", uint64_t{version}).field("held", is_held);
   out.field("state", highest_of(all) > version ? some_speak_more : "done").begin_array("nodes");
   for (const Speaker& one : all) {
-    text_or_null(out.begin_object().field("id", one.id), "program", one.program);
+    json::text_or_null(out.begin_object().field("id", one.id), "program", one.program);
     out.key("speaks");
     if (one.speaks == 0) {
       out.null();

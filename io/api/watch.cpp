@@ -203,9 +203,10 @@ Step begin_watch(Services& node, const Call& call, std::variant<WatchList, Probl
   response.headers.push_back({"Content-Type", "text/event-stream"});
   // The first event tells the client from which revision it may resume, even if nothing has changed yet.
   response.body = "retry: " + std::to_string(in_ms(limits::kWatchRetry)) + "\n\n" + progress_event(watched);
-  return BeginStream{std::move(response), std::make_unique<WatchStream>(
-                                              call.conn, std::move(watched), permit_of(node, *call.caller),
-                                              node.node.store(), node.watches, now)};
+  return BeginStream{
+      std::move(response),
+      std::make_unique<WatchStream>(call.conn, std::move(watched), permit_of(node, *call.caller),
+                                    node.node.store(), node.watches, now, std::make_unique<EventFormat>())};
 }
 
 Step watch_keys(Services& node, Call& call, Now now) {
@@ -274,8 +275,6 @@ const Operation kWatchOperations[] = {
 };
 
 }  // namespace
-
-std::unique_ptr<const WatchFormat> event_format() { return std::make_unique<EventFormat>(); }
 
 std::span<const Operation> watch_operations() { return kWatchOperations; }
 

@@ -12,6 +12,7 @@
 
 #include "core/base/types.h"
 #include "io/backup/shipping.h"
+#include "io/base/backup_requests.h"
 
 namespace patronus::backup {
 
@@ -71,17 +72,6 @@ struct StatePut {
   bool is_copied = false;  // false if the target had the same keys already
 
   friend bool operator==(const StatePut&, const StatePut&) = default;
-};
-
-// `now` and `verify` are counters. The supervisor acts when one has increased.
-struct Requests {
-  uint64_t now = 0;
-  uint64_t verify = 0;
-  // For the latest `now`: the index that the targets must contain, and the time of the request.
-  uint64_t now_revision = 0;
-  int64_t now_asked_ms = 0;
-
-  friend bool operator==(const Requests&, const Requests&) = default;
 };
 
 // The directory beside this database, and the files in it.

@@ -15,12 +15,13 @@
 #include "core/node/node.h"
 #include "core/wal/format.h"
 #include "core/wal/segment_index.h"
+#include "io/api/node_status.h"
 #include "io/driver/gate.h"
-#include "io/driver/ports.h"
 #include "io/history/recorder.h"
 #include "io/http/server/http_server.h"
 #include "io/metrics/metrics.h"
 #include "io/peer/links.h"
+#include "io/ports.h"
 #include "io/redis/server.h"
 
 namespace patronus {

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "io/api/watch.h"
 #include "io/etcd/call.h"
 #include "io/etcd/range.h"
 #include "io/limits.h"
@@ -144,7 +145,7 @@ std::string WatchMessages::created(Index revision) const {
   return lines;
 }
 
-std::string WatchMessages::next(api::WatchList& watched, const ChangeLog& log, Index applied,
+std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index applied,
                                 size_t bytes_max) const {
   std::vector<std::string> events(requests_.size());  // of each watch, with commas between
   size_t bytes = 0;
@@ -169,7 +170,7 @@ std::string WatchMessages::next(api::WatchList& watched, const ChangeLog& log, I
   return lines;
 }
 
-std::string WatchMessages::progress(const api::WatchList& watched) const {
+std::string WatchMessages::progress(const WatchList& watched) const {
   std::string lines;
   for (const WatchRequest& request : requests_) {
     if (request.reports_progress)
@@ -196,7 +197,7 @@ api::Step watch(api::Services& node, api::Call& call, Now now) {
   auto& wishes = std::get<std::vector<WatchWish>>(read);
   const Store& store = node.node.store();
   const Index applied = store.applied();
-  api::WatchList watched{{}, applied};
+  WatchList watched{{}, applied};
   std::vector<WatchRequest> requests;
   for (WatchWish& wish : wishes) {
     if (!wish) continue;

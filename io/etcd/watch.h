@@ -11,7 +11,7 @@
 #include "core/state/kv/key_range.h"
 #include "io/api/call.h"
 #include "io/api/services.h"
-#include "io/api/watch.h"
+#include "io/streams/watch_format.h"
 
 namespace patronus::etcd {
 
@@ -29,16 +29,15 @@ struct WatchRequest {
   [[nodiscard]] bool wants(const KeyChange& change) const;
 };
 
-class WatchMessages final : public api::WatchFormat {
+class WatchMessages final : public WatchFormat {
  public:
   // `node` must outlive it.
   WatchMessages(const api::Services& node, std::vector<WatchRequest> requests)
       : node_(node), requests_(std::move(requests)) {}
 
   [[nodiscard]] std::string created(Index revision) const;
-  std::string next(api::WatchList& watched, const ChangeLog& log, Index applied,
-                   size_t bytes_max) const override;
-  std::string progress(const api::WatchList& watched) const override;
+  std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) const override;
+  std::string progress(const WatchList& watched) const override;
   std::string compacted(const ChangeLog& log) const override;
 
  private:

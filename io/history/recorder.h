@@ -8,10 +8,10 @@
 
 #include "core/base/time.h"
 #include "core/state/tables/tables.h"
-#include "io/api/node_status.h"
 #include "io/history/limits.h"
 #include "io/history/point.h"
 #include "io/sdwan/samples.h"
+#include "io/status/status.h"
 
 namespace patronus::history {
 

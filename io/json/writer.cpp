@@ -150,4 +150,13 @@ Writer& Writer::raw(std::string_view json) {
   return *this;
 }
 
+void text_or_null(Writer& out, std::string_view name, std::string_view text) {
+  out.key(name);
+  if (text.empty()) {
+    out.null();
+  } else {
+    out.value(text);
+  }
+}
+
 }  // namespace patronus::json

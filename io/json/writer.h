@@ -69,4 +69,7 @@ class Writer {
   bool needs_comma_ = false;
 };
 
+// Adds a field that is null if the text is empty.
+void text_or_null(Writer& out, std::string_view name, std::string_view text);
+
 }  // namespace patronus::json

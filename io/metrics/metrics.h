@@ -13,9 +13,8 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/node/node.h"
-#include "io/api/node_status.h"
 #include "io/sdwan/figures.h"
+#include "io/status/status.h"
 
 namespace patronus {
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <optional>
 
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

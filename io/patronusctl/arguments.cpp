@@ -7,7 +7,7 @@
 
 #include "io/base/text.h"
 #include "io/config/path.h"
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/output.h"
 
 namespace patronus::ctl {
 namespace {

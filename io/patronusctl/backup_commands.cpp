@@ -9,7 +9,7 @@
 #include "io/backup/limits.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/backup_local.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

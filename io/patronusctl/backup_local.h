@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "io/backup/target.h"
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/output.h"
 
 namespace patronus::ctl {
 

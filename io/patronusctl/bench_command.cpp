@@ -13,7 +13,7 @@
 #include "io/config/config.h"
 #include "io/config/duration.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/storage/append_times.h"
 
 namespace patronus::ctl {

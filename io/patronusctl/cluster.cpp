@@ -12,10 +12,10 @@
 #include "io/config/duration.h"
 #include "io/json/json.h"
 #include "io/limits.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/certificates/revoked_nodes.h"
 #include "io/patronusctl/development_node.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/files.h"
 
 namespace patronus::ctl {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "io/json/members.h"
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/http_client.h"
-#include "io/patronusctl/output.h"
 #include "io/patronusctl/session_file.h"
 
 namespace patronus::ctl {

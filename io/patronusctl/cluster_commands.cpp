@@ -12,7 +12,7 @@
 #include "io/base/percent.h"
 #include "io/findings/findings.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/leader_history.h"
 #include "io/patronusctl/verbs.h"
 

@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/cluster.h"
-#include "io/patronusctl/output.h"
 
 namespace patronus::ctl {
 

@@ -4,9 +4,9 @@
 #include <string_view>
 #include <utility>
 
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/commands.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/output.h"
 
 namespace patronus::ctl {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "io/config/understood.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/uv/node_settings.h"
 
 namespace patronus::ctl {

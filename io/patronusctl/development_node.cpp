@@ -4,7 +4,7 @@
 #include <system_error>
 #include <utility>
 
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/output.h"
 
 namespace patronus::ctl {
 

@@ -13,9 +13,9 @@
 #include "io/backup/target.h"
 #include "io/config/config.h"
 #include "io/json/writer.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/certificates/authority_directory.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/files.h"
 #include "io/patronusctl/password_prompt.h"
 #include "io/patronusctl/verbs.h"
 

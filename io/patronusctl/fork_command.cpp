@@ -13,10 +13,10 @@
 #include "io/base/random_word.h"
 #include "io/config/config.h"
 #include "io/json/writer.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/certificates/node_files.h"
 #include "io/patronusctl/commands.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/files.h"
 #include "io/patronusctl/verbs.h"
 #include "io/storage/fork.h"
 

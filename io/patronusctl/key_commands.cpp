@@ -1,7 +1,7 @@
 // patronusctl key: the keys that sign access tokens.
 #include "io/patronusctl/commands.h"
 
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "io/base/time_text.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

@@ -11,9 +11,9 @@
 #include <optional>
 #include <utility>
 
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/descendants.h"
 #include "io/patronusctl/locked_process.h"
-#include "io/patronusctl/output.h"
 #include "io/process_state.h"
 
 namespace patronus::ctl {

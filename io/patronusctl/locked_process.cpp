@@ -11,8 +11,8 @@
 #include <ctime>
 #include <utility>
 
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/descendants.h"
-#include "io/patronusctl/output.h"
 #include "io/process_state.h"
 
 namespace patronus::ctl {

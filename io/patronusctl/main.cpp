@@ -11,10 +11,10 @@
 
 #include "io/patronusctl/arguments.h"
 #include "io/patronusctl/backup_local.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/commands.h"
 #include "io/patronusctl/completion.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/output.h"
 #include "io/patronusctl/surroundings.h"
 #include "io/patronusctl/usage.h"
 #include "io/process_state.h"

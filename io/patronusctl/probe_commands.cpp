@@ -5,8 +5,8 @@
 #include <string>
 
 #include "io/base/percent.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/files.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/probe_responder.h"
 #include "io/patronusctl/verbs.h"
 

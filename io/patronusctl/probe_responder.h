@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/output.h"
 
 namespace patronus::ctl {
 

@@ -12,8 +12,8 @@
 #include "io/auth/openssl_crypto.h"
 #include "io/auth/recovery_token.h"
 #include "io/json/writer.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/certificates/cluster_secret.h"
-#include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/password_prompt.h"
 #include "io/patronusctl/verbs.h"
 

@@ -13,7 +13,7 @@
 
 #include "io/base/percent.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 #include "io/snapshot/limits.h"
 #include "io/snapshot/snapshot_file.h"

@@ -6,7 +6,7 @@
 
 #include "io/base/percent.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/password_prompt.h"
 #include "io/patronusctl/verbs.h"
 

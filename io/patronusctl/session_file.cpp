@@ -9,7 +9,7 @@
 #include "io/json/fields.h"
 #include "io/json/json.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/files.h"
+#include "io/patronusctl/base/files.h"
 
 namespace patronus::ctl {
 

@@ -17,8 +17,8 @@
 #include "io/config/duration.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/event_stream.h"
-#include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

@@ -4,8 +4,8 @@
 #include <sstream>
 
 #include "core/base/limits.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/commands.h"
-#include "io/patronusctl/exit_codes.h"
 
 namespace patronus::ctl {
 namespace {

@@ -15,7 +15,7 @@
 #include "core/base/limits.h"
 #include "io/api/limits.h"
 #include "io/base/percent.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

@@ -9,7 +9,7 @@
 #include "io/base/time_text.h"
 #include "io/config/duration.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

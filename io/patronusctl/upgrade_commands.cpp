@@ -3,8 +3,8 @@
 #include <string>
 #include <thread>
 
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/commands.h"
-#include "io/patronusctl/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {

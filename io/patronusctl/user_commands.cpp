@@ -10,7 +10,7 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/json/writer.h"
-#include "io/patronusctl/exit_codes.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/password_prompt.h"
 #include "io/patronusctl/verbs.h"
 

@@ -12,8 +12,8 @@
 #include "io/base/percent.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
+#include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/certificates/cluster_secret.h"
-#include "io/patronusctl/exit_codes.h"
 
 namespace patronus::ctl {
 

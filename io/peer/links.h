@@ -13,10 +13,10 @@
 
 #include "core/node/event.h"
 #include "io/config/address.h"
-#include "io/driver/ports.h"
 #include "io/peer/complaints.h"
 #include "io/peer/peer_name.h"
 #include "io/peer/session.h"
+#include "io/ports.h"
 
 namespace patronus {
 

@@ -10,7 +10,7 @@
 #include "core/base/time.h"
 #include "core/node/effect.h"
 #include "io/config/address.h"
-#include "io/driver/ports.h"
+#include "io/ports.h"
 
 namespace patronus {
 

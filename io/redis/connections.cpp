@@ -89,7 +89,7 @@ void Server::recount(Conn& one) {
 void Server::flush(Now now) {
   for_reads_.renew();
   while (!for_reads_.is_spent()) {
-    std::optional<PostponedReads::Read> read = postponed_.take(node_, now);
+    std::optional<PostponedReads::Read> read = postponed_.take(node_.store(), now);
     if (!read) break;
     finish(read->request, std::move(read->result), now);
   }

@@ -6,11 +6,10 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "io/api/responses.h"
-#include "io/api/sites.h"
 #include "io/base/time_text.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
+#include "io/sdwan/site_health.h"
 
 namespace patronus {
 namespace {
@@ -40,7 +39,7 @@ std::optional<ClusterEvent> public_event(const AuditRecord& record) {
 ClusterEvent audit_event(const AuditRecord& record) {
   ClusterEvent event = make_event("audit", record.index, record.wall_ms, [&](json::Writer& out) {
     out.field("revision", record.index.value);
-    api::text_or_null(out, "user_id", record.user);
+    json::text_or_null(out, "user_id", record.user);
     out.field("action", record.action).field("object", record.object).field("detail", record.detail);
   });
   event.is_for_admins = true;
@@ -140,7 +139,7 @@ void EventFinder::add_statuses(const Store& store, int64_t since_ms, std::vector
   since_ms = std::max<int64_t>(since_ms, 1);
   auto site = sites_.begin();
   for (const auto& [id, entity] : tables.sites()) {
-    const api::SiteHealth health = api::health_of(tables, entity);
+    const sdwan::SiteHealth health = sdwan::health_of(tables, entity);
     const bool is_new = note(sites_, site, id, {health.status, health.since_wall_ms});
     if (!is_new || health.since_wall_ms < since_ms) continue;
     found.push_back(make_event("site", revision, health.since_wall_ms, [&](json::Writer& out) {
@@ -154,7 +153,7 @@ void EventFinder::add_statuses(const Store& store, int64_t since_ms, std::vector
     const bool is_new = state && note(paths_, path, key, {state->verdict.status, state->since_wall_ms});
     if (!is_new || state->since_wall_ms < since_ms) continue;
     found.push_back(make_event("path", revision, state->since_wall_ms, [&](json::Writer& out) {
-      out.field("id", path_id(key)).field("status", api::path_status_text(state->verdict.status));
+      out.field("id", path_id(key)).field("status", sdwan::path_status_text(state->verdict.status));
       out.field("source_site", key.source_site).field("destination_site", key.destination_site);
       out.field("source_endpoint", key.source_endpoint);
       out.field("destination_endpoint", key.destination_endpoint);

@@ -9,7 +9,7 @@
 #include <set>
 
 #include "core/state/store.h"
-#include "io/driver/ports.h"
+#include "io/ports.h"
 #include "io/streams/event_finder.h"
 #include "io/streams/socket.h"
 #include "io/streams/streams.h"

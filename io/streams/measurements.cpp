@@ -2,8 +2,6 @@
 
 #include <optional>
 
-#include "io/api/node_status.h"
-#include "io/api/responses.h"
 #include "io/base/time_text.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
@@ -16,7 +14,7 @@ std::string cluster_message(const Status& status, int64_t wall_ms) {
   json::Writer out(text);
   out.begin_object().field("type", "cluster").field("timestamp", rfc3339(wall_ms));
   out.begin_object("metrics");
-  api::text_or_null(out, "leader", status.leader);
+  json::text_or_null(out, "leader", status.leader);
   out.field("term", status.term.value)
       .field("revision", status.applied.value)
       .field("nodes", status.nodes.size())
@@ -50,14 +48,14 @@ sdwan::Sample sample_of(const PathVerdict& verdict, int64_t wall_ms) {
 
 }  // namespace
 
-void Measurements::update(const Node& node, const sdwan::Samples* samples, Now now, Streams& streams) {
-  if (readers_.empty() || now.mono < next_) return;
+void Measurements::take(Now now, const Status& status, const Tables& tables, const sdwan::Samples* samples,
+                        Streams& streams) {
   next_ = now.mono + limits::kSampleInterval;
   ++number_;
   latest_.clear();
-  const int64_t wall_ms = node.cluster_stamp(now).wall_ms;
-  latest_.push_back(cluster_message(status_of(node, now), wall_ms));
-  for (const auto& [key, state] : node.store().tables().paths()) {
+  const int64_t wall_ms = now.wall.unix_ms;
+  latest_.push_back(cluster_message(status, wall_ms));
+  for (const auto& [key, state] : tables.paths()) {
     std::optional<sdwan::Sample> sample = samples == nullptr ? std::nullopt : samples->latest(key);
     if (!sample && state) sample = sample_of(state->verdict, wall_ms);
     if (sample) latest_.push_back(path_message(key, *sample));

@@ -8,9 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "core/node/node.h"
-#include "io/driver/ports.h"
+#include "core/state/tables/tables.h"
+#include "io/ports.h"
 #include "io/sdwan/samples.h"
+#include "io/status/status.h"
 #include "io/streams/socket.h"
 #include "io/streams/streams.h"
 
@@ -19,9 +20,10 @@ namespace patronus {
 // It must outlive its readers.
 class Measurements {
  public:
-  // Takes samples while there are readers, and wakes them. `samples` is null if this node doesn't probe; then
-  // the cluster's verdicts on paths are sent.
-  void update(const Node& node, const sdwan::Samples* samples, Now now, Streams& streams);
+  // Call it at deadline(): takes samples, and wakes the readers. `now.wall` is the cluster's time. `samples`
+  // is null if this node doesn't probe; then the cluster's verdicts on paths are sent.
+  void take(Now now, const Status& status, const Tables& tables, const sdwan::Samples* samples,
+            Streams& streams);
   [[nodiscard]] Instant deadline() const { return readers_.empty() ? Instant::never() : next_; }
 
  private:

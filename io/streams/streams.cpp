@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "io/driver/turn.h"
+#include "io/clients/turn.h"
 #include "io/limits.h"
 
 namespace patronus {

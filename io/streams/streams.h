@@ -12,9 +12,9 @@
 #include <utility>
 
 #include "io/base/shares.h"
-#include "io/driver/ports.h"
 #include "io/http/connection.h"
 #include "io/limits.h"
+#include "io/ports.h"
 #include "io/streams/stream.h"
 
 namespace patronus {

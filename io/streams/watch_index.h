@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "io/driver/ports.h"
+#include "io/ports.h"
 
 namespace patronus {
 

@@ -12,13 +12,13 @@ namespace patronus {
 void Watches::add(ConnId conn, WatchStream& stream) {
   streams_[conn] = &stream;
   stream.share_ = shares_.take(stream.permit_.user(), stream.watched_.all.size());
-  for (const api::Watch& watch : stream.watched_.all) index_.add(conn, watch.ns, watch.prefix);
+  for (const Watch& watch : stream.watched_.all) index_.add(conn, watch.ns, watch.prefix);
 }
 
 void Watches::remove(ConnId conn) {
   const auto at = streams_.find(conn);
   shares_.give_back(at->second->permit_.user(), at->second->share_);
-  for (const api::Watch& watch : at->second->watched_.all) index_.remove(conn, watch.ns, watch.prefix);
+  for (const Watch& watch : at->second->watched_.all) index_.remove(conn, watch.ns, watch.prefix);
   streams_.erase(at);
 }
 
@@ -40,8 +40,8 @@ void Watches::update(const Store& store, Streams& streams) {
   }
 }
 
-WatchStream::WatchStream(ConnId conn, api::WatchList watched, Permit permit, const Store& store,
-                         Watches& shared, Now now, std::unique_ptr<const api::WatchFormat> format)
+WatchStream::WatchStream(ConnId conn, WatchList watched, Permit permit, const Store& store, Watches& shared,
+                         Now now, std::unique_ptr<const WatchFormat> format)
     : conn_(conn),
       watched_(std::move(watched)),
       format_(std::move(format)),

@@ -7,12 +7,12 @@
 #include <string>
 
 #include "core/state/store.h"
-#include "io/api/watch.h"
 #include "io/base/shares.h"
 #include "io/limits.h"
 #include "io/streams/permit.h"
 #include "io/streams/stream.h"
 #include "io/streams/streams.h"
+#include "io/streams/watch_format.h"
 #include "io/streams/watch_index.h"
 
 namespace patronus {
@@ -44,8 +44,8 @@ class Watches {
 
 class WatchStream final : public Stream {
  public:
-  WatchStream(ConnId conn, api::WatchList watched, Permit permit, const Store& store, Watches& shared,
-              Now now, std::unique_ptr<const api::WatchFormat> format = api::event_format());
+  WatchStream(ConnId conn, WatchList watched, Permit permit, const Store& store, Watches& shared, Now now,
+              std::unique_ptr<const WatchFormat> format);
   ~WatchStream() override { shared_.remove(conn_); }
 
   Next turn(const Turn& turn, std::string& out) override;
@@ -57,8 +57,8 @@ class WatchStream final : public Stream {
   void lag_from(Index revision);
 
   ConnId conn_;
-  api::WatchList watched_;
-  std::unique_ptr<const api::WatchFormat> format_;
+  WatchList watched_;
+  std::unique_ptr<const WatchFormat> format_;
   Permit permit_;
   size_t share_ = 0;  // of the watches that one user may have
   const Store& store_;

@@ -13,7 +13,7 @@
 
 #include "core/node/event.h"
 #include "io/config/address.h"
-#include "io/driver/ports.h"
+#include "io/ports.h"
 #include "io/uv/address_book.h"
 
 namespace patronus::uv {

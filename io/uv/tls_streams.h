@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "io/http/server/client_room.h"
+#include "io/clients/client_room.h"
 #include "io/limits.h"
 #include "io/tls/complaints.h"
 #include "io/tls/session.h"

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "core/state/tables/tables.h"
-#include "io/driver/ports.h"
+#include "io/ports.h"
 #include "io/sdwan/udp_address.h"
 #include "sim/world/events.h"
 #include "sim/world/network.h"

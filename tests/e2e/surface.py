@@ -101,7 +101,7 @@ def _tables(root: Path) -> Iterator[str]:
     """A running node shows some metrics only when they apply, so these come from the tables in the sources."""
     for subject, name, pattern in (("metric", "io/metrics/metrics.cpp", r'\(\s*all,\s*"(\w+)"'),
                                    ("redis", "io/redis/command_table.cpp", r'\{"([a-z]+)", k'),
-                                   ("patronusctl exit", "io/patronusctl/exit_codes.h", r"int (k\w+ = \d+);"),
+                                   ("patronusctl exit", "io/patronusctl/base/exit_codes.h", r"int (k\w+ = \d+);"),
                                    ("patronusd exit", "io/exit_codes.h", r"int (k\w+ = \d+);")):
         if (root / name).exists():
             yield from (f"{subject} {found}" for found in re.findall(pattern, (root / name).read_text()))

@@ -64,6 +64,7 @@ only_in_full(unit/full_checkpoint_store_test unit/tsan_storage unit/tsan_passwor
 
 # Checks of texts, sources and packages.
 suite_test(computes core/purity ${PYTHON} ${ROOT}/tests/core/purity_test.py)
+suite_test(computes io/layers ${PYTHON} ${ROOT}/tests/io/layers_test.py)
 suite_test(computes core/stripped ${PYTHON} ${ROOT}/tests/core/stripped_test.py ${ROOT}/build-mutants/patronus-sim ${NODE})
 suite_test(computes promises ${PYTHON} ${ROOT}/tests/promises_test.py)
 suite_test(computes docs ${PYTHON} ${ROOT}/tests/docs_test.py)

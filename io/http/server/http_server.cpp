@@ -223,7 +223,11 @@ void HttpServer::flush(Now now) {
   pursue_restore(now);
   services_.watches.update(services_.node.store(), streams_);
   services_.events.update(services_.node.store(), now, streams_);
-  services_.measurements.update(services_.node, services_.samples, now, streams_);
+  if (services_.measurements.deadline() <= now.mono) {
+    const Now cluster_time{now.mono, WallTime{services_.node.cluster_stamp(now).wall_ms}};
+    services_.measurements.take(cluster_time, listener_.node_status(), services_.node.store().tables(),
+                                services_.samples, streams_);
+  }
   streams_.serve(now, draining_);
   serve_pauses(now);
   if (relays_.deadline() <= now.mono) end_relays(relays_.take_late(now.mono), now);

@@ -21,12 +21,12 @@
 #include "io/api/operations.h"
 #include "io/api/services.h"
 #include "io/base/shares.h"
-#include "io/driver/ports.h"
-#include "io/driver/turn.h"
+#include "io/clients/client_room.h"
+#include "io/clients/turn.h"
 #include "io/http/connection.h"
-#include "io/http/server/client_room.h"
 #include "io/http/server/relays.h"
 #include "io/limits.h"
+#include "io/ports.h"
 #include "io/streams/streams.h"
 
 namespace patronus {

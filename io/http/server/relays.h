@@ -13,8 +13,8 @@
 #include "core/base/types.h"
 #include "io/api/access.h"
 #include "io/base/shares.h"
-#include "io/driver/ports.h"
 #include "io/limits.h"
+#include "io/ports.h"
 
 namespace patronus {
 

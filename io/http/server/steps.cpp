@@ -219,7 +219,7 @@ void HttpServer::answered(RequestId request, const Answer& core_answer, Now now)
 void HttpServer::serve_postponed(Now now) {
   for_reads_.renew();
   while (!for_reads_.is_spent()) {
-    std::optional<PostponedReads::Read> read = postponed_.take(services_.node, now);
+    std::optional<PostponedReads::Read> read = postponed_.take(services_.node.store(), now);
     if (!read) return;
     const size_t before = produced_;
     finish(read->request, std::move(read->result), now);

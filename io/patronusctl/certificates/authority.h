@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "io/patronusctl/files.h"
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/files.h"
+#include "io/patronusctl/base/output.h"
 
 namespace patronus::ctl {
 

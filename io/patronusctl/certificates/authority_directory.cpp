@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "io/json/writer.h"
-#include "io/patronusctl/files.h"
+#include "io/patronusctl/base/files.h"
 
 namespace patronus::ctl {
 

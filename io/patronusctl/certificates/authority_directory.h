@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/output.h"
 #include "io/tls/issue.h"
 
 namespace patronus::ctl {

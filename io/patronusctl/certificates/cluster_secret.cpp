@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "io/config/config.h"
+#include "io/patronusctl/base/files.h"
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/certificates/authority_directory.h"
 #include "io/patronusctl/certificates/node_files.h"
-#include "io/patronusctl/files.h"
-#include "io/patronusctl/output.h"
 
 namespace patronus::ctl {
 

@@ -2,8 +2,8 @@
 
 #include <vector>
 
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/certificates/authority_directory.h"
-#include "io/patronusctl/files.h"
 #include "io/tls/issue.h"
 
 namespace patronus::ctl {

@@ -10,7 +10,7 @@
 #include <system_error>
 
 #include "io/config/address.h"
-#include "io/patronusctl/files.h"
+#include "io/patronusctl/base/files.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/uv/own_addresses.h"
 

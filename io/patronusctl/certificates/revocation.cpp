@@ -6,9 +6,9 @@
 
 #include "io/base/time_text.h"
 #include "io/limits.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/certificates/authority_directory.h"
 #include "io/patronusctl/certificates/validity.h"
-#include "io/patronusctl/files.h"
 #include "io/tls/certificate.h"
 #include "io/tls/sign_list.h"
 

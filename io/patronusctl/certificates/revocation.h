@@ -6,7 +6,7 @@
 #include <string>
 #include <variant>
 
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/output.h"
 #include "io/tls/issue.h"
 
 namespace patronus::ctl {

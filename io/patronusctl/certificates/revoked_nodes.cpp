@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/certificates/authority_directory.h"
-#include "io/patronusctl/files.h"
 #include "io/tls/revocation_watch.h"
 
 namespace patronus::ctl {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "io/driver/ports.h"
+#include "io/ports.h"
 
 namespace patronus::test {
 

@@ -1,4 +1,4 @@
-#include "io/driver/turn.h"
+#include "io/clients/turn.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@ namespace patronus {
 
 void PostponedReads::add(const std::string& user, Read&& read) { by_user_[user].push_back(std::move(read)); }
 
-std::optional<PostponedReads::Read> PostponedReads::take(const Node& node, Now now) {
+std::optional<PostponedReads::Read> PostponedReads::take(const Store& store, Now now) {
   if (by_user_.empty()) return std::nullopt;
   auto at = by_user_.upper_bound(last_user_);
   if (at == by_user_.end()) at = by_user_.begin();
@@ -17,8 +17,8 @@ std::optional<PostponedReads::Read> PostponedReads::take(const Node& node, Now n
   if (at->second.empty()) by_user_.erase(at);
   if (read.result.staleness) *read.result.staleness += now.mono - read.since;
   if (read.reads_state) {
-    read.result.revision = node.store().applied();
-    read.result.lease_ms = std::max(read.result.lease_ms, node.store().base().stamp.lease_ms);
+    read.result.revision = store.applied();
+    read.result.lease_ms = std::max(read.result.lease_ms, store.base().stamp.lease_ms);
   }
   return read;
 }

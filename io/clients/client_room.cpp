@@ -1,4 +1,4 @@
-#include "io/http/server/client_room.h"
+#include "io/clients/client_room.h"
 
 #include <algorithm>
 #include <iterator>

@@ -9,7 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "core/node/node.h"
+#include "core/node/requests/request.h"
+#include "core/state/store.h"
 #include "io/limits.h"
 
 namespace patronus {
@@ -36,8 +37,8 @@ class PostponedReads {
   };
 
   void add(const std::string& user, Read&& read);
-  // The next one, with a result that is true of the node as it is now.
-  [[nodiscard]] std::optional<Read> take(const Node& node, Now now);
+  // The next one, with a result that is true of the state as it is now.
+  [[nodiscard]] std::optional<Read> take(const Store& store, Now now);
   [[nodiscard]] bool empty() const { return by_user_.empty(); }
 
  private:

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/output.h"
 
 namespace patronus::ctl {
 

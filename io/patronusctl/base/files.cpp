@@ -1,4 +1,4 @@
-#include "io/patronusctl/files.h"
+#include "io/patronusctl/base/files.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,4 +1,4 @@
-#include "io/patronusctl/certificates/renew.h"
+#include "io/patronusctl/renew.h"
 
 #include <openssl/sha.h>
 #include <openssl/x509.h>
@@ -13,12 +13,12 @@
 #include "io/json/base64.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/certificates/authority_directory.h"
 #include "io/patronusctl/certificates/node_files.h"
 #include "io/patronusctl/certificates/validity.h"
 #include "io/patronusctl/cluster.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/files.h"
 #include "io/tls/certificate.h"
 #include "io/tls/signing_request.h"
 #include "io/uv/own_addresses.h"

@@ -1,4 +1,4 @@
-#include "io/patronusctl/output.h"
+#include "io/patronusctl/base/output.h"
 
 #include <sys/ioctl.h>
 #include <unistd.h>

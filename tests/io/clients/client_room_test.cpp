@@ -1,5 +1,5 @@
 // Which client loses a connection when there is no space for another one.
-#include "io/http/server/client_room.h"
+#include "io/clients/client_room.h"
 #include "io/limits.h"
 
 #include <gtest/gtest.h>

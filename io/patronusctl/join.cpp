@@ -1,4 +1,4 @@
-#include "io/patronusctl/certificates/join.h"
+#include "io/patronusctl/join.h"
 
 #include <openssl/evp.h>
 
@@ -11,10 +11,10 @@
 
 #include "io/json/base64.h"
 #include "io/json/writer.h"
+#include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/cluster.h"
-#include "io/patronusctl/exit_codes.h"
-#include "io/patronusctl/files.h"
-#include "io/patronusctl/output.h"
 #include "io/patronusctl/scratch.h"
 #include "io/patronusctl/verbs.h"
 #include "io/tls/certificate.h"

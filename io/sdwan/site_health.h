@@ -7,7 +7,7 @@
 
 #include "core/state/tables/tables.h"
 
-namespace patronus::api {
+namespace patronus::sdwan {
 
 struct SiteHealth {
   size_t reachable = 0;  // endpoints
@@ -19,4 +19,4 @@ struct SiteHealth {
 
 [[nodiscard]] std::string_view path_status_text(PathStatus status);
 
-}  // namespace patronus::api
+}  // namespace patronus::sdwan

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/driver/ports.h"
+#include "io/ports.h"
 
 namespace patronus {
 

@@ -14,7 +14,7 @@
 #include "core/node/event.h"
 #include "core/wal/format.h"
 #include "io/auth/password_job.h"
-#include "io/backup/mailbox.h"
+#include "io/base/backup_requests.h"
 #include "io/config/address.h"
 #include "io/history/query.h"
 #include "io/snapshot/snapshot_file.h"

@@ -1,0 +1,45 @@
+// What a client watches, and how its protocol writes the changes.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "core/base/types.h"
+#include "core/state/kv/change_log.h"
+
+namespace patronus {
+
+struct Watch {
+  std::string ns;
+  std::string prefix;
+  Index from;  // the first revision that is sent
+};
+
+// What one connection watches.
+struct WatchList {
+  std::vector<Watch> all;
+  Index seen;             // the client has been sent all changes up to this revision
+  bool is_named = false;  // events say to which watches they belong
+};
+
+// Writes changes in a client's protocol.
+class WatchFormat {
+ public:
+  WatchFormat() = default;
+  virtual ~WatchFormat() = default;
+  WatchFormat(const WatchFormat&) = delete;
+  WatchFormat& operator=(const WatchFormat&) = delete;
+
+  // Returns the changes after `watched.seen` and advances it. Stops after the revision that reaches
+  // `bytes_max`, or when it has compared enough for one call. The log must have all changes after
+  // `watched.seen`.
+  [[nodiscard]] virtual std::string next(WatchList& watched, const ChangeLog& log, Index applied,
+                                         size_t bytes_max) const = 0;
+  // Says that all changes up to watched.seen were sent. It also shows that the stream is alive.
+  [[nodiscard]] virtual std::string progress(const WatchList& watched) const = 0;
+  // Ends the stream of a client that has fallen behind the log: it must list its keys again.
+  [[nodiscard]] virtual std::string compacted(const ChangeLog& log) const = 0;
+};
+
+}  // namespace patronus
