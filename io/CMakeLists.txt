@@ -82,7 +82,8 @@ add_library(patronus_process STATIC process_state.cpp)
 target_link_libraries(patronus_process PRIVATE patronus_options)
 
 # The driver and everything it runs, shared by production and the simulator.
-file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS api/*.cpp clients/*.cpp driver/*.cpp etcd/*.cpp http/server/*.cpp metrics/*.cpp peer/*.cpp redis/*.cpp status/*.cpp streams/*.cpp web/*.cpp)
+file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS api/*.cpp clients/*.cpp driver/*.cpp etcd/*.cpp gateway/*.cpp
+  http/server/*.cpp metrics/*.cpp peer/*.cpp redis/*.cpp status/*.cpp streams/*.cpp web/*.cpp)
 list(FILTER DRIVER_SOURCES EXCLUDE REGEX "peer/session\\.cpp$")
 add_library(patronus_driver STATIC ${DRIVER_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
 target_include_directories(patronus_driver PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -183,7 +183,7 @@ Write AccountWriter::write(AccountOp&& op, UserRole role,
   ClientWrite write;
   write.op = std::move(op);
   write.idempotency = idempotency;
-  if (caller) write.authority = Authority{caller->session, caller->user, role};
+  if (caller) write.authority = caller->authority(role);
   return {std::move(write), std::move(then)};
 }
 

@@ -196,7 +196,7 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
   const std::string host = application_host(settings, request);
   if (host.empty() || !opens_page(request)) {
     Problem problem =
-        call.unknown.value_or(Access::unauthorized("you are not logged in; Location has the login page"));
+        call.unknown.value_or(unauthorized("you are not logged in; Location has the login page"));
     const std::string* named = request.header("x-forwarded-host");
     if (host.empty() && named != nullptr)
       problem.detail += "; for logins at '" + *named + "', add this host to PATRONUS_APP_HOSTS";

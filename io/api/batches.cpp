@@ -256,7 +256,7 @@ std::string results_json(const WriteResult& result) {
   return body;
 }
 
-Step run_batch(Services&, Call& call, Now) {
+Step run_batch(Services& node, Call& call, Now) {
   const http::Request& request = call.request;
   const Caller& caller = *call.caller;
   if (const auto fault = refuse_namespace(request)) return *fault;
@@ -266,7 +266,9 @@ Step run_batch(Services&, Call& call, Now) {
   std::variant<BatchOp, Problem> batch = read_batch(request.segments[3], request.body, compares);
   if (auto* wrong = std::get_if<Problem>(&batch)) return std::move(*wrong);
   for (const Compare& compare : std::get<BatchOp>(batch).compare) {
-    if (compare.target == CompareTarget::kLock && !check_lock(compare.key, caller, problem)) return problem;
+    if (compare.target == CompareTarget::kLock &&
+        !check_lock(node.gateway, caller, Gateway::Action::kRead, compare.key, problem))
+      return problem;
   }
   ClientWrite write = write_by(caller, std::get<BatchOp>(std::move(batch)));
   if (MUTANT(kBatchByViewer)) write.authority->role = UserRole::kViewer;

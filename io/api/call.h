@@ -35,7 +35,7 @@ struct Call {
 
 struct Step;
 
-// A write to the log. The server fills in the request's id and deadline.
+// A write to the log. The gateway fills in the request's id and deadline.
 struct Write {
   ClientWrite write;
   std::function<Step(const WriteResult&, Now)> then;
@@ -97,8 +97,6 @@ struct BeginStream {
 
 // The response follows through HttpServer::pursue_restore(), with the call's id.
 struct Later {};
-
-using CoreRequest = std::variant<ClientWrite, ClientRead, ClientTransfer>;
 
 using AnyStep = std::variant<http::Response, Problem, Write, Read, ChangeLeader, HashPassword, AskSnapshots,
                              AskHistory, Pause, Reply, BeginStream, Later>;

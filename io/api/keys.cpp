@@ -145,7 +145,8 @@ struct Bonds {
   uint64_t token = 0;
 };
 
-std::optional<Bonds> read_bonds(const http::Request& request, const Caller& caller, Problem& problem) {
+std::optional<Bonds> read_bonds(const Gateway& gateway, const http::Request& request, const Caller& caller,
+                                Problem& problem) {
   Bonds bonds;
   if (const std::string* text = request.param("lease")) {
     const std::optional<LeaseId> lease = read_lease(*text, problem);
@@ -160,7 +161,7 @@ std::optional<Bonds> read_bonds(const http::Request& request, const Caller& call
     problem = Problem::bad_request("bad_parameter", "give both lock=NAMESPACE/NAME and fencing_token=NUMBER");
     return std::nullopt;
   }
-  if (!check_lock(*lock, caller, problem)) return std::nullopt;
+  if (!check_lock(gateway, caller, Gateway::Action::kRead, *lock, problem)) return std::nullopt;
   bonds.lock = *lock;
   return bonds;
 }
@@ -217,7 +218,7 @@ Step put_result(const std::string& key, const WriteResult& result) {
   return response;
 }
 
-Step put_key(Services&, Call& call, Now) {
+Step put_key(Services& node, Call& call, Now) {
   http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
   const std::optional<int64_t> ttl = ttl_ms(request);
@@ -226,7 +227,7 @@ Step put_key(Services&, Call& call, Now) {
                                                      std::to_string(limits::kKeyTtlSecondsMax));
   }
   Problem problem;
-  const std::optional<Bonds> bonds = read_bonds(request, *call.caller, problem);
+  const std::optional<Bonds> bonds = read_bonds(node.gateway, request, *call.caller, problem);
   if (!bonds) return problem;
   if (bonds->lease && *ttl != 0) {
     return Problem::bad_request("bad_parameter",
@@ -266,11 +267,11 @@ Step delete_result(const std::string& key, const WriteResult& result) {
   return no_content();
 }
 
-Step delete_key(Services&, Call& call, Now) {
+Step delete_key(Services& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
   Problem problem;
-  const std::optional<Bonds> bonds = read_bonds(request, *call.caller, problem);
+  const std::optional<Bonds> bonds = read_bonds(node.gateway, request, *call.caller, problem);
   if (!bonds) return problem;
   Expected expected;
   if (!write_conditions(request, expected, problem)) return problem;
@@ -309,21 +310,25 @@ const Object kNamespaces{
     "", {{"items", list_of(kNamespace)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
 Step list_namespaces(Services& node, Call& call, Now) {
-  return read_page(node, call,
-                   [](Services& now_node, const http::Request& request, const ReadResult& read, Now) -> Step {
-                     const Keys& keys = now_node.node.store().kv();
-                     const PageWanted wanted = page_in(request);
-                     Page page(wanted, read);
-                     for (std::string_view ns = keys.namespace_after(wanted.after); !ns.empty();
-                          ns = keys.namespace_after(ns)) {
-                       if (is_system_namespace(ns)) continue;
-                       const auto put = [&](json::Writer& out) {
-                         out.begin_object().field("namespace", ns).field("keys", keys.count(ns)).end();
-                       };
-                       if (!page.add(std::string(ns), put)) break;
-                     }
-                     return std::move(page).finish();
-                   });
+  Problem problem;
+  std::optional<PageWanted> wanted = page_wanted(call.request, problem);
+  if (!wanted) return problem;
+  const auto respond = [&gateway = node.gateway, caller = *call.caller, wanted = std::move(*wanted)](
+                           const ReadResult& read, Now) -> Step {
+    const Keys& keys = gateway.store().kv();
+    Page page(wanted, read);
+    for (std::string_view ns = keys.namespace_after(wanted.after); !ns.empty();
+         ns = keys.namespace_after(ns)) {
+      if (is_system_namespace(ns)) continue;
+      if (gateway.authorize(caller, Gateway::Action::kRead, ns) != Gateway::Verdict::kGranted) continue;
+      const auto put = [&](json::Writer& out) {
+        out.begin_object().field("namespace", ns).field("keys", keys.count(ns)).end();
+      };
+      if (!page.add(std::string(ns), put)) break;
+    }
+    return std::move(page).finish();
+  };
+  return read_for(call.request, ReachedQuery{}, Consistency::kStale, respond);
 }
 
 Step list_keys(Services&, Call& call, Now) {

@@ -19,14 +19,14 @@ LeaseId new_lease(auth::Crypto& crypto) {
   return LeaseId{Reader(bytes).u64() | 1};  // 0 means none
 }
 
-bool check_lock(const std::string& lock, const Caller& caller, Problem& problem) {
+bool check_lock(const Gateway& gateway, const Caller& caller, Gateway::Action action, const std::string& lock,
+                Problem& problem) {
   if (const std::optional<std::string> fault = lock_fault(lock)) {
     problem = Problem::invalid("invalid_lock", *fault);
     return false;
   }
   const std::string ns = lock.substr(0, lock.find('/'));
-  const auto& allowed = caller.namespaces;
-  if (allowed.empty() || std::find(allowed.begin(), allowed.end(), ns) != allowed.end()) return true;
+  if (gateway.authorize(caller, action, ns) == Gateway::Verdict::kGranted) return true;
   problem = Problem::forbidden("forbidden", "this token may not use locks in the namespace " + ns);
   return false;
 }
@@ -61,13 +61,13 @@ const Object kLease{"Lease",
 const Object kNewLease{"", {{"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax)}}};
 
 Step lease_response(const Services& node, LeaseId id, int status, Now now) {
-  const std::optional<LeaseView> lease = node.node.store().kv().lease(id);
+  const std::optional<LeaseView> lease = node.gateway.store().kv().lease(id);
   if (!lease) {
     WriteResult ended;
     ended.outcome = Outcome::kNoSuchLease;
     return lease_problem(ended);
   }
-  const Stamp stamp = node.node.cluster_stamp(now);
+  const Stamp stamp = node.gateway.cluster_stamp(now);
   std::string text;
   json::Writer out(text);
   out.begin_object()

@@ -6,10 +6,10 @@
 
 #include "core/state/command.h"
 #include "core/state/kv/lease_ops.h"
-#include "io/api/access.h"
 #include "io/api/operation.h"
 #include "io/api/problem.h"
 #include "io/auth/crypto.h"
+#include "io/gateway/gateway.h"
 
 namespace patronus::api {
 
@@ -22,8 +22,9 @@ inline constexpr Parameter kFencingToken{"fencing_token", integer(1), "The numbe
 [[nodiscard]] LeaseId new_lease(auth::Crypto& crypto);
 
 // Reads a lock's name, or a lease's id. Returns false and fills in `problem` if it is invalid, or if the
-// caller may not use the lock's namespace.
-[[nodiscard]] bool check_lock(const std::string& lock, const Caller& caller, Problem& problem);
+// caller may not do this in the lock's namespace.
+[[nodiscard]] bool check_lock(const Gateway& gateway, const Caller& caller, Gateway::Action action,
+                              const std::string& lock, Problem& problem);
 [[nodiscard]] std::optional<LeaseId> read_lease(const std::string& text, Problem& problem);
 // The error response for a failed write that names a lease or a lock.
 [[nodiscard]] Problem lease_problem(const WriteResult& result);

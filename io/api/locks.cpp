@@ -102,9 +102,9 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
     return ask(0, true, until_ - now.mono + limits::kLockAnswerMargin);
   }
 
-  bool may_take() const { return node_.node.store().kv().may_take(lock_, token_); }
+  bool may_take() const { return node_.gateway.store().kv().may_take(lock_, token_); }
   bool has_place() const {
-    return node_.node.store().get(kLockNamespace, place_key(lock_, token_)) != nullptr;
+    return node_.gateway.store().get(kLockNamespace, place_key(lock_, token_)) != nullptr;
   }
 
   // Removes the client's place in the queue. If the lease was created for the request, ends the lease, which
@@ -147,15 +147,17 @@ const Object kLockWish{
      {"wait_seconds", optional(integer(0, kWaitSecondsMax, 0)),
       "How long to wait while another client holds it."}}};
 
-// The name of the lock in the path.
-std::optional<std::string> lock_of(const Call& call, Problem& problem) {
+// The name of the lock in the path, which the caller wants to acquire or release.
+std::optional<std::string> lock_of(const Gateway& gateway, const Call& call, Problem& problem) {
   std::string lock = call.request.segments[3] + "/" + call.request.segments[4];
-  return check_lock(lock, *call.caller, problem) ? std::optional(std::move(lock)) : std::nullopt;
+  return check_lock(gateway, *call.caller, Gateway::Action::kWrite, lock, problem)
+             ? std::optional(std::move(lock))
+             : std::nullopt;
 }
 
 Step acquire_lock(Services& node, Call& call, Now now) {
   Problem problem;
-  std::optional<std::string> lock = lock_of(call, problem);
+  std::optional<std::string> lock = lock_of(node.gateway, call, problem);
   if (!lock) return problem;
   const std::variant<WantedLock, Problem> body = read_body<WantedLock>(
       call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, WantedLock& wanted) {
@@ -204,9 +206,9 @@ std::variant<LockToRelease, Problem> read_release(const http::Request& request) 
   return wanted;
 }
 
-Step release_lock(Services&, Call& call, Now) {
+Step release_lock(Services& node, Call& call, Now) {
   Problem problem;
-  std::optional<std::string> lock = lock_of(call, problem);
+  std::optional<std::string> lock = lock_of(node.gateway, call, problem);
   if (!lock) return problem;
   const std::variant<LockToRelease, Problem> body = read_release(call.request);
   if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
@@ -238,7 +240,7 @@ Step list_locks(Services& node, Call& call, Now) {
   if (!page) return problem;
   const std::optional<std::string> after = json::base64url_decode(page->after);
   if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
-  const std::vector<LockView> locks = node.node.store().kv().locks(ns, *after, page->limit + 1);
+  const std::vector<LockView> locks = node.gateway.store().kv().locks(ns, *after, page->limit + 1);
   std::string text;
   json::Writer out(text);
   out.begin_object().begin_array("items");

@@ -17,6 +17,7 @@
 #include "io/auth/session_cookie.h"
 #include "io/auth/setup_token.h"
 #include "io/base/unicode.h"
+#include "io/gateway/identifier.h"
 
 namespace patronus::api {
 namespace {
@@ -80,7 +81,7 @@ namespace {
 constexpr int64_t kTokenSeconds =
     std::chrono::duration_cast<std::chrono::seconds>(limits::kAccessTokenLife).count();
 
-Problem session_ended() { return Access::unauthorized("the session has ended; log in again"); }
+Problem session_ended() { return unauthorized("the session has ended; log in again"); }
 
 Problem no_signing_key() {
   return Problem::unavailable("no_signing_key", "this node has no key to sign tokens with yet");
@@ -323,7 +324,7 @@ Step refresh(Services& node, Call& call, Now now) {
   Cookies cookies{
       refresh_tokens_of(call.request, call.remote.secure, node.node.store().accounts(), node.crypto),
       call.origin, call.remote.secure};
-  if (cookies.tokens.empty()) return Access::unauthorized("there is no valid refresh cookie; log in");
+  if (cookies.tokens.empty()) return unauthorized("there is no valid refresh cookie; log in");
   return refresh_with(node, std::move(cookies), now);
 }
 
@@ -358,7 +359,7 @@ Step log_out(Services& node, Call& call, Now) {
     return end_session_with(std::move(first), std::move(cookies));
   }
   if (call.unknown) return *call.unknown;
-  return Access::unauthorized("there is neither a token nor a refresh cookie");
+  return unauthorized("there is neither a token nor a refresh cookie");
 }
 
 const Object kKeySet{"", {{"keys", list_of(kAnything)}}};
@@ -367,7 +368,7 @@ Step get_jwks(Services& node, Call&, Now now) {
   std::vector<auth::VerificationKey> keys;
   const int64_t wall_ms = node.node.cluster_stamp(now).wall_ms;
   for (const SigningKey& key : node.node.store().accounts().keys()) {
-    if (Access::may_still_verify(key, wall_ms)) keys.push_back({key.id, key.public_key});
+    if (may_still_verify(key, wall_ms)) keys.push_back({key.id, key.public_key});
   }
   http::Response response;
   response.headers.push_back({"Content-Type", "application/jwk-set+json"});

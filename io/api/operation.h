@@ -39,9 +39,9 @@ enum class Freshness : uint8_t {
 
 // Which tokens of programs permit it.
 enum class Programs : uint8_t {
-  kByNamespace,  // those for the namespace in its path; without one only those for all namespaces
-  kAll,
-  kNone,  // it is about a user's password or sessions
+  kByNamespace,  // Gateway::authorize() judges its namespace; without one only tokens for all namespaces
+  kAll,          // the handler asks the gateway about the namespaces that it uses
+  kNone,         // it is about a user's password or sessions
 };
 
 struct Parameter {
@@ -79,7 +79,7 @@ struct Operation {
   bool writes = false;         // to the log; such requests count for the user's share of pending writes
   bool is_exact = false;       // other spellings and methods lead to the next template that matches
   bool ignores_query = false;  // unknown parameters are not refused
-  bool is_diagnostic = false;  // also takes the credentials of Access::identify_in_outage()
+  bool is_diagnostic = false;  // also takes the credentials of identify_in_outage()
   bool has_head = true;        // for GET
   std::initializer_list<Parameter> query = {};
   std::initializer_list<Parameter> headers = {};

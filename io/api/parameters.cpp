@@ -91,13 +91,6 @@ std::optional<Problem> no_body(const http::Request& request) {
   return Problem::bad_request("unexpected_body", "this takes no body");
 }
 
-ClientWrite write_by(const Caller& caller, WriteOp&& op) {
-  ClientWrite write;
-  write.authority = Authority{caller.session, caller.user, role_for(op)};
-  write.op = std::move(op);
-  return write;
-}
-
 Step write_for(const Call& call, WriteOp&& op, std::function<Step(const WriteResult&, Now)>&& then) {
   Problem problem;
   ClientWrite write = write_by(*call.caller, std::move(op));

@@ -70,9 +70,7 @@ struct PageWanted {
 // The error if the request has a body; nullopt if it has none.
 [[nodiscard]] std::optional<Problem> no_body(const http::Request& request);
 
-// A write by the caller, with the role that the operation needs.
-[[nodiscard]] ClientWrite write_by(const Caller& caller, WriteOp&& op);
-// The same with the request's Idempotency-Key; a Problem if that is invalid.
+// write_by() the caller, with the request's Idempotency-Key; a Problem if that is invalid.
 [[nodiscard]] Step write_for(const Call& call, WriteOp&& op,
                              std::function<Step(const WriteResult&, Now)>&& then);
 

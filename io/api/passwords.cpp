@@ -35,7 +35,7 @@ Step refuse_token(Services& node, const Call& call, const std::string& email, st
   if (auto problem = node.logins.end_guess(node.control, guess, false, now)) return std::move(*problem);
   node.ports.log({NoticeKind::kLoginFailed, "wrong " + std::string(what) + " from " + client.address,
                   call.origin.request_id});
-  return Access::unauthorized(std::move(detail));
+  return unauthorized(std::move(detail));
 }
 
 struct InitAdminBody {

@@ -248,8 +248,7 @@ std::optional<ClientWrite> RestoreHandler::next_write(RequestId request, Now now
   write.request = request;
   write.op = std::move(wanted->op);
   write.deadline = now.mono + limits::kRestoreWriteTimeout;
-  if (wanted->for_user)
-    write.authority = Authority{asked_->caller.session, asked_->caller.user, role_for(write.op)};
+  if (wanted->for_user) write.authority = asked_->caller.authority(role_for(write.op));
   writes_.emplace(request.value, wanted->ticket);
   return write;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "core/node/node.h"
 #include "io/api/access.h"
@@ -13,13 +14,12 @@
 #include "io/api/node_status.h"
 #include "io/api/restores.h"
 #include "io/auth/crypto.h"
+#include "io/gateway/gateway.h"
 #include "io/metrics/metrics.h"
 #include "io/ports.h"
 #include "io/sdwan/samples.h"
 #include "io/streams/events.h"
 #include "io/streams/measurements.h"
-#include "io/streams/permit.h"
-#include "io/streams/watches.h"
 #include "io/web/pages.h"
 
 namespace patronus::api {
@@ -33,8 +33,6 @@ class NodeControl {
   virtual NodeId leader_id() const = 0;
   virtual Index applied_index() const = 0;
   virtual ProcessFigures process_figures() const = 0;
-  // The session was used, so it doesn't expire.
-  virtual void touch_session(const std::string& id) = 0;
   // Tells the other nodes, so that they count the failure too.
   virtual void share_login_failure(LoginFailed&& failure) = 0;
   // Driver::drain_for_operator().
@@ -46,10 +44,35 @@ class NodeControl {
   virtual void force_new_cluster() = 0;
 };
 
-struct Services {
+struct ServiceOptions {
   NodeId self;
   std::string version;
-  const Node& node;
+  AccountSettings accounts = {};
+  JoinSettings joins = {};
+  std::string web_directory = {};  // Config::web_directory
+  ApplicationSettings applications = {};
+};
+
+struct Services {
+  Services(ServiceOptions options, const Node& own_node, Gateway& own_gateway, auth::Crypto& own_crypto,
+           Ports& own_ports, NodeControl& driver, Metrics& own_metrics)
+      : self(std::move(options.self)),
+        version(std::move(options.version)),
+        node(own_node),
+        gateway(own_gateway),
+        crypto(own_crypto),
+        ports(own_ports),
+        control(driver),
+        metrics(own_metrics),
+        logins(node, crypto, std::move(options.accounts)),
+        joins(std::move(options.joins)),
+        applications(std::move(options.applications)),
+        pages(std::move(options.web_directory)) {}
+
+  NodeId self;
+  std::string version;
+  const Node& node;  // not for keys, locks, leases and watches: they have the gateway
+  Gateway& gateway;
   auth::Crypto& crypto;
   Ports& ports;
   NodeControl& control;
@@ -60,7 +83,6 @@ struct Services {
   web::Pages pages;
   RestoreHandler restore{node, crypto};
   NodeReports reports = {};
-  Watches watches = {};
   Events events = {};
   Measurements measurements = {};
   BackupView backup = {};
@@ -71,13 +93,5 @@ struct Services {
   std::string redirect_scheme = "http://";  // of the other nodes
   std::string openapi = {};                 // openapi_document(), once somebody has asked for it
 };
-
-// Lets a stream continue as long as the caller has this role.
-[[nodiscard]] inline Permit permit_of(const Services& node, const Caller& caller,
-                                      UserRole role = UserRole::kViewer) {
-  return {node.node,
-          {caller.session, caller.user, role},
-          [&control = node.control](const std::string& session) { control.touch_session(session); }};
-}
 
 }  // namespace patronus::api

@@ -13,6 +13,7 @@
 #include "io/auth/refresh_token.h"
 #include "io/auth/session_cookie.h"
 #include "io/auth/socket_ticket.h"
+#include "io/gateway/permit.h"
 #include "io/http/syntax.h"
 #include "io/json/writer.h"
 #include "io/streams/events.h"
@@ -29,20 +30,17 @@ using Source = std::function<std::unique_ptr<MessageSource>(const Caller& caller
 
 Step begin_socket(Services& node, const Caller& caller, http::Response&& response, const Source& source,
                   Now now) {
-  return BeginStream{std::move(response), std::make_unique<SocketStream>(permit_of(node, caller, caller.role),
-                                                                         source(caller, now), now)};
+  return BeginStream{
+      std::move(response),
+      std::make_unique<SocketStream>(Permit(node.gateway, caller, caller.role), source(caller, now), now)};
 }
 
 // The user for whom the ticket was made; nullopt if it is wrong or too old.
 std::optional<Caller> holder_of(const Services& node, const auth::SocketTicket& ticket, Now now) {
-  const Accounts& accounts = node.node.store().accounts();
-  const std::optional<Session> session = accounts.session(ticket.sid);
-  const User* user = session ? accounts.user(session->user_id) : nullptr;
-  const Stamp time = node.node.cluster_stamp(now);
-  if (user == nullptr || user->disabled || is_over(*session, time) ||
-      ticket.expires_lease_ms <= time.lease_ms)
-    return std::nullopt;
-  return Caller{user->id, session->id, user->role};
+  if (ticket.expires_lease_ms <= node.gateway.cluster_stamp(now).lease_ms) return std::nullopt;
+  Identification who = node.gateway.identify(shown::Sessions{{&ticket.sid, 1}}, now, true);
+  auto* caller = std::get_if<Caller>(&who);
+  return caller == nullptr ? std::nullopt : std::optional(std::move(*caller));
 }
 
 // Uses up the ticket, and then begins.
@@ -82,7 +80,7 @@ Step open_socket(Services& node, const Call& call, Source source, Now now) {
     return use_ticket(node, *ticket, std::move(response), std::move(source), now);
   if (!call.caller)
     return call.unknown.value_or(
-        Access::unauthorized("this needs a token in Authorization, a session cookie, or a ticket"));
+        unauthorized("this needs a token in Authorization, a session cookie, or a ticket"));
   // Browsers add cookies to WebSockets of any page, and let that page read them.
   if (request.header("authorization") == nullptr && !auth::is_of_own_page(request))
     return Problem::forbidden("cross_origin", "a page of another server needs a ticket: POST /ws/ticket");
@@ -110,14 +108,14 @@ Step open_events(Services& node, Call& call, Now now) {
   return open_socket(
       node, call,
       [&node, conn = call.conn, seen](const Caller& caller, Now then) {
-        return std::make_unique<EventReader>(conn, seen, caller.role == UserRole::kAdmin, node.node.store(),
-                                             then, node.events);
+        return std::make_unique<EventReader>(conn, seen, caller.role == UserRole::kAdmin,
+                                             node.gateway.store(), then, node.events);
       },
       now);
 }
 
 Step make_ticket(Services& node, Call& call, Now now) {
-  const int64_t expires_ms = node.node.cluster_stamp(now).lease_ms + in_ms(limits::kSocketTicketLife);
+  const int64_t expires_ms = node.gateway.cluster_stamp(now).lease_ms + in_ms(limits::kSocketTicketLife);
   const std::string ticket =
       auth::make_socket_ticket({call.caller->session, auth::new_id(node.crypto), expires_ms}, node.crypto);
   std::string text;

@@ -181,7 +181,7 @@ const Operation kTokenOperations[] = {
 
 Step own_token(const Services& node, const Caller& caller) {
   const std::optional<ApiToken> token = node.node.store().api_token(caller.user);
-  if (!token) return Access::unauthorized("the token is unknown or was revoked");
+  if (!token) return unauthorized("the token is unknown or was revoked");
   std::string text;
   json::Writer out(text);
   put_token(out.begin_object().begin_object("token"), caller.user, *token);

@@ -8,6 +8,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "io/api/access.h"
 #include "io/api/body.h"
 #include "io/api/call.h"
 #include "io/api/key_json.h"
@@ -16,7 +17,6 @@
 #include "io/api/services.h"
 #include "io/json/writer.h"
 #include "io/limits.h"
-#include "io/streams/permit.h"
 #include "io/streams/watches.h"
 
 namespace patronus::api {
@@ -109,8 +109,9 @@ std::variant<WatchList, Problem> understand_watch(const http::Request& request, 
   return watched;
 }
 
-std::variant<WatchList, Problem> understand_watches(const http::Request& request, const Caller& caller,
-                                                    const ChangeLog& log, Index applied) {
+std::variant<WatchList, Problem> understand_watches(const http::Request& request, const Gateway& gateway,
+                                                    const Caller& caller, const ChangeLog& log,
+                                                    Index applied) {
   const auto last = last_event_id(request);
   if (const auto* wrong = std::get_if<Problem>(&last)) return *wrong;
   const std::optional<Index> seen = std::get<std::optional<Index>>(last);
@@ -140,7 +141,8 @@ std::variant<WatchList, Problem> understand_watches(const http::Request& request
   watched.seen = watched.all.front().from.prev();
   for (const Watch& watch : watched.all) {
     watched.seen = std::min(watched.seen, watch.from.prev());
-    if (const auto forbidden = Access::out_of_scope(caller, watch.ns)) return *forbidden;
+    const Gateway::Verdict verdict = gateway.authorize(caller, Gateway::Action::kRead, watch.ns);
+    if (const auto forbidden = verdict_problem(verdict, caller)) return *forbidden;
   }
   if (const auto compacted = compacted_problem(watched, log, applied)) return *compacted;
   return read;
@@ -198,26 +200,26 @@ class EventFormat final : public WatchFormat {
 Step begin_watch(Services& node, const Call& call, std::variant<WatchList, Problem>&& read, Now now) {
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& watched = std::get<WatchList>(read);
-  if (!node.watches.has_room(call.caller->user, watched.all.size())) return too_many_watches();
+  if (!node.gateway.watches().has_room(call.caller->user, watched.all.size())) return too_many_watches();
   http::Response response;
   response.headers.push_back({"Content-Type", "text/event-stream"});
   // The first event tells the client from which revision it may resume, even if nothing has changed yet.
   response.body = "retry: " + std::to_string(in_ms(limits::kWatchRetry)) + "\n\n" + progress_event(watched);
-  return BeginStream{
-      std::move(response),
-      std::make_unique<WatchStream>(call.conn, std::move(watched), permit_of(node, *call.caller),
-                                    node.node.store(), node.watches, now, std::make_unique<EventFormat>())};
+  return BeginStream{std::move(response),
+                     std::make_unique<WatchStream>(call.conn, std::move(watched), *call.caller, node.gateway,
+                                                   now, std::make_unique<EventFormat>())};
 }
 
 Step watch_keys(Services& node, Call& call, Now now) {
-  const Store& store = node.node.store();
+  const Store& store = node.gateway.store();
   return begin_watch(node, call, understand_watch(call.request, store.change_log(), store.applied()), now);
 }
 
 Step watch_lists(Services& node, Call& call, Now now) {
-  const Store& store = node.node.store();
+  const Store& store = node.gateway.store();
   return begin_watch(
-      node, call, understand_watches(call.request, *call.caller, store.change_log(), store.applied()), now);
+      node, call,
+      understand_watches(call.request, node.gateway, *call.caller, store.change_log(), store.applied()), now);
 }
 
 constexpr Parameter kLastEventId{

@@ -9,8 +9,8 @@
 
 #include "core/base/types.h"
 #include "core/state/kv/change_log.h"
-#include "io/api/access.h"
 #include "io/api/problem.h"
+#include "io/gateway/gateway.h"
 #include "io/http/message.h"
 #include "io/streams/watch_format.h"
 
@@ -23,6 +23,7 @@ namespace patronus::api {
                                                                 const ChangeLog& log, Index applied);
 // The same for POST /state/watch, whose body lists several watches.
 [[nodiscard]] std::variant<WatchList, Problem> understand_watches(const http::Request& request,
+                                                                  const Gateway& gateway,
                                                                   const Caller& caller, const ChangeLog& log,
                                                                   Index applied);
 

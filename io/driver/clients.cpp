@@ -33,9 +33,9 @@ void Driver::set_process_figures(const ProcessFigures& figures) {
 void Driver::on_peer_message(const PeerIdentity& from, Message&& message) {
   const bool is_member = node_.raft().is_member(from.id, from.incarnation);
   if (const auto* failure = std::get_if<LoginFailed>(&message.body)) {
-    if (is_member) http_.services().logins.failed_elsewhere(*failure, now_);
+    if (is_member) services_.logins.failed_elsewhere(*failure, now_);
   } else if (const auto* report = std::get_if<NodeReport>(&message.body)) {
-    if (is_member) http_.services().reports.heard(from.id, report->json, now_.mono);
+    if (is_member) services_.reports.heard(from.id, report->json, now_.mono);
   } else {
     step(PeerMessage{from.id, from.incarnation, std::move(message)});
   }
@@ -50,7 +50,7 @@ void Driver::share_report() {
   const Configuration& configuration = node_.raft().log().configuration();
   if (configuration.empty() || now_.mono < next_report_) return;
   next_report_ = now_.mono + limits::kNodeReportInterval;
-  std::string report = api::own_report(http_.services(), now_);
+  std::string report = api::own_report(services_, now_);
   if (report.size() > limits::kNodeReportBytesMax) return;
   send_to_members(configuration, NodeReport{std::move(report)});
 }

@@ -35,11 +35,12 @@ Driver::Driver(DriverOptions options, Ports& ports)
       leave_grace_(options.boot.leave_grace),
       node_(with_flushes(std::move(options.boot)), options.version, now_),
       links_(std::move(options.peers), ports, *this, std::move(options.peers_name)),
-      http_({node_.identity().id, options.version, options.request_timeout, std::move(options.accounts),
-             std::move(options.joins), options.clients, std::move(options.web_directory),
-             std::move(options.applications)},
-            node_, *crypto_, ports, *this, metrics_),
-      redis_(std::move(options.redis), node_, *crypto_, http_.write_shares(), ports, *this, metrics_),
+      gateway_({options.request_timeout, options.clients.write_bytes}, node_, *crypto_, *this),
+      services_({node_.identity().id, options.version, std::move(options.accounts), std::move(options.joins),
+                 std::move(options.web_directory), std::move(options.applications)},
+                node_, gateway_, *crypto_, ports, *this, metrics_),
+      http_(options.clients, services_, *this),
+      redis_(std::move(options.redis), gateway_, ports, metrics_),
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
                node_.raft().hard_state()),
       segments_(options.log_segments),
@@ -47,7 +48,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       batch_bytes_max_(
           std::min(limits::kWalBatchBytesMax, options.segment_bytes - limits::kWalSegmentHeaderBytes)),
       may_be_listed_(options.may_be_listed) {
-  if (options.advertises_https) http_.services().redirect_scheme = "https://";
+  if (options.advertises_https) services_.redirect_scheme = "https://";
 }
 
 void Driver::start() {
@@ -135,7 +136,7 @@ void Driver::wake() {
   if (node_.deadline() <= now_.mono) step(Wake{});
 }
 
-void Driver::on_core_request(api::CoreRequest&& request) {
+void Driver::on_request(CoreRequest&& request) {
   std::visit([&](auto& concrete) { step(std::move(concrete)); }, request);
 }
 
@@ -234,9 +235,7 @@ void Driver::pass(Gate::Gated&& effect) {
     links_.send(send->to, send->message);
   } else {
     const auto& reply = std::get<Reply>(effect);
-    const bool is_redis = redis::Server::is_own(reply.request);
-    is_redis ? redis_.answered(reply.request, reply.answer, now_)
-             : http_.answered(reply.request, reply.answer, now_);
+    gateway_.answered(reply.request, reply.answer, now_);
   }
 }
 

@@ -16,7 +16,9 @@
 #include "core/wal/format.h"
 #include "core/wal/segment_index.h"
 #include "io/api/node_status.h"
+#include "io/api/services.h"
 #include "io/driver/gate.h"
+#include "io/gateway/gateway.h"
 #include "io/history/recorder.h"
 #include "io/http/server/http_server.h"
 #include "io/metrics/metrics.h"
@@ -46,9 +48,7 @@ struct DriverOptions {
   redis::Options redis;
 };
 
-class Driver final : private PeerLinks::Listener,
-                     private HttpServer::Listener,
-                     private redis::Server::Listener {
+class Driver final : private PeerLinks::Listener, private HttpServer::Listener, private Gateway::Core {
  public:
   Driver(DriverOptions options, Ports& ports);
   ~Driver() override = default;
@@ -106,14 +106,14 @@ class Driver final : private PeerLinks::Listener,
   // `list` is the list of revoked certificates in DER form, served at /pki/ca.crl (404 if it is empty). `pem`
   // has all lists in PEM form, for joining nodes.
   void publish_revocations(std::string list, std::string pem) {
-    http_.services().revocations = std::move(list);
-    http_.services().revocations_pem = std::move(pem);
+    services_.revocations = std::move(list);
+    services_.revocations_pem = std::move(pem);
   }
 
   // This node has a database, which can be copied off site.
-  void expect_backup() { http_.services().backup.has_database = true; }
+  void expect_backup() { services_.backup.has_database = true; }
   // The latest report of the process that copies this node's database off site.
-  void set_backup(backup::Report&& report) { http_.services().backup.report = std::move(report); }
+  void set_backup(backup::Report&& report) { services_.backup.report = std::move(report); }
 
   // Values for the process metrics; the owner refreshes them.
   void set_process_figures(const ProcessFigures& figures);
@@ -123,7 +123,7 @@ class Driver final : private PeerLinks::Listener,
   void sdwan_engine_ran(std::string_view remark);
   // The engine's counters, for metrics, and its samples, for HTTP routes. `samples` must outlive the driver.
   void set_probe_figures(const sdwan::Figures& figures) { metrics_.probes = figures; }
-  void use_samples(const sdwan::Samples& samples) { http_.services().samples = &samples; }
+  void use_samples(const sdwan::Samples& samples) { services_.samples = &samples; }
   // What this node has measured since the last call, for its history. Call it once a second. `loop_delay`:
   // how late the event loop was.
   [[nodiscard]] std::vector<history::Record> take_history(Duration loop_delay);
@@ -132,13 +132,13 @@ class Driver final : private PeerLinks::Listener,
 
   // What is held in memory for pending work. All values are 0 when nothing is pending.
   struct Kept {
-    size_t requests = 0;       // pending in the core
+    size_t requests = 0;       // pending in the core or the gateway
     size_t http_requests = 0;  // and those of Redis clients
     size_t http_bytes = 0;
     size_t effects = 0;  // waiting for a log write
   };
   Kept kept() const {
-    return {node_.unanswered(), http_.unanswered() + redis_.unanswered(),
+    return {std::max(node_.unanswered(), gateway_.unanswered()), http_.unanswered() + redis_.unanswered(),
             http_.held_bytes() + redis_.held_bytes(), gate_.held() + to_write_.size()};
   }
 
@@ -181,11 +181,12 @@ class Driver final : private PeerLinks::Listener,
   void on_relayed(const PeerIdentity& from, std::string_view bytes) override;
   bool is_revoked(const NodeId& id, const std::string& key) const override;
   void on_refused(peer::Refusal why, const std::string& text) override;
-  // HttpServer::Listener, and redis::Server::Listener
+  // Gateway::Core
+  void on_request(CoreRequest&& request) override;
+  void on_session_used(const std::string& id) override { report(SessionUsed{id}); }
+  // HttpServer::Listener
   bool relay(const NodeId& to, std::string_view bytes) override { return links_.relay(to, bytes); }
-  void on_core_request(api::CoreRequest&& request) override;
   Status node_status() const override { return status_of(node_, now_); }
-  void touch_session(const std::string& id) override { report(SessionUsed{id}); }
   bool hash_password(auth::PasswordJob&& job) override { return ports_.hash_password(std::move(job)); }
   void share_login_failure(LoginFailed&& failure) override;
   bool make_snapshot(uint64_t ticket) override;
@@ -243,6 +244,8 @@ class Driver final : private PeerLinks::Listener,
   Node node_;
   Metrics metrics_;
   PeerLinks links_;
+  Gateway gateway_;
+  api::Services services_;
   HttpServer http_;
   redis::Server redis_;
   Gate gate_;

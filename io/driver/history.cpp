@@ -11,7 +11,7 @@ std::vector<history::Record> Driver::take_history(Duration loop_delay) {
   totals.loop_delay = loop_delay;
   const Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};
   return recorder_.take(cluster_time, status_of(node_, now_), totals, node_.store().tables(),
-                        http_.services().samples);
+                        services_.samples);
 }
 
 void Driver::history_answered(const history::Answer& answer) {

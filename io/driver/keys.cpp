@@ -14,13 +14,13 @@ namespace patronus {
 void Driver::keep_signing_key() {
   if (now_.mono < next_key_check_ || !node_.vouches(now_)) return;
   next_key_check_ = now_.mono + limits::kKeyCheckInterval;
-  const bool opens = !http_.services().logins.keys_are_locked();
+  const bool opens = !services_.logins.keys_are_locked();
   report(ComponentReport{
       "keys", opens,
       opens ? ""
             : "the cluster's signing key can't be opened; PATRONUS_CLUSTER_SECRET is not the cluster's"});
   if (!told_setup_token_) {
-    if (const std::optional<std::string> token = http_.services().logins.setup_token()) {
+    if (const std::optional<std::string> token = services_.logins.setup_token()) {
       ports_.log({NoticeKind::kSetupToken,
                   "there is no user yet; make the first administrator with the setup token " + *token});
       told_setup_token_ = true;
@@ -30,7 +30,7 @@ void Driver::keep_signing_key() {
   keep_node_key();
   deny_list_version_ = {};
   if (!node_.raft().is_leader()) return;
-  if (std::optional<AddSigningKeyOp> key = http_.services().logins.missing_key()) {
+  if (std::optional<AddSigningKeyOp> key = services_.logins.missing_key()) {
     step(ClientWrite{RequestId{}, AccountOp{std::move(*key)}, std::nullopt, now_.mono + limits::kExpiryRetry,
                      std::nullopt});
   }
@@ -39,7 +39,7 @@ void Driver::keep_signing_key() {
 // Every node checks this, because the one that has the authority in a file may never become the leader.
 void Driver::keep_node_authority() {
   if (std::optional<BatchOp> authority =
-          api::missing_authority(http_.services().joins, node_.store(), http_.services().crypto)) {
+          api::missing_authority(services_.joins, node_.store(), services_.crypto)) {
     step(ClientWrite{RequestId{}, std::move(*authority), std::nullopt, now_.mono + limits::kExpiryRetry,
                      std::nullopt});
   }

@@ -1,11 +1,10 @@
 // What etcd's clients ask of a cluster: versions, nodes, and tokens.
 #include <utility>
 
-#include "core/state/accounts/api_token.h"
 #include "io/api/operations.h"
-#include "io/auth/api_token_text.h"
 #include "io/base/text.h"
 #include "io/etcd/call.h"
+#include "io/gateway/credentials.h"
 
 namespace patronus::etcd {
 namespace {
@@ -27,18 +26,16 @@ api::Step authenticate(api::Services& node, api::Call& call, Now now) {
   });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& [name, secret] = std::get<Credentials>(read);
-  const Store& store = node.node.store();
-  const std::optional<ApiToken> token =
-      auth::is_api_token(secret) ? store.api_token(auth::api_token_id(secret, node.crypto)) : std::nullopt;
-  if (!token || token->name != name || has_expired(*token, node.node.cluster_stamp(now))) {
+  if (!std::holds_alternative<Caller>(node.gateway.identify(shown::Password{name, secret}, now, true))) {
     return error_response(
         error(Code::kInvalidArgument, "authentication failed, invalid user ID or password"));
   }
-  return respond(node, store.applied(), [&](json::Writer& out) { out.field("token", secret); });
+  return respond(node, node.gateway.store().applied(),
+                 [&](json::Writer& out) { out.field("token", secret); });
 }
 
 api::Step list_members(api::Services& node, api::Call&, Now) {
-  return respond(node, node.node.store().applied(), [&](json::Writer& out) {
+  return respond(node, node.gateway.store().applied(), [&](json::Writer& out) {
     out.begin_array("members");
     for (const NodeView& member : node.control.node_status().nodes) {
       if (member.address.empty()) continue;
@@ -54,14 +51,13 @@ api::Step list_members(api::Services& node, api::Call&, Now) {
 }
 
 api::Step status(api::Services& node, api::Call&, Now) {
-  const Store& store = node.node.store();
+  const Store& store = node.gateway.store();
   return respond(node, store.applied(), [&](json::Writer& out) {
-    const Raft& raft = node.node.raft();
     out.field("version", kVersion);
     put_number(out, "dbSize", store.bytes());
-    put_number(out, "leader", number_of(raft.leader()));
-    put_number(out, "raftIndex", raft.commit().value);
-    put_number(out, "raftTerm", raft.term().value);
+    put_number(out, "leader", number_of(node.gateway.leader()));
+    put_number(out, "raftIndex", node.gateway.commit().value);
+    put_number(out, "raftTerm", node.gateway.term().value);
     put_number(out, "raftAppliedIndex", store.applied().value);
     put_number(out, "dbSizeInUse", store.bytes());
   });

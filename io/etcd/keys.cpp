@@ -17,7 +17,7 @@ api::Step range(api::Services& node, api::Call& call, Now) {
   auto& request = std::get<RangeRequest>(read);
   const Consistency consistency = request.is_stale ? Consistency::kStale : Consistency::kLinearizable;
   return read_then(consistency, [&node, request = std::move(request)](Now) -> api::Step {
-    const Store& store = node.node.store();
+    const Store& store = node.gateway.store();
     std::variant<Found, Error> found = find_keys(store, request);
     if (const auto* error = std::get_if<Error>(&found)) return error_response(*error);
     return respond(node, store.applied(),
@@ -28,7 +28,7 @@ api::Step range(api::Services& node, api::Call& call, Now) {
 using PutResult = std::function<void(json::Writer& out, const WriteResult& result)>;
 
 api::Step run(const api::Services& node, const api::Call& call, BatchOp&& batch, PutResult&& put) {
-  return api::Write{api::write_by(*call.caller, std::move(batch)),
+  return api::Write{write_by(*call.caller, std::move(batch)),
                     [&node, put = std::move(put)](const WriteResult& result, Now) -> api::Step {
                       if (const std::optional<Error> error = error_of(result)) return error_response(*error);
                       if (result.outcome != Outcome::kOk) return api::write_problem(result);
@@ -68,7 +68,7 @@ api::Step compact(api::Services& node, api::Call& call, Now) {
   if (const auto* error = std::get_if<Error>(&revision)) return error_response(*error);
   return read_then(Consistency::kLinearizable,
                    [&node, wanted = std::get<int64_t>(revision)](Now) -> api::Step {
-                     const Store& store = node.node.store();
+                     const Store& store = node.gateway.store();
                      const Index index{static_cast<uint64_t>(std::max<int64_t>(wanted, 0))};
                      if (index > store.applied()) return error_response(future_revision());
                      if (index < store.change_log().compacted()) return error_response(compacted());

@@ -45,7 +45,7 @@ api::Step grant(api::Services& node, api::Call& call, Now) {
   const int64_t seconds = std::max<int64_t>(ttl, 1);
   constexpr uint64_t kPositive = std::numeric_limits<int64_t>::max();
   const LeaseId lease = id ? id : LeaseId{api::new_lease(node.crypto).value & kPositive};
-  return api::Write{api::write_by(*call.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),
+  return api::Write{write_by(*call.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),
                     [&node, lease, seconds](const WriteResult& result, Now) -> api::Step {
                       if (result.outcome == Outcome::kExists)
                         return error_response(error(Code::kFailedPrecondition, "lease already exists"));
@@ -60,7 +60,7 @@ api::Step grant(api::Services& node, api::Call& call, Now) {
 api::Step revoke(api::Services& node, api::Call& call, Now) {
   const std::variant<LeaseRequest, Error> read = read_request(call.request);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  return api::Write{api::write_by(*call.caller, LeaseOp{EndLeaseOp{std::get<LeaseRequest>(read).id}}),
+  return api::Write{write_by(*call.caller, LeaseOp{EndLeaseOp{std::get<LeaseRequest>(read).id}}),
                     [&node](const WriteResult& result, Now) -> api::Step {
                       if (result.outcome == Outcome::kNoSuchLease) return error_response(no_lease());
                       if (result.outcome != Outcome::kOk) return api::write_problem(result);
@@ -70,17 +70,17 @@ api::Step revoke(api::Services& node, api::Call& call, Now) {
 
 // In etcd this is a stream, so each response is a `result` on a line. Without a TTL the lease has ended.
 // Renews the first lease that has no line yet.
-api::Step renew_next(const api::Services& node, const api::Caller& caller, std::deque<LeaseId> leases,
+api::Step renew_next(const api::Services& node, const Caller& caller, std::deque<LeaseId> leases,
                      std::string lines) {
   if (leases.empty()) return api::json_response(200, std::move(lines));
   const LeaseId id = leases.front();
   leases.pop_front();
-  return api::Write{api::write_by(caller, LeaseOp{RenewLeaseOp{id}}),
+  return api::Write{write_by(caller, LeaseOp{RenewLeaseOp{id}}),
                     [&node, caller, id, leases = std::move(leases), lines = std::move(lines)](
                         const WriteResult& result, Now) -> api::Step {
                       if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNoSuchLease)
                         return api::write_problem(result);
-                      const std::optional<LeaseView> lease = node.node.store().kv().lease(id);
+                      const std::optional<LeaseView> lease = node.gateway.store().kv().lease(id);
                       std::string line;
                       json::Writer out(line);
                       out.begin_object().begin_object("result");
@@ -106,7 +106,7 @@ api::Step time_to_live(api::Services& node, api::Call& call, Now) {
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   return read_then(
       Consistency::kLinearizable, [&node, request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
-        const Store& store = node.node.store();
+        const Store& store = node.gateway.store();
         const std::optional<LeaseView> lease = store.kv().lease(request.id);
         return respond(node, store.applied(), [&](json::Writer& out) {
           put_id(out, request.id);
@@ -114,7 +114,7 @@ api::Step time_to_live(api::Services& node, api::Call& call, Now) {
             out.field("TTL", "-1");
             return;
           }
-          const int64_t left_ms = lease->expires_lease_ms - node.node.cluster_stamp(now).lease_ms;
+          const int64_t left_ms = lease->expires_lease_ms - node.gateway.cluster_stamp(now).lease_ms;
           put_number(out, "TTL", static_cast<uint64_t>(std::max<int64_t>(left_ms, 0) / 1000));
           put_number(out, "grantedTTL", static_cast<uint64_t>(lease->ttl_ms / 1000));
           if (!request.wants_keys) return;
@@ -130,7 +130,7 @@ api::Step time_to_live(api::Services& node, api::Call& call, Now) {
 
 api::Step list(api::Services& node, api::Call&, Now) {
   return read_then(Consistency::kLinearizable, [&node](Now) -> api::Step {
-    const Store& store = node.node.store();
+    const Store& store = node.gateway.store();
     std::vector<LeaseId> leases;
     const bool is_complete = store.kv().for_each(kLeaseNamespace, {"", kNoEnd}, limits::kEtcdKeysMax,
                                                  [&](const std::string& key, const Record&) {

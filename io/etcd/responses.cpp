@@ -8,8 +8,7 @@ namespace patronus::etcd {
 uint64_t number_of(const NodeId& node) { return node.empty() ? 0 : hash64(node) | 1; }
 
 Header header_of(const api::Services& node, Index revision) {
-  const Raft& raft = node.node.raft();
-  return {raft.hard_state().cluster_id.words[0], number_of(node.self), revision, raft.term()};
+  return {node.gateway.cluster_id().words[0], number_of(node.self), revision, node.gateway.term()};
 }
 
 void put_header(json::Writer& out, const Header& header) {

@@ -11,7 +11,6 @@
 #include "io/etcd/call.h"
 #include "io/etcd/range.h"
 #include "io/limits.h"
-#include "io/streams/permit.h"
 #include "io/streams/watches.h"
 
 namespace patronus::etcd {
@@ -195,7 +194,7 @@ api::Step watch(api::Services& node, api::Call& call, Now now) {
       understand_all<WatchWish>(call.request, Call::kStream, read_watch);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& wishes = std::get<std::vector<WatchWish>>(read);
-  const Store& store = node.node.store();
+  const Store& store = node.gateway.store();
   const Index applied = store.applied();
   WatchList watched{{}, applied};
   std::vector<WatchRequest> requests;
@@ -214,13 +213,12 @@ api::Step watch(api::Services& node, api::Call& call, Now now) {
           ? ""
           : message(header_of(node, watched.seen), 0, [](json::Writer& out) { out.field("watch_id", "-1"); });
   if (requests.empty()) return api::json_response(200, progress);
-  if (!node.watches.has_room(call.caller->user, requests.size())) return api::too_many_watches();
+  if (!node.gateway.watches().has_room(call.caller->user, requests.size())) return api::too_many_watches();
   auto messages = std::make_unique<const WatchMessages>(node, std::move(requests));
   http::Response response = api::json_response(200, messages->created(applied) + progress);
-  return api::BeginStream{
-      std::move(response),
-      std::make_unique<WatchStream>(call.conn, std::move(watched), api::permit_of(node, *call.caller), store,
-                                    node.watches, now, std::move(messages))};
+  return api::BeginStream{std::move(response),
+                          std::make_unique<WatchStream>(call.conn, std::move(watched), *call.caller,
+                                                        node.gateway, now, std::move(messages))};
 }
 
 }  // namespace patronus::etcd

@@ -15,15 +15,8 @@ constexpr RequestLimits kRequestLimits{limits::kRedisRequestBytesMax, limits::kR
 
 }  // namespace
 
-Server::Server(Options options, const Node& node, auth::Crypto& crypto, WriteShares& shares, Ports& ports,
-               Listener& listener, Metrics& metrics)
-    : options_(std::move(options)),
-      node_(node),
-      access_(node, crypto),
-      shares_(shares),
-      ports_(ports),
-      listener_(listener),
-      metrics_(metrics) {}
+Server::Server(Options options, Gateway& gateway, Ports& ports, Metrics& metrics)
+    : options_(std::move(options)), gateway_(gateway), ports_(ports), metrics_(metrics) {}
 
 void Server::accept(ConnId conn, const Remote& remote) {
   if (conns_.size() >= options_.connections) admit_another(ports_.now());
@@ -89,7 +82,7 @@ void Server::recount(Conn& one) {
 void Server::flush(Now now) {
   for_reads_.renew();
   while (!for_reads_.is_spent()) {
-    std::optional<PostponedReads::Read> read = postponed_.take(node_.store(), now);
+    std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
     if (!read) break;
     finish(read->request, std::move(read->result), now);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "io/base/text.h"
 
 namespace patronus::redis {
 namespace {
@@ -47,7 +48,7 @@ StoredAgain Server::stored_again(const Edit& edit, const std::string& ns) const 
   StoredAgain again;
   if (edit.kind == EditKind::kSet) again.longest = edit.value.size();
   if (edit.kind != EditKind::kAppend && edit.kind != EditKind::kKeep) return again;
-  const Record* record = node_.store().get(ns, edit.key);
+  const Record* record = gateway_.store().get(ns, edit.key);
   again.count = 1;
   again.bytes = record == nullptr ? 0 : record->value.size();
   again.appended = edit.value.size();
@@ -64,8 +65,8 @@ Task Server::understand(Request&& request, Session& session, Now now) const {
     task.error = unknown_command(request.words);
   } else if (!task.info->takes(request.words.size())) {
     task.error = wrong_word_count(task.info->name);
-  } else if (std::optional<std::string> obstacle = access_.obstacle(session, *task.info, now)) {
-    task.error = std::move(*obstacle);
+  } else if (std::optional<std::string> refusal = obstacle(gateway_, session, *task.info, now)) {
+    task.error = std::move(*refusal);
   } else {
     for (const std::string& word : request.words) task.bytes += word.size();
     if (task.info->kind != CommandKind::kWrite) {
@@ -73,10 +74,10 @@ Task Server::understand(Request&& request, Session& session, Now now) const {
       return task;
     }
     std::variant<Write, std::string> read =
-        read_write(*task.info, std::move(request.words), node_.cluster_stamp(now).wall_ms);
+        read_write(*task.info, std::move(request.words), gateway_.cluster_stamp(now).wall_ms);
     if (auto* error = std::get_if<std::string>(&read)) {
       task.error = std::move(*error);
-    } else if (lacks_room(node_.store(), session.ns(), std::get<Write>(read))) {
+    } else if (lacks_room(gateway_.store(), session.ns(), std::get<Write>(read))) {
       task.error = kOutOfMemory;
     } else {
       task.write = std::move(std::get<Write>(read));
@@ -152,60 +153,48 @@ void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
   kind == CommandKind::kWrite ? begin_writes(conn, one, now) : begin_reads(conn, true, now);
 }
 
-void Server::ask_core(ConnId conn, InFlight&& taken, api::CoreRequest&& request, Now now) {
-  conns_.at(conn)->is_busy = true;
-  in_flight_.emplace(conn, std::move(taken));
-  std::visit(
-      [&](auto& concrete) {
-        concrete.request = RequestId{kOwnRequests | conn};
-        concrete.deadline = now.mono + options_.request_timeout;
-      },
-      request);
-  // The answer may come before this returns.
-  listener_.on_core_request(std::move(request));
-}
-
 void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
   // A node that is cut off can't know which tokens were revoked.
   const bool is_stale =
-      may_be_stale && ((options_.reads_are_stale && node_.vouches(now)) || MUTANT(kReadOwnState));
-  ask_core(
-      conn, {},
-      ClientRead{{}, ReachedQuery{}, is_stale ? Consistency::kStale : Consistency::kLinearizable, {}, {}},
-      now);
+      may_be_stale && ((options_.reads_are_stale && gateway_.vouches(now)) || MUTANT(kReadOwnState));
+  const Consistency consistency = is_stale ? Consistency::kStale : Consistency::kLinearizable;
+  conns_.at(conn)->is_busy = true;
+  ++unanswered_;
+  gateway_.submit({this, RequestId{conn}}, ClientRead{{}, ReachedQuery{}, consistency, {}, {}}, now);
 }
 
 void Server::begin_writes(ConnId conn, Conn& one, Now now) {
   // A node whose disk hangs holds back what it would send to the leader, for as long as that takes.
-  if (!node_.vouches(now)) return refuse_all(one, std::exchange(one.group, {}), kNoLeader);
+  if (!gateway_.vouches(now)) return refuse_all(one, std::exchange(one.group, {}), kNoLeader);
   EditOp op{one.session.ns(), {}};
   size_t bytes = 0;
   for (Task& task : one.group) {
     bytes += task.bytes;
     std::move(task.write.edits.begin(), task.write.edits.end(), std::back_inserter(op.edits));
   }
-  const size_t share = shares_.take(one.session.token, bytes);
-  if (share == 0) return refuse_all(one, std::exchange(one.group, {}), kBusy);
-  ClientWrite write;
-  write.op = std::move(op);
-  write.authority = Authority{"", one.session.token, UserRole::kOperator};
-  ask_core(conn, {one.session.token, share}, std::move(write), now);
+  const Caller& caller = one.session.caller;
+  // The answer may come at once.
+  one.is_busy = true;
+  ++unanswered_;
+  if (gateway_.submit_counted({this, RequestId{conn}}, write_by(caller, std::move(op)), caller.user, bytes,
+                              now))
+    return;
+  one.is_busy = false;
+  --unanswered_;
+  refuse_all(one, std::exchange(one.group, {}), kBusy);
 }
 
 void Server::answered(RequestId request, const Answer& answer, Now now) {
   const auto* read = std::get_if<ReadResult>(&answer);
-  const auto at = conns_.find(request.value & ~kOwnRequests);
+  const auto at = conns_.find(request.value);
   if (read == nullptr || read->failure || at == conns_.end() || !for_reads_.is_spent())
     return finish(request, answer, now);
-  postponed_.add(at->second->session.token, {request, *read, true, now.mono});
+  postponed_.add(at->second->session.caller.user, {request, *read, true, now.mono});
 }
 
 void Server::finish(RequestId request, const Answer& answer, Now now) {
-  const ConnId conn = request.value & ~kOwnRequests;
-  const auto taken = in_flight_.find(conn);
-  if (taken == in_flight_.end()) return;
-  shares_.give_back(taken->second.user, taken->second.share);
-  in_flight_.erase(taken);
+  const ConnId conn = request.value;
+  --unanswered_;
   const auto at = conns_.find(conn);
   if (at == conns_.end()) return;  // the client is gone; its writes were done all the same
   Conn& one = *at->second;
@@ -253,14 +242,14 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
     }
     // The token may have been revoked since the command came.
     const CommandInfo& info = task.parts.empty() ? *task.info : *task.parts.front().info;
-    if (std::optional<std::string> obstacle = access_.obstacle(one.session, info, now))
-      task.error = std::move(*obstacle);
+    if (std::optional<std::string> refusal = obstacle(gateway_, one.session, info, now))
+      task.error = std::move(*refusal);
     if (task.kind() == CommandKind::kLocal) {
       run(conn, one, std::move(task), true, now);
       continue;
     }
     const size_t reply_at = one.output.size();
-    const ReadView view{node_.store(), ns, read.lease_ms, cursors_};
+    const ReadView view{gateway_.store(), ns, read.lease_ms, cursors_};
     if (task.parts.empty()) {
       ReplyWriter out(one.output, one.session.protocol);
       answer_read(*task.info, task.words, view, out);
@@ -311,7 +300,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
     out.ok();
     one.closes = true;
   } else {
-    answer_local(*task.info, task.words, one.session, {node_, options_.version, conns_.size(), now}, out);
+    answer_local(*task.info, task.words, one.session, {gateway_, options_.version, conns_.size(), now}, out);
   }
   count(one, task.info, reply_at);
 }
@@ -326,17 +315,22 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
   if (const auto* error = std::get_if<std::string>(&read)) return refuse(*error);
   const auto& greeting = std::get<Greeting>(read);
   if (greeting.credentials) {
-    const Access::Login login =
-        access_.log_in(session, greeting.credentials->name, greeting.credentials->secret, now);
-    if (login == Access::Login::kUnknownToken && !caught_up) return false;
-    if (login != Access::Login::kDone) return refuse(kWrongPassword);
+    const auto& [name, secret] = *greeting.credentials;
+    // A token from a file often has a line end.
+    shown::Password password{std::nullopt, trimmed(secret)};
+    if (name != "default") password.name = name;
+    Identification who = gateway_.identify(password, now, caught_up);
+    if (std::holds_alternative<NotYet>(who)) return false;
+    auto* caller = std::get_if<Caller>(&who);
+    if (caller == nullptr) return refuse(kWrongPassword);
+    session.caller = std::move(*caller);
     one.reader.trust();
   }
   if (task.info->command == Command::kAuth) {
     ReplyWriter(one.output, session.protocol).ok();
     return true;
   }
-  if (session.token.empty()) {
+  if (!session.is_known()) {
     return refuse(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
         "<user> "

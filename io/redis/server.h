@@ -15,13 +15,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include "core/node/node.h"
-#include "io/api/call.h"
-#include "io/auth/crypto.h"
 #include "io/auth/remote.h"
-#include "io/base/shares.h"
 #include "io/clients/client_room.h"
 #include "io/clients/turn.h"
+#include "io/gateway/gateway.h"
 #include "io/metrics/metrics.h"
 #include "io/ports.h"
 #include "io/redis/limits.h"
@@ -35,7 +32,6 @@ namespace patronus::redis {
 
 struct Options {
   std::string version = {};
-  Duration request_timeout{};
   bool reads_are_stale = false;  // answer reads from this node's state, without asking the leader
   auth::TrustedProxies proxies = {};
   // For all clients together.
@@ -44,17 +40,9 @@ struct Options {
   size_t unwritten_bytes = limits::kRedisUnwrittenBytesMax;
 };
 
-class Server {
+class Server final : private Gateway::Codec {
  public:
-  class Listener {
-   public:
-    virtual ~Listener() = default;
-    virtual void on_core_request(api::CoreRequest&& request) = 0;
-  };
-
-  // `shares` limits the pending writes of each user, over all protocols.
-  Server(Options options, const Node& node, auth::Crypto& crypto, WriteShares& shares, Ports& ports,
-         Listener& listener, Metrics& metrics);
+  Server(Options options, Gateway& gateway, Ports& ports, Metrics& metrics);
 
   // A client connected. If there is no room, another client is disconnected.
   void accept(ConnId conn, const Remote& remote);
@@ -63,10 +51,6 @@ class Server {
   void end_of_input(ConnId conn);
   void ended(ConnId conn);
   void written(ConnId conn, size_t bytes);
-
-  // Whether the core's answer is for this server, and not for the HTTP server.
-  static bool is_own(RequestId request) { return (request.value & kOwnRequests) != 0; }
-  void answered(RequestId request, const Answer& answer, Now now);
 
   // Writes out the replies since the last flush, and begins what clients have sent meanwhile.
   void flush(Now now);
@@ -77,15 +61,13 @@ class Server {
   bool may_end() const { return conns_.empty(); }
 
   // Unanswered requests to the core; and bytes of commands and of unread replies.
-  size_t unanswered() const { return in_flight_.size(); }
+  size_t unanswered() const { return unanswered_; }
   size_t held_bytes() const { return buffered_ + unwritten_; }
   Instant deadline() const { return touched_.empty() && postponed_.empty() ? Instant::never() : Instant{}; }
   // Why clients were disconnected within the last limits::kShortageShown; empty if none were.
   std::string shortage(Now now) const;
 
  private:
-  static constexpr uint64_t kOwnRequests = uint64_t{1} << 63;
-
   struct Conn {
     explicit Conn(const RequestLimits& limits) : reader(limits) {}
     RequestReader reader;
@@ -105,11 +87,6 @@ class Server {
     size_t buffered = 0;   // bytes of its commands, when last counted
     size_t unwritten = 0;  // bytes given to the port that are not sent yet
   };
-  // What a write takes of the space for pending writes. The client may have left meanwhile.
-  struct InFlight {
-    std::string user;
-    size_t share = 0;
-  };
 
   StoredAgain stored_again(const Edit& edit, const std::string& ns) const;
   Task understand(Request&& request, Session& session, Now now) const;
@@ -119,7 +96,8 @@ class Server {
   void begin_group(ConnId conn, Conn& one, Task&& first, Now now);
   void begin_reads(ConnId conn, bool may_be_stale, Now now);
   void begin_writes(ConnId conn, Conn& one, Now now);
-  void ask_core(ConnId conn, InFlight&& taken, api::CoreRequest&& request, Now now);
+  // A connection has one group at a time, so its number is the ticket.
+  void answered(RequestId request, const Answer& answer, Now now) override;
   void finish(RequestId request, const Answer& answer, Now now);
   void finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read, Now now);
   void finish_writes(Conn& one, const std::vector<Task>& group, const WriteResult& result);
@@ -141,19 +119,16 @@ class Server {
   void disconnect(ConnId conn, std::string_view why, Now now);
 
   const Options options_;
-  const Node& node_;
-  Access access_;
-  WriteShares& shares_;
+  Gateway& gateway_;
   Ports& ports_;
-  Listener& listener_;
   Metrics& metrics_;
   ScanCursors cursors_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
-  ClientRoom room_;  // all of conns_
-  std::unordered_map<ConnId, InFlight> in_flight_;
+  ClientRoom room_;        // all of conns_
+  size_t unanswered_ = 0;  // groups, also of clients that have left
   std::vector<ConnId> touched_;
   TurnBudget for_reads_;
-  PostponedReads postponed_;  // they stay in in_flight_
+  PostponedReads postponed_;  // they count as unanswered
   size_t buffered_ = 0;       // of all connections
   size_t unwritten_ = 0;
   bool is_draining_ = false;

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "core/base/number_text.h"
-#include "core/state/accounts/api_token.h"
-#include "io/auth/api_token_text.h"
 #include "io/base/text.h"
 #include "io/redis/limits.h"
 #include "io/redis/protocol/words.h"
@@ -27,7 +25,7 @@ constexpr std::string_view kBadClientName =
 
 std::string describe(const Session& session) {
   return "id=" + std::to_string(session.id) + " name=" + session.name +
-         " db=" + std::to_string(session.database) + " user=" + session.user +
+         " db=" + std::to_string(session.database) + " user=" + session.caller.token_name +
          " resp=" + std::to_string(session.protocol) + "\n";
 }
 
@@ -52,14 +50,13 @@ void answer_client(const std::vector<std::string>& words, Session& session, Repl
 // The fields that clients read, and who answers.
 void answer_info(const std::vector<std::string>& words, const Session& session, const ServerView& server,
                  ReplyWriter& out) {
-  const Raft& raft = server.node.raft();
-  const Store& store = server.node.store();
+  const Store& store = server.gateway.store();
   const std::string keys = std::to_string(store.kv().count(session.ns()));
   const std::pair<std::string_view, std::string> sections[] = {
       {"Server", "redis_version:" + std::string(kRedisVersion) +
                      "\r\nredis_mode:standalone\r\npatronus_version:" + std::string(server.version) +
-                     "\r\npatronus_node:" + server.node.identity().id +
-                     "\r\npatronus_leader:" + raft.leader() + "\r\n"},
+                     "\r\npatronus_node:" + server.gateway.self() +
+                     "\r\npatronus_leader:" + server.gateway.leader() + "\r\n"},
       {"Clients", "connected_clients:" + std::to_string(server.clients) + "\r\n"},
       {"Memory",
        "used_memory:" + std::to_string(store.bytes()) + "\r\nmaxmemory:" +
@@ -101,34 +98,24 @@ std::optional<std::string> read_hello_options(const std::vector<std::string>& wo
 
 }  // namespace
 
-Access::Login Access::log_in(Session& session, std::string_view name, std::string_view secret, Now now) {
-  secret = trimmed(secret);  // a token from a file often has a line end
-  if (!auth::is_api_token(secret)) return Login::kRefused;
-  const std::string id = auth::api_token_id(secret, crypto_);
-  const std::optional<ApiToken> token = node_.store().api_token(id);
-  if (!token) return Login::kUnknownToken;
-  const bool is_name = name == "default" || name == token->name;
-  if (!is_name || has_expired(*token, node_.cluster_stamp(now))) return Login::kRefused;
-  session.token = id;
-  session.user = token->name;
-  return Login::kDone;
-}
-
-std::optional<std::string> Access::obstacle(Session& session, const CommandInfo& info, Now now) const {
-  const std::optional<ApiToken> token =
-      session.token.empty() ? std::nullopt : node_.store().api_token(session.token);
-  if (!token || has_expired(*token, node_.cluster_stamp(now))) session.token.clear();
+std::optional<std::string> obstacle(const Gateway& gateway, Session& session, const CommandInfo& info,
+                                    Now now) {
+  if (session.is_known() && !gateway.confirm(session.caller, now)) session.caller = {};
   if (info.command == Command::kAuth || info.command == Command::kHello || info.command == Command::kQuit)
     return std::nullopt;
-  if (session.token.empty()) return std::string(kNoAuthentication);
-  if (info.kind == CommandKind::kWrite && token->role < UserRole::kOperator)
-    return "NOPERM User " + session.user + " has no permissions to run the '" + std::string(info.name) +
-           "' command";
-  const auto& names = token->namespaces;
-  const bool may_use_keys =
-      names.empty() || std::find(names.begin(), names.end(), session.ns()) != names.end();
-  if (info.kind != CommandKind::kLocal && !may_use_keys) return "NOPERM No permissions to access a key";
-  return std::nullopt;
+  if (!session.is_known()) return std::string(kNoAuthentication);
+  if (info.kind == CommandKind::kLocal) return std::nullopt;
+  const auto action = info.kind == CommandKind::kWrite ? Gateway::Action::kWrite : Gateway::Action::kRead;
+  switch (gateway.authorize(session.caller, action, session.ns())) {
+    case Gateway::Verdict::kGranted:
+      return std::nullopt;
+    case Gateway::Verdict::kLacksRole:
+      return "NOPERM User " + session.caller.token_name + " has no permissions to run the '" +
+             std::string(info.name) + "' command";
+    case Gateway::Verdict::kOutOfScope:
+      break;
+  }
+  return "NOPERM No permissions to access a key";
 }
 
 std::variant<Greeting, std::string> read_greeting(Command command, const std::vector<std::string>& words) {
@@ -181,7 +168,7 @@ void answer_local(const CommandInfo& info, const std::vector<std::string>& words
       return out.ok();
     }
     case Command::kTime: {
-      const int64_t ms = server.node.cluster_stamp(server.now).wall_ms;
+      const int64_t ms = server.gateway.cluster_stamp(server.now).wall_ms;
       out.array(2);
       out.text(std::to_string(ms / 1'000));
       return out.text(std::to_string(ms % 1'000 * 1'000));

@@ -8,40 +8,28 @@
 #include <variant>
 #include <vector>
 
-#include "core/node/node.h"
-#include "io/auth/crypto.h"
+#include "io/gateway/caller.h"
+#include "io/gateway/gateway.h"
 #include "io/redis/command_table.h"
 
 namespace patronus::redis {
 
 struct Session {
   uint64_t id = 0;
-  std::string token = {};  // the id of its API token; empty: the client is unknown
-  std::string user = {};   // the token's name
+  Caller caller = {};  // a program; without a user if the client is unknown
   int protocol = 2;
   int64_t database = 0;
   std::string name = {};  // CLIENT SETNAME
 
+  bool is_known() const { return !caller.user.empty(); }
   // The namespace of the keys that it uses.
   std::string ns() const { return database == 0 ? "redis" : "redis-" + std::to_string(database); }
 };
 
-// Checks clients against this node's state.
-class Access {
- public:
-  Access(const Node& node, auth::Crypto& crypto) : node_(node), crypto_(crypto) {}
-
-  enum class Login : uint8_t { kDone, kRefused, kUnknownToken };
-  // `name` is the token's name, or "default". A token that was just created may be unknown here.
-  [[nodiscard]] Login log_in(Session& session, std::string_view name, std::string_view secret, Now now);
-  // Why the client may not use this command; nullopt if it may. A client whose token has ended is unknown
-  // from then on.
-  [[nodiscard]] std::optional<std::string> obstacle(Session& session, const CommandInfo& info, Now now) const;
-
- private:
-  const Node& node_;
-  auth::Crypto& crypto_;
-};
+// Why the client may not use this command; nullopt if it may. A client whose token has ended is unknown from
+// then on.
+[[nodiscard]] std::optional<std::string> obstacle(const Gateway& gateway, Session& session,
+                                                  const CommandInfo& info, Now now);
 
 // AUTH, or HELLO.
 struct Greeting {
@@ -63,7 +51,7 @@ inline constexpr std::string_view kWrongPassword =
 
 // For HELLO and INFO.
 struct ServerView {
-  const Node& node;
+  const Gateway& gateway;
   std::string_view version;
   size_t clients = 0;
   Now now;

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "io/streams/permit.h"
+#include "io/gateway/permit.h"
 #include "io/streams/stream.h"
 #include "io/websocket/connection.h"
 

@@ -7,14 +7,9 @@
 
 #include "core/base/types.h"
 #include "core/state/kv/change_log.h"
+#include "io/gateway/watches.h"
 
 namespace patronus {
-
-struct Watch {
-  std::string ns;
-  std::string prefix;
-  Index from;  // the first revision that is sent
-};
 
 // What one connection watches.
 struct WatchList {

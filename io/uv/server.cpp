@@ -73,7 +73,6 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.accounts = {config.session_idle, config.session_life, config.trusted_proxies};
   options.applications = {config.public_url, config.application_hosts};
   options.redis.version = options.version;
-  options.redis.request_timeout = config.request_timeout;
   options.redis.reads_are_stale = config.redis_reads_stale;
   options.redis.proxies = config.trusted_proxies;
   options.crypto = std::make_unique<auth::OpensslCrypto>(config.cluster_secret);

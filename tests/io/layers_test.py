@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The folders of io don't include each other in a circle. A folder within another counts as one of its own, and so does each
-file directly in io, with its header."""
+file directly in io, with its header. And the code for clients' keys knows the gateway, not the node."""
 
 import collections
 import pathlib
@@ -10,6 +10,13 @@ from typing import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
+# Folders and files that serve clients' keys, and what they leave to the gateway.
+BEHIND_GATEWAY = re.compile(r"io/(redis/|etcd/|http/server/|streams/|api/(keys|key_json|batches|leases|locks|watch)\.)")
+GATEWAYS_OWN = {
+    "sees the node": re.compile(r'"core/node/node\.h"|\bNode[&*]|(node|services)_?\.node\b'),
+    "judges a caller's rights": re.compile(r"(\.|->)namespaces\b|\bapi_token\("),
+    "names a write's authority": re.compile(r"\bAuthority\{"),
+}
 
 # For each folder, the others that it includes, with the includes that do so.
 Graph = dict[str, dict[str, list[str]]]
@@ -64,10 +71,20 @@ def cycles(graph: Graph) -> Iterator[str]:
             yield from ("  " + include for include in graph[folder][included])
 
 
+def ways_around_gateway(path: pathlib.Path) -> Iterator[str]:
+    name = str(path.relative_to(ROOT))
+    if not BEHIND_GATEWAY.match(name):
+        return
+    for number, line in enumerate(path.read_text().splitlines(), 1):
+        for what, pattern in GATEWAYS_OWN.items():
+            if found := pattern.search(line.split("//")[0]):
+                yield f"{name}:{number} has {found[0]}, but only the gateway {what}"
+
+
 def main() -> int:
     files = sorted(path for path in (ROOT / "io").rglob("*") if path.suffix in (".h", ".cpp"))
     graph = graph_of(files)
-    found = list(cycles(graph))
+    found = [*cycles(graph), *(fault for path in files for fault in ways_around_gateway(path))]
     print("\n".join(found) or f"{len(graph)} folders of io include each other in one direction only")
     return 1 if found or not files else 0
 

@@ -22,25 +22,12 @@ http::Limits http_limits() {
 
 }  // namespace
 
-HttpServer::HttpServer(HttpOptions options, const Node& node, auth::Crypto& crypto, Ports& ports,
-                       Listener& listener, Metrics& metrics)
-    : request_timeout_(options.request_timeout),
-      ports_(ports),
+HttpServer::HttpServer(const ClientLimits& clients, api::Services& services, Listener& listener)
+    : services_(services),
+      gateway_(services.gateway),
+      ports_(services.ports),
       listener_(listener),
-      services_{std::move(options.self),
-                std::move(options.version),
-                node,
-                crypto,
-                ports,
-                listener,
-                metrics,
-                api::Logins(node, crypto, std::move(options.accounts)),
-                std::move(options.joins),
-                std::move(options.applications),
-                web::Pages(std::move(options.web_directory))},
-      access_(node, crypto),
-      clients_(options.clients),
-      shares_(clients_.write_bytes),
+      clients_(clients),
       streams_([this](ConnId conn) { touch(conn); }) {}
 
 void HttpServer::accept(ConnId conn, const Remote& remote, Now now) {
@@ -221,11 +208,11 @@ void HttpServer::flush(Now now) {
   serve_postponed(now);
   serve_held(now);
   pursue_restore(now);
-  services_.watches.update(services_.node.store(), streams_);
-  services_.events.update(services_.node.store(), now, streams_);
+  for (const ConnId conn : gateway_.watches().update(gateway_.store())) streams_.wake(conn);
+  services_.events.update(gateway_.store(), now, streams_);
   if (services_.measurements.deadline() <= now.mono) {
-    const Now cluster_time{now.mono, WallTime{services_.node.cluster_stamp(now).wall_ms}};
-    services_.measurements.take(cluster_time, listener_.node_status(), services_.node.store().tables(),
+    const Now cluster_time{now.mono, WallTime{gateway_.cluster_stamp(now).wall_ms}};
+    services_.measurements.take(cluster_time, listener_.node_status(), gateway_.store().tables(),
                                 services_.samples, streams_);
   }
   streams_.serve(now, draining_);

@@ -1,5 +1,5 @@
 // The HTTP server: reads requests from the driver's streams, calls the operations of io/api, and gives them
-// what they need of the core, of other threads and of disks.
+// what they need of the gateway, of other threads and of disks.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/node/node.h"
 #include "io/api/access.h"
 #include "io/api/call.h"
 #include "io/api/conditions.h"
@@ -23,6 +22,7 @@
 #include "io/base/shares.h"
 #include "io/clients/client_room.h"
 #include "io/clients/turn.h"
+#include "io/gateway/gateway.h"
 #include "io/http/connection.h"
 #include "io/http/server/relays.h"
 #include "io/limits.h"
@@ -39,22 +39,10 @@ struct ClientLimits {
   size_t write_bytes = limits::kPendingWriteBytesMax;       // writes that are under way
 };
 
-struct HttpOptions {
-  NodeId self;
-  std::string version;
-  Duration request_timeout{};
-  api::AccountSettings accounts;
-  api::JoinSettings joins;
-  ClientLimits clients;
-  std::string web_directory;  // Config::web_directory
-  api::ApplicationSettings applications = {};
-};
-
-class HttpServer {
+class HttpServer final : private Gateway::Codec {
  public:
   class Listener : public api::NodeControl {
    public:
-    virtual void on_core_request(api::CoreRequest&& request) = 0;
     // Returns false if too many passwords are waiting; otherwise password_done() brings the result.
     [[nodiscard]] virtual bool hash_password(auth::PasswordJob&& job) = 0;
     // snapshot_answered() brings the result of both. They return false if the caller must try again later.
@@ -64,11 +52,8 @@ class HttpServer {
     [[nodiscard]] virtual bool relay(const NodeId&, std::string_view) { return false; }
   };
 
-  HttpServer(HttpOptions options, const Node& node, auth::Crypto& crypto, Ports& ports, Listener& listener,
-             Metrics& metrics);
-
-  // What the operations share. The owner keeps it up to date.
-  [[nodiscard]] api::Services& services() { return services_; }
+  // `services` must outlive the server.
+  HttpServer(const ClientLimits& clients, api::Services& services, Listener& listener);
 
   // A client connected. If there is no room, another client is disconnected.
   void accept(ConnId conn, const Remote& remote, Now now);
@@ -78,8 +63,6 @@ class HttpServer {
   void ended(ConnId conn);
   void written(ConnId conn, size_t bytes, Now now);
 
-  // The core's answer to a request.
-  void answered(RequestId request, const Answer& answer, Now now);
   // The result of hash_password().
   void password_done(auth::PasswordDone&& done, Now now);
   // The result of make_snapshot() or query_snapshots().
@@ -93,8 +76,6 @@ class HttpServer {
   // The link to that node has ended.
   void lost_link(const NodeId& node, Now now);
 
-  // Also counts the writes of other protocols.
-  WriteShares& write_shares() { return shares_; }
   // Why clients were disconnected within the last limits::kShortageShown; empty if none were.
   std::string shortage(Now now) const;
 
@@ -137,7 +118,6 @@ class HttpServer {
     bool reads_state = false;  // as in PostponedReads::Read
     std::string user = {};     // whose share of what is scarce the request takes
     size_t body_bytes = 0;
-    size_t share = 0;  // in shares_
     Instant write_began = Instant::never();
     // What follows, once the result is there.
     std::variant<std::monostate, std::function<api::Step(const WriteResult&, Now)>,
@@ -187,9 +167,7 @@ class HttpServer {
   void handle(ConnId conn, http::StreamId stream, http::Request&& request, Now now);
   void begin(ConnId conn, http::StreamId stream, http::Request&& request, Instant began, bool caught_up,
              Now now);
-  std::variant<api::Nobody, api::Caller, api::NotYet, api::Problem> identify(const api::Operation& operation,
-                                                                             const api::Call& call, Now now,
-                                                                             bool stale_will_do);
+  api::Who identify(const api::Operation& operation, const api::Call& call, Now now, bool stale_will_do);
   // Checks that the caller may make the request. Returns false if it is answered, or waits until this node
   // can tell.
   bool admit(Waiting& waiting, api::Call& call, Now now);
@@ -222,9 +200,10 @@ class HttpServer {
   void perform(RequestId id, Waiting&& waiting, api::Reply&& step, Now now);
   void perform(RequestId id, Waiting&& waiting, api::BeginStream&& step, Now now);
   void perform(RequestId id, Waiting&& waiting, api::Later&& step, Now now);
-  // Without `patience`, the core has the request timeout to answer.
-  void ask_core(RequestId id, Waiting&& waiting, api::CoreRequest&& request, Now now,
-                std::optional<Duration> patience = std::nullopt);
+  // Keeps the request until the core has answered. Call it before Gateway::submit(), which may answer at
+  // once.
+  Waiting& await_core(RequestId id, Waiting&& waiting, const ClientRead* read = nullptr);
+  void answered(RequestId request, const Answer& answer, Now now) override;
   void finish(RequestId request, const Answer& answer, Now now);
   // Answers postponed reads, as many as fit into this turn.
   void serve_postponed(Now now);
@@ -252,15 +231,13 @@ class HttpServer {
   // Handles the connection's next request, if it has one and may send it now.
   void settle(ConnId conn, Now now);
 
-  Duration request_timeout_;
+  api::Services& services_;
+  Gateway& gateway_;
   Ports& ports_;
   Listener& listener_;
-  api::Services services_;
-  api::Access access_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
   ClientLimits clients_;
   ClientRoom room_;  // all of conns_
-  WriteShares shares_;
   Relays relays_;
   struct {
     std::string text;

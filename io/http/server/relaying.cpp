@@ -1,10 +1,7 @@
 // Requests about one node that were sent to another one (io/api/relay.h).
-#include <map>
-#include <set>
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "core/node/member_reports.h"
 #include "io/api/relay.h"
 #include "io/http/server/http_server.h"
 #include "io/limits.h"
@@ -20,7 +17,7 @@ api::Problem unreachable(const std::string& detail) {
 }  // namespace
 
 void HttpServer::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, Now now) {
-  if (services_.node.raft().log().configuration().find(node) == nullptr)
+  if (!gateway_.is_member(node))
     return answer(waiting, api::Problem::not_found("unknown_node", "the cluster has no node '" + node + "'"),
                   now);
   const std::string client = call.caller                  ? call.caller->user
@@ -29,7 +26,8 @@ void HttpServer::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, 
   // A new snapshot may have to wait for a checkpoint, and one that is restored is read first.
   const bool takes_long =
       waiting.target.path().starts_with("/api/v1/snapshots") && !api::is_read(waiting.method);
-  const Duration patience = request_timeout_ + (takes_long ? limits::kSnapshotPatience : Duration{0});
+  const Duration patience =
+      gateway_.request_timeout() + (takes_long ? limits::kSnapshotPatience : Duration{0});
   const std::string bytes = api::encode_relayed(api::RelayedRequest{
       call.id.value, waiting.request_id, std::move(call.request), std::move(call.caller)});
   if (bytes.size() > limits::kRelayedBytesMax) {
@@ -93,12 +91,8 @@ void HttpServer::lost_link(const NodeId& node, Now now) { end_relays(relays_.tak
 
 // A process that hangs, or a machine without power, keeps its links for some seconds.
 void HttpServer::leave_silent_nodes(Now now) {
-  const std::set<NodeId> asked = relays_.asked_until(now.mono - limits::kRelaySilenceMax);
-  if (asked.empty()) return;
-  const std::map<NodeId, MemberHealth> health = member_health(services_.node.raft(), now);
-  for (const NodeId& node : asked) {
-    const auto known = health.find(node);
-    if (known != health.end() && known->second.silent) lost_link(node, now);
+  for (const NodeId& node : relays_.asked_until(now.mono - limits::kRelaySilenceMax)) {
+    if (gateway_.is_silent(node, now)) lost_link(node, now);
   }
 }
 

@@ -40,7 +40,7 @@ class Relays {
   struct Asker {
     NodeId node;
     uint64_t ticket = 0;
-    std::optional<api::Caller> caller;  // whom that node has identified
+    std::optional<Caller> caller;  // whom that node has identified
   };
   // Returns a number that stands for a client's connection, or nullopt if there are too many requests.
   [[nodiscard]] std::optional<ConnId> admit(Asker&& asker);

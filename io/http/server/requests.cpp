@@ -85,27 +85,26 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
   take_step(id, std::move(waiting), std::move(step), now);
 }
 
-std::variant<api::Nobody, api::Caller, api::NotYet, api::Problem> HttpServer::identify(
-    const api::Operation& operation, const api::Call& call, Now now, bool stale_will_do) {
+api::Who HttpServer::identify(const api::Operation& operation, const api::Call& call, Now now,
+                              bool stale_will_do) {
   if (const Relays::Asker* asker = relays_.asker(call.conn)) {
     if (asker->caller) return *asker->caller;
-    return api::Nobody{};
+    return Nobody{};
   }
   if (operation.is_diagnostic) {
-    if (auto who = access_.identify_in_outage(call.request, now)) return *std::move(who);
+    if (auto who = api::identify_in_outage(gateway_, call.request, now)) return *std::move(who);
   }
   if (operation.need != api::Need::kApplication)
-    return access_.identify(call.request, call.remote.secure, now, stale_will_do);
+    return api::identify(gateway_, services_.crypto, call.request, call.remote.secure, now, stale_will_do);
   const std::string host = api::application_host(services_.applications, call.request);
-  return access_.identify_at_application(call.request, host, now, stale_will_do);
+  return api::identify_at_application(gateway_, services_.crypto, call.request, host, now, stale_will_do);
 }
 
 bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
   const api::Operation& operation = *waiting.target.operation;
   const bool works_alone = operation.freshness == api::Freshness::kOwn;
   const bool is_required = operation.need >= api::Need::kViewer;
-  std::variant<api::Nobody, api::Caller, api::NotYet, api::Problem> who =
-      identify(operation, call, now, waiting.caught_up || works_alone);
+  api::Who who = identify(operation, call, now, waiting.caught_up || works_alone);
   if (auto* problem = std::get_if<api::Problem>(&who)) {
     if (is_required) {
       answer(waiting, *problem, now);
@@ -113,30 +112,30 @@ bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
     }
     call.unknown = std::move(*problem);
   }
-  const auto* not_yet = std::get_if<api::NotYet>(&who);
+  const auto* not_yet = std::get_if<NotYet>(&who);
   // What doesn't need a caller and works without a leader doesn't wait for one either.
   if (not_yet != nullptr && (is_required || !works_alone)) {
     const bool wants_all = not_yet->revision == Index{};
     waiting.caught_up = waiting.caught_up || wants_all;
     // If there is an election, it ends soon. If this node is cut off, the client must learn so in time to ask
     // another one.
-    const Raft& raft = services_.node.raft();
     const std::optional<Duration> patience =
-        raft.leader().empty() ? std::optional(2 * raft.election_timeout()) : std::nullopt;
+        gateway_.leader().empty() ? std::optional(2 * gateway_.election_timeout()) : std::nullopt;
     const Consistency consistency = wants_all ? Consistency::kLinearizable : Consistency::kStale;
     wait_to_catch_up(call.id, std::move(waiting), std::move(call.request),
                      ClientRead{{}, ReachedQuery{}, consistency, not_yet->revision, {}}, now, patience);
     return false;
   }
-  if (auto* caller = std::get_if<api::Caller>(&who)) call.caller = std::move(*caller);
+  if (auto* caller = std::get_if<Caller>(&who)) call.caller = std::move(*caller);
   std::optional<api::Problem> obstacle =
-      api::Access::obstacle(operation.need, call.caller ? &*call.caller : nullptr);
-  if (!obstacle && call.caller) obstacle = api::Access::out_of_scope(*call.caller, operation, call.request);
+      api::role_problem(operation.need, call.caller ? &*call.caller : nullptr);
+  if (!obstacle && call.caller)
+    obstacle = api::scope_problem(gateway_, *call.caller, operation, call.request);
   if (obstacle) {
     answer(waiting, *obstacle, now);
     return false;
   }
-  if (call.caller) listener_.touch_session(call.caller->session);
+  if (call.caller) gateway_.keep_alive(*call.caller);
   return true;
 }
 
@@ -152,7 +151,8 @@ void HttpServer::wait_to_catch_up(RequestId id, Waiting&& waiting, http::Request
   }
   replay_bytes_ += request.body.size();
   waiting.replay = std::make_unique<http::Request>(std::move(request));
-  ask_core(id, std::move(waiting), std::move(read), now, patience);
+  await_core(id, std::move(waiting), &read);
+  gateway_.submit({this, id}, std::move(read), now, patience);
 }
 
 // With ?redirect=1 a follower doesn't forward a request, but tells where the leader is.

@@ -65,19 +65,18 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
   const api::Need need = target.operation->need;
   // Requests without a body, or with a small one, are checked when they have arrived.
   if (api::is_read(head.method) || need < api::Need::kViewer) return std::nullopt;
-  std::variant<api::Nobody, api::Caller, api::NotYet, api::Problem> who =
-      access_.identify(head, one.remote.secure, now, false);
-  if (const auto* not_yet = std::get_if<api::NotYet>(&who)) {
+  api::Who who = api::identify(gateway_, services_.crypto, head, one.remote.secure, now, false);
+  if (const auto* not_yet = std::get_if<NotYet>(&who)) {
     // Once this node has caught up, it may know the caller. Until then, only small bodies are taken in.
     const std::string* length = head.header("content-length");
     const std::optional<uint64_t> bytes = length == nullptr ? std::nullopt : http::parse_number(*length);
     const bool is_verified = not_yet->revision != Index{};
     if (is_verified || (bytes && *bytes <= limits::kAccountBodyBytesMax)) return std::nullopt;
-    if (!services_.node.vouches(now)) return api::problem_response(api::Access::cannot_vouch(), origin);
-    who = access_.identify(head, one.remote.secure, now, true);
+    if (!gateway_.vouches(now)) return api::problem_response(api::cannot_vouch(), origin);
+    who = api::identify(gateway_, services_.crypto, head, one.remote.secure, now, true);
   }
   if (const auto* problem = std::get_if<api::Problem>(&who)) return api::problem_response(*problem, origin);
-  const std::optional<api::Problem> obstacle = api::Access::obstacle(need, std::get_if<api::Caller>(&who));
+  const std::optional<api::Problem> obstacle = api::role_problem(need, std::get_if<Caller>(&who));
   return obstacle ? std::optional(api::problem_response(*obstacle, origin)) : std::nullopt;
 }
 

@@ -53,28 +53,30 @@ void HttpServer::perform(RequestId, Waiting&& waiting, api::Problem&& problem, N
 // A write with its own patience only renews the client's place in a queue. It doesn't count for the user's
 // share.
 void HttpServer::perform(RequestId id, Waiting&& waiting, api::Write&& step, Now now) {
-  if (!step.patience) {
-    waiting.share = shares_.take(waiting.user, waiting.body_bytes);
-    if (waiting.share == 0) {
-      return answer(waiting,
-                    api::Problem::too_many_requests(
-                        "too_many_writes", "you have too many writes under way; wait for some of them", 1),
-                    now);
-    }
-  }
-  waiting.write_began = now.mono;
+  step.write.x_request_id = waiting.request_id;
+  const Instant former_write = std::exchange(waiting.write_began, now.mono);
   waiting.then = std::move(step.then);
-  ask_core(id, std::move(waiting), std::move(step.write), now, step.patience);
+  Waiting& kept = await_core(id, std::move(waiting));
+  if (step.patience) return gateway_.submit({this, id}, std::move(step.write), now, step.patience);
+  if (gateway_.submit_counted({this, id}, std::move(step.write), kept.user, kept.body_bytes, now)) return;
+  kept.write_began = former_write;
+  const std::optional<Waiting> refused = take_waiting(id.value);
+  answer(*refused,
+         api::Problem::too_many_requests("too_many_writes",
+                                         "you have too many writes under way; wait for some of them", 1),
+         now);
 }
 
 void HttpServer::perform(RequestId id, Waiting&& waiting, api::Read&& step, Now now) {
   waiting.then = std::move(step.then);
-  ask_core(id, std::move(waiting), std::move(step.read), now);
+  await_core(id, std::move(waiting), &step.read);
+  gateway_.submit({this, id}, std::move(step.read), now);
 }
 
 void HttpServer::perform(RequestId id, Waiting&& waiting, api::ChangeLeader&& step, Now now) {
   waiting.then = std::move(step.then);
-  ask_core(id, std::move(waiting), std::move(step.transfer), now);
+  await_core(id, std::move(waiting));
+  gateway_.submit({this, id}, std::move(step.transfer), now);
 }
 
 void HttpServer::perform(RequestId id, Waiting&& waiting, api::HashPassword&& step, Now now) {
@@ -129,7 +131,7 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now
 }
 
 void HttpServer::serve_pauses(Now now) {
-  const uint64_t released = services_.node.store().kv().released();
+  const uint64_t released = gateway_.store().kv().released();
   const bool is_released = released != pauses_.released && !MUTANT(kPollForLocks);
   if (pauses_.all.empty() || (now.mono < pauses_.next && !is_released && !draining_)) return;
   pauses_.released = released;
@@ -146,10 +148,8 @@ void HttpServer::serve_pauses(Now now) {
 }
 
 void HttpServer::perform(RequestId, Waiting&& waiting, api::Reply&& step, Now now) {
-  if (!step.only_if_unread || is_gone(waiting.conn)) {
-    listener_.on_core_request(
-        ClientWrite{RequestId{}, std::move(step.write), std::nullopt, now.mono + request_timeout_});
-  }
+  if (!step.only_if_unread || is_gone(waiting.conn))
+    gateway_.submit({}, ClientWrite{{}, std::move(step.write), std::nullopt, {}}, now);
   std::visit([&](auto&& response) { answer(waiting, std::move(response), now); }, std::move(step.response));
 }
 
@@ -176,21 +176,11 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::Later&&, Now) {
   waiting_.emplace(id.value, std::move(waiting));
 }
 
-void HttpServer::ask_core(RequestId id, Waiting&& waiting, api::CoreRequest&& request, Now now,
-                          std::optional<Duration> patience) {
-  if (auto* write = std::get_if<ClientWrite>(&request)) write->x_request_id = waiting.request_id;
-  const auto* read = std::get_if<ClientRead>(&request);
+HttpServer::Waiting& HttpServer::await_core(RequestId id, Waiting&& waiting, const ClientRead* read) {
   waiting.only_reads = read != nullptr;
   waiting.reads_state = read != nullptr && std::holds_alternative<ReachedQuery>(read->query);
   if (const auto conn = conns_.find(waiting.conn); conn != conns_.end()) conn->second->request = id.value;
-  waiting_.emplace(id.value, std::move(waiting));
-  std::visit(
-      [&](auto& concrete) {
-        concrete.request = id;
-        concrete.deadline = now.mono + patience.value_or(request_timeout_);
-      },
-      request);
-  listener_.on_core_request(std::move(request));
+  return waiting_.emplace(id.value, std::move(waiting)).first->second;
 }
 
 std::optional<HttpServer::Waiting> HttpServer::take_waiting(uint64_t id) {
@@ -219,7 +209,7 @@ void HttpServer::answered(RequestId request, const Answer& core_answer, Now now)
 void HttpServer::serve_postponed(Now now) {
   for_reads_.renew();
   while (!for_reads_.is_spent()) {
-    std::optional<PostponedReads::Read> read = postponed_.take(services_.node.store(), now);
+    std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
     if (!read) return;
     const size_t before = produced_;
     finish(read->request, std::move(read->result), now);
@@ -230,11 +220,10 @@ void HttpServer::serve_postponed(Now now) {
 void HttpServer::finish(RequestId request, const Answer& core_answer, Now now) {
   std::optional<Waiting> waiting = take_waiting(request.value);
   if (!waiting) return;
-  shares_.give_back(waiting->user, std::exchange(waiting->share, 0));
   const auto* read = std::get_if<ReadResult>(&core_answer);
   if (waiting->replay) {
     replay_bytes_ -= waiting->replay->body.size();
-    if (read == nullptr || read->failure) return answer(*waiting, api::Access::cannot_vouch(), now);
+    if (read == nullptr || read->failure) return answer(*waiting, api::cannot_vouch(), now);
     return begin(waiting->conn, waiting->stream, std::move(*waiting->replay), waiting->began,
                  waiting->caught_up, now);
   }
@@ -294,7 +283,8 @@ void HttpServer::pursue_restore(Now now) {
       if (!listener_.query_snapshots(std::move(*query))) restore.refused_query(now);
     } else if (std::optional<ClientWrite> write = restore.next_write(id, now)) {
       ++next_request_;
-      listener_.on_core_request(std::move(*write));
+      const Duration patience = write->deadline - now.mono;
+      gateway_.submit({this, id}, std::move(*write), now, patience);
     } else {
       return;
     }

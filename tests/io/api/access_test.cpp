@@ -8,8 +8,10 @@
 #include "io/api/node_status.h"
 #include "io/auth/jwt.h"
 #include "io/auth/key_ring.h"
+#include "io/gateway/identifier.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
+#include "tests/io/gateway/idle_core.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::api::access_test {
@@ -49,7 +51,7 @@ class AccessTest : public ::testing::Test {
   int ask(const std::string& token) {
     http::Request request;
     request.headers.push_back({"authorization", "Bearer " + token});
-    const auto who = access_.identify(request, true, node_.now(), false);
+    const auto who = identify(gateway_, crypto_, request, true, node_.now(), false);
     if (const auto* problem = std::get_if<Problem>(&who)) return problem->status;
     return std::holds_alternative<Caller>(who) ? 200 : 0;
   }
@@ -59,7 +61,8 @@ class AccessTest : public ::testing::Test {
 
   LoneNode node_;
   sim::SimCrypto crypto_{"secret", 1};
-  Access access_{*node_, crypto_};
+  test::IdleCore core_;
+  Gateway gateway_{{}, *node_, crypto_, core_};
   int keys_ = 0;
   Key key_;
 };
@@ -94,7 +97,7 @@ TEST_F(AccessTest, ANodeWithOldStateLogsNobodyOut) {
       {"0123", "u", "s", seconds(), seconds() + kLife, "admin", 1}, key_.id, key_.private_key, crypto_);
   request.headers.push_back({"authorization", "Bearer " + of_another});
   const auto status = [&](Now now) {
-    return std::get<Problem>(access_.identify(request, true, now, true)).status;
+    return std::get<Problem>(identify(gateway_, crypto_, request, true, now, true)).status;
   };
   Now later = node_.now();
   EXPECT_EQ(status(later), 401);
@@ -137,9 +140,9 @@ TEST_F(AccessTest, ANodeSaysThatItsClockIsWrong) {
 TEST_F(AccessTest, AKeyLeavesTheListOnceAllItsTokensHaveExpired) {
   const SigningKey retired{"k", "", "", 0, 1'000'000};
   const int64_t life_ms = kLife * 1000;
-  EXPECT_TRUE(Access::may_still_verify(retired, 1'000'000 + life_ms));
-  EXPECT_FALSE(Access::may_still_verify(retired, 1'000'000 + 3 * life_ms));
-  EXPECT_TRUE(Access::may_still_verify({"k", "", "", 0, 0}, 1'000'000 + 3 * life_ms)) << "this one signs";
+  EXPECT_TRUE(may_still_verify(retired, 1'000'000 + life_ms));
+  EXPECT_FALSE(may_still_verify(retired, 1'000'000 + 3 * life_ms));
+  EXPECT_TRUE(may_still_verify({"k", "", "", 0, 0}, 1'000'000 + 3 * life_ms)) << "this one signs";
 }
 
 // Also before the entry that ends it is applied: one entry ends only a limited number of sessions.

@@ -7,7 +7,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -57,19 +56,19 @@ inline picojson::value parsed_json(const std::string& text) {
   return std::get<picojson::value>(json::parse(text));
 }
 
-class ApiNode : private HttpServer::Listener {
+class ApiNode : private HttpServer::Listener, private Gateway::Core {
  public:
   static constexpr int64_t kHourMs = 3'600'000;
   const std::string kSnapshot = snapshot_id({Index{7}, 1, 0});
 
-  explicit ApiNode(HttpOptions options = {}, bool has_admin = true)
-      : server_(make_server(std::move(options))) {
+  explicit ApiNode(api::ServiceOptions options = {}, bool has_admin = true)
+      : services_(named(std::move(options)), *node, gateway_, crypto, ports_, *this, metrics_) {
     ports_.ask_history = [this](history::Query&& query) {
       tasks_.emplace_back([this, answer = history::Answer{std::move(query), past}] {
-        server_->history_answered(answer, node.now());
+        server_.history_answered(answer, node.now());
       });
     };
-    write(server_->services().logins.missing_key().value());
+    write(services_.logins.missing_key().value());
     if (!has_admin) return;
     write(CreateUserOp{"u", "u@example.org", "U", UserRole::kAdmin, hashed("correct horse battery"), false});
     write(OpenSessionOp{"s", "u", 1, kHourMs, kHourMs, "", ""});
@@ -93,14 +92,14 @@ class ApiNode : private HttpServer::Listener {
   }
   // The two halves of ask(): with several send() before, requests are under way at the same time.
   ConnId send(const std::string& line, const std::string& body = {}, const std::string& headers = {}) {
-    server_->accept(++conn_, remote, node.now());
+    server_.accept(++conn_, remote, node.now());
     std::string text = line + " HTTP/1.1\r\nHost: a\r\n" + headers;
     if (!token.empty() && headers.find("Authorization: ") == std::string::npos)
       text += "Authorization: Bearer " + token + "\r\n";
     if (!body.empty() && headers.find("Content-Type: ") == std::string::npos)
       text += "Content-Type: application/json\r\n";
     text += "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
-    server_->received(conn_, text, node.now());
+    server_.received(conn_, text, node.now());
     return conn_;
   }
   ApiAnswer answer() { return answer(conn_); }
@@ -112,9 +111,9 @@ class ApiNode : private HttpServer::Listener {
     return {std::stoi(text.substr(9, 3)), text.substr(0, end + 2), text.substr(end + 4)};
   }
   // More bytes from a client, such as frames of a WebSocket.
-  void receive(ConnId conn, const std::string& bytes) { server_->received(conn, bytes, node.now()); }
+  void receive(ConnId conn, const std::string& bytes) { server_.received(conn, bytes, node.now()); }
   void disconnect(ConnId conn) {
-    server_->ended(conn);
+    server_.ended(conn);
     work();
   }
   // What a connection was sent since the last call, as it is.
@@ -124,12 +123,12 @@ class ApiNode : private HttpServer::Listener {
   }
   // Does what the server has asked for, until it asks for nothing more.
   void work() {
-    server_->flush(node.now());
+    server_.flush(node.now());
     while (!tasks_.empty()) {
       const std::function<void()> task = std::move(tasks_.front());
       tasks_.pop_front();
       task();
-      server_->flush(node.now());
+      server_.flush(node.now());
     }
   }
 
@@ -138,12 +137,12 @@ class ApiNode : private HttpServer::Listener {
   std::map<ConnId, std::string> one_turn() {
     ports_.sent.clear();
     for (const std::function<void()>& task : std::exchange(tasks_, {})) task();
-    server_->flush(node.now());
+    server_.flush(node.now());
     return std::exchange(ports_.sent, {});
   }
 
-  HttpServer& server() { return *server_; }
-  api::Services& services() { return server_->services(); }
+  HttpServer& server() { return server_; }
+  api::Services& services() { return services_; }
   std::vector<Notice> take_notices() { return std::exchange(ports_.notices, {}); }
 
   mutable LoneNode node;
@@ -154,7 +153,7 @@ class ApiNode : private HttpServer::Listener {
   std::vector<LoginFailed> failures;  // of logins, as told to other nodes
   RecoveryInfo recovery;
   std::map<std::string, std::vector<history::Point>> past;  // the node's history
-  std::optional<api::CoreRequest> last_request;             // of the server to the node
+  std::optional<CoreRequest> last_request;                  // of the server to the node
   std::optional<Answer> fixed_result;  // for all requests of its kind, which then don't reach the node
   std::vector<std::string> drains;     // "on user u", "off user u"
   bool may_drain = true;
@@ -178,15 +177,13 @@ class ApiNode : private HttpServer::Listener {
     std::function<void(history::Query&&)> ask_history;
   };
 
-  std::unique_ptr<HttpServer> make_server(HttpOptions&& options) {
+  static api::ServiceOptions named(api::ServiceOptions&& options) {
     options.self = "a";
     options.version = "test";
-    options.request_timeout = std::chrono::seconds(1);
-    return std::make_unique<HttpServer>(std::move(options), *node, crypto, ports_,
-                                        static_cast<HttpServer::Listener&>(*this), metrics_);
+    return std::move(options);
   }
 
-  void on_core_request(api::CoreRequest&& wanted) override {
+  void on_request(CoreRequest&& wanted) override {
     tasks_.emplace_back([this, wanted = std::move(wanted)] {
       const RequestId id = std::visit([](const auto& request) { return request.request; }, wanted);
       last_request = wanted;
@@ -194,14 +191,14 @@ class ApiNode : private HttpServer::Listener {
       const std::optional<Answer> result =
           is_given ? fixed_result
                    : std::visit([&](const auto& request) { return node.ask(request); }, wanted);
-      if (result && id.value != 0) server_->answered(id, *result, node.now());
+      if (result && id.value != 0) gateway_.answered(id, *result, node.now());
     });
   }
   bool hash_password(auth::PasswordJob&& job) override {
     tasks_.emplace_back([this, job = std::move(job)] {
       const bool hashes = job.task == auth::PasswordTask::kHash;
       const bool is_right = hashes || job.stored == hashed(job.password);
-      server_->password_done(
+      server_.password_done(
           {job.id, is_right ? auth::PasswordOutcome::kDone : auth::PasswordOutcome::kDiffers,
            hashes ? hashed(job.password) : std::string()},
           node.now());
@@ -222,11 +219,11 @@ class ApiNode : private HttpServer::Listener {
       answer.found = {{kSnapshot, snapshot.index, 100, WallTime{0}}};
     answer.at_end = true;
     answer.content = SnapshotContent{snapshot, LoneNode::kCluster};
-    tasks_.emplace_back([this, answer] { server_->snapshot_answered(SnapshotAnswer(answer), node.now()); });
+    tasks_.emplace_back([this, answer] { server_.snapshot_answered(SnapshotAnswer(answer), node.now()); });
     return true;
   }
   Status node_status() const override { return status ? *status : status_of(*node, node.now()); }
-  void touch_session(const std::string&) override {}
+  void on_session_used(const std::string&) override {}
   void share_login_failure(LoginFailed&& failure) override { failures.push_back(std::move(failure)); }
   void hurry_copies() override {}
   bool drain_for_operator(bool on, const std::string& by) override {
@@ -243,7 +240,9 @@ class ApiNode : private HttpServer::Listener {
   Wire ports_;
   Metrics metrics_;
   ConnId conn_ = 0;
-  std::unique_ptr<HttpServer> server_;
+  Gateway gateway_{{std::chrono::seconds(1)}, *node, crypto, *this};
+  api::Services services_;
+  HttpServer server_{{}, services_, *this};
 };
 
 }  // namespace patronus::test

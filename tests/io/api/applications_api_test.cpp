@@ -23,8 +23,8 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 constexpr const char* kHost = "app.example.org";
 constexpr const char* kUrl = "https://app.example.org/a?b=c";
 
-HttpOptions options() {
-  HttpOptions options;
+api::ServiceOptions options() {
+  api::ServiceOptions options;
   options.applications = {"https://dashboard.example.org", {kHost, "wiki.example.org:8443"}};
   return options;
 }

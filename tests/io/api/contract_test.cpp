@@ -24,8 +24,8 @@ using test::ApiNode;
 
 constexpr size_t kMostColumns = history::kNodeColumns.size();
 
-HttpOptions options() {
-  HttpOptions options;
+api::ServiceOptions options() {
+  api::ServiceOptions options;
   options.joins = test::join_settings();
   options.applications = {"https://dashboard.example.org", {"app.example.org"}};
   return options;

@@ -17,8 +17,8 @@ namespace {
 using test::ApiAnswer;
 using test::authority;
 
-HttpOptions options() {
-  HttpOptions options;
+api::ServiceOptions options() {
+  api::ServiceOptions options;
   options.joins = test::join_settings();
   return options;
 }

@@ -132,8 +132,8 @@ Request request_for(const std::string& route, const std::string& space = "app") 
           {space}};
 }
 
-HttpOptions options() {
-  HttpOptions options;
+api::ServiceOptions options() {
+  api::ServiceOptions options;
   options.joins = test::join_settings();
   options.applications = {"https://dashboard.example.org", {"app.example.org"}};
   return options;

@@ -28,7 +28,7 @@ http::Request request(std::string method, std::string target) {
 
 TEST(Relay, ARequestKeepsItsCaller) {
   RelayedRequest sent{7, "trace-1", request("PUT", "/api/v1/snapshots/a%20b?offset=5&node=b"),
-                      api::Caller{"u", "session", UserRole::kOperator}};
+                      Caller{"u", "session", UserRole::kOperator}};
   sent.request.headers = {{"authorization", "Bearer secret"}, {"content-type", "text/plain"}};
   sent.request.body = std::string("\0x", 2);
   const std::string bytes = api::encode_relayed(sent);
@@ -76,7 +76,7 @@ RC_GTEST_PROP(Relay, AnyBytesAreReadOrRefused, (const std::string& bytes)) {
 
 TEST(Relay, TruncatedMessagesAreRefused) {
   const std::string bytes =
-      api::encode_relayed(RelayedRequest{7, "t", request("GET", "/metrics"), api::Caller{"u", ""}});
+      api::encode_relayed(RelayedRequest{7, "t", request("GET", "/metrics"), Caller{"u", ""}});
   for (size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(api::decode_relayed(bytes.substr(0, size))) << size;
   EXPECT_FALSE(api::decode_relayed(bytes + "x"));

@@ -7,7 +7,10 @@
 
 #include "core/state/kv/key_rows.h"
 #include "io/http/connection.h"
+#include "sim/world/sim_crypto.h"
+#include "tests/core/node/lone_node.h"
 #include "tests/io/api/api_node.h"
+#include "tests/io/gateway/idle_core.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::api::watch_test {
@@ -124,13 +127,21 @@ http::Request list_request(const std::string& body) {
 
 const Caller kCaller{"u", "s", UserRole::kViewer};
 
+std::variant<WatchList, Problem> understand_list(const http::Request& request, const Caller& caller,
+                                                 const ChangeLog& log, Index applied) {
+  test::LoneNode node;
+  sim::SimCrypto crypto{"secret", 1};
+  test::IdleCore core;
+  return understand_watches(request, Gateway({}, *node, crypto, core), caller, log, applied);
+}
+
 TEST(WatchLists, SayToWhichWatchesAChangeBelongs) {
   ChangeLog log;
   put(log, "a", "x1", 3);
   put(log, "b", "x1", 4);
   put(log, "b", "y", 5);
   put(log, "c", "x1", 6);
-  auto read = understand_watches(
+  auto read = understand_list(
       list_request(R"({"watches":[{"namespace":"a","from_revision":1},{"namespace":"b","prefix":"x",
                    "from_revision":2},{"namespace":"b","from_revision":5}]})"),
       kCaller, log, Index{9});
@@ -149,7 +160,7 @@ TEST(WatchLists, ResumeEachWatchFromWhereItBegan) {
   http::Request again = list_request(R"({"watches":[{"namespace":"a","from_revision":3},{"namespace":"b"},
                                      {"namespace":"c","from_revision":8}]})");
   again.headers.push_back({"last-event-id", "5"});
-  const auto read = understand_watches(again, kCaller, log, Index{9});
+  const auto read = understand_list(again, kCaller, log, Index{9});
   const auto& watched = std::get<WatchList>(read);
   EXPECT_EQ(watched.seen, Index{5});
   EXPECT_EQ(watched.all[0].from, Index{6});
@@ -161,7 +172,7 @@ TEST(WatchLists, AreRefusedWhole) {
   ChangeLog log;
   log.forget(Index{5});
   const auto status = [&](const std::string& body, const Caller& caller = kCaller) {
-    const auto read = understand_watches(list_request(body), caller, log, Index{9});
+    const auto read = understand_list(list_request(body), caller, log, Index{9});
     return std::holds_alternative<Problem>(read) ? std::get<Problem>(read).status : 200;
   };
   EXPECT_EQ(status(R"({"watches":[{"namespace":"a"}]})"), 200);

@@ -27,7 +27,7 @@ inline std::string text(const std::string& value) {
 }
 inline std::string error(const std::string& what) { return "-" + what + "\r\n"; }
 
-class RedisFixture : public ::testing::Test, private Server::Listener, private test::IdlePorts {
+class RedisFixture : public ::testing::Test, private Gateway::Core, private test::IdlePorts {
  protected:
   RedisFixture() {
     secret_ = make_token("app", UserRole::kOperator);
@@ -56,26 +56,27 @@ class RedisFixture : public ::testing::Test, private Server::Listener, private t
   std::string send(const std::string& bytes, ConnId conn = kConn) {
     server_.received(conn, bytes, node_.now());
     do {
-      std::vector<api::CoreRequest> asked = std::exchange(asked_, {});
-      for (api::CoreRequest& request : asked) answer(std::move(request));
+      std::vector<CoreRequest> asked = std::exchange(asked_, {});
+      for (CoreRequest& request : asked) answer(std::move(request));
       server_.flush(node_.now());
     } while (!asked_.empty() || server_.deadline() == Instant{});
     return std::exchange(output_[conn], {});
   }
 
  private:
-  void on_core_request(api::CoreRequest&& request) override { asked_.push_back(std::move(request)); }
-  void answer(api::CoreRequest&& request) {
+  void on_session_used(const std::string&) override {}
+  void on_request(CoreRequest&& request) override { asked_.push_back(std::move(request)); }
+  void answer(CoreRequest&& request) {
     ++core_requests_;
     if (auto* write = std::get_if<ClientWrite>(&request)) {
-      server_.answered(write->request, failure_ ? *failure_ : node_.write(std::move(write->op)).value(),
-                       node_.now());
+      gateway_.answered(write->request, failure_ ? *failure_ : node_.write(std::move(write->op)).value(),
+                        node_.now());
     } else if (const auto* read = std::get_if<ClientRead>(&request)) {
       consistency_ = read->consistency;
       ReadResult result;
       result.lease_ms = (*node_).cluster_stamp(node_.now()).lease_ms;
       if (failure_) result.failure = ReadFailure::kNoLeader;
-      server_.answered(read->request, result, node_.now());
+      gateway_.answered(read->request, result, node_.now());
     }
   }
   size_t write(ConnId conn, std::string&& bytes) override {
@@ -89,12 +90,12 @@ class RedisFixture : public ::testing::Test, private Server::Listener, private t
   test::LoneNode node_;
   sim::SimCrypto crypto_{"secret", 1};
   Metrics metrics_;
-  WriteShares shares_;
-  Server server_{{"1", std::chrono::seconds(1)}, *node_, crypto_, shares_, *this, *this, metrics_};
+  Gateway gateway_{{std::chrono::seconds(1)}, *node_, crypto_, *this};
+  Server server_{{"1"}, gateway_, *this, metrics_};
   std::string secret_;
   std::map<ConnId, std::string> output_;
   std::vector<ConnId> closed_;
-  std::vector<api::CoreRequest> asked_;
+  std::vector<CoreRequest> asked_;
   std::optional<WriteResult> failure_;
   size_t core_requests_ = 0;
   std::optional<Consistency> consistency_;  // of the last read

@@ -56,7 +56,7 @@ std::string error_in(const std::string& reply) {
   return reply.starts_with('-') ? reply.substr(1, reply.find(' ') - 1) : "";
 }
 
-class RedisPermissions : public ::testing::Test, private Server::Listener, private test::IdlePorts {
+class RedisPermissions : public ::testing::Test, private Gateway::Core, private test::IdlePorts {
  protected:
   // Ends the connection before, and begins another one.
   void connect() {
@@ -74,9 +74,9 @@ class RedisPermissions : public ::testing::Test, private Server::Listener, priva
   std::string say(const std::string& line) {
     server_.received(conn_, line + "\r\n", now());
     do {
-      for (api::CoreRequest& request : std::exchange(asked_, {})) {
+      for (CoreRequest& request : std::exchange(asked_, {})) {
         ++core_requests_;
-        std::visit([&](auto& one) { server_.answered(one.request, api_.node.ask(one).value(), now()); },
+        std::visit([&](auto& one) { gateway_.answered(one.request, api_.node.ask(one).value(), now()); },
                    request);
       }
       server_.flush(now());
@@ -95,7 +95,8 @@ class RedisPermissions : public ::testing::Test, private Server::Listener, priva
   }
 
  private:
-  void on_core_request(api::CoreRequest&& request) override { asked_.push_back(std::move(request)); }
+  void on_session_used(const std::string&) override {}
+  void on_request(CoreRequest&& request) override { asked_.push_back(std::move(request)); }
   size_t write(ConnId, std::string&& bytes) override {
     output_ += bytes;
     return bytes.size();
@@ -110,11 +111,11 @@ class RedisPermissions : public ::testing::Test, private Server::Listener, priva
  private:
   TestCaller spare_ = callers_.token(Rank::kViewer, {});
   Metrics metrics_;
-  WriteShares shares_;
-  Server server_{{"1", std::chrono::seconds(1)}, *api_.node, api_.crypto, shares_, *this, *this, metrics_};
+  Gateway gateway_{{std::chrono::seconds(1)}, *api_.node, api_.crypto, *this};
+  Server server_{{"1"}, gateway_, *this, metrics_};
   ConnId conn_ = 0;
   std::string output_;
-  std::vector<api::CoreRequest> asked_;
+  std::vector<CoreRequest> asked_;
   size_t core_requests_ = 0;
 };
 

@@ -7,7 +7,9 @@
 
 #include "io/limits.h"
 #include "io/websocket/limits.h"
+#include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
+#include "tests/io/gateway/idle_core.h"
 
 namespace patronus::socket_test {
 namespace {
@@ -20,7 +22,10 @@ class Silent final : public MessageSource {
 TEST(SocketStream, EndsAfterItWasClosedForTooManyPings) {
   test::LoneNode node;
   Now now = node.now();
-  SocketStream socket(Permit(*node, {}, [](const std::string&) {}), std::make_unique<Silent>(), now);
+  sim::SimCrypto crypto{"secret", 1};
+  test::IdleCore core;
+  Gateway gateway({}, *node, crypto, core);
+  SocketStream socket(Permit(gateway, {}), std::make_unique<Silent>(), now);
   constexpr std::string_view kPing("\x89\x82\0\0\0\0hi", 8);
   std::string pings;
   for (size_t i = 0; i <= 2 * websocket::kPongsWaitingMax; ++i) pings += kPing;

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "io/gateway/watch_index.h"
 #include "io/limits.h"
-#include "io/streams/watch_index.h"
 
 namespace patronus::streams_test {
 namespace {

@@ -37,7 +37,7 @@ struct Wire : test::IdlePorts {
   std::vector<std::string> failures;
 };
 
-class HttpServerTest : public ::testing::Test, private HttpServer::Listener {
+class HttpServerTest : public ::testing::Test, private HttpServer::Listener, private Gateway::Core {
  protected:
   HttpServerTest() {
     auth::KeyRing keys(crypto_);
@@ -62,7 +62,7 @@ class HttpServerTest : public ::testing::Test, private HttpServer::Listener {
                      line + " HTTP/1.1\r\nHost:\r\nAuthorization: Bearer " + token_ + "\r\n" + headers +
                          "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body,
                      node_.now());
-    if (asked_) server_.answered(*asked_, read, node_.now());
+    if (asked_) gateway_.answered(*asked_, read, node_.now());
     asked_.reset();
     server_.flush(node_.now());
     return wire_.output;
@@ -77,12 +77,12 @@ class HttpServerTest : public ::testing::Test, private HttpServer::Listener {
     hashing_ = job.id;
     return true;
   }
-  void on_core_request(api::CoreRequest&& request) override {
+  void on_request(CoreRequest&& request) override {
     if (const auto* read = std::get_if<ClientRead>(&request)) asked_ = read->request;
     if (const auto* write = std::get_if<ClientWrite>(&request)) writes_.push_back(write->request);
   }
   Status node_status() const override { return {}; }
-  void touch_session(const std::string&) override {}
+  void on_session_used(const std::string&) override {}
   void share_login_failure(LoginFailed&&) override {}
   void hurry_copies() override {}
   bool drain_for_operator(bool, const std::string&) override { return true; }
@@ -104,8 +104,9 @@ class HttpServerTest : public ::testing::Test, private HttpServer::Listener {
   sim::SimCrypto crypto_{"secret", 1};
   Metrics metrics_;
   Wire wire_;
-  HttpServer server_{
-      {"a", "1", std::chrono::seconds(1), {}, {}, {}, {}}, *node_, crypto_, wire_, *this, metrics_};
+  Gateway gateway_{{std::chrono::seconds(1)}, *node_, crypto_, *this};
+  api::Services services_{{"a", "1"}, *node_, gateway_, crypto_, wire_, *this, metrics_};
+  HttpServer server_{{}, services_, *this};
   std::string token_;
   std::optional<RequestId> asked_;
   std::vector<RequestId> writes_;
@@ -175,7 +176,7 @@ TEST_F(HttpServerTest, ASlowWriteIsLoggedWithItsId) {
     (void)ask("PUT /api/v1/state/app/key", "X-Request-Id: " + std::string(id) + "\r\n", "value");
     ASSERT_FALSE(writes_.empty());
     node_.pass(limits::kSlowWrite - std::chrono::milliseconds(id == std::string("slow") ? 0 : 1));
-    server_.answered(writes_.back(), WriteResult{}, node_.now());
+    gateway_.answered(writes_.back(), WriteResult{}, node_.now());
     server_.flush(node_.now());
   }
   ASSERT_EQ(wire_.failures.size(), 1U) << "a line for each write would cost too much";
@@ -189,7 +190,7 @@ TEST_F(HttpServerTest, ASlowReadAndARefusalOfTheClientsMistakeAreNotLogged) {
       kConn, "GET /api/v1/state/app/key HTTP/1.1\r\nHost:\r\nAuthorization: Bearer " + token_ + "\r\n\r\n",
       node_.now());
   node_.pass(limits::kSlowWrite);
-  server_.answered(asked_.value(), ReadResult{}, node_.now());
+  gateway_.answered(asked_.value(), ReadResult{}, node_.now());
   server_.flush(node_.now());
   EXPECT_EQ(status(wire_.output), 404);
   EXPECT_TRUE(wire_.failures.empty());
@@ -261,8 +262,7 @@ TEST_F(HttpServerTest, AnswersWhomAnotherNodeHasIdentified) {
     request.method_name = method;
     request.target = target;
     relayed_.clear();
-    server_.relayed("b",
-                    api::encode_relayed(api::RelayedRequest{5, "t", request, api::Caller{"v", "", role}}),
+    server_.relayed("b", api::encode_relayed(api::RelayedRequest{5, "t", request, Caller{"v", "", role}}),
                     node_.now());
     const auto message = relayed_.size() == 1 && relayed_[0].first == "b"
                              ? api::decode_relayed(relayed_[0].second)

@@ -1,4 +1,4 @@
-#include "io/streams/watch_index.h"
+#include "io/gateway/watch_index.h"
 
 namespace patronus {
 

@@ -1,0 +1,108 @@
+#include "io/gateway/gateway.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/node/member_reports.h"
+#include "core/state/accounts/api_token.h"
+
+namespace patronus {
+namespace {
+
+// A request's id is a serial number, and below it the request's place, counted from 1.
+constexpr int kPlaceBits = 32;
+constexpr uint64_t kPlaceMask = (uint64_t{1} << kPlaceBits) - 1;
+
+}  // namespace
+
+Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core)
+    : request_timeout_(options.request_timeout),
+      node_(node),
+      core_(core),
+      identifier_(node, crypto),
+      shares_(options.write_bytes) {}
+
+Identification Gateway::identify(const shown::Credentials& credentials, Now now, bool stale_will_do) {
+  return std::visit([&](const auto& one) { return identifier_.identify(one, now, stale_will_do); },
+                    credentials);
+}
+
+bool Gateway::confirm(Caller& program, Now now) const {
+  std::optional<ApiToken> token = store().api_token(program.user);
+  if (!token || has_expired(*token, cluster_stamp(now))) return false;
+  program.role = token->role;
+  program.namespaces = std::move(token->namespaces);
+  return true;
+}
+
+Gateway::Verdict Gateway::authorize(const Caller& caller, Action action, std::string_view ns) const {
+  if (action == Action::kWrite && caller.role < UserRole::kOperator) return Verdict::kLacksRole;
+  const auto& scope = caller.namespaces;
+  if (caller.is_confined() && std::find(scope.begin(), scope.end(), ns) == scope.end())
+    return Verdict::kOutOfScope;
+  return Verdict::kGranted;
+}
+
+void Gateway::submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience) {
+  const RequestId id = asker.codec == nullptr ? RequestId{} : take_place(asker).id;
+  ask(id, std::move(request), now.mono + patience.value_or(request_timeout_));
+}
+
+bool Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
+                             Now now) {
+  const size_t share = shares_.take(user, bytes);
+  if (share == 0) return false;
+  Pending& pending = take_place(asker);
+  pending.user = user;
+  pending.share = share;
+  ask(pending.id, std::move(write), now.mono + request_timeout_);
+  return true;
+}
+
+Gateway::Pending& Gateway::take_place(Asker asker) {
+  if (unused_.empty()) {
+    unused_.push_back(static_cast<uint32_t>(pending_.size()));
+    pending_.emplace_back();
+  }
+  const uint32_t place = unused_.back();
+  unused_.pop_back();
+  Pending& pending = pending_[place];
+  pending.id = RequestId{uint64_t{++serial_} << kPlaceBits | (place + 1)};
+  pending.asker = asker;
+  return pending;
+}
+
+void Gateway::ask(RequestId id, CoreRequest&& request, Instant deadline) {
+  std::visit(
+      [&](auto& concrete) {
+        concrete.request = id;
+        concrete.deadline = deadline;
+      },
+      request);
+  core_.on_request(std::move(request));
+}
+
+void Gateway::answered(RequestId request, const Answer& answer, Now now) {
+  const uint64_t number = request.value & kPlaceMask;
+  if (number == 0 || number > pending_.size() || pending_[number - 1].id != request) return;
+  Pending& pending = pending_[number - 1];
+  if (pending.share > 0) shares_.give_back(pending.user, std::exchange(pending.share, 0));
+  pending.id = {};
+  unused_.push_back(static_cast<uint32_t>(number - 1));
+  // The codec may submit another request, which takes this place.
+  const Asker asker = pending.asker;
+  if (asker.codec != nullptr) asker.codec->answered(asker.ticket, answer, now);
+}
+
+bool Gateway::is_member(const NodeId& id) const {
+  return node_.raft().log().configuration().find(id) != nullptr;
+}
+
+bool Gateway::is_silent(const NodeId& member, Now now) const {
+  const std::map<NodeId, MemberHealth> health = member_health(node_.raft(), now);
+  const auto known = health.find(member);
+  return known != health.end() && known->second.silent;
+}
+
+}  // namespace patronus

@@ -1,0 +1,127 @@
+// The one place between the clients' protocols and the node. It identifies callers, decides what they may do
+// in a namespace, counts their pending writes, passes their requests to the core and the answers back, and
+// knows who watches what. A codec (HTTP, Redis) only translates.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/node/node.h"
+#include "core/node/requests/request.h"
+#include "io/auth/crypto.h"
+#include "io/base/shares.h"
+#include "io/gateway/caller.h"
+#include "io/gateway/credentials.h"
+#include "io/gateway/identifier.h"
+#include "io/gateway/watches.h"
+
+namespace patronus {
+
+using CoreRequest = std::variant<ClientWrite, ClientRead, ClientTransfer>;
+
+class Gateway {
+ public:
+  struct Options {
+    Duration request_timeout{};
+    size_t write_bytes = limits::kPendingWriteBytesMax;  // of all pending writes
+  };
+  // The node's driver.
+  class Core {
+   public:
+    virtual ~Core() = default;
+    // answered() follows, unless the request's id is 0.
+    virtual void on_request(CoreRequest&& request) = 0;
+    virtual void on_session_used(const std::string& id) = 0;
+  };
+  class Codec {
+   public:
+    virtual ~Codec() = default;
+    virtual void answered(RequestId ticket, const Answer& answer, Now now) = 0;
+  };
+  // Who gets an answer.
+  struct Asker {
+    Codec* codec = nullptr;  // null: nobody waits for it
+    RequestId ticket = {};   // the codec's own number for the request
+  };
+
+  // Fencing by a lock reads it. An operation that both reads and writes keys is a write.
+  enum class Action : uint8_t { kRead, kWrite };
+  enum class Verdict : uint8_t {
+    kGranted,
+    kLacksRole,
+    kOutOfScope,  // the caller's token is for other namespaces
+  };
+
+  Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core);
+  Gateway(const Gateway&) = delete;
+  Gateway& operator=(const Gateway&) = delete;
+
+  // `stale_will_do`: don't ask how old this node's state is, since the node has just caught up, or since the
+  // request is to find out why the node can't check tokens.
+  [[nodiscard]] Identification identify(const shown::Credentials& credentials, Now now, bool stale_will_do);
+  // For a connection that shows its token only once: brings the program's rights up to date. Returns false if
+  // the token has ended.
+  [[nodiscard]] bool confirm(Caller& program, Now now) const;
+  // The caller's session was used, so it doesn't expire.
+  void keep_alive(const Caller& caller) { core_.on_session_used(caller.session); }
+
+  // Whether the caller may read or write the keys and locks of a namespace. Watching is reading.
+  [[nodiscard]] Verdict authorize(const Caller& caller, Action action, std::string_view ns) const;
+
+  // Gives the request its id and deadline, and passes it to the core. The answer may come before this
+  // returns. Without `patience`, the core has the request timeout.
+  void submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience = std::nullopt);
+  // The same for a write whose `bytes` count for the user's share until it is answered. Returns false, and
+  // does nothing, if the user has too many pending writes, in all protocols together.
+  [[nodiscard]] bool submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
+                                    Now now);
+  // The core's answer, once it may be seen.
+  void answered(RequestId request, const Answer& answer, Now now);
+  [[nodiscard]] size_t unanswered() const { return pending_.size() - unused_.size(); }
+  [[nodiscard]] Duration request_timeout() const { return request_timeout_; }
+
+  [[nodiscard]] Watches& watches() { return watches_; }
+
+  // What codecs may know of the node.
+  [[nodiscard]] const Store& store() const { return node_.store(); }
+  [[nodiscard]] Stamp cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
+  [[nodiscard]] bool vouches(Now now) const { return node_.vouches(now); }
+  [[nodiscard]] const NodeId& self() const { return node_.context().boot.id; }
+  [[nodiscard]] const ClusterId& cluster_id() const { return node_.raft().hard_state().cluster_id; }
+  [[nodiscard]] NodeId leader() const { return node_.raft().leader(); }  // empty: none is known
+  [[nodiscard]] Term term() const { return node_.raft().term(); }
+  [[nodiscard]] Index commit() const { return node_.raft().commit(); }
+  [[nodiscard]] Duration election_timeout() const { return node_.raft().election_timeout(); }
+  [[nodiscard]] bool is_member(const NodeId& id) const;
+  [[nodiscard]] bool is_silent(const NodeId& member, Now now) const;
+
+ private:
+  // A request that the core hasn't answered. Places are used again, so a request allocates nothing here.
+  struct Pending {
+    RequestId id;  // 0: the place is unused
+    Asker asker;
+    std::string user;
+    size_t share = 0;  // of the user, in shares_
+  };
+
+  Pending& take_place(Asker asker);
+  void ask(RequestId id, CoreRequest&& request, Instant deadline);
+
+  const Duration request_timeout_;
+  const Node& node_;
+  Core& core_;
+  Identifier identifier_;
+  WriteShares shares_;
+  Watches watches_;
+  std::vector<Pending> pending_;
+  std::vector<uint32_t> unused_;  // places in pending_
+  uint32_t serial_ = 0;           // of the last request
+};
+
+}  // namespace patronus

@@ -1,0 +1,45 @@
+// Whether a stream's client may still read: a stream can outlive its session.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <utility>
+
+#include "io/gateway/caller.h"
+#include "io/gateway/gateway.h"
+#include "io/gateway/watches.h"
+
+namespace patronus {
+
+class Permit {
+ public:
+  enum class State : uint8_t {
+    kValid,
+    kOver,     // the session or token has ended, or the caller lacks the role or a namespace
+    kUnknown,  // this node is cut off and can't tell; another one can
+  };
+
+  // Lets a stream continue as long as the caller has this role.
+  Permit(Gateway& gateway, Caller caller, UserRole role = UserRole::kViewer)
+      : gateway_(gateway), caller_(std::move(caller)), role_(role) {}
+
+  // A session that turns out to be valid doesn't expire.
+  [[nodiscard]] State check(Now now, std::span<const Watch> watched = {}) const {
+    if (!gateway_.vouches(now)) return State::kUnknown;
+    if (gateway_.store().check(caller_.authority(role_), gateway_.cluster_stamp(now)) != Outcome::kOk)
+      return State::kOver;
+    for (const Watch& watch : watched) {
+      if (gateway_.authorize(caller_, Gateway::Action::kRead, watch.ns) != Gateway::Verdict::kGranted)
+        return State::kOver;
+    }
+    gateway_.keep_alive(caller_);
+    return State::kValid;
+  }
+
+ private:
+  Gateway& gateway_;
+  Caller caller_;
+  UserRole role_;
+};
+
+}  // namespace patronus

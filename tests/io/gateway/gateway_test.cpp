@@ -1,0 +1,103 @@
+// What the gateway grants, and how it passes requests to the core and answers back.
+#include "io/gateway/gateway.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "sim/world/sim_crypto.h"
+#include "tests/core/node/lone_node.h"
+#include "tests/io/gateway/idle_core.h"
+
+namespace patronus::gateway_test {
+namespace {
+
+using Action = Gateway::Action;
+using Verdict = Gateway::Verdict;
+using Tickets = std::vector<uint64_t>;
+
+struct Listener : Gateway::Codec {
+  void answered(RequestId ticket, const Answer&, Now) override { tickets.push_back(ticket.value); }
+
+  Tickets tickets;
+};
+
+class GatewayTest : public ::testing::Test {
+ protected:
+  static constexpr Duration kTimeout = std::chrono::seconds(3);
+  static constexpr size_t kRoom = 1'000'000;
+
+  void read(Listener& codec, uint64_t ticket) {
+    gateway_.submit({&codec, RequestId{ticket}}, ClientRead{}, node_.now());
+  }
+  // Takes all that one user may.
+  bool write(Listener& codec, const std::string& user) {
+    return gateway_.submit_counted({&codec, RequestId{1}}, {}, user, kRoom * 2 / 5, node_.now());
+  }
+  // Answers the request that the core got at this position.
+  void answer(size_t position) {
+    const RequestId id = std::visit([](const auto& one) { return one.request; }, core_.asked.at(position));
+    gateway_.answered(id, ReadResult{}, node_.now());
+  }
+
+  test::LoneNode node_;
+  sim::SimCrypto crypto_{"secret", 1};
+  test::IdleCore core_;
+  Gateway gateway_{{kTimeout, kRoom}, *node_, crypto_, core_};
+  Listener http_;
+  Listener redis_;
+};
+
+TEST_F(GatewayTest, GrantsByRoleAndNamespace) {
+  const Caller viewer{"u", "s", UserRole::kViewer};
+  EXPECT_EQ(gateway_.authorize(viewer, Action::kRead, "a"), Verdict::kGranted);
+  EXPECT_EQ(gateway_.authorize(viewer, Action::kWrite, "a"), Verdict::kLacksRole);
+  const Caller program{"t", "", UserRole::kOperator, {"a", "b"}};
+  EXPECT_EQ(gateway_.authorize(program, Action::kWrite, "b"), Verdict::kGranted);
+  EXPECT_EQ(gateway_.authorize(program, Action::kWrite, "ab"), Verdict::kOutOfScope);
+  EXPECT_EQ(gateway_.authorize(program, Action::kRead, ""), Verdict::kOutOfScope);
+}
+
+TEST_F(GatewayTest, AnAnswerGoesToTheCodecThatAsked) {
+  read(http_, 7);
+  read(redis_, 7);
+  read(http_, 8);
+  answer(2);
+  answer(1);
+  EXPECT_EQ(http_.tickets, Tickets{8});
+  EXPECT_EQ(redis_.tickets, Tickets{7});
+  EXPECT_EQ(gateway_.unanswered(), 1U);
+}
+
+TEST_F(GatewayTest, ARepeatedAnswerIsNotTakenForALaterRequest) {
+  read(http_, 1);
+  answer(0);
+  read(http_, 2);
+  answer(0);
+  EXPECT_EQ(http_.tickets, Tickets{1});
+}
+
+TEST_F(GatewayTest, RequestsGetTheirDeadline) {
+  read(http_, 1);
+  EXPECT_EQ(std::get<ClientRead>(core_.asked.at(0)).deadline, node_.now().mono + kTimeout);
+  gateway_.submit({}, ClientWrite{}, node_.now(), 2 * kTimeout);
+  const auto& unheeded = std::get<ClientWrite>(core_.asked.at(1));
+  EXPECT_EQ(unheeded.deadline, node_.now().mono + 2 * kTimeout);
+  EXPECT_EQ(unheeded.request, RequestId{});
+  EXPECT_EQ(gateway_.unanswered(), 1U);
+}
+
+TEST_F(GatewayTest, AUsersWritesCountInAllProtocolsUntilTheyAreAnswered) {
+  EXPECT_TRUE(write(http_, "u"));
+  EXPECT_FALSE(write(redis_, "u"));
+  EXPECT_EQ(core_.asked.size(), 1U);
+  answer(0);
+  EXPECT_TRUE(write(redis_, "u"));
+}
+
+}  // namespace
+}  // namespace patronus::gateway_test
