@@ -105,11 +105,11 @@ int serve(uv::NodeSettings&& loaded, char** argv) {
         service.status("starting: " + line);
       });
   if (unrestored) return fail(*unrestored);
-  if (const std::optional<std::string> fault = address_space_fault(limits::kCheckpointMapBytes))
+  if (const std::optional<std::string> fault = address_space_fault(checkpoint_map_bytes()))
     return fail(*fault);
   OpenData how;
   how.path = loaded.config.data_dir;
-  how.map_bytes = limits::kCheckpointMapBytes;
+  how.map_bytes = checkpoint_map_bytes();
   // A node that never bootstraps a cluster always has peers, even if the settings name none.
   how.has_peers =
       !loaded.config.peers.empty() || loaded.config.peers_name || loaded.config.founding_nodes == 0;

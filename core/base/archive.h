@@ -19,7 +19,6 @@
 #include <utility>
 #include <variant>
 
-#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
@@ -96,7 +95,7 @@ class OutputArchive : public VersionedArchive {
   }
   template <Enumeration Enum>
   void operator()(Enum v, Enum last) {
-    check(v <= last);
+    check(static_cast<uint8_t>(v) <= static_cast<uint8_t>(last));
     out_.u8(static_cast<uint8_t>(v));
   }
   template <typename T, typename... Limits>
@@ -246,25 +245,31 @@ class InputArchive : public VersionedArchive {
   bool skips_texts_ = false;
 };
 
+// Text whose limit the version `since` has raised.
+void widened(auto& ar, auto& text, size_t size_max, protocol::Version since, size_t wide_size_max) {
+  ar(text, ar.has(since) ? wide_size_max : size_max);
+  if (text.size() > size_max) ar.needs(since);
+}
+
+// Only commands and messages name their version. Everything else may have what any version permits, since
+// only a command of that version can have put it there; so it can't have added() fields.
 template <typename T>
   requires requires(T& v, OutputArchive& ar) { v.serialize(ar); }
 void encode(Writer& out, const T& v) {
-  OutputArchive{out}(v);
+  OutputArchive{out, protocol::kNewest}(v);
 }
 // Fails the reader if the value is invalid.
 template <typename T>
 [[nodiscard]] T decode(Reader& in) {
   T v;
-  InputArchive{in}(v);
+  InputArchive{in, protocol::kNewest}(v);
   return v;
 }
 template <typename T>
 [[nodiscard]] std::string serialized(const T& v, size_t bytes_expected = 0) {
   std::string bytes;
   bytes.reserve(bytes_expected);
-  OutputArchive ar{Writer(bytes)};
-  ar(v);
-  PATRONUS_ASSERT(ar.needed() == protocol::kOldest, "only commands and messages have a version");
+  OutputArchive{Writer(bytes), protocol::kNewest}(v);
   return bytes;
 }
 // nullopt if the bytes are not exactly one valid T.

@@ -48,8 +48,11 @@ inline constexpr Duration kLeaveMargin = 500ms;         // to answer open reques
 
 // Replicated state.
 inline constexpr size_t kNamespaceBytesMax = 63;
-inline constexpr size_t kKeyBytesMax = 440;  // with namespace and separator it fits an LMDB key (511 bytes)
+// In version 1 (key_limits() has those of a cluster). With its namespace, such a key fits an LMDB key.
+inline constexpr size_t kKeyBytesMax = 440;
 inline constexpr size_t kValueBytesMax = kMiB;
+inline constexpr size_t kWideKeyBytesMax = 4 * kKiB;
+inline constexpr size_t kWideValueBytesMax = 1'536 * kKiB;
 inline constexpr size_t kContentTypeBytesMax = 127;
 inline constexpr size_t kBatchOpsMax = 128;
 inline constexpr size_t kEditsMax = 10'000;               // edits of one operation
@@ -58,15 +61,33 @@ inline constexpr size_t kBatchResultBytesMax = 2 * kMiB;  // of all gets in one 
 inline constexpr size_t kDeletePrefixKeysMax = 10'000;    // keys that one delete_prefix may delete
 inline constexpr size_t kListBytesMax = 2 * kMiB;         // then the page ends and the cursor continues
 inline constexpr size_t kListSkippedMax = 10'000;  // expired keys in one page; then it ends in the same way
-inline constexpr size_t kStateBytesMax = 384 * kMiB;  // quota for keys, values, users and tables
-inline constexpr size_t kStateReserveShare = 64;      // this part of it is added for leases and locks
-inline constexpr size_t kChangeLogBytesMax =
-    32 * kMiB;  // the latest changes of keys, for clients that watch them
-inline constexpr size_t kChangeLogCountMax = 131'072;
-inline constexpr size_t kLookupCacheSlotsMax = 65'536;  // of 24 bytes, for keys that were looked up lately
+inline constexpr size_t kStateBytesMax = 384 * kMiB;  // quota for keys, values, users and tables, unless set
+inline constexpr size_t kQuotaBytesMax = 8'192 * kMiB;  // to which it can be set
+// Edits, which Redis clients send, may not use the last part of the quota. Else a cache that is full could
+// keep others from writing, such as programs that elect a leader here.
+inline constexpr size_t kEditsReservedShare = 32;
+inline constexpr size_t kStateReserveShare = 64;        // this part of it is added for leases and locks
+inline constexpr size_t kKeyPlacesMax = 131'072;        // of 4 bytes, for keys that were looked up lately
 inline constexpr size_t kHistoryLeadersMax = 256;       // leader changes kept for cluster/history
 inline constexpr size_t kRowKeyBytesMax = 511;          // a row of the state has an LMDB key
 inline constexpr size_t kWindowsMax = 4 * kMembersMax;  // for deduplication; includes members that just left
+
+// Histories of namespaces.
+inline constexpr size_t kChangeLogBytesMax = 32 * kMiB;    // shared by those without a budget of their own
+inline constexpr size_t kChangeLogCountMax = 131'072;      // changes in version 1
+inline constexpr size_t kHistoryFairShare = 16;            // one that has more than this part gives way first
+inline constexpr size_t kHistoryBudgetMax = 1'024 * kMiB;  // the budget of one namespace
+inline constexpr size_t kHistoryChangesMax = 262'144;  // of one; a read at an old revision may look at all
+inline constexpr size_t kHistoryRowBytes = 16 * kKiB;  // then the next row begins
+inline constexpr size_t kHistoryRowsMin = 8;           // into which a small budget is divided
+inline constexpr size_t kRecentNamespacesMax = 4'096;  // whose changes a node remembers, to wake watches
+
+// Settings of namespaces, and groups.
+inline constexpr size_t kGrantsMax = 128;  // of one namespace
+inline constexpr size_t kGroupNameBytesMax = 63;
+inline constexpr size_t kEvictedPerWriteMax = 20'000;  // enough for any entry
+inline constexpr size_t kEvictingShare = 2;            // of the cluster's quota, without a quota of its own
+inline constexpr Duration kKeyAuditInterval = 1min;    // between records of one user and namespace
 
 // Exactly once.
 inline constexpr size_t kIdempotencyKeyBytesMax = 255;
@@ -85,6 +106,7 @@ inline constexpr size_t kPendingWriteBytesMax = 32 * kMiB;  // in total, since t
 inline constexpr size_t kAppliesPerStepMax = 1'024;         // the next step applies the rest
 inline constexpr uint64_t kAppliedBytesPerStepMax = 64 * kMiB;  // of values
 inline constexpr uint64_t kLookedKeyWork = kKiB;  // to look at a key takes as long as to store so many bytes
+inline constexpr uint64_t kChangedKeyWork = 4 * kKiB;  // and to change one
 
 // Accounts and sessions, as replicated.
 inline constexpr size_t kUsersMax = 10'000;
@@ -171,14 +193,15 @@ inline constexpr Duration kCheckpointInterval = 30s;
 inline constexpr size_t kCheckpointPieceRows = 512;  // bounds the pause of the event loop
 inline constexpr size_t kCheckpointPieceBytes = kMiB;
 inline constexpr size_t kCheckpointBytesWhenFull = kMiB;  // early, to free the log's space
-inline constexpr size_t kLogTailBytes = 64 * kMiB;        // the newest entries are kept for slow followers
-inline constexpr size_t kLogTailEntries = 100'000;
+inline constexpr size_t kLogTailBytes = 4 * kMiB;         // the newest entries are kept for slow followers
+inline constexpr size_t kLogTailEntries = 10'000;
 inline constexpr size_t kLogRetainedBytesMax = 512 * kMiB;  // for members that are further behind
 inline constexpr size_t kLogHeldBytesMax = 768 * kMiB;      // while a member receives a snapshot
 inline constexpr size_t kEntriesCompactedPerStepMax = 1'024;
 
 // Transfers of snapshots to other nodes.
-inline constexpr uint64_t kSnapshotBytesMax = 10'752 * kMiB;
+inline constexpr uint64_t kSnapshotBytesMax = 10'752 * kMiB;  // with the quota kStateBytesMax
+inline constexpr uint64_t kWideSnapshotBytesMax = 8 * kSnapshotBytesMax;
 inline constexpr size_t kTransferPartBytes = 128 * kKiB;
 inline constexpr size_t kSnapshotPartsInFlight = 4;     // a heartbeat waits behind no more than these
 inline constexpr Duration kSnapshotPartRetry = 2s;      // until a missing part is requested again
@@ -193,6 +216,7 @@ inline constexpr size_t kStagingBytesMax = kStateBytesMax;  // more could not be
 inline constexpr size_t kStagedPieceBytes = 256 * kKiB;     // of one entry; a single row may be larger
 inline constexpr size_t kStagedPieceBytesMax =
     kValueBytesMax + kNamespaceBytesMax + kKeyBytesMax + kContentTypeBytesMax + 16;
+inline constexpr size_t kWideStagedPieceBytesMax = kWideValueBytesMax + kWideKeyBytesMax + kKiB;
 inline constexpr size_t kStagedPieceRowsMax = 4'096;  // bounds the work of one apply()
 // This determines what an entry does. Another value would need a new protocol version, or the nodes' states
 // would differ.
@@ -232,6 +256,7 @@ inline constexpr Duration kDatabaseSilenceMax = 10s;  // then its thread counts 
 inline constexpr int64_t kKeyTtlSecondsMax = 10LL * 365 * 24 * 3600;
 inline constexpr size_t kKeysExpiredPerApplyMax =
     256;  // bounds the work of one apply; the next entry removes more
+inline constexpr size_t kKeysSweptPerApplyMax = 2'048;  // by an entry that has no other purpose
 
 // Leases and locks. These times determine what an entry does, so another value would need a new protocol
 // version.
@@ -245,6 +270,7 @@ inline constexpr size_t kLockWaitersShown = 1'000;  // counted for a list of loc
 // Tokens of programs.
 inline constexpr size_t kApiTokenNameBytesMax = 128;
 inline constexpr size_t kApiTokenNamespacesMax = 32;
+inline constexpr int64_t kRedisDatabases = 16;  // for SELECT, as Redis has by default
 
 // Comparison of states.
 inline constexpr Duration kComparisonInterval = 10s;
@@ -258,7 +284,7 @@ inline constexpr uint64_t kReadyLagEntriesMax = 10'000;
 inline constexpr Duration kEngineSilenceMax =
     10s;  // a silent SD-WAN engine makes the node unready after this
 
-static_assert(kEntryBytesMax >= kValueBytesMax + kKeyBytesMax + kContentTypeBytesMax + 1024);
+static_assert(kEntryBytesMax >= kWideValueBytesMax + kWideKeyBytesMax + kContentTypeBytesMax + 1024);
 static_assert(kWallCorrectionMinMs > 2 * kWallOffsetMaxMs,
               "leaders whose clocks agree with a majority's are at most that far apart");
 static_assert(1 + kNamespaceBytesMax + 1 + kKeyBytesMax <= kRowKeyBytesMax, "any key has a row");
@@ -281,17 +307,19 @@ static_assert(kForwardedWritesMax <= kWritesInFlightMax, "the leader can decode 
 static_assert(kInflightBytesMax >= kAppendBytesMax + kEntryBytesMax);
 static_assert(kAppendEntriesSentMax <= kAppendEntriesMax);
 static_assert(kProposalsUncommittedBytesMax >= kPendingWriteBytesMax + kEntryBytesMax);
-static_assert(kListBytesMax >= kValueBytesMax, "a page holds at least one item");
-static_assert(kBatchResultBytesMax >= kValueBytesMax + kBatchOpsMax * (kKeyBytesMax + 64),
+static_assert(kListBytesMax >= kWideValueBytesMax, "a page holds at least one item");
+static_assert(kBatchResultBytesMax >= kWideValueBytesMax + kBatchOpsMax * (kKeyBytesMax + 64),
               "a batch may get any value");
 static_assert(kWritesInFlightMax < (uint64_t{1} << kSequenceBitsPerBoot));
 static_assert(kStateBytesMax < kLogBytesMax);
+static_assert(kEntryBytesMax >= kHistoryRowBytes + kWideValueBytesMax + kWideKeyBytesMax + kKiB,
+              "a row of a history is no larger than an entry");
 static_assert(kLogTailBytes + 2 * kCheckpointBytes < kLogRetainedBytesMax);
 static_assert(kLogRetainedBytesMax < kLogHeldBytesMax);
 static_assert(kLogHeldBytesMax + 2 * kCheckpointBytes + kWalSegmentBytes < kLogBytesMax,
               "a member that is away never costs a write");
 static_assert(kResponseKeptMin < kKeyedWriteKept);
-static_assert(kEntryBytesMax >= kStagedPieceBytesMax + kStagedPieceBytes, "a staged piece fits an entry");
+static_assert(kEntryBytesMax >= kWideStagedPieceBytesMax + kStagedPieceBytes, "a staged piece fits an entry");
 static_assert(kTransferPartBytes * kSnapshotPartsInFlight <= kInflightBytesMax,
               "parts hold a link up no longer than entries do");
 static_assert(kSnapshotStallTimeout > 2 * kSnapshotPartRetry);

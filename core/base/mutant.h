@@ -72,7 +72,6 @@ enum class Mutant {
   kForgetEpochs,              // a restart forgets the other nodes' disk epochs
   kIgnoreExpected,            // a conditional write ignores the expected revision
   kNoRotation,                // a refresh returns the same refresh token again
-  kForgetRestoredRow,         // keys that a restore deletes stay in the checkpoint store
   kRestoreUnchecked,          // a restore finishes without a check of what was staged
   kRestoreKeepsOthers,        // keys that the snapshot lacks survive its restore
   kForgetTableRow,            // checkpoints lack the changes of most tables: users, members and others
@@ -98,7 +97,6 @@ enum class Mutant {
   kSkipPreVote,               // a candidate without a majority raises the term with each attempt
   kDialSeldom,                // the pause between dials grows without a limit
   kKeyForAnyPath,             // an idempotency key is the same for all paths
-  kBatchByViewer,             // when a batch is applied, only the role viewer is required
   kKeepSigner,                // a node continues to sign with the first key that it opened
   kGuessesApart,              // each node counts wrong passwords only for itself
   kForgetDeletion,            // the list of changes lacks deletions
@@ -155,6 +153,17 @@ enum class Mutant {
   kIgnoreLogReports,          // nodes don't compare their logs
   kForgetCommit,              // a restarted node knows only from its checkpoint what is committed
   kCampaignWithoutCommitted,  // a node starts elections although a linked voter has more committed entries
+  kIgnorePrivate,             // a private namespace is open to all roles
+  kGrantWritesToReaders,      // a grant to read permits writes
+  kNoGrantCheckAtApply,       // only the node that took a write checks its namespace
+  kIgnoreLeaseScope,          // anybody may renew or end any lease
+  kIgnoreNamespaceQuota,      // only the cluster's quota limits a namespace
+  kEvictLatest,               // eviction begins with the key that expires last
+  kKeepRefusedChanges,        // a write that doesn't fit is refused, but not undone
+  kReadPresentForPast,        // a read at an old revision lacks the keys that were replaced since
+  kForgetHistoryRow,          // checkpoints lack changes that were added to a row of a history
+  kClearOnlyInSteps,          // the keys of a cleared namespace are visible until they are removed
+  kAuditEachWrite,            // each write of a key by a person gets an audit record
 };
 
 #ifdef PATRONUS_MUTANTS

@@ -24,5 +24,7 @@ inline constexpr Version kAccessInDatabase = 2;   // the dashboard's database ha
 inline constexpr Version kQuotaByGrowth = 2;      // a full quota refuses only growth, and has a reserve
 inline constexpr Version kLogReports = 2;         // nodes compare their logs
 inline constexpr Version kRefusals = 2;           // a node tells a copy or a revoked node why it is refused
+inline constexpr Version kNamespaces = 2;         // settings, grants and a history for each namespace; groups
+inline constexpr Version kWideKeys = 2;           // keys of any bytes, longer keys and larger values
 
 }  // namespace patronus::protocol

@@ -17,7 +17,7 @@ bool SnapshotFetch::offered(const Snapshot& snapshot, const NodeId& by, Index ap
     return was_stuck;
   }
   if (snapshot_ && !is_stuck(now)) return false;
-  const bool possible = snapshot.bytes > 0 && snapshot.bytes <= limits::kSnapshotBytesMax;
+  const bool possible = snapshot.bytes > 0 && snapshot.bytes <= limits::kWideSnapshotBytesMax;
   if (!possible || now < not_before_) return false;
   if (snapshot.index <= applied && !MUTANT(kFetchOlder)) return false;
   *this = SnapshotFetch{};

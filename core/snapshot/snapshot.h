@@ -23,7 +23,8 @@ struct Snapshot {
     ar(index);
     ar(hash);
     ar(bytes);
-    ar.check(index && index.value <= limits::kCounterMax && bytes > 0 && bytes <= limits::kSnapshotBytesMax);
+    ar.check(index && index.value <= limits::kCounterMax && bytes > 0 &&
+             bytes <= limits::kWideSnapshotBytesMax);
   }
   friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };

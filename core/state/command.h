@@ -45,9 +45,11 @@ struct IdempotencyKey {
 
 // For whom a write is done. The node that takes the write checks this, and apply() checks it again.
 struct Authority {
-  std::string session;                // empty: a program with a token
-  std::string user;                   // the id of a user, or of a token
-  UserRole role = UserRole::kViewer;  // the role that the write needs
+  std::string session;  // empty: a program with a token
+  std::string user;     // the id of a user, or of a token
+  // The role that the write needs; kViewer: any. From protocol::kNamespaces on, writes of keys need the right
+  // to their namespaces instead.
+  UserRole role = UserRole::kViewer;
 
   void serialize(auto& ar) {
     ar(session, limits::kAccountIdBytesMax);

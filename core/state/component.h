@@ -11,8 +11,8 @@
 //   and those with defaults in StateComponent
 //
 // Most components derive from TableComponent and store their rows in RowTables (row_table.h). Those that most
-// writes change derive from CustomComponent and store their rows themselves. Keys takes further parameters in
-// apply() and expire(), so Store calls them separately.
+// writes change derive from CustomComponent and store their rows themselves. Operations on keys are applied
+// in a transaction instead (core/state/kv/writes.h).
 #pragma once
 
 #include <cstddef>
@@ -76,14 +76,18 @@ class CustomComponent : public StateComponent {
   Changes changes_;
 };
 
-// Calls `visit` with all rows of a component or table, in order.
+// Calls `visit` with all rows of one table, in order.
+template <typename Table>
+void for_each_row_of(const Table& table, const RowVisitor& visit) {
+  for (std::optional<std::string> key = table.key_after(""); key; key = table.key_after(*key))
+    visit(*key, table.row(*key).value());
+}
+
+// The same for all tables of a component.
 template <typename Component>
 void for_each_row(const Component& component, const RowVisitor& visit) {
-  const auto visit_rows = [&](const auto& table) {
-    for (std::optional<std::string> key = table.key_after(""); key; key = table.key_after(*key))
-      visit(*key, table.row(*key).value());
-  };
-  std::apply([&](const auto&... table) { (visit_rows(table), ...); }, Component::tables(component));
+  std::apply([&](const auto&... table) { (for_each_row_of(table, visit), ...); },
+             Component::tables(component));
 }
 
 }  // namespace patronus

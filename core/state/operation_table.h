@@ -43,10 +43,15 @@ struct Operation {
 inline constexpr std::tuple kOperations = [] {
   using enum UserRole;
   return std::tuple{
-      // Too frequent to audit.
+      // Too frequent to audit each of them; see audit_of_keys().
       Operation<PutOp>{kOperator},
       Operation<DeleteOp>{kOperator},
       Operation<BatchOp>{kOperator, audit_batch},
+      Operation<ClearOp>{kOperator,
+                         [](const auto& op, auto& result) {
+                           return audited(op.drops_settings ? "namespace.delete" : "namespace.clear", op.ns,
+                                          std::to_string(result.number) + " keys");
+                         }},
 
       Operation<CreateUserOp>{kAdmin, audit_creation},
       Operation<UpdateUserOp>{kAdmin, audit_update},

@@ -7,7 +7,18 @@ namespace patronus {
 UserRole role_for(const WriteOp& op) {
   const auto* batch = std::get_if<BatchOp>(&op);
   if (batch != nullptr && is_system_namespace(batch->ns)) return UserRole::kAdmin;
+  if (const auto* clear = std::get_if<ClearOp>(&op); clear != nullptr && clear->drops_settings)
+    return UserRole::kAdmin;
   return visit_operation(op, [](const auto&, const auto& row) { return row.role; });
+}
+
+const std::string* namespace_of(const WriteOp& op) {
+  return std::visit(
+      [](const auto& one) -> const std::string* {
+        if constexpr (requires { one.ns; }) return &one.ns;
+        return nullptr;
+      },
+      op);
 }
 
 }  // namespace patronus

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <type_traits>
 #include <variant>
 
@@ -22,7 +23,7 @@ namespace patronus {
 // In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
 // follows.
 using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
-                             EditOp, RaiseVersionOp>;
+                             EditOp, RaiseVersionOp, ClearOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>
@@ -37,5 +38,7 @@ static_assert(has_own_tags(std::type_identity<WriteOp>{}, 9), "9 is retired");
 
 // The role that a user needs for it. Only administrators may write the system's own keys.
 [[nodiscard]] UserRole role_for(const WriteOp& op);
+// The namespace whose keys it changes. Null for other operations, also those on leases and locks.
+[[nodiscard]] const std::string* namespace_of(const WriteOp& op);
 
 }  // namespace patronus

@@ -27,7 +27,7 @@ struct Record {
   LeaseId lease{};               // without this lease, the key doesn't exist either; 0: it needs none
 
   void serialize(auto& ar) {
-    ar(value, limits::kValueBytesMax);
+    serialize_value(ar, value);
     ar(content_type, limits::kContentTypeBytesMax);
     ar(create_revision);
     ar(mod_revision);
@@ -40,12 +40,12 @@ struct Record {
 // version's highest bits is set.
 inline constexpr uint64_t kExpires = uint64_t{1} << 63;
 inline constexpr uint64_t kHasLease = uint64_t{1} << 62;
-inline void put_version(Writer& out, const Record& record) {
+// `record` is a Record or a KeyView.
+inline void put_version(Writer& out, const auto& record) {
   out.u64(record.version | (record.expires_lease_ms != 0 ? kExpires : 0) | (record.lease ? kHasLease : 0));
   if (record.expires_lease_ms != 0) out.i64(record.expires_lease_ms);
   if (record.lease) out.u64(record.lease.value);
 }
-// `record` is a Record or a KeyRow.
 inline void get_version(Reader& in, auto& record) {
   const uint64_t version = in.u64();
   record.version = version & ~(kExpires | kHasLease);
@@ -91,8 +91,9 @@ enum class Outcome : uint8_t {
   kNoSuchSite = 28,
   // For leases and locks (core/state/kv/lease_ops.h).
   kNoSuchLease = 29,
-  kLockHeld = 30,  // by somebody else
-  kLockLost = 31,  // nobody holds the lock with this fencing token, so the batch did nothing
+  kLockHeld = 30,    // by somebody else
+  kLockLost = 31,    // nobody holds the lock with this fencing token, so the batch did nothing
+  kOutOfScope = 32,  // the caller doesn't cover the lease's scope
   // New outcomes of entries take the next number, up to 39. Those from here on are never in the log: the node
   // that waits for the result sets them.
   kNoLeader = 40,      // nothing was sent: not applied
@@ -127,7 +128,7 @@ struct StepResult {
 
   void serialize(auto& ar) {
     ar(kind, StepKind::kDeletePrefix);
-    ar(key, limits::kKeyBytesMax);
+    serialize_key(ar, key);
     ar(record);
     ar(deleted);
   }
@@ -146,6 +147,7 @@ struct WriteResult {
   // Accounts: a session's generation, or how many sessions ended. Restores: a number of pieces. Locks: the
   // fencing token.
   // kKeyCapReached: milliseconds until there is space, only for the client.
+  // kQuotaExceeded: if `id` names a namespace, its quota.
   uint64_t number = 0;
   // Of an EditOp, one for each edit. Never encoded, since such operations have no idempotency key.
   std::vector<EditResult> edits;

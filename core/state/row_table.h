@@ -148,9 +148,9 @@ class RowTable {
     } else {
       Reader in(bytes);
       if constexpr (kIsOptional) {
-        InputArchive{in}(row.second.emplace());
+        InputArchive{in, protocol::kNewest}(row.second.emplace());
       } else {
-        InputArchive{in}(row.second);
+        InputArchive{in, protocol::kNewest}(row.second);
       }
       if (!in.done()) return std::nullopt;
     }

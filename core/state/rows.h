@@ -41,7 +41,9 @@ enum class RowKind : uint8_t {
   kPathState = 20,      // by the four parts of its path
   kAudit = 21,          // by the index of the entry
   kCompacted = 22,      // the revision up to which the change log is compacted
-  kChange = 23,         // of a key, by revision and number
+  kChange = 23,         // of a key, by revision and number; only in version 1
+  kLongKey = 24,        // by its namespace and a hash
+  kHistory = 25,        // several changes of a namespace, by a number
 };
 
 // The kinds of rows that every node copies to the dashboard's database (core/node/database_copy.h). It also

@@ -4,12 +4,13 @@
 #include <type_traits>
 
 #include "core/base/assert.h"
-#include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/raft/configuration.h"
 #include "core/state/audit/audit.h"
+#include "core/state/kv/writes.h"
 #include "core/state/operation_table.h"
+#include "core/state/rights/write_rights.h"
 
 namespace patronus {
 namespace {
@@ -39,7 +40,10 @@ Applied Store::apply(const Entry& entry) {
   each_component(*this, [&](auto& component) {
     if constexpr (requires { component.expire(entry.stamp); }) component.expire(entry.stamp);
   });
-  of<Keys>().expire(entry.stamp, entry.index, of<ChangeLog>());
+  if (const std::optional<NextExpiry> next = kv().next_expiry(); next && next->lease_ms <= kv().lease_ms()) {
+    Transaction keys(of<Keys>(), of<ChangeLog>(), terms(entry.stamp));
+    remove_expired(keys);
+  }
   Applied applied;
   switch (entry.kind) {
     case EntryKind::kLeader:
@@ -48,8 +52,10 @@ Applied Store::apply(const Entry& entry) {
     case EntryKind::kConfiguration:
       if (base_.configuration_index != entry.index) break;  // it can't be decoded
       of<Deduplication>().set_members(*base_.configuration);
-      if (of<Members>().note(*base_.configuration, entry.index))
-        of<Keys>().skip_lost_tokens({entry.index, rooms(), 0, of<ChangeLog>()});
+      if (of<Members>().note(*base_.configuration, entry.index)) {
+        Transaction keys(of<Keys>(), of<ChangeLog>(), terms(entry.stamp));
+        skip_lost_tokens(keys);
+      }
       break;
     case EntryKind::kCommand: {
       std::optional<Command> command = command_in(entry.payload.view());
@@ -57,10 +63,11 @@ Applied Store::apply(const Entry& entry) {
       applied.is_malformed = !command;
       if (!command) break;
       applied.origin = command->origin;
-      applied.result = execute(*command, entry.index, entry.stamp);
+      applied.result = execute(*command, entry.stamp, applied);
+      of<ChangeLog>().follow(version());
       // A stored response belongs to an earlier entry: this one did nothing.
       if (applied.result.revision == entry.index) {
-        applied.audit_record = audit_of(*command, applied.result, entry.stamp);
+        if (!applied.audit_record) applied.audit_record = audit_of(*command, applied.result, entry.stamp);
         if (applied.audit_record) of<Tables>().note(AuditRecord(*applied.audit_record));
         applied.x_request_id = std::move(command->x_request_id);
       }
@@ -88,14 +95,24 @@ Outcome Store::check(const Authority& authority, const Stamp& stamp) const {
 }
 
 Outcome Store::check_token(const Authority& authority, const Stamp& stamp) const {
-  const std::optional<ApiToken> token = api_token(authority.user);
-  if (!token || has_expired(*token, stamp)) return Outcome::kUnauthorized;
-  return token->role >= authority.role ? Outcome::kOk : Outcome::kForbidden;
+  const ApiToken* token = api_token(authority.user);
+  if (token == nullptr || has_expired(*token, stamp)) return Outcome::kUnauthorized;
+  return includes(token->role, authority.role) ? Outcome::kOk : Outcome::kForbidden;
 }
 
-std::optional<ApiToken> Store::api_token(std::string_view id) const {
-  const Record* record = get(kApiTokenNamespace, id);
-  return record == nullptr ? std::nullopt : decode_api_token(record->value.view());
+std::optional<Principal> Store::principal(std::string_view id, bool is_program) const {
+  if (!is_program) {
+    const User* user = accounts().user(id);
+    return user == nullptr ? std::nullopt : std::optional(Principal{user->id, user->role});
+  }
+  const auto token = registry().tokens().find(id);
+  if (token == registry().tokens().end()) return std::nullopt;
+  return Principal{token->first, token->second.role, &token->second};
+}
+
+ListPage Store::list(const ListQuery& query) const {
+  const ListRange bounds(query);
+  return KeysAt(kv(), query.ns, bounds.range()).list(query);
 }
 
 size_t Store::bytes() const {
@@ -104,56 +121,66 @@ size_t Store::bytes() const {
   return bytes;
 }
 
-size_t Store::quota() const { return CEILING(kStateBytes, limits::kStateBytesMax); }
+Terms Store::terms(const Stamp& stamp) const {
+  return {applied(), version(), stamp.wall_ms, bytes() - kv().quota_bytes(), limits::kBatchResultBytesMax};
+}
 
-WriteResult Store::execute(const Command& command, Index at, const Stamp& stamp) {
-  WriteResult result;
-  result.revision = at;
-  if (of<Deduplication>().note(command.origin) != Deduplication::Verdict::kFirst) {
-    // The origin has seen the first one in the log and has answered; nobody waits for this one.
-    result.outcome = Outcome::kRefused;
-    return result;
-  }
-  if (command.authority) {
-    result.outcome = MUTANT(kNoCheckAtApply) ? Outcome::kOk : check(*command.authority, stamp);
-    if (result.outcome != Outcome::kOk) return result;
-  }
-  if (command.idempotency) {
+Outcome Store::authorize(const Command& command, const Stamp& stamp, Terms& terms) const {
+  const Authority& authority = *command.authority;
+  const Outcome by_role = MUTANT(kNoCheckAtApply) ? Outcome::kOk : check(authority, stamp);
+  if (version() < protocol::kNamespaces || by_role == Outcome::kUnauthorized) return by_role;
+  const std::optional<Principal> who = principal(authority.user, authority.session.empty());
+  const std::optional<bool> by_namespace = who ? permits(registry(), *who, command.op) : std::nullopt;
+  if (!by_namespace) return authority.role == UserRole::kViewer ? Outcome::kOk : by_role;
+  terms.caller = who;
+  return *by_namespace || MUTANT(kNoGrantCheckAtApply) ? Outcome::kOk : Outcome::kForbidden;
+}
+
+WriteResult Store::execute(const Command& command, const Stamp& stamp, Applied& applied) {
+  Terms own = terms(stamp);
+  // The origin has seen the first one in the log and has answered; nobody waits for a second one.
+  const bool is_first = of<Deduplication>().note(command.origin) == Deduplication::Verdict::kFirst;
+  Outcome outcome = !is_first           ? Outcome::kRefused
+                    : command.authority ? authorize(command, stamp, own)
+                                        : Outcome::kOk;
+  if (outcome == Outcome::kOk && command.idempotency) {
     // Steps of a restore can be repeated safely, and the Redis protocol knows no such keys.
     const bool may_be_keyed =
         !std::holds_alternative<RestoreOp>(command.op) && !std::holds_alternative<EditOp>(command.op);
-    if (may_be_keyed) return execute_keyed(command, at, stamp);
-    result.outcome = Outcome::kRefused;
-    return result;
+    if (may_be_keyed) return execute_keyed(command, stamp, own, applied);
+    outcome = Outcome::kRefused;
   }
-  result = execute_once(command, at, stamp, limits::kBatchResultBytesMax);
-  result.revision = at;
+  WriteResult result =
+      outcome == Outcome::kOk ? execute_once(command, stamp, own, applied) : refused(outcome);
+  result.revision = own.at;
   return result;
 }
 
-WriteResult Store::execute_keyed(const Command& command, Index at, const Stamp& stamp) {
+WriteResult Store::execute_keyed(const Command& command, const Stamp& stamp, Terms& terms, Applied& applied) {
   const IdempotencyKey& key = *command.idempotency;
   KeyedWrites& responses = of<KeyedWrites>();
   // A stored response is returned unchanged, with its original revision.
   if (std::optional<WriteResult> stored = responses.answer(key); stored && !MUTANT(kForgetKeyedAnswers))
     return *stored;
   if (std::optional<WriteResult> refusal = responses.make_room(key.user, stamp)) return *refusal;
-  WriteResult result = execute_once(command, at, stamp, limits::kKeyedAnswerBytesMax);
-  result.revision = at;
+  terms.returned_max = limits::kKeyedAnswerBytesMax;
+  WriteResult result = execute_once(command, stamp, terms, applied);
+  result.revision = terms.at;
   // A refusal for lack of space says nothing about the request, so it may be tried again with the same key.
   if (result.outcome == Outcome::kQuotaExceeded || result.outcome == Outcome::kRefused) return result;
   responses.keep(key, result, stamp);
   return result;
 }
 
-WriteResult Store::execute_once(const Command& command, Index at, const Stamp& stamp, size_t returned_max) {
-  const Room room = rooms();
+WriteResult Store::execute_once(const Command& command, const Stamp& stamp, const Terms& terms,
+                                Applied& applied) {
+  Transaction keys(of<Keys>(), of<ChangeLog>(), terms);
   const bool fits = visit_operation(command.op, [&](const auto& op, const auto& row) {
     // To change a site or policy adds little, and their number is limited.
     if constexpr (requires { op.create; }) {
-      if (!op.create) return row.room <= room.leased;
+      if (!op.create) return row.room <= keys.room().leased;
     }
-    return row.room <= room.ordinary;
+    return row.room == 0 || row.room <= keys.room().ordinary;
   });
   if (!fits) return refused(Outcome::kQuotaExceeded);
   if (corrects_time(command.op)) {
@@ -161,17 +188,26 @@ WriteResult Store::execute_once(const Command& command, Index at, const Stamp& s
       if constexpr (requires { component.set_back(stamp); }) component.set_back(stamp);
     });
   }
-  return std::visit(
+  // A leader proposes it whenever anything is due.
+  const auto* account = std::get_if<AccountOp>(&command.op);
+  if (account != nullptr && std::holds_alternative<ExpireSessionsOp>(*account) &&
+      terms.version >= protocol::kNamespaces)
+    tidy_up(keys);
+  WriteResult result = std::visit(
       [&](const auto& op) {
         if constexpr (std::is_same_v<decltype(op), const RestoreOp&>) {
-          return execute_restore(op, command.authority, at, stamp);
-        } else if constexpr (requires(Keys keys, KeyWrite write) { keys.apply(op, write); }) {
-          return of<Keys>().apply(op, KeyWrite{at, room, returned_max, of<ChangeLog>()});
+          return execute_restore(op, command.authority, stamp);
+        } else if constexpr (requires { run(op, keys); }) {
+          return run(op, keys);
         } else {
-          return apply_operation(components_, op, at, stamp);
+          return apply_operation(components_, op, terms.at, stamp);
         }
       },
       command.op);
+  const std::string* ns = namespace_of(command.op);
+  if (keys.has_changed_keys() && ns != nullptr && terms.caller && terms.caller->token == nullptr)
+    applied.audit_record = audit_of_keys(terms.caller->id, *ns, terms.at, stamp, tables().audit_log());
+  return result;
 }
 
 std::optional<NextExpiry> Store::next_expiry() const {

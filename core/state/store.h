@@ -16,17 +16,23 @@
 #include "core/state/accounts/api_token.h"
 #include "core/state/checkpoint.h"
 #include "core/state/command.h"
+#include "core/state/history/change_log.h"
+#include "core/state/history/keys_at.h"
 #include "core/state/idempotency/deduplication.h"
 #include "core/state/idempotency/keyed_writes.h"
-#include "core/state/kv/change_log.h"
 #include "core/state/kv/keys.h"
+#include "core/state/kv/leases.h"
+#include "core/state/kv/listing.h"
 #include "core/state/members/leader_history.h"
 #include "core/state/members/members.h"
+#include "core/state/quota.h"
 #include "core/state/restore/staging.h"
 #include "core/state/rows.h"
 #include "core/state/tables/tables.h"
 
 namespace patronus {
+
+struct Terms;
 
 // What an entry did, for the node that waits for it.
 struct Applied {
@@ -52,14 +58,14 @@ class Store {
   // The cluster's version. Whatever differs between versions in a result or in the hash depends on it.
   protocol::Version version() const { return members().protocol(); }
   // True if an operator keeps it from rising.
-  bool is_version_held() const { return get(kUpgradeNamespace, kHoldKey) != nullptr; }
+  bool is_version_held() const { return get(kUpgradeNamespace, kHoldKey).has_value(); }
   // What a copy of the state says about itself.
   CheckpointEnd checkpoint_end() const { return {base_, hash(), version()}; }
   // Hash of the whole state. It is equal on every node at the same index.
   uint64_t hash() const;
   // What counts in the quota, with an allowance for the overhead in memory.
   size_t bytes() const;
-  size_t quota() const;
+  size_t quota() const { return registry().quota(); }
   Room rooms() const { return Room::of(bytes(), quota(), version()); }
   // What is left of the quota.
   size_t room() const { return rooms().ordinary; }
@@ -70,15 +76,23 @@ class Store {
   // Checks that the user or program still has the role at this time: kOk, kUnauthorized or kForbidden. Every
   // node checks again when it applies the entry, so a revoked user can't write through a node that lags.
   Outcome check(const Authority& authority, const Stamp& stamp) const;
-  // nullopt if there is no such token.
-  std::optional<ApiToken> api_token(std::string_view id) const;
+  // The user or token with this id, whether or not its session or token is still valid. nullopt if there is
+  // none.
+  std::optional<Principal> principal(std::string_view id, bool is_program) const;
+  // Null if there is no such token.
+  const ApiToken* api_token(std::string_view id) const { return registry().token(id); }
+  const Registry& registry() const { return kv().registry(); }
 
-  // Null if the key doesn't exist or has expired by the stamp of the last entry. Valid until the next
-  // apply().
-  const Record* get(std::string_view ns, std::string_view key) const { return of<Keys>().get(ns, key); }
-  ListPage list(const ListQuery& query) const { return of<Keys>().list(query); }
-  // For leases and locks.
+  // What these return is valid until the next apply(). nullopt if the key doesn't exist or has expired by the
+  // stamp of the last entry.
+  std::optional<KeyView> get(std::string_view ns, std::string_view key) const { return kv().get(ns, key); }
+  // See KeysAt::of().
+  std::optional<KeysAt> keys_at(std::string_view ns, const KeyRange& range, Index revision) const {
+    return KeysAt::of(kv(), change_log(), ns, range, revision);
+  }
+  ListPage list(const ListQuery& query) const;
   const Keys& kv() const { return of<Keys>(); }
+  Leases leases() const { return Leases(kv()); }
   // The stored response to this request, if it was executed before (KeyedWrites::answer).
   std::optional<WriteResult> stored_response(const IdempotencyKey& key) const {
     return responses().answer(key);
@@ -142,13 +156,17 @@ class Store {
 
   // nullopt if the bytes are no command that may be in the log at the cluster's version.
   std::optional<Command> command_in(std::string_view bytes) const;
-  WriteResult execute(const Command& command, Index at, const Stamp& stamp);
+  // For a transaction of the last entry.
+  Terms terms(const Stamp& stamp) const;
+  // These write the audit record of a write of keys, if one is due, to `applied`.
+  WriteResult execute(const Command& command, const Stamp& stamp, Applied& applied);
+  WriteResult execute_keyed(const Command& command, const Stamp& stamp, Terms& terms, Applied& applied);
+  WriteResult execute_once(const Command& command, const Stamp& stamp, const Terms& terms, Applied& applied);
+  // Whether the command's caller may do it. Sets Terms::caller.
+  Outcome authorize(const Command& command, const Stamp& stamp, Terms& terms) const;
   Outcome check_token(const Authority& authority, const Stamp& stamp) const;
-  WriteResult execute_keyed(const Command& command, Index at, const Stamp& stamp);
-  // Does nothing if the returned keys and values would exceed `returned_max` bytes.
-  WriteResult execute_once(const Command& command, Index at, const Stamp& stamp, size_t returned_max);
   // store_restore.cpp
-  WriteResult execute_restore(const RestoreOp& op, const std::optional<Authority>& authority, Index at,
+  WriteResult execute_restore(const RestoreOp& op, const std::optional<Authority>& authority,
                               const Stamp& stamp);
   // Loads the row into its component. Returns what is wrong with it.
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,

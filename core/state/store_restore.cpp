@@ -3,9 +3,11 @@
 //
 // Only keys in namespaces that clients may write are restored, and sites and policies. Namespaces that begin
 // with '_' belong to the system: they are neither staged nor deleted. Users, sessions, signing keys, members,
-// stored responses and the audit log stay as they are, so nothing that was revoked or changed since the
-// snapshot comes back. Leases, locks and fencing tokens are keys of the system, so they never go back either.
+// groups, the settings of namespaces, stored responses and the audit log stay as they are, so nothing that
+// was revoked or changed since the snapshot comes back. Leases, locks and fencing tokens are keys of the
+// system, so they never go back either.
 #include "core/state/store.h"
+#include "core/state/kv/writes.h"
 
 namespace patronus {
 namespace {
@@ -33,11 +35,13 @@ std::optional<Staged> staged_content(const Staging& staging) {
 
 }  // namespace
 
-WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Authority>& authority, Index at,
+WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Authority>& authority,
                                    const Stamp& stamp) {
+  const Index at = applied();
   Staging& staging = of<Staging>();
   const auto* finish = std::get_if<FinishRestoreOp>(&op);
-  if (finish == nullptr) return staging.apply(op, authority ? authority->user : "", at, stamp, version());
+  if (finish == nullptr)
+    return staging.apply(op, authority ? authority->user : "", at, stamp, version(), quota());
   const Outcome outcome = staging.may_finish(*finish);
   if (outcome != Outcome::kOk || staging.last()->stage == RestoreStage::kDone) return refused(outcome);
   const std::optional<Staged> staged = staged_content(staging);
@@ -48,8 +52,11 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
   const size_t tables_bytes = staged->tables.quota_bytes() - tables().entity_bytes();
   if (bytes() - keys.quota_bytes() + keys_bytes + tables_bytes > with_reserve(quota(), version()))
     return refused(Outcome::kQuotaExceeded);
-  RestoreCounts counts = of<Keys>().become(staging, at);
+  Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
+  RestoreCounts counts = restore_keys(staging, changes);
   of<ChangeLog>().forget(at);
+  for (const auto& [ns, settings] : registry().configured())
+    of<ChangeLog>().set_budget(ns, settings.history_bytes);
   of<Tables>().become(staged->tables, at, counts);
   // The administrator who restores stays logged in, to see the result.
   if (finish->end_sessions)

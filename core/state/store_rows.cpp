@@ -57,16 +57,12 @@ void Store::each_table_in_order(CopyTo to, Self& store, const Visit& visit) {
 }
 
 void Store::for_each_row(const RowVisitor& visit) const {
-  each_table_in_order(CopyTo::kCheckpoint, *this,
-                      [&](const auto& table) { patronus::for_each_row(table, visit); });
+  each_table_in_order(CopyTo::kCheckpoint, *this, [&](const auto& table) { for_each_row_of(table, visit); });
 }
 
 void Store::for_each_projected_row(const RowVisitor& visit) const {
-  each_table_in(CopyTo::kDatabase, *this, [&](const auto& table) { patronus::for_each_row(table, visit); });
-  if (version() < protocol::kAccessInDatabase) return;
-  const AccessKeys keys(of<Keys>());
-  for (std::optional<std::string> key = keys.key_after(""); key; key = keys.key_after(*key))
-    visit(*key, keys.row(*key).value());
+  each_table_in(CopyTo::kDatabase, *this, [&](const auto& table) { for_each_row_of(table, visit); });
+  if (version() >= protocol::kAccessInDatabase) for_each_row_of(AccessKeys(of<Keys>()), visit);
 }
 
 void Store::begin_copy(CopyTo to, bool all) {
@@ -140,6 +136,9 @@ std::optional<std::string> StoreLoader::fault(std::optional<uint64_t> expected_h
 
 std::variant<Store, std::string> StoreLoader::finish(std::optional<uint64_t> expected_hash) && {
   if (std::optional<std::string> wrong = fault(expected_hash)) return std::move(*wrong);
+  store_.of<Keys>().finish_loading();
+  if (std::optional<std::string> wrong = store_.of<ChangeLog>().finish_loading(store_.kv(), store_.version()))
+    return std::move(*wrong);
   // What was just read is in no need of being written again.
   Store::each_table_in(CopyTo::kCheckpoint, store_, [](auto& table) { table.changes() = Changes{}; });
   return std::move(store_);

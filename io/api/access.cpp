@@ -39,19 +39,30 @@ Problem lacks_role(UserRole needed, const Caller& caller) {
                                              "; you have " + std::string(role_text(caller.role)));
 }
 
-Problem only_for_its_namespaces(const Caller& caller) {
+Problem only_for_its_namespaces(const Gateway& gateway, const Caller& caller) {
   std::string names;
-  for (const std::string& one : caller.namespaces) names += (names.empty() ? "" : ", ") + one;
+  const auto add = [&](const std::string& one) { names += (names.empty() ? "" : ", ") + one; };
+  if (const ApiToken* token = gateway.store().api_token(caller.user)) {
+    std::ranges::for_each(token->namespaces, add);
+    if (!token->redis_namespace.empty()) add(token->redis_namespace + " and its Redis databases");
+  }
   return Problem::forbidden("forbidden", "this token is only for keys and locks in the namespaces " + names);
 }
 
 }  // namespace
 
 std::optional<UserRole> role_of(std::string_view text) {
-  for (const UserRole role : {UserRole::kViewer, UserRole::kOperator, UserRole::kAdmin}) {
+  for (const UserRole role : {UserRole::kMember, UserRole::kViewer, UserRole::kOperator, UserRole::kAdmin}) {
     if (role_text(role) == text) return role;
   }
   return std::nullopt;
+}
+
+UserRole role_of(Need need) {
+  if (need == Need::kAdmin) return UserRole::kAdmin;
+  return need == Need::kOperator ? UserRole::kOperator
+         : need == Need::kViewer ? UserRole::kViewer
+                                 : UserRole::kMember;
 }
 
 Problem cannot_vouch() {
@@ -95,42 +106,51 @@ std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& req
   return std::nullopt;
 }
 
-std::optional<Problem> role_problem(Need need, const Caller* caller) {
-  if (need < Need::kViewer) return std::nullopt;
-  if (caller == nullptr) return unauthorized("this needs a token: Authorization: Bearer <access_token>");
-  const UserRole role = need == Need::kAdmin      ? UserRole::kAdmin
-                        : need == Need::kOperator ? UserRole::kOperator
-                                                  : UserRole::kViewer;
-  if (caller->role >= role) return std::nullopt;
-  return lacks_role(role, *caller);
+std::string_view namespace_in(const Operation& operation, const http::Request& request) {
+  if (operation.need == Need::kAdmin) return {};
+  const bool is_in_path = operation.path.find("/{namespace}") != std::string_view::npos;
+  return is_in_path ? std::string_view(request.segments[3]) : operation.ns;
 }
 
-std::optional<Problem> scope_problem(const Gateway& gateway, const Caller& caller, const Operation& operation,
-                                     const http::Request& request) {
-  if (operation.programs == Programs::kAll) return std::nullopt;
-  if (operation.programs == Programs::kNone) {
-    if (!caller.is_program()) return std::nullopt;
+bool depends_on_grants(const Operation& operation, const http::Request& request) {
+  return operation.programs == Programs::kByAnyNamespace || !namespace_in(operation, request).empty();
+}
+
+std::optional<Problem> rights_problem(const Gateway& gateway, const Caller* caller,
+                                      const Operation& operation, const http::Request& request) {
+  if (operation.need < Need::kMember) return std::nullopt;
+  if (caller == nullptr) return unauthorized("this needs a token: Authorization: Bearer <access_token>");
+  const Action action = operation.need >= Need::kOperator ? Action::kWrite : Action::kRead;
+  if (const std::string_view ns = namespace_in(operation, request); !ns.empty())
+    return namespace_problem(gateway, *caller, action, ns);
+  if (operation.programs == Programs::kByAnyNamespace && gateway.authorize_anywhere(*caller, action))
+    return std::nullopt;
+  if (!includes(caller->role, role_of(operation.need))) return lacks_role(role_of(operation.need), *caller);
+  if (operation.programs == Programs::kNone && caller->is_program()) {
     return Problem::forbidden("forbidden",
                               "a program's token has no password and no sessions; log in as a user");
   }
-  const bool is_in_path = operation.path.find("/{namespace}") != std::string_view::npos;
-  if (!is_in_path && operation.ns.empty())
-    return caller.is_confined() ? std::optional(only_for_its_namespaces(caller)) : std::nullopt;
-  const std::string_view ns = is_in_path ? std::string_view(request.segments[3]) : operation.ns;
-  const auto action = operation.need >= Need::kOperator ? Gateway::Action::kWrite : Gateway::Action::kRead;
-  return verdict_problem(gateway.authorize(caller, action, ns), caller);
+  if (operation.programs == Programs::kByNamespace && caller->is_confined)
+    return only_for_its_namespaces(gateway, *caller);
+  return std::nullopt;
 }
 
-std::optional<Problem> verdict_problem(Gateway::Verdict verdict, const Caller& caller) {
-  switch (verdict) {
-    case Gateway::Verdict::kGranted:
+std::optional<Problem> namespace_problem(const Gateway& gateway, const Caller& caller, Action action,
+                                         std::string_view ns) {
+  switch (gateway.authorize(caller, action, ns)) {
+    case Permission::kGiven:
       return std::nullopt;
-    case Gateway::Verdict::kLacksRole:
-      return lacks_role(UserRole::kOperator, caller);
-    case Gateway::Verdict::kOutOfScope:
+    case Permission::kNeedsRole:
+      return lacks_role(action == Action::kWrite ? UserRole::kOperator : UserRole::kViewer, caller);
+    case Permission::kOutsideToken:
+      return only_for_its_namespaces(gateway, caller);
+    case Permission::kPrivate:
       break;
   }
-  return only_for_its_namespaces(caller);
+  return Problem::forbidden("forbidden",
+                            "the namespace " + std::string(ns) + " is private, and you have no grant to " +
+                                (action == Action::kWrite ? "write" : "read") +
+                                " it; an administrator gives one with patronusctl namespace grant");
 }
 
 }  // namespace patronus::api

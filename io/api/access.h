@@ -31,18 +31,23 @@ using Who = std::variant<Nobody, Caller, NotYet, Problem>;
 // if the request has neither.
 [[nodiscard]] std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& request, Now now);
 
-// Why the caller lacks the role for a route; nullopt if it has it. `caller` is null if no token was sent.
-[[nodiscard]] std::optional<Problem> role_problem(Need need, const Caller* caller);
-// Why a caller who has the role may not make this request; nullopt if it may.
-[[nodiscard]] std::optional<Problem> scope_problem(const Gateway& gateway, const Caller& caller,
-                                                   const Operation& operation, const http::Request& request);
-// Nullopt if the verdict grants the caller's action.
-[[nodiscard]] std::optional<Problem> verdict_problem(Gateway::Verdict verdict, const Caller& caller);
+// The namespace that the operation reads or writes; empty if it has none, or needs an administrator.
+[[nodiscard]] std::string_view namespace_in(const Operation& operation, const http::Request& request);
+// Why the caller may not make this request; nullopt if it may. `caller` is null if no token was sent.
+[[nodiscard]] std::optional<Problem> rights_problem(const Gateway& gateway, const Caller* caller,
+                                                    const Operation& operation, const http::Request& request);
+// True if that depends on grants, which another node may have given a moment ago.
+[[nodiscard]] bool depends_on_grants(const Operation& operation, const http::Request& request);
+// Nullopt if the caller may.
+[[nodiscard]] std::optional<Problem> namespace_problem(const Gateway& gateway, const Caller& caller,
+                                                       Action action, std::string_view ns);
 
 // The answer of a node whose state is too old to check tokens. It must not say that a token is wrong.
 [[nodiscard]] Problem cannot_vouch();
 [[nodiscard]] Problem unauthorized(std::string detail);
 
+// The operation needs at least Need::kMember.
+[[nodiscard]] UserRole role_of(Need need);
 [[nodiscard]] std::optional<UserRole> role_of(std::string_view text);
 
 }  // namespace patronus::api

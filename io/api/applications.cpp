@@ -175,8 +175,8 @@ http::Response identity(const Store& store, const http::Request& request, const 
   tell("Remote-User", caller.user);
   tell("Remote-Role", role_text(caller.role));
   if (caller.is_program()) {
-    const std::optional<ApiToken> token = store.api_token(caller.user);
-    tell("Remote-Name", token ? token->name : std::string());
+    const ApiToken* token = store.api_token(caller.user);
+    tell("Remote-Name", token != nullptr ? token->name : std::string());
   } else if (const User* user = store.accounts().user(caller.user)) {
     tell("Remote-Email", user->email);
     tell("Remote-Name", user->name);
@@ -224,7 +224,7 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
 Step check(Services& node, Call& call, Now) {
   const http::Request& request = call.request;
   const std::string* role = request.param("role");
-  const std::optional<UserRole> least = role == nullptr ? UserRole::kViewer : role_of(*role);
+  const std::optional<UserRole> least = role == nullptr ? UserRole::kMember : role_of(*role);
   if (!least) {
     return Problem::bad_request("bad_parameter", "role is viewer, operator or admin, not '" + *role + "'");
   }
@@ -240,7 +240,7 @@ Step check(Services& node, Call& call, Now) {
   }
   if (call.unknown && call.unknown->status != 401) return refusal(node, request, *call.unknown);
   if (!call.caller) return ask_to_log_in(node, call);
-  if (call.caller->role < *least) {
+  if (!includes(call.caller->role, *least)) {
     return refusal(
         node, request,
         Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(*least)) +
@@ -303,8 +303,8 @@ Step use_code(const Services& node, const std::string& code, const std::string& 
       std::move(write),
       [&node, code, request_id, response = std::move(response)](const WriteResult& result, Now) -> Step {
         if (result.outcome == Outcome::kCompareFailed) {
-          const Record* used = node.node.store().get(kUsedCodes, code);
-          const bool is_repeated = used != nullptr && used->value.view() == request_id;
+          const std::optional<KeyView> used = node.node.store().get(kUsedCodes, code);
+          const bool is_repeated = used && used->value == request_id;
           return is_repeated ? response : useless_code();
         }
         return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
@@ -385,7 +385,7 @@ const Operation kApplicationOperations[] = {
      .path = "/api/v1/auth/login-codes",
      .id = "createLoginCode",
      .summary = "Creates the address that takes a user back to another application, logged in",
-     .need = Need::kViewer,
+     .need = Need::kMember,
      .programs = Programs::kNone,
      .body = {object(kLoginReturn)},
      .results =

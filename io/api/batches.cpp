@@ -17,29 +17,36 @@
 #include "io/http/media_type.h"
 #include "io/json/base64.h"
 #include "io/json/json.h"
+#include "io/json/utf8.h"
 
 namespace patronus::api {
 namespace {
 
-using KeyRule = std::optional<std::string> (*)(std::string_view key);
-
-std::string read_key(json::Fields& in, KeyRule fault_of) {
-  std::string key = in.required_string("key", {.bytes_max = limits::kKeyBytesMax});
-  if (in.has("key")) {
-    if (const std::optional<std::string> fault = fault_of(key)) in.error("key", *fault);
+// A key is given as text, or in base64 for arbitrary bytes.
+std::string read_key(json::Fields& in, StepKind kind) {
+  const std::optional<std::string> coded =
+      in.optional_string("key_base64", {.bytes_max = limits::kWideKeyBytesMax * 4 / 3 + 4});
+  const std::string_view field = coded ? "key_base64" : "key";
+  if (coded && in.optional_value("key") != nullptr) in.error(field, "give key or key_base64, not both");
+  const std::optional<std::string> key =
+      coded ? json::base64_decode(*coded)
+            : in.required_string("key", {.bytes_max = limits::kWideKeyBytesMax});
+  if (!key) {
+    in.error(field, "is not base64");
+    return {};
   }
-  return key;
-}
-
-std::optional<std::string> prefix_fault(std::string_view prefix) {
-  return prefix.empty() ? std::nullopt : key_fault(prefix);
+  if (!in.has(field) || (kind == StepKind::kDeletePrefix && key->empty())) return *key;
+  if (const auto fault = kind == StepKind::kPut ? new_key_fault(*key) : key_fault(*key))
+    in.error(field, *fault);
+  return *key;
 }
 
 // A value is given as text, or in base64 for arbitrary bytes.
 Blob read_value(json::Fields& in, std::string& content_type) {
-  const std::optional<std::string> text = in.optional_string("value", {.bytes_max = limits::kValueBytesMax});
+  const std::optional<std::string> text =
+      in.optional_string("value", {.bytes_max = limits::kWideValueBytesMax});
   const std::optional<std::string> coded =
-      in.optional_string("value_base64", {.bytes_max = limits::kValueBytesMax * 4 / 3 + 4});
+      in.optional_string("value_base64", {.bytes_max = limits::kWideValueBytesMax * 4 / 3 + 4});
   if (text && coded) in.error("value_base64", "give value or value_base64, not both");
   if (in.optional_value("value") == nullptr && in.optional_value("value_base64") == nullptr)
     in.error("value", in.has("value") ? R"(is null; an empty value is "")" : "is missing",
@@ -57,8 +64,8 @@ Blob read_value(json::Fields& in, std::string& content_type) {
     in.error("value_base64", "is not base64");
     return Blob();
   }
-  if (bytes->size() > limits::kValueBytesMax) {
-    in.error("value_base64", "has more than " + std::to_string(limits::kValueBytesMax) + " bytes");
+  if (bytes->size() > limits::kWideValueBytesMax) {
+    in.error("value_base64", "has more than " + std::to_string(limits::kWideValueBytesMax) + " bytes");
   }
   return Blob(std::move(*bytes));
 }
@@ -84,8 +91,7 @@ BatchStep read_step(json::Fields& in) {
   } else if (in.has("op")) {
     in.error("op", "is put, get, delete or delete_prefix");
   }
-  const bool is_prefix = step.kind == StepKind::kDeletePrefix;
-  step.key = read_key(in, is_prefix ? prefix_fault : step.kind == StepKind::kPut ? new_key_fault : key_fault);
+  step.key = read_key(in, step.kind);
   return step;
 }
 
@@ -116,10 +122,11 @@ void read_operand(json::Fields& in, Compare& compare, std::string& words) {
 
 Compare read_compare(json::Fields& in, std::string& words) {
   Compare compare;
-  compare.key = read_key(in, key_fault);
+  compare.key = read_key(in, StepKind::kGet);
   const std::string target = in.required_string("target", {.bytes_max = 32});
   const std::string op = in.required_string("op", {.bytes_max = 8});
-  words = target + " of " + compare.key + " " + op + " ";
+  words =
+      target + " of " + (json::is_valid_utf8(compare.key) ? compare.key : "the key given") + " " + op + " ";
   if (op == "=") {
     compare.relation = CompareRelation::kEqual;
   } else if (op == "!=") {
@@ -244,10 +251,10 @@ std::string results_json(const WriteResult& result) {
   out.begin_object().field("succeeded", result.succeeded).field("revision", result.revision.value);
   out.begin_array("results");
   for (const StepResult& step : result.steps) {
-    out.begin_object().field("op", kNames[static_cast<size_t>(step.kind)]).field("key", step.key);
-    if (step.kind == StepKind::kPut && step.record) put_revisions(out, *step.record);
+    put_name(out.begin_object().field("op", kNames[static_cast<size_t>(step.kind)]), step.key);
+    if (step.kind == StepKind::kPut && step.record) put_revisions(out, view_of(step.key, *step.record));
     if (step.kind == StepKind::kGet) out.field("found", step.record.has_value());
-    if (step.kind == StepKind::kGet && step.record) put_content(out, *step.record, true);
+    if (step.kind == StepKind::kGet && step.record) put_content(out, view_of(step.key, *step.record), true);
     if (step.kind == StepKind::kDelete || step.kind == StepKind::kDeletePrefix)
       out.field("deleted", step.deleted);
     out.end();
@@ -267,11 +274,10 @@ Step run_batch(Services& node, Call& call, Now) {
   if (auto* wrong = std::get_if<Problem>(&batch)) return std::move(*wrong);
   for (const Compare& compare : std::get<BatchOp>(batch).compare) {
     if (compare.target == CompareTarget::kLock &&
-        !check_lock(node.gateway, caller, Gateway::Action::kRead, compare.key, problem))
+        !check_lock(node.gateway, caller, Action::kRead, compare.key, problem))
       return problem;
   }
   ClientWrite write = write_by(caller, std::get<BatchOp>(std::move(batch)));
-  if (MUTANT(kBatchByViewer)) write.authority->role = UserRole::kViewer;
   const std::string& owner = MUTANT(kKeyOfSession) ? caller.session : caller.user;
   if (!idempotency(request, owner, write.idempotency, problem)) return problem;
   return Write{std::move(write), [compares = std::move(compares)](const WriteResult& result, Now) -> Step {
@@ -281,7 +287,8 @@ Step run_batch(Services& node, Call& call, Now) {
 }
 
 const Object kCompare{"",
-                      {{"key", kText, "For target lock: NAMESPACE/NAME."},
+                      {{"key", optional(kText), "For target lock: NAMESPACE/NAME."},
+                       {"key_base64", optional(kText), "Instead of key."},
                        {"target", one_of("exists version mod_revision value lock")},
                        {"op", one_of("= != < >")},
                        {"value", optional(kAnything), "For target lock: the fencing token."},
@@ -289,7 +296,8 @@ const Object kCompare{"",
                        {"content_type", optional(kText)}}};
 const Object kBatchStep{"BatchOperation",
                         {{"op", one_of("put get delete delete_prefix")},
-                         {"key", kText},
+                         {"key", optional(kText)},
+                         {"key_base64", optional(kText), "Instead of key."},
                          {"value", optional(kText)},
                          {"value_base64", optional(kText)},
                          {"content_type", optional(kText)},

@@ -50,7 +50,7 @@ std::optional<Problem> fault_of_write(const Operation& operation, std::string_vi
     return bad_header(std::string(name) + " is not supported here" + instead);
   }
   // A balancer repeats a write that has a key, so the key must count.
-  if (name == "idempotency-key" && operation.need >= Need::kViewer && !takes_header(operation, name))
+  if (name == "idempotency-key" && operation.need >= Need::kMember && !takes_header(operation, name))
     return bad_header("Idempotency-Key is not supported here; send the request without it");
   if (name == "if-unmodified-since") {
     return bad_header(

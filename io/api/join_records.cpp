@@ -32,9 +32,9 @@ std::string encode(const StoredAuthority& authority) {
 }
 
 std::optional<StoredAuthority> stored_authority(const Store& store) {
-  const Record* record = store.get(kJoinNamespace, kAuthorityKey);
-  if (record == nullptr) return std::nullopt;
-  Reader in(record->value.view());
+  const std::optional<KeyView> record = store.get(kJoinNamespace, kAuthorityKey);
+  if (!record) return std::nullopt;
+  Reader in(record->value);
   const bool known = in.u8() == kVersion;
   StoredAuthority authority;
   authority.certificate = in.text(limits::kJoinRecordBytesMax);
@@ -55,8 +55,8 @@ std::string encode(const StoredToken& token) {
 }
 
 std::optional<StoredToken> stored_token(const Store& store, const std::string& id) {
-  const Record* record = store.get(kJoinNamespace, std::string(kTokenPrefix) + id);
-  return record == nullptr ? std::nullopt : decode_token(record->value.view());
+  const std::optional<KeyView> record = store.get(kJoinNamespace, std::string(kTokenPrefix) + id);
+  return !record ? std::nullopt : decode_token(record->value);
 }
 
 std::vector<std::pair<std::string, StoredToken>> stored_tokens(const Store& store) {

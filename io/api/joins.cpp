@@ -356,7 +356,7 @@ const Operation kJoinOperations[] = {
 
 std::optional<BatchOp> missing_authority(JoinSettings& settings, const Store& store, auth::Crypto& crypto) {
   if (!settings.authority) return std::nullopt;
-  const Record* record = store.get(kJoinNamespace, kAuthorityKey);
+  const std::optional<KeyView> record = store.get(kJoinNamespace, kAuthorityKey);
   const std::optional<StoredAuthority> stored = stored_authority(store);
   if (stored && stored->not_after >= settings.authority->not_after) {
     auth::wipe(settings.authority->key);
@@ -365,7 +365,7 @@ std::optional<BatchOp> missing_authority(JoinSettings& settings, const Store& st
   }
   const NodeAuthority& own = *settings.authority;
   BatchOp op = batch();
-  if (record == nullptr) {
+  if (!record) {
     op.compare.push_back(
         {std::string(kAuthorityKey), CompareTarget::kExists, CompareRelation::kEqual, 0, Blob()});
   } else {

@@ -2,19 +2,21 @@
 #pragma once
 
 #include <optional>
-#include <string>
+#include <string_view>
 
-#include "core/state/command.h"
+#include "core/state/kv/item.h"
 #include "io/api/problem.h"
 #include "io/http/message.h"
 #include "io/json/writer.h"
 
 namespace patronus::api {
 
-// Adds create_revision, mod_revision and version to an object.
-void put_revisions(json::Writer& out, const Record& record);
-// Adds a key's content and revisions to an object. Valid UTF-8 is sent as text, other values in base64.
-void put_content(json::Writer& out, const Record& record, bool with_value);
+// Adds a key's name to an object. Valid UTF-8 is sent as text, other bytes in base64; so are values.
+void put_name(json::Writer& out, std::string_view key);
+// Adds create_revision, mod_revision and version.
+void put_revisions(json::Writer& out, const KeyView& one);
+// Adds the key's content and revisions.
+void put_content(json::Writer& out, const KeyView& one, bool with_value);
 
 // What is wrong with the namespace in the path, /api/v1/state/{namespace}.
 [[nodiscard]] std::optional<Problem> refuse_namespace(const http::Request& request);

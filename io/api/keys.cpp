@@ -16,36 +16,8 @@
 #include "io/api/tables.h"
 #include "io/http/syntax.h"
 #include "io/json/base64.h"
-#include "io/json/utf8.h"
 
 namespace patronus::api {
-
-void put_revisions(json::Writer& out, const Record& record) {
-  out.field("create_revision", record.create_revision.value)
-      .field("mod_revision", record.mod_revision.value)
-      .field("version", record.version);
-}
-
-void put_content(json::Writer& out, const Record& record, bool with_value) {
-  if (with_value) {
-    const std::string_view value = record.value.view();
-    if (json::is_valid_utf8(value)) {
-      out.field("value", value);
-    } else {
-      out.field("value_base64", json::base64_encode(value));
-    }
-  }
-  out.field("content_type", record.content_type);
-  put_revisions(out, record);
-}
-
-std::optional<Problem> refuse_namespace(const http::Request& request) {
-  const std::string& ns = request.segments[3];
-  const std::optional<std::string> fault = namespace_fault(ns);
-  if (!fault) return std::nullopt;
-  return ns.starts_with('_') ? Problem::forbidden("system_namespace", *fault)
-                             : Problem::invalid("invalid_namespace", *fault);
-}
 
 namespace {
 
@@ -83,7 +55,8 @@ Problem key_problem(const std::string& key, const WriteResult& result) {
 }
 
 const Object kItem{"Item",
-                   {{"key", kText},
+                   {{"key", optional(kText), "If it is valid UTF-8."},
+                    {"key_base64", optional(kText), "Otherwise."},
                     {"value", optional(kText), "If it is valid UTF-8."},
                     {"value_base64", optional(kText), "Otherwise."},
                     {"content_type", kText},
@@ -95,47 +68,88 @@ const Object kItemWithLife{
     {{"ttl_seconds", or_null(kInteger), "Until the key expires; null: never."}, {"lease", or_null(kText)}},
     &kItem};
 
-std::string record_json(const std::string& key, const ReadResult& read) {
-  const Record& record = *read.record;
+std::string record_json(const KeyView& one, int64_t lease_ms) {
   std::string body;
   json::Writer out(body);
-  out.begin_object().field("key", key);
-  put_content(out, record, true);
+  put_name(out.begin_object(), one.key);
+  put_content(out, one, true);
   out.key("ttl_seconds");
-  if (record.expires_lease_ms == 0) {
+  if (one.expires_lease_ms == 0) {
     out.null();
   } else {
     // Rounded up, so that a key that still exists has at least a second.
-    out.value(std::max<int64_t>((record.expires_lease_ms - read.lease_ms + 999) / 1000, 1));
+    out.value(std::max<int64_t>((one.expires_lease_ms - lease_ms + 999) / 1000, 1));
   }
-  json::text_or_null(out, "lease", record.lease ? to_hex(record.lease.value) : std::string());
+  text_or_null(out, "lease", one.lease ? to_hex(one.lease.value) : std::string());
   out.finish();
   return body;
 }
 
-Step get_key(Services&, Call& call, Now) {
+http::Response key_response(const KeyView& one, bool with_meta, int64_t lease_ms) {
+  http::Response response;
+  if (with_meta) {
+    response = json_response(200, record_json(one, lease_ms));
+  } else {
+    response.headers.push_back({"Content-Type", std::string(one.content_type)});
+    // Clients choose the content type. A stored page must not run scripts as if it were part of the
+    // dashboard.
+    response.headers.push_back({"Content-Security-Policy", "default-src 'none'; sandbox"});
+    response.body = one.value;
+  }
+  response.headers.push_back({"ETag", etag(one.mod_revision)});
+  return response;
+}
+
+constexpr Parameter kRevision{
+    "revision", integer(1), "Reads the namespace as it was at this revision; 410 if its history is shorter."};
+
+// 0 if the request wants the present. nullopt if the parameter is invalid; then `problem` is filled in.
+std::optional<Index> revision_wanted(const http::Request& request, Problem& problem) {
+  const std::string* text = request.param(kRevision.name);
+  if (text == nullptr) return Index{};
+  const Index revision{http::parse_number(*text).value_or(0)};
+  if (!revision) problem = Problem::bad_request("bad_parameter", "revision is a whole number from 1");
+  return revision ? std::optional(revision) : std::nullopt;
+}
+
+std::variant<KeysAt, Problem> past_keys(const Store& store, const std::string& ns, const KeyRange& range,
+                                        Index revision) {
+  if (revision > store.applied()) {
+    return Problem::bad_request("future_revision", "the latest revision that this read can see is " +
+                                                       std::to_string(store.applied().value));
+  }
+  if (std::optional<KeysAt> keys = store.keys_at(ns, range, revision)) return std::move(*keys);
+  return Problem::gone("compacted", "the history of the namespace doesn't reach back to revision " +
+                                        std::to_string(revision.value) + "; read the present again");
+}
+
+Step get_key(Services& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
   Problem problem;
   const std::optional<bool> meta = flag(request, "meta", problem);
-  if (!meta) return problem;
+  const std::optional<Index> revision = meta ? revision_wanted(request, problem) : std::nullopt;
+  if (!revision) return problem;
+  const std::string& ns = request.segments[3];
   const std::string& key = request.segments[4];
-  const auto respond = [key, with_meta = *meta](const ReadResult& read, Now) -> Step {
-    if (!read.record) return key_not_found(key);
-    http::Response response;
-    if (with_meta) {
-      response = json_response(200, record_json(key, read));
-    } else {
-      response.headers.push_back({"Content-Type", read.record->content_type});
-      // Clients choose the content type. A stored page must not run scripts as if it were part of the
-      // dashboard.
-      response.headers.push_back({"Content-Security-Policy", "default-src 'none'; sandbox"});
-      response.body = std::string(read.record->value.view());
-    }
-    response.headers.push_back({"ETag", etag(read.record->mod_revision)});
-    return response;
+  if (!*revision) {
+    return read_for(request, GetQuery{ns, key}, Consistency::kLinearizable,
+                    [key, with_meta = *meta](const ReadResult& read, Now) -> Step {
+                      if (!read.record) return key_not_found(key);
+                      return key_response(view_of(key, *read.record), with_meta, read.lease_ms);
+                    });
+  }
+  const auto respond = [&node, ns, key, at = *revision, with_meta = *meta](const ReadResult& read, Now) {
+    std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), ns, {key}, at);
+    if (auto* wrong = std::get_if<Problem>(&keys)) return Step(std::move(*wrong));
+    Step step = key_not_found(key);
+    std::get<KeysAt>(keys).for_each(1, [&](const KeyView& one) {
+      step = key_response(one, with_meta, read.lease_ms);
+      return false;
+    });
+    return step;
   };
-  return read_for(request, GetQuery{request.segments[3], key}, Consistency::kLinearizable, respond);
+  return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
 }
 
 // The lease and the lock that a write names, if any.
@@ -161,7 +175,7 @@ std::optional<Bonds> read_bonds(const Gateway& gateway, const http::Request& req
     problem = Problem::bad_request("bad_parameter", "give both lock=NAMESPACE/NAME and fencing_token=NUMBER");
     return std::nullopt;
   }
-  if (!check_lock(gateway, caller, Gateway::Action::kRead, *lock, problem)) return std::nullopt;
+  if (!check_lock(gateway, caller, Action::kRead, *lock, problem)) return std::nullopt;
   bonds.lock = *lock;
   return bonds;
 }
@@ -211,7 +225,7 @@ Step put_result(const std::string& key, const WriteResult& result) {
   std::string body;
   json::Writer out(body);
   out.begin_object().field("key", key);
-  put_revisions(out, result.record);
+  put_revisions(out, view_of(key, result.record));
   out.finish();
   http::Response response = json_response(result.created ? 201 : 200, std::move(body));
   response.headers.push_back({"ETag", etag(result.record.mod_revision)});
@@ -239,9 +253,9 @@ Step put_key(Services& node, Call& call, Now) {
       return Problem::invalid("invalid_content_type", "the content type " + *fault);
     content_type = *type;
   }
-  if (request.body.size() > limits::kValueBytesMax) {
+  if (request.body.size() > limits::kWideValueBytesMax) {
     return Problem::too_large("value_too_large",
-                              "a value has at most " + std::to_string(limits::kValueBytesMax) +
+                              "a value has at most " + std::to_string(limits::kWideValueBytesMax) +
                                   " bytes, this one " + std::to_string(request.body.size()));
   }
   Expected expected;
@@ -285,23 +299,20 @@ Step delete_key(Services& node, Call& call, Now) {
 
 const Object kItems{"", {{"items", list_of(kItem)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
-http::Response list_response(const ReadResult& read, bool keys_only) {
+http::Response list_response(const ListPage& page, Index revision, bool keys_only) {
   std::string body;
   json::Writer out(body);
   out.begin_object().begin_array("items");
-  for (const ListItem& item : read.page.items) {
-    out.begin_object().field("key", item.key);
-    put_content(out, item.record, !keys_only);
+  for (const ListItem& item : page.items) {
+    put_name(out.begin_object(), item.key);
+    put_content(out, view_of(item.key, item.record), !keys_only);
     out.end();
   }
   std::string cursor;
-  if (read.page.more) {
-    const ListPage& page = read.page;
-    const std::string& last = page.stopped_at.empty() ? page.items.back().key : page.stopped_at;
-    cursor = json::base64url_encode(last);
-  }
-  json::text_or_null(out.end(), "cursor", cursor);
-  out.field("revision", read.revision.value).finish();
+  if (page.more)
+    cursor = json::base64url_encode(page.stopped_at.empty() ? page.items.back().key : page.stopped_at);
+  text_or_null(out.end(), "cursor", cursor);
+  out.field("revision", revision.value).finish();
   return json_response(200, std::move(body));
 }
 
@@ -315,23 +326,22 @@ Step list_namespaces(Services& node, Call& call, Now) {
   if (!wanted) return problem;
   const auto respond = [&gateway = node.gateway, caller = *call.caller, wanted = std::move(*wanted)](
                            const ReadResult& read, Now) -> Step {
-    const Keys& keys = gateway.store().kv();
+    const Keys::Spaces& spaces = gateway.store().kv().spaces();
     Page page(wanted, read);
-    for (std::string_view ns = keys.namespace_after(wanted.after); !ns.empty();
-         ns = keys.namespace_after(ns)) {
-      if (is_system_namespace(ns)) continue;
-      if (gateway.authorize(caller, Gateway::Action::kRead, ns) != Gateway::Verdict::kGranted) continue;
+    for (auto at = spaces.upper_bound(wanted.after); at != spaces.end(); ++at) {
+      if (is_system_namespace(at->first) || at->second.count() == 0) continue;
+      if (gateway.authorize(caller, Action::kRead, at->first) != Permission::kGiven) continue;
       const auto put = [&](json::Writer& out) {
-        out.begin_object().field("namespace", ns).field("keys", keys.count(ns)).end();
+        out.begin_object().field("namespace", at->first).field("keys", at->second.count()).end();
       };
-      if (!page.add(std::string(ns), put)) break;
+      if (!page.add(at->first, put)) break;
     }
     return std::move(page).finish();
   };
   return read_for(call.request, ReachedQuery{}, Consistency::kStale, respond);
 }
 
-Step list_keys(Services&, Call& call, Now) {
+Step list_keys(Services& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_namespace(request)) return *fault;
   Problem problem;
@@ -346,12 +356,22 @@ Step list_keys(Services&, Call& call, Now) {
     query.after_key = *key;
   }
   const std::optional<bool> keys_only = flag(request, "keys_only", problem);
-  if (!keys_only) return problem;
+  const std::optional<Index> revision = keys_only ? revision_wanted(request, problem) : std::nullopt;
+  if (!revision) return problem;
   query.keys_only = *keys_only;
-  const auto respond = [is_short = *keys_only](const ReadResult& read, Now) {
-    return list_response(read, is_short);
+  if (!*revision) {
+    return read_for(request, std::move(query), Consistency::kLinearizable,
+                    [is_short = *keys_only](const ReadResult& read, Now) {
+                      return list_response(read.page, read.revision, is_short);
+                    });
+  }
+  const auto respond = [&node, query = std::move(query), at = *revision](const ReadResult&, Now) -> Step {
+    const ListRange bounds(query);
+    std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), query.ns, bounds.range(), at);
+    if (auto* wrong = std::get_if<Problem>(&keys)) return std::move(*wrong);
+    return list_response(std::get<KeysAt>(keys).list(query), at, query.keys_only);
   };
-  return read_for(request, std::move(query), Consistency::kLinearizable, respond);
+  return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
 }
 
 const Operation kKeyOperations[] = {
@@ -359,12 +379,15 @@ const Operation kKeyOperations[] = {
      .id = "getKey",
      .summary = "A value",
      .need = Need::kViewer,
-     .query = {kConsistency, kMinRevision, {"meta", kFlag, "1: JSON with the value and its revisions."}},
+     .query = {kConsistency,
+               kMinRevision,
+               kRevision,
+               {"meta", kFlag, "1: JSON with the value and its revisions."}},
      .headers = {{"If-None-Match", kText, "304 if the value still has this ETag."}},
      .results = {{200, "The value with its content type.", kAnything, "*/*", {kEtag, kStaleness}},
                  {200, "With meta=1.", object(kItemWithLife), "application/json", {kEtag, kStaleness}},
                  {304, "The value still has the ETag in If-None-Match."}},
-     .errors = {404, 412, 422},
+     .errors = {404, 410, 412, 422},
      .handler = get_key},
     {.method = http::Method::kPut,
      .path = "/api/v1/state/{namespace}/{key}",
@@ -409,12 +432,13 @@ const Operation kKeyOperations[] = {
      .need = Need::kViewer,
      .query = {kConsistency,
                kMinRevision,
+               kRevision,
                {"prefix", kText, "Only keys that begin with this."},
                kLimit,
                kCursor,
                {"keys_only", kFlag, "1: without values."}},
      .results = {{200, "A page.", object(kItems), "application/json", {kStaleness}}},
-     .errors = {422},
+     .errors = {410, 422},
      .handler = list_keys},
 };
 

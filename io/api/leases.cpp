@@ -5,6 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "io/api/access.h"
 #include "io/api/body.h"
 #include "io/api/call.h"
 #include "io/api/operations.h"
@@ -19,16 +20,15 @@ LeaseId new_lease(auth::Crypto& crypto) {
   return LeaseId{Reader(bytes).u64() | 1};  // 0 means none
 }
 
-bool check_lock(const Gateway& gateway, const Caller& caller, Gateway::Action action, const std::string& lock,
+bool check_lock(const Gateway& gateway, const Caller& caller, Action action, const std::string& lock,
                 Problem& problem) {
   if (const std::optional<std::string> fault = lock_fault(lock)) {
     problem = Problem::invalid("invalid_lock", *fault);
     return false;
   }
-  const std::string ns = lock.substr(0, lock.find('/'));
-  if (gateway.authorize(caller, action, ns) == Gateway::Verdict::kGranted) return true;
-  problem = Problem::forbidden("forbidden", "this token may not use locks in the namespace " + ns);
-  return false;
+  const std::optional<Problem> lack = namespace_problem(gateway, caller, action, namespace_of_lock(lock));
+  if (lack) problem = *lack;
+  return !lack;
 }
 
 std::optional<LeaseId> read_lease(const std::string& text, Problem& problem) {
@@ -61,7 +61,7 @@ const Object kLease{"Lease",
 const Object kNewLease{"", {{"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax)}}};
 
 Step lease_response(const Services& node, LeaseId id, int status, Now now) {
-  const std::optional<LeaseView> lease = node.gateway.store().kv().lease(id);
+  const std::optional<LeaseView> lease = node.gateway.store().leases().lease(id);
   if (!lease) {
     WriteResult ended;
     ended.outcome = Outcome::kNoSuchLease;
@@ -122,7 +122,7 @@ Step end_lease(Services&, Call& call, Now) {
   });
 }
 
-// Only clients that were told a lease's id can use it, so tokens for single namespaces permit these too.
+// apply() checks that the caller covers the lease's scope.
 const Operation kLeaseOperations[] = {
     {.method = http::Method::kPost,
      .path = "/api/v1/leases",
@@ -132,7 +132,7 @@ const Operation kLeaseOperations[] = {
          "Keys that are written with the lease are deleted when it ends, and its locks are released. It "
          "ends unless it is renewed in time. Time without a leader doesn't count.",
      .need = Need::kOperator,
-     .programs = Programs::kAll,
+     .programs = Programs::kByAnyNamespace,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
@@ -144,7 +144,7 @@ const Operation kLeaseOperations[] = {
      .id = "getLease",
      .summary = "A lease",
      .need = Need::kViewer,
-     .programs = Programs::kAll,
+     .programs = Programs::kByAnyNamespace,
      .freshness = Freshness::kCaughtUp,
      .results = {{200, "The lease.", object(kLease)}},
      .errors = {404, 422},
@@ -154,7 +154,7 @@ const Operation kLeaseOperations[] = {
      .id = "renewLease",
      .summary = "Renews a lease: it then ends after ttl_seconds again",
      .need = Need::kOperator,
-     .programs = Programs::kAll,
+     .programs = Programs::kByAnyNamespace,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
@@ -166,7 +166,7 @@ const Operation kLeaseOperations[] = {
      .id = "endLease",
      .summary = "Ends a lease, with its keys and locks",
      .need = Need::kOperator,
-     .programs = Programs::kAll,
+     .programs = Programs::kByAnyNamespace,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},

@@ -23,7 +23,7 @@ inline constexpr Parameter kFencingToken{"fencing_token", integer(1), "The numbe
 
 // Reads a lock's name, or a lease's id. Returns false and fills in `problem` if it is invalid, or if the
 // caller may not do this in the lock's namespace.
-[[nodiscard]] bool check_lock(const Gateway& gateway, const Caller& caller, Gateway::Action action,
+[[nodiscard]] bool check_lock(const Gateway& gateway, const Caller& caller, Action action,
                               const std::string& lock, Problem& problem);
 [[nodiscard]] std::optional<LeaseId> read_lease(const std::string& text, Problem& problem);
 // The error response for a failed write that names a lease or a lock.

@@ -11,7 +11,8 @@
 namespace patronus::limits {
 
 // Requests.
-inline constexpr size_t kBatchBytesMax = kMiB + 256 * kKiB;  // keys and values of one batch together
+inline constexpr size_t kBatchBytesMax =
+    kWideValueBytesMax + 256 * kKiB;  // keys and values of one batch together
 inline constexpr size_t kListItemsMax = 1'000;
 inline constexpr size_t kListItemsDefault = 100;
 inline constexpr size_t kOperatorBodyBytesMax = 4 * kKiB;
@@ -51,10 +52,9 @@ inline constexpr size_t kReturnPathBytesMax = 7'680;
 static_assert(kLoginCodeRemembered >= 5 * kLoginCodeLife);
 static_assert(kSocketTicketRemembered >= 5 * kSocketTicketLife);
 static_assert(kReturnPathBytesMax + kKiB / 2 <= kHttpTargetBytesMax, "an encoded path fits into a request");
-static_assert(kEntryBytesMax >= kBatchBytesMax + kBatchOpsMax * (kKeyBytesMax + 64),
-              "any batch fits an entry");
+static_assert(kEntryBytesMax >= kBatchBytesMax + 3 * kBatchOpsMax * 64 + 4 * kKiB, "any batch fits an entry");
 static_assert(kHttpBodyBytesMax >= kBatchBytesMax);
-static_assert(kPendingWriteBytesMax >= 4 * kRestoreWindow * kStagedPieceBytesMax,
+static_assert(kPendingWriteBytesMax >= 4 * kRestoreWindow * kWideStagedPieceBytesMax,
               "others may write meanwhile");
 static_assert(kRestoreIdle > 2 * kRestoreWriteTimeout, "who is alive is not given up");
 static_assert(kSnapshotPartBytes < kHttpBodyBytesMax);

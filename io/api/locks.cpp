@@ -102,9 +102,9 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
     return ask(0, true, until_ - now.mono + limits::kLockAnswerMargin);
   }
 
-  bool may_take() const { return node_.gateway.store().kv().may_take(lock_, token_); }
+  bool may_take() const { return node_.gateway.store().leases().may_take(lock_, token_); }
   bool has_place() const {
-    return node_.gateway.store().get(kLockNamespace, place_key(lock_, token_)) != nullptr;
+    return node_.gateway.store().get(kLockNamespace, place_key(lock_, token_)).has_value();
   }
 
   // Removes the client's place in the queue. If the lease was created for the request, ends the lease, which
@@ -150,9 +150,8 @@ const Object kLockWish{
 // The name of the lock in the path, which the caller wants to acquire or release.
 std::optional<std::string> lock_of(const Gateway& gateway, const Call& call, Problem& problem) {
   std::string lock = call.request.segments[3] + "/" + call.request.segments[4];
-  return check_lock(gateway, *call.caller, Gateway::Action::kWrite, lock, problem)
-             ? std::optional(std::move(lock))
-             : std::nullopt;
+  return check_lock(gateway, *call.caller, Action::kWrite, lock, problem) ? std::optional(std::move(lock))
+                                                                          : std::nullopt;
 }
 
 Step acquire_lock(Services& node, Call& call, Now now) {
@@ -240,7 +239,7 @@ Step list_locks(Services& node, Call& call, Now) {
   if (!page) return problem;
   const std::optional<std::string> after = json::base64url_decode(page->after);
   if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
-  const std::vector<LockView> locks = node.gateway.store().kv().locks(ns, *after, page->limit + 1);
+  const std::vector<LockView> locks = node.gateway.store().leases().locks(ns, *after, page->limit + 1);
   std::string text;
   json::Writer out(text);
   out.begin_object().begin_array("items");

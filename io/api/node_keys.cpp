@@ -44,13 +44,12 @@ std::string revoked_name(const std::string& key) { return std::string(kRevokedPr
 std::vector<std::pair<std::string, UsedKey>> used_keys(const Store& store) {
   std::vector<std::pair<std::string, UsedKey>> keys;
   const std::string first(kUsedPrefix);
-  store.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX,
-                      [&](const std::string& name, const Record& record) {
-                        if (!name.starts_with(kUsedPrefix)) return false;
-                        if (std::optional<UsedKey> used = deserialized<UsedKey>(record.value.view()))
-                          keys.emplace_back(name.substr(kUsedPrefix.size()), std::move(*used));
-                        return true;
-                      });
+  store.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+    if (!one.key.starts_with(kUsedPrefix)) return false;
+    if (std::optional<UsedKey> used = deserialized<UsedKey>(one.value))
+      keys.emplace_back(one.key.substr(kUsedPrefix.size()), std::move(*used));
+    return true;
+  });
   return keys;
 }
 
@@ -59,9 +58,8 @@ std::vector<std::pair<std::string, UsedKey>> used_keys(const Store& store) {
 std::optional<BatchOp> missing_node_key(const Store& store, const NodeId& id, const std::string& key,
                                         int64_t not_after, int64_t now_s) {
   const std::string own = key_of_node(id, key);
-  const Record* record = store.get(kJoinNamespace, used_name(own));
-  const std::optional<UsedKey> known =
-      record == nullptr ? std::nullopt : deserialized<UsedKey>(record->value.view());
+  const std::optional<KeyView> record = store.get(kJoinNamespace, used_name(own));
+  const std::optional<UsedKey> known = !record ? std::nullopt : deserialized<UsedKey>(record->value);
   if (not_after <= now_s || (known && known->not_after >= not_after)) return std::nullopt;
   BatchOp op{std::string(kJoinNamespace), {}, {}, std::nullopt};
   op.then.push_back({StepKind::kPut, used_name(own), Blob(serialized(UsedKey{id, not_after})), ""});
@@ -82,7 +80,7 @@ std::optional<BatchOp> revoke_node_keys(const Store& store, const NodeId& id) {
     if (used.node != id) continue;
     // The first one is written in any case, so that a repeated request has something to write.
     const bool is_listed =
-        std::exchange(has_keys, true) && store.get(kJoinNamespace, revoked_name(key)) != nullptr;
+        std::exchange(has_keys, true) && store.get(kJoinNamespace, revoked_name(key)).has_value();
     if (!is_listed && op.then.size() < limits::kBatchOpsMax)
       op.then.push_back({StepKind::kPut, revoked_name(key), Blob(serialized(revoked)), ""});
   }
@@ -91,9 +89,9 @@ std::optional<BatchOp> revoke_node_keys(const Store& store, const NodeId& id) {
 
 bool is_revoked_key(const Store& store, const Configuration& latest, const NodeId& id,
                     const std::string& key) {
-  const Record* record = store.get(kJoinNamespace, revoked_name(key_of_node(id, key)));
-  if (record == nullptr) return false;
-  const RevokedKey revoked = deserialized<RevokedKey>(record->value.view()).value_or(RevokedKey{});
+  const std::optional<KeyView> record = store.get(kJoinNamespace, revoked_name(key_of_node(id, key)));
+  if (!record) return false;
+  const RevokedKey revoked = deserialized<RevokedKey>(record->value).value_or(RevokedKey{});
   return !latest.is_member(revoked.node, revoked.incarnation) &&
          !store.members().configuration().is_member(revoked.node, revoked.incarnation);
 }
@@ -101,7 +99,7 @@ bool is_revoked_key(const Store& store, const Configuration& latest, const NodeI
 std::vector<NodeId> removed_with_valid_keys(const Store& store, int64_t now_s) {
   std::vector<NodeId> nodes;
   for (const auto& [key, used] : used_keys(store)) {
-    const bool is_valid = used.not_after > now_s && store.get(kJoinNamespace, revoked_name(key)) == nullptr;
+    const bool is_valid = used.not_after > now_s && !store.get(kJoinNamespace, revoked_name(key));
     if (is_valid && store.members().wanted(used.node) == nullptr && std::ranges::count(nodes, used.node) == 0)
       nodes.push_back(used.node);
   }

@@ -289,7 +289,7 @@ Status status_of(const Node& node, Now now) {
     status.responses_refused_to = refused->user;
   status.sessions = store.accounts().session_count();
   status.needs_admin = status.cluster_id && store.accounts().user_count() == 0;
-  status.signs_certificates = store.get(kJoinNamespace, api::kAuthorityKey) != nullptr;
+  status.signs_certificates = store.get(kJoinNamespace, api::kAuthorityKey).has_value();
   status.removed_with_certificate = api::removed_with_valid_keys(store, now.wall.unix_ms / 1000);
   status.log_bytes = raft.log().bytes();
   status.room = raft.room();

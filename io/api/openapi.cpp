@@ -5,6 +5,7 @@
 #include <map>
 #include <vector>
 
+#include "io/api/access.h"
 #include "io/api/operations.h"
 #include "io/api/relay.h"
 #include "io/json/writer.h"
@@ -87,10 +88,8 @@ class Document {
     out_.field("operationId", operation.id).begin_array("tags").value(endpoint.tag).end();
     out_.field("summary", operation.summary);
     if (!operation.description.empty()) out_.field("description", operation.description);
-    if (operation.need >= Need::kViewer) {
-      out_.field("x-patronus-role", operation.need == Need::kViewer     ? "viewer"
-                                    : operation.need == Need::kOperator ? "operator"
-                                                                        : "admin");
+    if (operation.need >= Need::kMember) {
+      out_.field("x-patronus-role", role_text(role_of(operation.need)));
     } else {
       out_.begin_array("security").end();
     }
@@ -274,7 +273,7 @@ class Document {
 std::set<int> errors_of(const Operation& operation) {
   std::set<int> errors(operation.errors);
   if (!operation.ignores_query) errors.insert(400);
-  if (operation.need >= Need::kViewer) errors.insert({401, 403, 503});
+  if (operation.need >= Need::kMember) errors.insert({401, 403, 503});
   if (operation.freshness == Freshness::kCaughtUp) errors.insert(503);
   if (operation.body.schema.type != Type::kNone) errors.insert(413);
   if (operation.body.media_type == "application/json" && operation.body.schema.type != Type::kNone)

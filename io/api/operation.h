@@ -20,12 +20,14 @@ struct Step;
 // Begins an operation. The caller has the role that it needs, and the request has known parameters only.
 using Handler = Step (*)(Services& node, Call& call, Now now);
 
-// The role that an operation needs.
+// The role that an operation needs. For one on a namespace, kViewer is the right to read that, and kOperator
+// the right to write it.
 enum class Need : uint8_t {
   kNobody,       // no login; tokens are not read
   kAnybody,      // no login, but the handler learns who is logged in
   kApplication,  // the same, for logins at another application
-  kViewer,       // any user who is logged in
+  kMember,       // any user who is logged in
+  kViewer,
   kOperator,
   kAdmin,
 };
@@ -39,9 +41,10 @@ enum class Freshness : uint8_t {
 
 // Which tokens of programs permit it.
 enum class Programs : uint8_t {
-  kByNamespace,  // Gateway::authorize() judges its namespace; without one only tokens for all namespaces
-  kAll,          // the handler asks the gateway about the namespaces that it uses
-  kNone,         // it is about a user's password or sessions
+  kByNamespace,     // Gateway::authorize() judges its namespace; without one only tokens for all namespaces
+  kByAnyNamespace,  // like users, those that have the role, or a grant in any namespace
+  kAll,             // the handler asks the gateway about the namespaces that it uses
+  kNone,            // it is about a user's password or sessions
 };
 
 struct Parameter {

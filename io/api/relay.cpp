@@ -60,7 +60,7 @@ RelayedRequest get_request(Reader& in) {
     Caller& caller = message.caller.emplace();
     caller.user = in.text(kUserBytesMax);
     caller.session = in.text(kUserBytesMax);
-    caller.role = in.enumerated<UserRole>(static_cast<uint8_t>(UserRole::kAdmin));
+    caller.role = in.enumerated<UserRole>(static_cast<uint8_t>(UserRole::kMember));
   }
   if (in.ok() && http::parse_target(request)) in.fail();
   return message;

@@ -50,11 +50,18 @@ Problem write_problem(const WriteResult& result) {
     case Outcome::kUnauthorized:
       return Problem::unauthenticated("unauthorized", "the session has ended; log in again");
     case Outcome::kForbidden:
-      return Problem::forbidden("forbidden", "the user's role no longer allows this");
+      return Problem::forbidden("forbidden", "the caller's role or grants no longer allow this");
+    case Outcome::kOutOfScope:
+      return Problem::forbidden(
+          "forbidden", "this lease belongs to a user or token with namespaces that you may not write");
     case Outcome::kQuotaExceeded:
-      return Problem::insufficient_storage("quota_exceeded", "the state would outgrow its quota of " +
-                                                                 std::to_string(limits::kStateBytesMax) +
-                                                                 " bytes; delete keys first");
+      return Problem::insufficient_storage(
+          "quota_exceeded",
+          result.id.empty() ? "the state would outgrow the cluster's quota; delete keys first, or raise it "
+                              "with patronusctl config set quota_bytes"
+                            : "the namespace " + result.id + " would outgrow its quota of " +
+                                  std::to_string(result.number) +
+                                  " bytes; delete keys first, or raise it with patronusctl namespace set");
     case Outcome::kKeyReused:
       return Problem::invalid("idempotency_key_reused", "this Idempotency-Key was used for another request");
     case Outcome::kKeyCapReached:

@@ -83,7 +83,8 @@ std::optional<http::Response> RestoreHandler::begin(RequestId request, const htt
   if (const auto wrong = obstacle(now)) return problem_response(*wrong, origin);
   asked_ = Asked{request, origin, caller, wish.id, wish.keep_sessions, wish.dry_run, wish.other_cluster};
   target_ = {node_.store().version(),
-             std::make_shared<const std::vector<LeaseId>>(node_.store().kv().leases())};
+             std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
+             node_.store().quota()};
   check_begun_ = false;
   next_query_ = now.mono;
   return std::nullopt;

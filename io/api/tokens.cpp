@@ -1,6 +1,5 @@
 #include "io/api/tokens.h"
 
-#include <functional>
 #include <utility>
 #include <vector>
 
@@ -25,21 +24,6 @@ void put_token(json::Writer& out, std::string_view id, const ApiToken& token) {
   time_or_null(out, "expires_at", token.expires_wall_ms);
 }
 
-void for_each_token(const Store& store,
-                    const std::function<void(const std::string&, const ApiToken&)>& visit) {
-  ListQuery query{std::string(kApiTokenNamespace), "", "", limits::kApiTokensMax, false};
-  bool more = true;
-  while (more) {
-    const ListPage page = store.list(query);
-    for (const ListItem& item : page.items) {
-      if (const std::optional<ApiToken> token = decode_api_token(item.record.value.view()))
-        visit(item.key, *token);
-    }
-    more = page.more && !page.items.empty();
-    if (more) query.after_key = page.items.back().key;
-  }
-}
-
 Problem no_such_token() { return Problem::not_found("not_found", "there is no such token"); }
 
 // Writes one key if it exists, or if it doesn't, and then responds.
@@ -61,10 +45,10 @@ Step list_tokens(Services& node, Call&, Now) {
   std::string text;
   json::Writer out(text);
   out.begin_object().begin_array("items");
-  for_each_token(node.node.store(), [&](const std::string& id, const ApiToken& token) {
+  for (const auto& [id, token] : node.gateway.store().registry().tokens()) {
     put_token(out.begin_object(), id, token);
     out.end();
-  });
+  }
   out.finish();
   return json_response(200, std::move(text));
 }
@@ -120,9 +104,7 @@ Step create_token(Services& node, Call& call, Now now) {
   const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
   std::variant<NewToken, Problem> body = read_new_token(call.request, now_ms);
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  size_t count = 0;
-  for_each_token(node.node.store(), [&](const std::string&, const ApiToken&) { ++count; });
-  if (count >= limits::kApiTokensMax) {
+  if (node.gateway.store().registry().tokens().size() >= limits::kApiTokensMax) {
     return Problem::conflict("too_many_tokens", "there are " + std::to_string(limits::kApiTokensMax) +
                                                     " tokens; revoke those that nobody uses");
   }
@@ -180,8 +162,8 @@ const Operation kTokenOperations[] = {
 }  // namespace
 
 Step own_token(const Services& node, const Caller& caller) {
-  const std::optional<ApiToken> token = node.node.store().api_token(caller.user);
-  if (!token) return unauthorized("the token is unknown or was revoked");
+  const ApiToken* token = node.node.store().api_token(caller.user);
+  if (token == nullptr) return unauthorized("the token is unknown or was revoked");
   std::string text;
   json::Writer out(text);
   put_token(out.begin_object().begin_object("token"), caller.user, *token);

@@ -32,19 +32,19 @@ std::optional<Index> revision_in(std::string_view text) {
 Problem bad_watch(std::string detail) { return Problem::bad_request("bad_parameter", std::move(detail)); }
 
 // `watches`: the positions of those that the change belongs to; empty if the client has only one.
-std::string event_of(const KeyChange& change, const std::vector<size_t>& watches) {
-  std::string event = change.record ? "event: put\ndata: " : "event: delete\ndata: ";
+std::string event_of(std::string_view ns, const KeyChange& change, const std::vector<size_t>& watches) {
+  std::string event = change.after ? "event: put\ndata: " : "event: delete\ndata: ";
   std::string body;
   json::Writer out(body);
   out.begin_object();
   if (!watches.empty()) {
     out.begin_array("watches");
     for (const size_t watch : watches) out.value(watch);
-    out.end().field("namespace", change.ns);
+    out.end().field("namespace", ns);
   }
-  out.field("key", change.key);
-  if (change.record) {
-    put_content(out, *change.record, true);
+  put_name(out, change.key());
+  if (change.after) {
+    put_content(out, change.after.view(), true);
   } else {
     out.field("mod_revision", change.revision.value);
   }
@@ -62,9 +62,10 @@ std::optional<Problem> compacted_problem(const WatchList& watched, const ChangeL
                          "the cluster is at revision " + std::to_string(applied.value) +
                              ", since an older state was restored; list the namespace and watch from "
                              "the revision of that list");
-  if (watched.seen >= log.compacted() || MUTANT(kIgnoreCompaction)) return std::nullopt;
+  const std::optional<Index> compacted = compacted_for(watched, log);
+  if (!compacted || MUTANT(kIgnoreCompaction)) return std::nullopt;
   return Problem::gone(
-      "compacted", "changes up to revision " + std::to_string(log.compacted().value) +
+      "compacted", "changes up to revision " + std::to_string(compacted->value) +
                        " are no longer known; list the namespace and watch from the revision of that list");
 }
 
@@ -77,11 +78,11 @@ std::variant<std::optional<Index>, Problem> last_event_id(const http::Request& r
   return seen;
 }
 
-std::vector<size_t> watches_of(const WatchList& watched, const KeyChange& change) {
+std::vector<size_t> watches_of(const WatchList& watched, std::string_view ns, const KeyChange& change) {
   std::vector<size_t> found;
   for (size_t i = 0; i < watched.all.size(); ++i) {
     const Watch& watch = watched.all[i];
-    if (change.revision >= watch.from && change.ns == watch.ns && change.key.starts_with(watch.prefix))
+    if (change.revision >= watch.from && ns == watch.ns && change.key().starts_with(watch.prefix))
       found.push_back(i);
   }
   return found;
@@ -109,9 +110,8 @@ std::variant<WatchList, Problem> understand_watch(const http::Request& request, 
   return watched;
 }
 
-std::variant<WatchList, Problem> understand_watches(const http::Request& request, const Gateway& gateway,
-                                                    const Caller& caller, const ChangeLog& log,
-                                                    Index applied) {
+std::variant<WatchList, Problem> understand_watches(const http::Request& request, const NamespaceCheck& check,
+                                                    const ChangeLog& log, Index applied) {
   const auto last = last_event_id(request);
   if (const auto* wrong = std::get_if<Problem>(&last)) return *wrong;
   const std::optional<Index> seen = std::get<std::optional<Index>>(last);
@@ -120,7 +120,7 @@ std::variant<WatchList, Problem> understand_watches(const http::Request& request
     watch.ns = in.required_string("namespace", {.bytes_max = limits::kNamespaceBytesMax});
     if (const auto fault = namespace_fault(watch.ns); fault && in.has("namespace"))
       in.error("namespace", *fault);
-    watch.prefix = in.optional_string("prefix", {.bytes_max = limits::kKeyBytesMax}).value_or("");
+    watch.prefix = in.optional_string("prefix", {.bytes_max = limits::kWideKeyBytesMax}).value_or("");
     const auto from = in.optional_int("from_revision", 1, static_cast<int64_t>(limits::kCounterMax));
     watch.from = from ? Index{static_cast<uint64_t>(*from)} : applied.next();
     // One watch may have begun later than another.
@@ -141,8 +141,7 @@ std::variant<WatchList, Problem> understand_watches(const http::Request& request
   watched.seen = watched.all.front().from.prev();
   for (const Watch& watch : watched.all) {
     watched.seen = std::min(watched.seen, watch.from.prev());
-    const Gateway::Verdict verdict = gateway.authorize(caller, Gateway::Action::kRead, watch.ns);
-    if (const auto forbidden = verdict_problem(verdict, caller)) return *forbidden;
+    if (const auto forbidden = check(watch.ns)) return *forbidden;
   }
   if (const auto compacted = compacted_problem(watched, log, applied)) return *compacted;
   return read;
@@ -150,22 +149,20 @@ std::variant<WatchList, Problem> understand_watches(const http::Request& request
 
 std::string next_events(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) {
   std::string events;
-  std::string of_revision;  // without the empty line that ends the last event
   size_t compared = 0;
-  auto at = log.after(watched.seen);
-  while (at != log.all().end()) {
-    const std::vector<size_t> found = watches_of(watched, *at);
-    compared += watched.all.size();
-    if (!found.empty()) {
+  UnseenChanges unseen(watched, log);
+  std::vector<UnseenChanges::Change> changes;
+  while (const std::optional<Index> revision = unseen.next(changes)) {
+    std::string of_revision;  // without the empty line that ends the last event
+    for (const auto& [ns, change] : changes) {
+      const std::vector<size_t> found = watches_of(watched, ns, *change);
+      compared += watched.all.size();
+      if (found.empty()) continue;
       if (!of_revision.empty()) of_revision += "\n";
-      of_revision += event_of(*at, watched.is_named ? found : std::vector<size_t>());
+      of_revision += event_of(ns, *change, watched.is_named ? found : std::vector<size_t>());
     }
-    const Index revision = at->revision;
-    ++at;
-    if (at != log.all().end() && at->revision == revision) continue;
-    watched.seen = revision;
-    if (!of_revision.empty()) events += of_revision + id_of(revision) + "\n";
-    of_revision.clear();
+    watched.seen = *revision;
+    if (!of_revision.empty()) events += of_revision + id_of(*revision) + "\n";
     if (events.size() >= bytes_max || compared >= limits::kWatchComparesPerTurn) return events;
   }
   watched.seen = std::max(watched.seen, applied);
@@ -182,8 +179,8 @@ std::string progress_event(const WatchList& watched) {
   return "event: progress\ndata: {\"revision\":" + revision + "}\nid: " + revision + "\n\n";
 }
 
-std::string compacted_event(const ChangeLog& log) {
-  return "event: compacted\ndata: {\"revision\":" + std::to_string(log.compacted().value) + "}\n\n";
+std::string compacted_event(Index revision) {
+  return "event: compacted\ndata: {\"revision\":" + std::to_string(revision.value) + "}\n\n";
 }
 
 namespace {
@@ -194,7 +191,7 @@ class EventFormat final : public WatchFormat {
     return next_events(watched, log, applied, bytes_max);
   }
   std::string progress(const WatchList& watched) const override { return progress_event(watched); }
-  std::string compacted(const ChangeLog& log) const override { return compacted_event(log); }
+  std::string compacted(Index revision) const override { return compacted_event(revision); }
 };
 
 Step begin_watch(Services& node, const Call& call, std::variant<WatchList, Problem>&& read, Now now) {
@@ -217,9 +214,11 @@ Step watch_keys(Services& node, Call& call, Now now) {
 
 Step watch_lists(Services& node, Call& call, Now now) {
   const Store& store = node.gateway.store();
-  return begin_watch(
-      node, call,
-      understand_watches(call.request, node.gateway, *call.caller, store.change_log(), store.applied()), now);
+  const auto check = [&](std::string_view ns) {
+    return namespace_problem(node.gateway, *call.caller, Action::kRead, ns);
+  };
+  return begin_watch(node, call, understand_watches(call.request, check, store.change_log(), store.applied()),
+                     now);
 }
 
 constexpr Parameter kLastEventId{
@@ -230,7 +229,7 @@ constexpr std::string_view kFromRevision =
 
 const Object kWatch{"",
                     {{"namespace", text(limits::kNamespaceBytesMax)},
-                     {"prefix", optional(text(limits::kKeyBytesMax)), "Only keys that begin with this."},
+                     {"prefix", optional(text(limits::kWideKeyBytesMax)), "Only keys that begin with this."},
                      {"from_revision", optional(integer(1)), kFromRevision}}};
 const Object kWatches{"", {{"watches", list_of(kWatch, limits::kWatchesPerStream), "At least one."}}};
 
@@ -265,7 +264,7 @@ const Operation kWatchOperations[] = {
          "`watches`: the positions in the request's list, from 0, of the watches that the change belongs "
          "to. To resume, send the same list with the last event's id as Last-Event-ID. `compacted` ends "
          "the stream of a client that has read too slowly: it must list its keys again.",
-     .need = Need::kViewer,
+     .need = Need::kMember,
      .programs = Programs::kAll,  // the handler checks the namespaces in the body
      .freshness = Freshness::kCaughtUp,
      .is_exact = true,

@@ -4,13 +4,15 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "core/base/types.h"
-#include "core/state/kv/change_log.h"
+#include "core/state/history/change_log.h"
 #include "io/api/problem.h"
-#include "io/gateway/gateway.h"
 #include "io/http/message.h"
 #include "io/streams/watch_format.h"
 
@@ -21,11 +23,12 @@ namespace patronus::api {
 // or has seen revisions that don't exist: an older state was restored since.
 [[nodiscard]] std::variant<WatchList, Problem> understand_watch(const http::Request& request,
                                                                 const ChangeLog& log, Index applied);
+// Why the client may not watch a namespace; nullopt if it may.
+using NamespaceCheck = std::function<std::optional<Problem>(std::string_view ns)>;
 // The same for POST /state/watch, whose body lists several watches.
 [[nodiscard]] std::variant<WatchList, Problem> understand_watches(const http::Request& request,
-                                                                  const Gateway& gateway,
-                                                                  const Caller& caller, const ChangeLog& log,
-                                                                  Index applied);
+                                                                  const NamespaceCheck& check,
+                                                                  const ChangeLog& log, Index applied);
 
 // The answer to a user who has as many watches as one may have.
 [[nodiscard]] Problem too_many_watches();
@@ -35,6 +38,6 @@ namespace patronus::api {
                                       size_t bytes_max);
 
 [[nodiscard]] std::string progress_event(const WatchList& watched);
-[[nodiscard]] std::string compacted_event(const ChangeLog& log);
+[[nodiscard]] std::string compacted_event(Index revision);
 
 }  // namespace patronus::api

@@ -13,6 +13,7 @@
 #include "core/state/kv/lease_ops.h"
 #include "core/state/rows.h"
 #include "io/backup/limits.h"
+#include "io/storage/address_space.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/checkpoint_store.h"
 #include "io/storage/file.h"
@@ -36,9 +37,7 @@ std::string folder_of(const ClusterId& cluster, const NodeId& node, bool is_rece
 }
 
 // Leases and locks don't count: a lease that is renewed would cause a copy in each interval.
-bool is_key(std::string_view row) {
-  return static_cast<RowKind>(row.front()) == RowKind::kKey && !is_lease_namespace(key_name(row).ns);
-}
+bool is_key(std::string_view row) { return is_key_row(row) && !is_lease_namespace(key_name(row).ns); }
 
 // Index of the last checkpoint; empty if there is none of this cluster.
 std::variant<std::optional<Index>, std::string> index_of(CheckpointStore& checkpoint_store,
@@ -109,7 +108,7 @@ Found write_state(const StateWish& wish, const std::string& file) {
   std::string fault;
   for (int tries = 0; tries < kReadTries;) {
     std::variant<CheckpointStore, CheckpointError> opened =
-        CheckpointStore::open_to_read(path, limits::kCheckpointMapBytes);
+        CheckpointStore::open_to_read(path, checkpoint_map_bytes());
     if (auto* failed = std::get_if<CheckpointError>(&opened)) return std::move(failed->text);
     auto& checkpoint_store = std::get<CheckpointStore>(opened);
     std::variant<std::optional<Index>, std::string> index = index_of(checkpoint_store, wish.cluster);

@@ -1,10 +1,12 @@
 // Keys of etcd's clients. They are the keys of the namespace `etcd`.
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "io/api/operations.h"
 #include "io/etcd/call.h"
 #include "io/etcd/range.h"
+#include "io/etcd/range_stream.h"
 #include "io/etcd/txn.h"
 #include "io/etcd/watch.h"
 
@@ -16,13 +18,19 @@ api::Step range(api::Services& node, api::Call& call, Now) {
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& request = std::get<RangeRequest>(read);
   const Consistency consistency = request.is_stale ? Consistency::kStale : Consistency::kLinearizable;
-  return read_then(consistency, [&node, request = std::move(request)](Now) -> api::Step {
-    const Store& store = node.gateway.store();
-    std::variant<Found, Error> found = find_keys(store, request);
-    if (const auto* error = std::get_if<Error>(&found)) return error_response(*error);
-    return respond(node, store.applied(),
-                   [&](json::Writer& out) { put_found(out, request, std::get<Found>(std::move(found))); });
-  });
+  return read_then(
+      consistency, [&node, caller = *call.caller, request = std::move(request)](Now) -> api::Step {
+        const Store& store = node.gateway.store();
+        std::variant<Found, TooMany, Error> found = find_keys(store, request);
+        if (const auto* error = std::get_if<Error>(&found)) return error_response(*error);
+        if (auto* all = std::get_if<Found>(&found))
+          return respond(node, store.applied(),
+                         [&](json::Writer& out) { put_found(out, request, std::move(*all)); });
+        http::Response response = respond(node, store.applied(), [](json::Writer&) {});
+        response.body.pop_back();  // the stream ends the object
+        return api::BeginStream{std::move(response),
+                                std::make_unique<RangeStream>(store, request, Permit(node.gateway, caller))};
+      });
 }
 
 using PutResult = std::function<void(json::Writer& out, const WriteResult& result)>;
@@ -60,8 +68,8 @@ api::Step txn(api::Services& node, api::Call& call, Now) {
              });
 }
 
-// The change log compacts itself, and the state has no earlier values that would take space. So this only
-// says whether etcd would accept the revision.
+// The namespace's history has a budget, and compacts itself. So this only says
+// whether etcd would accept the revision.
 api::Step compact(api::Services& node, api::Call& call, Now) {
   const std::variant<int64_t, Error> revision =
       understand<int64_t>(call.request, [](const Message& in) { return in.integer("revision"); });
@@ -71,7 +79,8 @@ api::Step compact(api::Services& node, api::Call& call, Now) {
                      const Store& store = node.gateway.store();
                      const Index index{static_cast<uint64_t>(std::max<int64_t>(wanted, 0))};
                      if (index > store.applied()) return error_response(future_revision());
-                     if (index < store.change_log().compacted()) return error_response(compacted());
+                     if (index < store.change_log().of(kNamespace).compacted())
+                       return error_response(compacted());
                      return respond(node, store.applied(), [](json::Writer&) {});
                    });
 }

@@ -80,7 +80,7 @@ api::Step renew_next(const api::Services& node, const Caller& caller, std::deque
                         const WriteResult& result, Now) -> api::Step {
                       if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNoSuchLease)
                         return api::write_problem(result);
-                      const std::optional<LeaseView> lease = node.gateway.store().kv().lease(id);
+                      const std::optional<LeaseView> lease = node.gateway.store().leases().lease(id);
                       std::string line;
                       json::Writer out(line);
                       out.begin_object().begin_object("result");
@@ -107,7 +107,7 @@ api::Step time_to_live(api::Services& node, api::Call& call, Now) {
   return read_then(
       Consistency::kLinearizable, [&node, request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
         const Store& store = node.gateway.store();
-        const std::optional<LeaseView> lease = store.kv().lease(request.id);
+        const std::optional<LeaseView> lease = store.leases().lease(request.id);
         return respond(node, store.applied(), [&](json::Writer& out) {
           put_id(out, request.id);
           if (!lease) {
@@ -119,7 +119,7 @@ api::Step time_to_live(api::Services& node, api::Call& call, Now) {
           put_number(out, "grantedTTL", static_cast<uint64_t>(lease->ttl_ms / 1000));
           if (!request.wants_keys) return;
           const std::vector<std::string> keys =
-              store.kv().keys_of(request.id, kNamespace, limits::kEtcdKeysMax);
+              store.leases().keys_of(request.id, kNamespace, limits::kEtcdKeysMax);
           if (keys.empty()) return;
           out.begin_array("keys");
           for (const std::string& key : keys) out.value(json::base64_encode(key));
@@ -132,11 +132,11 @@ api::Step list(api::Services& node, api::Call&, Now) {
   return read_then(Consistency::kLinearizable, [&node](Now) -> api::Step {
     const Store& store = node.gateway.store();
     std::vector<LeaseId> leases;
-    const bool is_complete = store.kv().for_each(kLeaseNamespace, {"", kNoEnd}, limits::kEtcdKeysMax,
-                                                 [&](const std::string& key, const Record&) {
-                                                   leases.push_back(lease_id(key).value_or(LeaseId{}));
-                                                   return true;
-                                                 });
+    const bool is_complete =
+        store.kv().for_each(kLeaseNamespace, {"", kNoEnd}, limits::kEtcdKeysMax, [&](const KeyView& one) {
+          leases.push_back(lease_id(one.key).value_or(LeaseId{}));
+          return true;
+        });
     if (!is_complete)
       return error_response(error(Code::kResourceExhausted, "there are too many leases to list"));
     return respond(node, store.applied(), [&](json::Writer& out) {

@@ -14,22 +14,7 @@ constexpr size_t kFieldsBytes = 96;
 
 uint64_t positive(int64_t number) { return number > 0 ? static_cast<uint64_t>(number) : 0; }
 
-// The state has only the present keys. They are the right answer for an earlier revision if nothing in the
-// range has changed since.
-std::optional<Error> revision_error(const Store& store, const RangeRequest& request) {
-  if (request.revision <= 0) return std::nullopt;
-  const Index wanted{static_cast<uint64_t>(request.revision)};
-  if (wanted > store.applied()) return future_revision();
-  const ChangeLog& log = store.change_log();
-  if (wanted < log.compacted()) return compacted();
-  const KeyRange range = request.range();
-  const bool has_changed = std::any_of(log.after(wanted), log.all().end(), [&](const KeyChange& change) {
-    return change.ns == kNamespace && range.contains(change.key);
-  });
-  return has_changed ? std::optional(compacted()) : std::nullopt;
-}
-
-bool is_selected(const RangeRequest& request, const Record& record) {
+bool is_selected(const RangeRequest& request, const KeyView& record) {
   const auto is_within = [](Index revision, uint64_t min, uint64_t max) {
     return revision.value >= min && (max == 0 || revision.value <= max);
   };
@@ -37,26 +22,26 @@ bool is_selected(const RangeRequest& request, const Record& record) {
          is_within(record.create_revision, request.min_create, request.max_create);
 }
 
-bool is_less(RangeRequest::Target target, const Found::Key& a, const Found::Key& b) {
+bool is_less(RangeRequest::Target target, const KeyView& a, const KeyView& b) {
   switch (target) {
     case RangeRequest::Target::kVersion:
-      return a.record->version < b.record->version;
+      return a.version < b.version;
     case RangeRequest::Target::kCreate:
-      return a.record->create_revision < b.record->create_revision;
+      return a.create_revision < b.create_revision;
     case RangeRequest::Target::kMod:
-      return a.record->mod_revision < b.record->mod_revision;
+      return a.mod_revision < b.mod_revision;
     case RangeRequest::Target::kValue:
-      return a.record->value.view() < b.record->value.view();
+      return a.value < b.value;
     case RangeRequest::Target::kKey:
       break;
   }
-  return a.name < b.name;
+  return a.key < b.key;
 }
 
-void arrange(const RangeRequest& request, std::vector<Found::Key>& keys) {
-  std::erase_if(keys, [&](const Found::Key& key) { return !is_selected(request, *key.record); });
+void arrange(const RangeRequest& request, std::vector<KeyView>& keys) {
+  std::erase_if(keys, [&](const KeyView& key) { return !is_selected(request, key); });
   const bool descends = request.order == RangeRequest::Order::kDescend;
-  std::stable_sort(keys.begin(), keys.end(), [&](const Found::Key& a, const Found::Key& b) {
+  std::stable_sort(keys.begin(), keys.end(), [&](const KeyView& a, const KeyView& b) {
     return descends ? is_less(request.target, b, a) : is_less(request.target, a, b);
   });
 }
@@ -82,33 +67,30 @@ RangeRequest read_range(const Message& in) {
   return request;
 }
 
-std::variant<Found, Error> find_keys(const Store& store, const RangeRequest& request) {
+std::variant<Found, TooMany, Error> find_keys(const Store& store, const RangeRequest& request) {
   if (request.key.empty()) return no_key();
-  if (std::optional<Error> error = revision_error(store, request)) return std::move(*error);
+  const Index revision{positive(request.revision)};
+  if (revision > store.applied()) return future_revision();
+  const std::optional<KeysAt> keys = store.keys_at(kNamespace, request.range(), revision);
+  if (!keys) return compacted();
   const bool is_page = request.limit != 0 && !request.needs_all() && !request.count_only;
   Found found;
-  const bool is_complete = store.kv().for_each(
-      kNamespace, request.range(), limits::kEtcdKeysMax, [&](const std::string& key, const Record& record) {
-        ++found.count;
-        // One more than the limit shows that there are more.
-        if (request.count_only || (is_page && found.keys.size() > request.limit)) return true;
-        found.keys.push_back({key, &record});
-        return true;
-      });
+  const bool is_complete = keys->for_each(limits::kEtcdKeysMax, [&](const KeyView& one) {
+    ++found.count;
+    // One more than the limit shows that there are more.
+    if (!request.count_only && (!is_page || found.keys.size() <= request.limit)) found.keys.push_back(one);
+    return true;
+  });
   if (request.needs_all()) arrange(request, found.keys);
   if (request.limit != 0 && found.keys.size() > request.limit) found.keys.resize(request.limit + 1);
   size_t bytes = 0;
-  for (const Found::Key& key : found.keys)
-    bytes += kFieldsBytes + key.name.size() + (request.keys_only ? 0 : key.record->value.size());
+  for (const KeyView& one : found.keys)
+    bytes += kFieldsBytes + one.key.size() + (request.keys_only ? 0 : one.value.size());
   const bool is_full_page = is_page && found.keys.size() > request.limit;
-  if ((!is_complete && !is_page) || bytes > limits::kEtcdResponseBytesMax)
-    return error(Code::kResourceExhausted, "the range has too many keys for one response; set a lower limit");
-  // The response would say that there are no more keys.
-  if (!is_complete && !is_full_page) {
-    return error(Code::kUnavailable,
-                 "the range has many expired keys, which are being removed; set a lower limit or try again");
-  }
-  return found;
+  if ((is_complete || is_full_page) && bytes <= limits::kEtcdResponseBytesMax) return found;
+  if (!request.needs_all()) return TooMany{};
+  return error(Code::kResourceExhausted,
+               "the range has too many keys to sort or select them; read it in the order of keys");
 }
 
 void put_found(json::Writer& out, const RangeRequest& request, Found&& found) {
@@ -117,9 +99,9 @@ void put_found(json::Writer& out, const RangeRequest& request, Found&& found) {
   if (has_more) found.keys.resize(request.limit);
   if (!request.count_only && !found.keys.empty()) {
     out.begin_array("kvs");
-    for (const Found::Key& key : found.keys) {
+    for (const KeyView& key : found.keys) {
       out.begin_object();
-      put_key(out, key.name, *key.record, !request.keys_only);
+      put_key(out, key, !request.keys_only);
       out.end();
     }
     out.end();

@@ -48,16 +48,15 @@ struct RangeRequest {
 [[nodiscard]] RangeRequest read_range(const Message& in);
 
 struct Found {
-  struct Key {
-    std::string_view name;
-    const Record* record;
-  };
-  std::vector<Key> keys;
+  std::vector<KeyView> keys;
   uint64_t count = 0;  // of all keys in the range
 };
 
+// The keys are too many to be found at once, and need a RangeStream.
+struct TooMany {};
+
 // What the state has. It is valid until the next entry.
-[[nodiscard]] std::variant<Found, Error> find_keys(const Store& store, const RangeRequest& request);
+[[nodiscard]] std::variant<Found, TooMany, Error> find_keys(const Store& store, const RangeRequest& request);
 // Adds the fields of a RangeResponse, besides the header. Selects, sorts and limits the keys as requested.
 void put_found(json::Writer& out, const RangeRequest& request, Found&& found);
 

@@ -38,14 +38,14 @@ void put_bytes(json::Writer& out, std::string_view name, std::string_view bytes)
   if (!bytes.empty()) out.field(name, json::base64_encode(bytes));
 }
 
-void put_key(json::Writer& out, std::string_view key, const Record& record, bool with_value) {
-  put_bytes(out, "key", key);
-  put_number(out, "create_revision", record.create_revision.value);
-  put_number(out, "mod_revision", record.mod_revision.value);
-  put_number(out, "version", record.version);
-  if (with_value) put_bytes(out, "value", record.value.view());
+void put_key(json::Writer& out, const KeyView& one, bool with_value) {
+  put_bytes(out, "key", one.key);
+  put_number(out, "create_revision", one.create_revision.value);
+  put_number(out, "mod_revision", one.mod_revision.value);
+  put_number(out, "version", one.version);
+  if (with_value) put_bytes(out, "value", one.value);
   // The lease of a client of the native API may be a negative number here.
-  if (record.lease) out.field("lease", std::to_string(static_cast<int64_t>(record.lease.value)));
+  if (one.lease) out.field("lease", std::to_string(static_cast<int64_t>(one.lease.value)));
 }
 
 }  // namespace patronus::etcd

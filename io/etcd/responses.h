@@ -29,6 +29,6 @@ void put_number(json::Writer& out, std::string_view name, uint64_t number);
 void put_flag(json::Writer& out, std::string_view name, bool flag);
 void put_bytes(json::Writer& out, std::string_view name, std::string_view bytes);
 // Adds the fields of a KeyValue.
-void put_key(json::Writer& out, std::string_view key, const Record& record, bool with_value = true);
+void put_key(json::Writer& out, const KeyView& one, bool with_value = true);
 
 }  // namespace patronus::etcd

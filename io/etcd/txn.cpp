@@ -9,13 +9,10 @@
 
 #include "core/base/limits.h"
 #include "io/etcd/responses.h"
-#include "io/json/utf8.h"
 
 namespace patronus::etcd {
 namespace {
 
-// Like a value that is written over HTTP without a type.
-constexpr std::string_view kValueType = "application/octet-stream";
 // Comparisons and steps of a transaction together, so that any fits an entry.
 constexpr size_t kPartsMax = 3 * limits::kBatchOpsMax;
 
@@ -49,12 +46,11 @@ class TxnReader {
     step.keeps_value = in.boolean("ignore_value");
     step.keeps_life = in.boolean("ignore_lease");
     check_key(step.key);
-    if (!fault && !json::is_valid_utf8(step.key)) refuse("this key can't be stored: a key is valid UTF-8");
     if (const auto wrong = new_key_fault(step.key); wrong && !fault)
       refuse("this key can't be stored: " + *wrong);
     if (step.keeps_value && step.value.size() != 0) refuse("value is provided");
     if (step.keeps_life && step.lease) refuse("lease is provided");
-    if (step.value.size() > limits::kValueBytesMax) refuse("request is too large");
+    if (step.value.size() > limits::kWideValueBytesMax) refuse("request is too large");
     return step;
   }
 
@@ -77,8 +73,8 @@ class TxnReader {
   }
   void check_range(const std::string& key, const std::string& end) {
     check_key(key);
-    if (key.size() > limits::kKeyBytesMax || end.size() > limits::kKeyBytesMax)
-      refuse("a key has at most " + std::to_string(limits::kKeyBytesMax) + " bytes");
+    if (key.size() > limits::kWideKeyBytesMax || end.size() > limits::kWideKeyBytesMax)
+      refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
     if (const auto wrong = key_fault(key); end.empty() && wrong) refuse("there can't be this key: " + *wrong);
   }
 
@@ -103,15 +99,15 @@ class TxnReader {
     compare.key = in.bytes("key");
     compare.end = in.bytes("range_end");
     check_key(compare.key);
-    if (compare.key.size() > limits::kKeyBytesMax || compare.end.size() > limits::kKeyBytesMax)
-      refuse("a key has at most " + std::to_string(limits::kKeyBytesMax) + " bytes");
+    if (compare.key.size() > limits::kWideKeyBytesMax || compare.end.size() > limits::kWideKeyBytesMax)
+      refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
     compare.relation = kRelations[in.choice("result", {"EQUAL", "GREATER", "LESS", "NOT_EQUAL"})];
     const auto& [target, operand] =
         kTargets[in.choice("target", {"VERSION", "CREATE", "MOD", "VALUE", "LEASE"})];
     compare.target = target;
     if (target == CompareTarget::kValue) {
       compare.value = Blob(in.bytes(operand));
-      if (compare.value.size() > limits::kValueBytesMax) refuse("request is too large");
+      if (compare.value.size() > limits::kWideValueBytesMax) refuse("request is too large");
     } else {
       const int64_t number = in.integer(operand);
       if (number < 0 && target != CompareTarget::kLease) refuse(std::string(operand) + " is negative");
@@ -265,9 +261,9 @@ class ResultWriter {
   static Found found_by(const StepResult& result) {
     Found found;
     found.count = result.count;
-    for (const KeyRecord& one : result.keys) found.keys.push_back({one.key, &one.record});
+    for (const KeyRecord& one : result.keys) found.keys.push_back(view_of(one.key, one.record));
     if (result.record) {
-      found.keys.push_back({result.key, &*result.record});
+      found.keys.push_back(view_of(result.key, *result.record));
       found.count = 1;
     }
     return found;
@@ -320,7 +316,7 @@ std::optional<Error> error_of(const WriteResult& result) {
 void put_put(json::Writer& out, const StepResult& result) {
   if (result.keys.empty()) return;
   out.begin_object("prev_kv");
-  put_key(out, result.keys.front().key, result.keys.front().record);
+  put_key(out, view_of(result.keys.front().key, result.keys.front().record));
   out.end();
 }
 
@@ -330,7 +326,7 @@ void put_deletion(json::Writer& out, const StepResult& result) {
   out.begin_array("prev_kvs");
   for (const KeyRecord& one : result.keys) {
     out.begin_object();
-    put_key(out, one.key, one.record);
+    put_key(out, view_of(one.key, one.record));
     out.end();
   }
   out.end();

@@ -1,10 +1,7 @@
 #include "io/etcd/watch.h"
 
 #include <algorithm>
-#include <deque>
-#include <map>
 #include <memory>
-#include <set>
 #include <utility>
 
 #include "io/api/watch.h"
@@ -15,8 +12,6 @@
 
 namespace patronus::etcd {
 namespace {
-
-using Changes = std::deque<KeyChange>;
 
 // Nullopt is a request for progress.
 using WatchWish = std::optional<WatchRequest>;
@@ -52,63 +47,28 @@ std::string common_prefix(const KeyRange& range) {
   return std::string(range.first.begin(), different.first);
 }
 
-// What keys were before a revision; null if they didn't exist, or if that change was compacted.
-using OldRecords = std::map<std::string_view, const Record*>;
-
-// Of the keys that change from `first` to `last`. One pass for all of them: the log can be long.
-OldRecords records_before(const Changes& log, Changes::const_iterator first, Changes::const_iterator last,
-                          const WatchRequest& request, size_t& compared) {
-  std::set<std::string_view> missing;
-  std::for_each(first, last, [&](const KeyChange& change) {
-    const bool is_new = change.record && change.record->create_revision == change.revision;
-    if (request.wants(change) && !is_new) missing.insert(change.key);
-  });
-  OldRecords old;
-  while (!missing.empty() && first != log.begin()) {
-    --first;
-    ++compared;
-    if (first->ns == kNamespace && missing.erase(first->key) != 0)
-      old[first->key] = first->record ? &*first->record : nullptr;
-  }
-  return old;
-}
-
-void put_event(json::Writer& out, const KeyChange& change, const Record* before) {
+void put_event(json::Writer& out, const KeyChange& change, bool returns_old) {
   out.begin_object();
-  if (!change.record) out.field("type", "DELETE");
-  out.begin_object("kv");
-  if (change.record) {
-    put_key(out, change.key, *change.record);
-  } else {
-    put_bytes(out, "key", change.key);
-    put_number(out, "mod_revision", change.revision.value);
-  }
+  if (!change.after) out.field("type", "DELETE");
+  put_key(out.begin_object("kv"),
+          change.after ? change.after.view() : KeyView{.key = change.key(), .mod_revision = change.revision});
   out.end();
-  if (before != nullptr) {
-    out.begin_object("prev_kv");
-    put_key(out, change.key, *before);
+  if (const std::optional<KeyView> old = returns_old ? change.replaced() : std::nullopt) {
+    put_key(out.begin_object("prev_kv"), *old);
     out.end();
   }
   out.end();
 }
 
 // Appends the events of one revision that the watch wants. Returns their size.
-size_t append_events(std::string& events, const Changes& log, Changes::const_iterator first,
-                     const Changes::const_iterator& last, const WatchRequest& request, size_t& compared) {
+size_t append_events(std::string& events, const std::vector<UnseenChanges::Change>& changes,
+                     const WatchRequest& request) {
   const size_t before = events.size();
-  OldRecords old;
-  if (request.returns_old) old = records_before(log, first, last, request, compared);
-  for (; first != last; ++first) {
-    ++compared;
-    // A change that a filter leaves out is still what the key's next change replaces.
-    const bool is_tracked =
-        request.returns_old && first->ns == kNamespace && request.range().contains(first->key);
-    const Record* replaced =
-        is_tracked ? std::exchange(old[first->key], first->record ? &*first->record : nullptr) : nullptr;
-    if (!request.wants(*first)) continue;
+  for (const auto& [ns, change] : changes) {
+    if (!request.wants(*change)) continue;
     if (!events.empty()) events += ',';
     json::Writer out(events);
-    put_event(out, *first, replaced);
+    put_event(out, *change, request.returns_old);
   }
   return events.size() - before;
 }
@@ -132,8 +92,8 @@ std::string message(const Header& header, uint64_t watch_id, const PutFields& pu
 }  // namespace
 
 bool WatchRequest::wants(const KeyChange& change) const {
-  return change.ns == kNamespace && change.revision >= from && range().contains(change.key) &&
-         !(change.record ? skips_puts : skips_deletions);
+  return change.revision >= from && range().contains(change.key()) &&
+         !(change.after ? skips_puts : skips_deletions);
 }
 
 std::string WatchMessages::created(Index revision) const {
@@ -149,17 +109,15 @@ std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index 
   std::vector<std::string> events(requests_.size());  // of each watch, with commas between
   size_t bytes = 0;
   size_t compared = 0;
-  bool is_current = true;
-  // A revision's changes belong together.
-  for (auto at = log.after(watched.seen); at != log.all().end() && is_current;) {
-    watched.seen = at->revision;
-    const auto last = log.after(watched.seen);
-    for (size_t i = 0; i < requests_.size(); ++i)
-      bytes += append_events(events[i], log.all(), at, last, requests_[i], compared);
-    at = last;
-    is_current = bytes < bytes_max && compared < limits::kWatchComparesPerTurn;
+  UnseenChanges unseen(watched, log);
+  std::vector<UnseenChanges::Change> changes;
+  while (bytes < bytes_max && compared < limits::kWatchComparesPerTurn) {
+    const std::optional<Index> revision = unseen.next(changes);
+    watched.seen = std::max(watched.seen, revision.value_or(applied));
+    if (!revision) break;
+    for (size_t i = 0; i < requests_.size(); ++i) bytes += append_events(events[i], changes, requests_[i]);
+    compared += changes.size() * requests_.size();
   }
-  if (is_current) watched.seen = std::max(watched.seen, applied);
   std::string lines;
   for (size_t i = 0; i < requests_.size(); ++i) {
     if (events[i].empty()) continue;
@@ -178,12 +136,12 @@ std::string WatchMessages::progress(const WatchList& watched) const {
   return lines;
 }
 
-std::string WatchMessages::compacted(const ChangeLog& log) const {
+std::string WatchMessages::compacted(Index revision) const {
   std::string lines;
   for (const WatchRequest& request : requests_) {
     lines += message(header_of(node_, Index{}), request.id, [&](json::Writer& out) {
       out.field("canceled", true);
-      put_number(out, "compact_revision", log.compacted().next().value);
+      put_number(out, "compact_revision", revision.next().value);
     });
   }
   return lines;

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/kv/change_log.h"
+#include "core/state/history/change_log.h"
 #include "core/state/kv/key_range.h"
 #include "io/api/call.h"
 #include "io/api/services.h"
@@ -38,7 +38,7 @@ class WatchMessages final : public WatchFormat {
   [[nodiscard]] std::string created(Index revision) const;
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) const override;
   std::string progress(const WatchList& watched) const override;
-  std::string compacted(const ChangeLog& log) const override;
+  std::string compacted(Index revision) const override;
 
  private:
   const api::Services& node_;

@@ -3,7 +3,6 @@
 
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "core/node/requests/request.h"
 #include "core/state/command.h"
@@ -15,13 +14,9 @@ struct Caller {
   std::string user;     // the id of a user, or of a program's token
   std::string session;  // empty for a program
   UserRole role = UserRole::kViewer;
-  // Of a program: the only ones that it may use; empty: no such limit. Gateway::authorize() judges by them.
-  std::vector<std::string> namespaces = {};
-  std::string token_name = {};  // of a program
+  bool is_confined = false;  // its token is for some namespaces, and nothing else
 
   [[nodiscard]] bool is_program() const { return session.empty(); }
-  // It may use some namespaces, and nothing else.
-  [[nodiscard]] bool is_confined() const { return !namespaces.empty(); }
   // With this the state checks whether the caller is still known, and has the role.
   [[nodiscard]] Authority authority(UserRole needed) const { return {session, user, needed}; }
 };

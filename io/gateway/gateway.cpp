@@ -7,6 +7,8 @@
 #include "core/node/member_reports.h"
 #include "core/state/accounts/api_token.h"
 
+#include "io/gateway/version_one.h"
+
 namespace patronus {
 namespace {
 
@@ -28,25 +30,24 @@ Identification Gateway::identify(const shown::Credentials& credentials, Now now,
                     credentials);
 }
 
-bool Gateway::confirm(Caller& program, Now now) const {
-  std::optional<ApiToken> token = store().api_token(program.user);
-  if (!token || has_expired(*token, cluster_stamp(now))) return false;
-  program.role = token->role;
-  program.namespaces = std::move(token->namespaces);
-  return true;
+bool Gateway::confirm(const Caller& program, Now now) const {
+  const ApiToken* token = store().api_token(program.user);
+  return token != nullptr && !has_expired(*token, cluster_stamp(now));
 }
 
-Gateway::Verdict Gateway::authorize(const Caller& caller, Action action, std::string_view ns) const {
-  if (action == Action::kWrite && caller.role < UserRole::kOperator) return Verdict::kLacksRole;
-  const auto& scope = caller.namespaces;
-  if (caller.is_confined() && std::find(scope.begin(), scope.end(), ns) == scope.end())
-    return Verdict::kOutOfScope;
-  return Verdict::kGranted;
+Permission Gateway::authorize(const Caller& caller, Action action, std::string_view ns) const {
+  const std::optional<Principal> who = store().principal(caller.user, caller.is_program());
+  return who ? store().registry().permission(*who, action, ns) : Permission::kNeedsRole;
+}
+
+bool Gateway::authorize_anywhere(const Caller& caller, Action action) const {
+  const std::optional<Principal> who = store().principal(caller.user, caller.is_program());
+  return who && store().registry().permits_anywhere(*who, action);
 }
 
 void Gateway::submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience) {
   const RequestId id = asker.codec == nullptr ? RequestId{} : take_place(asker).id;
-  ask(id, std::move(request), now.mono + patience.value_or(request_timeout_));
+  ask(id, std::move(request), now, patience.value_or(request_timeout_));
 }
 
 bool Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
@@ -56,7 +57,7 @@ bool Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string
   Pending& pending = take_place(asker);
   pending.user = user;
   pending.share = share;
-  ask(pending.id, std::move(write), now.mono + request_timeout_);
+  ask(pending.id, std::move(write), now, request_timeout_);
   return true;
 }
 
@@ -73,11 +74,14 @@ Gateway::Pending& Gateway::take_place(Asker asker) {
   return pending;
 }
 
-void Gateway::ask(RequestId id, CoreRequest&& request, Instant deadline) {
+void Gateway::ask(RequestId id, CoreRequest&& request, Now now, Duration patience) {
+  const auto* write = std::get_if<ClientWrite>(&request);
+  if (write != nullptr && version_one::has_binary_key(store(), write->op))
+    return answered(id, refused(Outcome::kTooOld), now);
   std::visit(
       [&](auto& concrete) {
         concrete.request = id;
-        concrete.deadline = deadline;
+        concrete.deadline = now.mono + patience;
       },
       request);
   core_.on_request(std::move(request));

@@ -50,14 +50,6 @@ class Gateway {
     RequestId ticket = {};   // the codec's own number for the request
   };
 
-  // Fencing by a lock reads it. An operation that both reads and writes keys is a write.
-  enum class Action : uint8_t { kRead, kWrite };
-  enum class Verdict : uint8_t {
-    kGranted,
-    kLacksRole,
-    kOutOfScope,  // the caller's token is for other namespaces
-  };
-
   Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
@@ -65,14 +57,16 @@ class Gateway {
   // `stale_will_do`: don't ask how old this node's state is, since the node has just caught up, or since the
   // request is to find out why the node can't check tokens.
   [[nodiscard]] Identification identify(const shown::Credentials& credentials, Now now, bool stale_will_do);
-  // For a connection that shows its token only once: brings the program's rights up to date. Returns false if
-  // the token has ended.
-  [[nodiscard]] bool confirm(Caller& program, Now now) const;
+  // For a connection that shows its token only once: false if the token has ended.
+  [[nodiscard]] bool confirm(const Caller& program, Now now) const;
   // The caller's session was used, so it doesn't expire.
   void keep_alive(const Caller& caller) { core_.on_session_used(caller.session); }
 
-  // Whether the caller may read or write the keys and locks of a namespace. Watching is reading.
-  [[nodiscard]] Verdict authorize(const Caller& caller, Action action, std::string_view ns) const;
+  // Whether the caller may read or write the keys and locks of a namespace, by this node's present state.
+  // To watch, and to fence by a lock, is to read.
+  [[nodiscard]] Permission authorize(const Caller& caller, Action action, std::string_view ns) const;
+  // The same for leases, which need the right to any namespace.
+  [[nodiscard]] bool authorize_anywhere(const Caller& caller, Action action) const;
 
   // Gives the request its id and deadline, and passes it to the core. The answer may come before this
   // returns. Without `patience`, the core has the request timeout.
@@ -111,7 +105,7 @@ class Gateway {
   };
 
   Pending& take_place(Asker asker);
-  void ask(RequestId id, CoreRequest&& request, Instant deadline);
+  void ask(RequestId id, CoreRequest&& request, Now now, Duration patience);
 
   const Duration request_timeout_;
   const Node& node_;

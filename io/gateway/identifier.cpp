@@ -111,13 +111,13 @@ Identification Identifier::identify_user(std::string_view token, Now now) {
 
 Identification Identifier::identify_program(std::string_view secret, Now now, bool stale_will_do) const {
   std::string id = auth::api_token_id(secret, crypto_);
-  std::optional<ApiToken> known = node_.store().api_token(id);
-  if (known && !has_expired(*known, node_.cluster_stamp(now)))
-    return Caller{std::move(id), "", known->role, std::move(known->namespaces), std::move(known->name)};
+  const ApiToken* known = node_.store().api_token(id);
+  if (known != nullptr && !has_expired(*known, node_.cluster_stamp(now)))
+    return Caller{std::move(id), "", known->role, known->is_limited()};
   // Another node may have created it a moment ago.
-  if (!known && !stale_will_do) return NotYet{};
-  return unknown(known ? "the token has expired; an administrator can create another"
-                       : "the token is unknown or was revoked",
+  if (known == nullptr && !stale_will_do) return NotYet{};
+  return unknown(known != nullptr ? "the token has expired; an administrator can create another"
+                                  : "the token is unknown or was revoked",
                  now);
 }
 
@@ -125,7 +125,7 @@ Identification Identifier::identify(const shown::Password& password, Now now, bo
   if (!auth::is_api_token(password.secret)) return WrongCredentials{"the password is no program's token"};
   Identification who = identify_program(password.secret, now, stale_will_do);
   const auto* caller = std::get_if<Caller>(&who);
-  if (caller != nullptr && password.name && *password.name != caller->token_name)
+  if (caller != nullptr && password.name && *password.name != node_.store().api_token(caller->user)->name)
     return WrongCredentials{"the token has another name"};
   return who;
 }
@@ -156,7 +156,8 @@ Identification Identifier::identify(const shown::RefreshToken& refresh, Now now,
   if (user == nullptr || user->disabled || is_over(*session, node_.cluster_stamp(now)) ||
       token->generation + 1 < session->generation)
     return unknown("the session has ended; log in again", now);
-  return Caller{user->id, token->sid, UserRole::kViewer};
+  return Caller{user->id, token->sid,
+                includes(user->role, UserRole::kViewer) ? UserRole::kViewer : user->role};
 }
 
 Identification Identifier::identify(const shown::RecoveryToken& recovery, Now, bool) const {

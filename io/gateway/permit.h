@@ -2,12 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <span>
+#include <string_view>
 #include <utility>
 
 #include "io/gateway/caller.h"
 #include "io/gateway/gateway.h"
-#include "io/gateway/watches.h"
 
 namespace patronus {
 
@@ -15,7 +14,7 @@ class Permit {
  public:
   enum class State : uint8_t {
     kValid,
-    kOver,     // the session or token has ended, or the caller lacks the role or a namespace
+    kOver,     // the session or token has ended, or the caller lacks the role
     kUnknown,  // this node is cut off and can't tell; another one can
   };
 
@@ -24,16 +23,15 @@ class Permit {
       : gateway_(gateway), caller_(std::move(caller)), role_(role) {}
 
   // A session that turns out to be valid doesn't expire.
-  [[nodiscard]] State check(Now now, std::span<const Watch> watched = {}) const {
+  [[nodiscard]] State check(Now now) const {
     if (!gateway_.vouches(now)) return State::kUnknown;
     if (gateway_.store().check(caller_.authority(role_), gateway_.cluster_stamp(now)) != Outcome::kOk)
       return State::kOver;
-    for (const Watch& watch : watched) {
-      if (gateway_.authorize(caller_, Gateway::Action::kRead, watch.ns) != Gateway::Verdict::kGranted)
-        return State::kOver;
-    }
     gateway_.keep_alive(caller_);
     return State::kValid;
+  }
+  [[nodiscard]] bool may_read(std::string_view ns) const {
+    return gateway_.authorize(caller_, Action::kRead, ns) == Permission::kGiven;
   }
 
  private:

@@ -25,4 +25,12 @@ void WatchIndex::find(std::string_view ns, std::string_view key, std::set<ConnId
   }
 }
 
+void WatchIndex::find_all(std::string_view ns, std::set<ConnId>& out) const {
+  const auto of_namespace = namespaces_.find(ns);
+  if (of_namespace == namespaces_.end()) return;
+  for (const auto& [length, prefixes] : of_namespace->second) {
+    for (const auto& [prefix, conns] : prefixes) out.insert(conns.begin(), conns.end());
+  }
+}
+
 }  // namespace patronus

@@ -20,6 +20,8 @@ class WatchIndex {
   void remove(ConnId conn, std::string_view ns, std::string_view prefix);
   // Adds the streams with a watch on this key.
   void find(std::string_view ns, std::string_view key, std::set<ConnId>& out) const;
+  void find_all(std::string_view ns, std::set<ConnId>& out) const;
+  [[nodiscard]] bool has(std::string_view ns) const { return namespaces_.contains(ns); }
   [[nodiscard]] bool empty() const { return namespaces_.empty(); }
 
  private:

@@ -22,11 +22,18 @@ std::set<ConnId> Watches::update(const Store& store) {
   const Index before = std::exchange(matched_, store.applied());
   if (before == matched_ || subscriptions_.empty()) return concerned;
   const ChangeLog& log = store.change_log();
-  if (log.compacted() > before) {
-    // Changes are missing, for example after a restore. Each subscriber finds out whether it lacks them.
+  std::set<std::string_view> changed;
+  const bool is_known = log.for_each_changed(before, [&](std::string_view ns) {
+    if (index_.has(ns)) changed.insert(ns);
+  });
+  // Changes may be missing, for example after a restore. Each subscriber finds out whether it lacks them.
+  if (!is_known) {
     for (const auto& [conn, subscription] : subscriptions_) concerned.insert(conn);
-  } else {
-    for (auto at = log.after(before); at != log.all().end(); ++at) index_.find(at->ns, at->key, concerned);
+  }
+  for (const std::string_view ns : changed) {
+    const ChangeList changes = log.of(ns);
+    if (changes.compacted() > before) index_.find_all(ns, concerned);
+    for (auto at = changes.after(before); at != changes.end(); ++at) index_.find(ns, at->key(), concerned);
   }
   for (const ConnId conn : concerned) subscriptions_.at(conn).subscriber->lag_from(before);
   return concerned;

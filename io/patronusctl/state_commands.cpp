@@ -66,7 +66,7 @@ int get_key(Cluster& cluster, const KeyGiven& g) {
 }
 
 // Reads the value from the command line, a file, or standard input ("-").
-std::optional<std::string> read_value(const KeyGiven& g, size_t bytes_max = limits::kValueBytesMax) {
+std::optional<std::string> read_value(const KeyGiven& g, size_t bytes_max = limits::kWideValueBytesMax) {
   if (g.file.empty()) return g.value;
   std::string bytes;
   if (g.file == "-") {

@@ -9,9 +9,9 @@
 
 namespace patronus::limits {
 
-inline constexpr size_t kRedisRequestBytesMax = kMiB + 512 * kKiB;  // all words of a command together
-inline constexpr size_t kRedisWordsMax = 2 * kEditsMax + 1;         // MSET with as many keys as possible
-inline constexpr int64_t kRedisDatabases = 16;                      // for SELECT, as Redis has by default
+inline constexpr size_t kRedisRequestBytesMax =
+    kWideValueBytesMax + 64 * kKiB;                          // all words of a command together
+inline constexpr size_t kRedisWordsMax = 2 * kEditsMax + 1;  // MSET with as many keys as possible
 // Commands that a client sends at once are handled in groups, each with one request to the core.
 inline constexpr size_t kRedisGroupMax = 1'024;
 // Values of one group that APPEND, EXPIRE and others store again, though the client doesn't send them.
@@ -23,10 +23,6 @@ inline constexpr size_t kRedisInputBytesMax = 128 * kMiB;  // unfinished command
 inline constexpr size_t kRedisUnwrittenBytesMax = 128 * kMiB;  // replies that clients haven't read yet
 inline constexpr size_t kRedisNameBytesMax = 128;              // of CLIENT SETNAME
 
-// Redis clients may not use the last part of the state's quota: 1/32 of it, 12 MiB. Else a cache that is full
-// could keep others from writing, such as programs that elect a leader here.
-inline constexpr size_t kRedisReservedShare = 32;
-
 // SCAN.
 inline constexpr size_t kRedisScanMax = 10'000;           // keys that one call looks at
 inline constexpr size_t kRedisMatchCostMax = 50'000'000;  // characters that it compares with its pattern
@@ -36,6 +32,6 @@ inline constexpr size_t kRedisCursorSearchMax =
 
 static_assert(kEntryBytesMax >= kRedisRequestBytesMax + kEditsMax * 28 + 4 * kKiB,
               "any command fits an entry");
-static_assert(kRedisRequestBytesMax >= kValueBytesMax + kKeyBytesMax + kKiB);
+static_assert(kRedisRequestBytesMax >= kWideValueBytesMax + kWideKeyBytesMax + kKiB);
 
 }  // namespace patronus::limits

@@ -168,11 +168,13 @@ std::optional<std::string> ScanCursors::find(uint64_t cursor, std::string_view n
   }
   if (auto before = key_before(cursor, ns, "", limits::kRedisCursorSearchMax, store)) return before;
   // The key may have been deleted since.
-  const std::deque<KeyChange>& changes = store.change_log().all();
+  const ChangeList changes = store.change_log().of(ns);
+  const auto oldest = changes.begin();
   size_t left = limits::kRedisCursorSearchMax;
-  for (auto at = changes.rbegin(); at != changes.rend() && left > 0; ++at, --left) {
-    if (at->ns != ns || cursor_of(ns, at->key) != cursor) continue;
-    return store.get(ns, at->key) == nullptr ? std::optional(at->key) : std::nullopt;
+  for (auto at = changes.end(); at != oldest && left > 0; --left) {
+    const std::string_view key = (--at)->key();
+    if (cursor_of(ns, key) == cursor)
+      return store.get(ns, key) ? std::nullopt : std::optional(std::string(key));
   }
   return std::nullopt;
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "io/base/text.h"
+#include "io/gateway/version_one.h"
 
 namespace patronus::redis {
 namespace {
@@ -29,17 +30,10 @@ std::string_view failure_of(const WriteResult& result) {
     case Outcome::kFull:
       return "OOM the log is full, since a disk is; nothing was done";
     case Outcome::kTooOld:
-      return "ERR not every node knows the Redis protocol yet; finish the upgrade of all nodes first";
+      return "ERR not every node can store such a key or value yet; finish the upgrade of all nodes first";
     default:
       return kBusy;
   }
-}
-
-bool lacks_room(const Store& store, const std::string& ns, const Write& write) {
-  if (store.room() >= store.quota() / limits::kRedisReservedShare) return false;
-  return std::any_of(write.edits.begin(), write.edits.end(), [&](const Edit& edit) {
-    return stores_value(edit) && store.kv().growth_by(ns, edit) > 0;
-  });
 }
 
 }  // namespace
@@ -48,9 +42,9 @@ StoredAgain Server::stored_again(const Edit& edit, const std::string& ns) const 
   StoredAgain again;
   if (edit.kind == EditKind::kSet) again.longest = edit.value.size();
   if (edit.kind != EditKind::kAppend && edit.kind != EditKind::kKeep) return again;
-  const Record* record = gateway_.store().get(ns, edit.key);
+  const std::optional<KeyView> record = gateway_.store().get(ns, edit.key);
   again.count = 1;
-  again.bytes = record == nullptr ? 0 : record->value.size();
+  again.bytes = record ? record->value.size() : 0;
   again.appended = edit.value.size();
   return again;
 }
@@ -77,7 +71,8 @@ Task Server::understand(Request&& request, Session& session, Now now) const {
         read_write(*task.info, std::move(request.words), gateway_.cluster_stamp(now).wall_ms);
     if (auto* error = std::get_if<std::string>(&read)) {
       task.error = std::move(*error);
-    } else if (lacks_room(gateway_.store(), session.ns(), std::get<Write>(read))) {
+    } else if (version_one::lacks_room_for_edits(gateway_.store()) &&
+               std::ranges::any_of(std::get<Write>(read).edits, stores_value)) {
       task.error = kOutOfMemory;
     } else {
       task.write = std::move(std::get<Write>(read));
@@ -323,7 +318,10 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
     if (std::holds_alternative<NotYet>(who)) return false;
     auto* caller = std::get_if<Caller>(&who);
     if (caller == nullptr) return refuse(kWrongPassword);
+    const ApiToken& token = *gateway_.store().api_token(caller->user);
     session.caller = std::move(*caller);
+    session.user = token.name;
+    session.first_namespace = token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
     one.reader.trust();
   }
   if (task.info->command == Command::kAuth) {

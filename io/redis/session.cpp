@@ -25,7 +25,7 @@ constexpr std::string_view kBadClientName =
 
 std::string describe(const Session& session) {
   return "id=" + std::to_string(session.id) + " name=" + session.name +
-         " db=" + std::to_string(session.database) + " user=" + session.caller.token_name +
+         " db=" + std::to_string(session.database) + " user=" + session.user +
          " resp=" + std::to_string(session.protocol) + "\n";
 }
 
@@ -51,17 +51,23 @@ void answer_client(const std::vector<std::string>& words, Session& session, Repl
 void answer_info(const std::vector<std::string>& words, const Session& session, const ServerView& server,
                  ReplyWriter& out) {
   const Store& store = server.gateway.store();
-  const std::string keys = std::to_string(store.kv().count(session.ns()));
+  const std::string ns = session.ns();
+  const bool may_read = server.gateway.authorize(session.caller, Action::kRead, ns) == Permission::kGiven;
+  const std::string keys = std::to_string(may_read ? store.kv().count(ns) : 0);
+  // Of the database, if it has a quota.
+  const NamespaceSettings& settings = store.registry().settings(ns);
+  const std::optional<size_t> quota = may_read ? store.registry().quota_of(settings) : std::nullopt;
+  const size_t used = quota ? store.kv().space(ns).used_bytes() : store.bytes();
+  const size_t most = quota.value_or(Room::of(0, store.quota(), protocol::kNewest).edits);
+  const bool evicts = quota && settings.eviction == Eviction::kExpiring;
   const std::pair<std::string_view, std::string> sections[] = {
       {"Server", "redis_version:" + std::string(kRedisVersion) +
                      "\r\nredis_mode:standalone\r\npatronus_version:" + std::string(server.version) +
                      "\r\npatronus_node:" + server.gateway.self() +
                      "\r\npatronus_leader:" + server.gateway.leader() + "\r\n"},
       {"Clients", "connected_clients:" + std::to_string(server.clients) + "\r\n"},
-      {"Memory",
-       "used_memory:" + std::to_string(store.bytes()) + "\r\nmaxmemory:" +
-           std::to_string(limits::kStateBytesMax - limits::kStateBytesMax / limits::kRedisReservedShare) +
-           "\r\nmaxmemory_policy:noeviction\r\n"},
+      {"Memory", "used_memory:" + std::to_string(used) + "\r\nmaxmemory:" + std::to_string(most) +
+                     "\r\nmaxmemory_policy:" + (evicts ? "volatile-ttl" : "noeviction") + "\r\n"},
       {"Persistence", "loading:0\r\n"},
       // Any node accepts any command.
       {"Replication", "role:master\r\nconnected_slaves:0\r\n"},
@@ -105,16 +111,12 @@ std::optional<std::string> obstacle(const Gateway& gateway, Session& session, co
     return std::nullopt;
   if (!session.is_known()) return std::string(kNoAuthentication);
   if (info.kind == CommandKind::kLocal) return std::nullopt;
-  const auto action = info.kind == CommandKind::kWrite ? Gateway::Action::kWrite : Gateway::Action::kRead;
-  switch (gateway.authorize(session.caller, action, session.ns())) {
-    case Gateway::Verdict::kGranted:
-      return std::nullopt;
-    case Gateway::Verdict::kLacksRole:
-      return "NOPERM User " + session.caller.token_name + " has no permissions to run the '" +
-             std::string(info.name) + "' command";
-    case Gateway::Verdict::kOutOfScope:
-      break;
-  }
+  const auto action = info.kind == CommandKind::kWrite ? Action::kWrite : Action::kRead;
+  const Permission permission = gateway.authorize(session.caller, action, session.ns());
+  if (permission == Permission::kGiven) return std::nullopt;
+  if (permission == Permission::kNeedsRole)
+    return "NOPERM User " + session.user + " has no permissions to run the '" + std::string(info.name) +
+           "' command";
   return "NOPERM No permissions to access a key";
 }
 

@@ -14,16 +14,21 @@
 
 namespace patronus::redis {
 
+// Of database 0, for tokens that have no databases of their own.
+inline constexpr std::string_view kSharedNamespace = "redis";
+
 struct Session {
   uint64_t id = 0;
-  Caller caller = {};  // a program; without a user if the client is unknown
+  Caller caller = {};     // a program; without a user if the client is unknown
+  std::string user = {};  // its token's name
+  std::string first_namespace{kSharedNamespace};
   int protocol = 2;
   int64_t database = 0;
   std::string name = {};  // CLIENT SETNAME
 
   bool is_known() const { return !caller.user.empty(); }
   // The namespace of the keys that it uses.
-  std::string ns() const { return database == 0 ? "redis" : "redis-" + std::to_string(database); }
+  std::string ns() const { return redis_database(first_namespace, database); }
 };
 
 // Why the client may not use this command; nullopt if it may. A client whose token has ended is unknown from

@@ -8,7 +8,6 @@
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
 #include "core/state/kv/key_ops.h"
-#include "io/json/utf8.h"
 #include "io/redis/protocol/words.h"
 #include "io/redis/reads.h"
 
@@ -22,13 +21,12 @@ using Error = std::optional<std::string>;
 
 Error key_error(std::string_view key) {
   if (const auto fault = new_key_fault(key)) return "ERR this key can't be stored: " + *fault;
-  if (!json::is_valid_utf8(key)) return "ERR this key can't be stored: a key is valid UTF-8";
   return std::nullopt;
 }
 
 Error value_error(std::string_view value) {
-  if (value.size() <= limits::kValueBytesMax) return std::nullopt;
-  return "ERR string exceeds maximum allowed size (" + std::to_string(limits::kValueBytesMax) + " bytes)";
+  if (value.size() <= limits::kWideValueBytesMax) return std::nullopt;
+  return "ERR string exceeds maximum allowed size (" + std::to_string(limits::kWideValueBytesMax) + " bytes)";
 }
 
 std::string bad_expiry(const CommandInfo& info) {
@@ -247,7 +245,7 @@ std::string_view error_of(EditOutcome outcome) {
     case EditOutcome::kOverflow:
       return "ERR increment or decrement would overflow";
     case EditOutcome::kTooLarge:
-      return "ERR string exceeds maximum allowed size (1048576 bytes)";
+      return "ERR string exceeds maximum allowed size (1572864 bytes)";
     case EditOutcome::kQuotaFull:
       return kOutOfMemory;
     case EditOutcome::kDone:
@@ -256,7 +254,7 @@ std::string_view error_of(EditOutcome outcome) {
   }
   return {};
 }
-static_assert(limits::kValueBytesMax == 1'048'576, "an error above names it");
+static_assert(limits::kWideValueBytesMax == 1'572'864, "an error above names it");
 
 }  // namespace
 
@@ -277,10 +275,6 @@ std::variant<Write, std::string> read_write(const CommandInfo& info, std::vector
   }
   if (error) return std::move(*error);
   return write;
-}
-
-bool stores_value(const Edit& edit) {
-  return edit.kind == EditKind::kSet || edit.kind == EditKind::kAdd || edit.kind == EditKind::kAppend;
 }
 
 void answer_write(ReplyShape shape, std::span<const EditResult> results, ReplyWriter& out) {

@@ -38,8 +38,6 @@ struct Write {
 [[nodiscard]] std::variant<Write, std::string> read_write(const CommandInfo& info,
                                                           std::vector<std::string>&& words, int64_t wall_ms);
 
-// False for edits that delete a key or change only its expiry; a full cache never refuses those.
-[[nodiscard]] bool stores_value(const Edit& edit);
 inline constexpr std::string_view kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
 // `results` has one result for each of the command's edits.

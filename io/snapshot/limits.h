@@ -20,10 +20,10 @@ inline constexpr size_t kSnapshotCheckBytes = 8 * kMiB;  // per turn of the snap
 inline constexpr size_t kSnapshotJobsMax = 64;           // parts to be read or written, queued or done
 inline constexpr size_t kSnapshotQueriesMax = 16;        // queued, or done and not fetched
 inline constexpr Duration kSnapshotPatience = 60s;       // for the checkpoint that a snapshot needs
-inline constexpr uint64_t kSnapshotUploadBytesMax = 1'024 * kMiB;
+inline constexpr uint64_t kSnapshotUploadBytesMax = 2 * kQuotaBytesMax + 1'024 * kMiB;  // keys and histories
 inline constexpr Duration kSnapshotUploadPatience = 60s;  // then another upload may replace an unfinished one
 
-static_assert(kStagedPieceBytesMax + kStagedPieceBytes < kSnapshotBlockBytesMax,
+static_assert(kWideStagedPieceBytesMax + kStagedPieceBytes < kSnapshotBlockBytesMax,
               "a staged piece fits a block");
 static_assert(kSnapshotBlockBytesMax >= kSnapshotBlockBytes + kRowKeyBytesMax + kEntryBytesMax,
               "any row fits a block");

@@ -29,7 +29,7 @@ std::optional<std::string> RestoreSource::finish() {
 
 std::optional<std::string> RestoreSource::add(std::string_view key, std::string_view value) {
   if (key.empty()) return "a row of it has no key";
-  if (static_cast<RowKind>(key.front()) == RowKind::kKey) return add_key(key, value);
+  if (is_key_row(key)) return add_key(key, value);
   if (!is_staged_table_row(key)) return std::nullopt;
   if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return fault;
   return put({kStagedTables, key, {}, value});
@@ -38,14 +38,24 @@ std::optional<std::string> RestoreSource::add(std::string_view key, std::string_
 std::optional<std::string> RestoreSource::add_key(std::string_view key, std::string_view value) {
   const KeyName name = key_name(key);
   if (name.ns.starts_with('_')) return std::nullopt;  // the system's own keys
-  const std::optional<KeyRow> row = decode_key_row(value);
-  if (!row || namespace_fault(name.ns) || key_fault(name.key) || row->value.size() > limits::kValueBytesMax)
+  const std::optional<Clearing> clearing =
+      is_clearing_row(key) ? deserialized<Clearing>(value) : std::nullopt;
+  if (clearing) {
+    cleared_.emplace(name.ns, clearing->revision);
+    return std::nullopt;
+  }
+  const std::optional<KeyView> row = decode_key_row(key, value);
+  if (!row || namespace_fault(name.ns) || row->value.size() > limits::kWideValueBytesMax)
     return "a key in it makes no sense";
+  if (const auto at = cleared_.find(name.ns); at != cleared_.end() && row->mod_revision <= at->second)
+    return std::nullopt;
+  if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes)
+    return "it has keys that this cluster can store only once all its nodes are upgraded";
   const int64_t ttl_ms =
       row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;
   // It had expired when the snapshot was taken, and only waited to be removed.
   if (row->expires_lease_ms != 0 && ttl_ms <= 0) return std::nullopt;
-  if (uint64_t* count = left_out_as(name, *row)) {
+  if (uint64_t* count = left_out_as(*row)) {
     ++*count;
     auto& namespaces = left_out_.namespaces;
     if (namespaces.size() < limits::kLeftOutNamespacesMax || namespaces.contains(name.ns))
@@ -54,16 +64,16 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
   }
   ++keys_;
   if (row->lease) ++leased_;
-  if (MUTANT(kRestoreExpiring)) return put({name.ns, name.key, row->content_type, row->value});
-  return put({name.ns, name.key, row->content_type, row->value, ttl_ms, row->lease});
+  if (MUTANT(kRestoreExpiring)) return put({name.ns, row->key, row->content_type, row->value});
+  return put({name.ns, row->key, row->content_type, row->value, ttl_ms, row->lease});
 }
 
-uint64_t* RestoreSource::left_out_as(const KeyName& name, const KeyRow& row) {
+uint64_t* RestoreSource::left_out_as(const KeyView& row) {
   if (row.is_temporary() && target_.version < protocol::kRestoredLifetimes) return &left_out_.expiring;
   if (row.lease && target_.leases &&
       !std::binary_search(target_.leases->begin(), target_.leases->end(), row.lease))
     return &left_out_.orphaned;
-  return new_key_fault(name.key) ? &left_out_.misnamed : nullptr;
+  return new_key_fault(row.key) ? &left_out_.misnamed : nullptr;
 }
 
 std::optional<std::string> RestoreSource::put(const StagedRow& row) {
@@ -82,7 +92,7 @@ std::optional<std::string> RestoreSource::put(const StagedRow& row) {
 std::optional<std::string> RestoreSource::close_piece() {
   if (piece_.count == 0) return std::nullopt;
   if (!sum_.add(piece_.rows)) return "its keys are not in order";
-  if (sum_.cost > with_reserve(limits::kStagingBytesMax, target_.version))
+  if (sum_.cost > staging_limit(target_.quota, target_.version))
     return "its keys take more than the quota of the state";
   if (keep_pieces_) {
     done_.push_back(std::exchange(piece_, {}));

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,7 +49,7 @@ class RestoreSource {
   std::optional<std::string> add(std::string_view key, std::string_view value);
   std::optional<std::string> add_key(std::string_view key, std::string_view value);
   // The count that the key belongs to if it is left out; null if it is restored.
-  uint64_t* left_out_as(const KeyName& name, const KeyRow& row);
+  uint64_t* left_out_as(const KeyView& row);
   std::optional<std::string> put(const StagedRow& row);
   std::optional<std::string> close_piece();
 
@@ -61,7 +63,8 @@ class RestoreSource {
   uint64_t keys_ = 0;
   uint64_t leased_ = 0;
   KeysLeftOut left_out_;
-  Tables tables_;  // checks that the staged rows of tables fit together
+  std::map<std::string, Index, std::less<>> cleared_;  // namespaces whose keys are deleted up to a revision
+  Tables tables_;                                      // checks that the staged rows of tables fit together
 };
 
 }  // namespace patronus

@@ -53,6 +53,7 @@ struct KeysLeftOut {
 struct RestoreTarget {
   protocol::Version version = protocol::kOldest;
   std::shared_ptr<const std::vector<LeaseId>> leases{};  // that live, in ascending order; null: unknown
+  size_t quota = limits::kQuotaBytesMax;
 };
 
 // What a restore into a running cluster must know about a snapshot.

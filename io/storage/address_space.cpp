@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include "core/base/limits.h"
+#include "io/storage/limits.h"
 
 namespace patronus {
 namespace {
@@ -32,6 +33,11 @@ std::optional<std::string> address_space_fault(size_t map_bytes) {
          "; remove the limit (ulimit -v, prlimit --as, LimitAS=), which counts addresses and not memory, and "
          "limit "
          "memory by a control group (MemoryMax=)";
+}
+
+size_t checkpoint_map_bytes() {
+  static const bool kIsWide = !address_space_fault(2 * limits::kWideCheckpointMapBytes);
+  return kIsWide ? limits::kWideCheckpointMapBytes : limits::kCheckpointMapBytes;
 }
 
 }  // namespace patronus

@@ -9,6 +9,7 @@
 
 #include "core/state/kv/access_keys.h"
 #include "core/state/rows.h"
+#include "io/storage/address_space.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/commit_note.h"
 #include "io/storage/data_directory.h"
@@ -58,7 +59,7 @@ std::optional<std::string> give_up_copy(const std::string& directory, const Clus
 std::variant<StateContent, std::string> take_state(const RestoreOptions& options) {
   OpenData how;
   how.path = options.directory;
-  how.map_bytes = limits::kCheckpointMapBytes;
+  how.map_bytes = checkpoint_map_bytes();
   how.incarnation = [&options] { return options.incarnation; };
   how.progress = [](uint64_t, uint64_t) {};
   how.say = [](const std::string&) {};

@@ -22,7 +22,8 @@ inline constexpr size_t kFreedBetweenSyncs = 2 * kMiB;
 
 // Checkpoint store.
 inline constexpr size_t kCheckpointMapBytes = 10'752 * kMiB;  // the file is only as large as its content
-inline constexpr Duration kCheckpointRetry = 5s;              // after the disk was full
+inline constexpr size_t kWideCheckpointMapBytes = 8 * kCheckpointMapBytes;  // for any quota
+inline constexpr Duration kCheckpointRetry = 5s;                            // after the disk was full
 inline constexpr size_t kCheckpointSpareBytes =
     32 * kMiB;                                // with less free space, a failed write counts as a full disk
 inline constexpr size_t kQuarantinedMax = 4;  // damaged data directories that are kept
@@ -52,6 +53,9 @@ static_assert(kDatabaseSilenceMax > kDatabaseRetry + kDatabaseCheckPeriod,
 static_assert(kCheckpointMapBytes >= 8 * (kStateBytesMax + kSessionsBytesMax + kStagingBytesMax +
                                           kResponsesBytesMax + kChangeLogBytesMax),
               "the checkpoint has room for two states and what is staged, half full pages");
-static_assert(kSnapshotBytesMax >= kCheckpointMapBytes, "whatever a checkpoint holds can be given away");
+static_assert(kWideCheckpointMapBytes >= 3 * (3 * kQuotaBytesMax + kSessionsBytesMax + kResponsesBytesMax),
+              "and with the largest quota for keys, histories and what is staged");
+static_assert(kWideSnapshotBytesMax >= kWideCheckpointMapBytes,
+              "whatever a checkpoint holds can be given away");
 
 }  // namespace patronus::limits

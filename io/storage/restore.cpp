@@ -135,6 +135,7 @@ void remove_rows(Content& content, RowKind kind) {
 std::optional<std::string> begin_above(Content& content) {
   remove_rows(content, RowKind::kCompacted);
   remove_rows(content, RowKind::kChange);
+  remove_rows(content, RowKind::kHistory);
   Index& index = content.end.base.index;
   index = Index{index.value + kRevisionsSkipped};
   std::string compacted;

@@ -46,6 +46,7 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
   StateContent merged;
   merged.end.base = base_of(database, snapshot, founder, incarnation);
   const bool has_access_keys = version_of(database) >= protocol::kAccessInDatabase;
+  const bool has_histories = version_of(database) >= protocol::kNamespaces;
   const auto is_in_database = [&](std::string_view key) {
     return is_projected(key) || (has_access_keys && is_access_row(key));
   };
@@ -56,8 +57,11 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
   }
   if (snapshot) {
     for (auto& row : snapshot->rows) {
-      const bool is_session = static_cast<RowKind>(row.first.front()) == RowKind::kSession;
-      if (!is_in_database(row.first) && !is_session) merged.rows.push_back(std::move(row));
+      const auto kind = static_cast<RowKind>(row.first.front());
+      // The cluster may have been upgraded between snapshot and database.
+      const bool is_outdated = kind == RowKind::kChange && has_histories;
+      if (!is_in_database(row.first) && kind != RowKind::kSession && !is_outdated)
+        merged.rows.push_back(std::move(row));
     }
   }
   std::sort(merged.rows.begin(), merged.rows.end());

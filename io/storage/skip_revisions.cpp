@@ -63,7 +63,8 @@ std::optional<std::string> apply_all(const std::vector<Entry>& entries, Store& s
 std::optional<std::string> skip_revisions(OpenedData& data) {
   Store& store = data.state.store;
   const wal::Recovered& log = data.directory.recovered;
-  const bool is_prepared = log.entries.empty() && store.change_log().compacted() == store.applied();
+  // No namespace has this name, so only skipped revisions and restores compact it up to the last entry.
+  const bool is_prepared = log.entries.empty() && store.change_log().of("").compacted() == store.applied();
   if (!data.forces_new_cluster || is_prepared) return std::nullopt;
   const std::string& directory = data.directory.path;
   if (const auto failed = apply_all(log.entries, store))

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/types.h"
-#include "core/state/kv/change_log.h"
+#include "core/state/history/change_log.h"
 #include "io/gateway/watches.h"
 
 namespace patronus {
@@ -16,6 +18,30 @@ struct WatchList {
   std::vector<Watch> all;
   Index seen;             // the client has been sent all changes up to this revision
   bool is_named = false;  // events say to which watches they belong
+};
+
+// The revision up to which changes are compacted, if the client lacks some of them.
+[[nodiscard]] std::optional<Index> compacted_for(const WatchList& watched, const ChangeLog& log);
+
+// The changes after WatchList::seen in all namespaces that are watched. Valid until the next entry.
+class UnseenChanges {
+ public:
+  struct Change {
+    std::string_view ns;
+    const KeyChange* change;
+  };
+
+  UnseenChanges(const WatchList& watched, const ChangeLog& log);
+  // Returns the next revision, and replaces `changes` by its own. nullopt if none is left.
+  [[nodiscard]] std::optional<Index> next(std::vector<Change>& changes);
+
+ private:
+  struct Rest {
+    std::string_view ns;
+    ChangeList::Iterator at;
+    ChangeList::Iterator end;
+  };
+  std::vector<Rest> rests_;  // none is empty
 };
 
 // Writes changes in a client's protocol.
@@ -34,7 +60,7 @@ class WatchFormat {
   // Says that all changes up to watched.seen were sent. It also shows that the stream is alive.
   [[nodiscard]] virtual std::string progress(const WatchList& watched) const = 0;
   // Ends the stream of a client that has fallen behind the log: it must list its keys again.
-  [[nodiscard]] virtual std::string compacted(const ChangeLog& log) const = 0;
+  [[nodiscard]] virtual std::string compacted(Index revision) const = 0;
 };
 
 }  // namespace patronus

@@ -13,7 +13,7 @@ WatchStream::WatchStream(ConnId conn, WatchList watched, const Caller& caller, G
     : conn_(conn),
       watched_(std::move(watched)),
       format_(std::move(format)),
-      permit_(gateway, caller),
+      permit_(gateway, caller, UserRole::kMember),
       store_(gateway.store()),
       shared_(gateway.watches()),
       next_progress_(now.mono + limits::kWatchProgressInterval) {
@@ -29,16 +29,17 @@ void WatchStream::lag_from(Index revision) {
 
 // When the client reconnects, the response to that request says what was wrong, if anything.
 Stream::Next WatchStream::turn(const Turn& turn, std::string& out) {
-  if (turn.drains) return Next::kEnd;
+  const auto may_read = [&](const Watch& watch) { return permit_.may_read(watch.ns); };
+  if (turn.drains || !std::ranges::all_of(watched_.all, may_read)) return Next::kEnd;
   const bool is_progress_due = turn.now.mono >= next_progress_;
   if (is_progress_due) {
     next_progress_ = turn.now.mono + limits::kWatchProgressInterval;
-    if (permit_.check(turn.now, watched_.all) != Permit::State::kValid) return Next::kEnd;
+    if (permit_.check(turn.now) != Permit::State::kValid) return Next::kEnd;
   }
   if (is_current_) watched_.seen = std::max(watched_.seen, shared_.matched());
   const ChangeLog& log = store_.change_log();
-  if (watched_.seen < log.compacted()) {
-    out = format_->compacted(log);
+  if (const std::optional<Index> compacted = compacted_for(watched_, log)) {
+    out = format_->compacted(*compacted);
     return Next::kEnd;
   }
   out = format_->next(watched_, log, store_.applied(), turn.room);

@@ -9,6 +9,7 @@
 #include "io/base/short_slice.h"
 #include "io/exit_codes.h"
 #include "io/limits.h"
+#include "io/storage/address_space.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/commit_note.h"
 #include "io/storage/limits.h"
@@ -123,7 +124,7 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
                                   first_segment(recovered), [this] { uv_async_send(log_done_->get()); });
   commits_ = std::make_unique<CommitWriter>(loop_.get(), directory_.path, recovered.incarnation);
   checkpoint_store_ = std::make_unique<CheckpointWriter>(
-      checkpoint_path(directory_.path), limits::kCheckpointMapBytes, std::move(data.state.checkpoint_store),
+      checkpoint_path(directory_.path), checkpoint_map_bytes(), std::move(data.state.checkpoint_store),
       recovered.incarnation, limits::kCheckpointRetry, [this] { uv_async_send(checkpoint_done_->get()); });
   if (database) begin_database(std::move(*database));
   transfers_of_state_ = std::make_unique<SnapshotWorker>(transfer_paths(directory_.path),

@@ -128,11 +128,12 @@ void World::no_lock_outlives_its_lease() const {
   if (leader == hosts_.end()) return;
   const int64_t now_ms = (*leader)->node().cluster_stamp((*leader)->clock()).lease_ms;
   const Keys& keys = checkers_.keys();
-  keys.for_each(kLockNamespace, {"", kNoEnd}, SIZE_MAX, [&](const std::string& key, const Record& place) {
+  keys.for_each(kLockNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& place) {
     if (!place.lease) return true;  // this key has the last token of any lock
-    const std::optional<LeaseView> lease = keys.lease(place.lease);
+    const std::optional<LeaseView> lease = Leases(keys).lease(place.lease);
     if (!lease || now_ms - lease->expires_lease_ms > 2 * limits::kExpiryRetry / 1ms)
-      throw Violation("locks", "the lock " + key.substr(0, key.find('\n')) + " outlives its lease");
+      throw Violation("locks", "the lock " + std::string(place.key.substr(0, place.key.find('\n'))) +
+                                   " outlives its lease");
     return true;
   });
 }

@@ -94,10 +94,10 @@ bool LockChecker::is_first(const Waiting& waiting) const {
   const std::optional<LeaseId> lease = lease_id(waiting.lease);
   if (!lease) return false;
   const Keys& keys = keys_();
-  for (const std::string& key : keys.keys_of(*lease, kLockNamespace, 1)) {
-    const Record* place = keys.get(kLockNamespace, key);
-    if (place != nullptr && keys.may_take(waiting.lock, FencingToken{Reader(place->value.view()).u64()}))
-      return true;
+  const Leases leases(keys);
+  for (const std::string& key : leases.keys_of(*lease, kLockNamespace, 1)) {
+    const std::optional<KeyView> place = keys.get(kLockNamespace, key);
+    if (place && leases.may_take(waiting.lock, Leases::token_of(*place))) return true;
   }
   return false;
 }

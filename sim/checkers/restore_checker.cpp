@@ -29,10 +29,10 @@ void RestoreChecker::check(const Store& state, Instant now) {
     const std::string name(key);
     if (static_cast<RowKind>(key.front()) == RowKind::kKey) {
       if (is_system_namespace(key.substr(1))) return;
-      const KeyRow row = decode_key_row(value).value();
+      const KeyView row = decode_key_row(key, value).value();
       const int64_t left_ms = row.expires_lease_ms == 0 ? 0 : row.expires_lease_ms - lease_ms;
       const bool has_ended =
-          (row.expires_lease_ms != 0 && left_ms <= 0) || (row.lease && !state.kv().lease(row.lease));
+          (row.expires_lease_ms != 0 && left_ms <= 0) || (row.lease && !state.leases().lease(row.lease));
       if (&rows == &wanted && (has_ended || (row.is_temporary() && !keeps_lifetimes))) return;
       rows[name] = {
           std::string(row.content_type) + " " + std::to_string(left_ms) + " " + to_hex(row.lease.value),

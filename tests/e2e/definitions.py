@@ -10,8 +10,9 @@ USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/no
          "core/raft/message.*", "core/raft/entry.h", "core/raft/configuration.h", "core/raft/leader_record.h",
          "core/raft/log_space.h", "core/raft/transfer_failure.h", "core/snapshot/snapshot.h")
 # These only concern reads, or a node's own work.
-FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "kLookedKeyWork", "kLookupCacheSlotsMax",
-        "kNewest", "kNext", "kDivergenceKept", "kOthers", "kSlotsPerKey", "kMessageKinds", "kDigits"}
+FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "kLookedKeyWork", "kChangedKeyWork",
+        "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kKeyPlacesMax", "kPlacesPerKey",
+        "kMessageKinds", "kDigits"}
 NEVER_ENCODED = {"EditOutcome"}
 
 COMMENT = re.compile(r"//.*")

@@ -160,7 +160,7 @@ class Batch(SharedClusterCase):
             "both kinds of value": ({"then": [{**put("k", "v"), "value_base64": "dg=="}]}, "value_base64"),
             "bad base64": ({"then": [{"op": "put", "key": "k", "value_base64": "!!"}]}, "value_base64"),
             "an empty key": ({"then": [put("", "v")]}, "key"),
-            "a long key": ({"then": [put("k" * 441, "v")]}, "key"),
+            "a long key": ({"then": [put("k" * 4097, "v")]}, "key"),
         }
         for status, cases in ((400, malformed), (422, invalid)):
             for what, (request, field) in cases.items():

@@ -6,7 +6,7 @@ from __future__ import annotations
 from case import SharedClusterCase, main
 from client import state_path
 
-SIZE_OF_A_VALUE = 1024 * 1024
+SIZE_OF_A_VALUE = 1536 * 1024
 
 
 class Refusals(SharedClusterCase):
@@ -84,7 +84,7 @@ class Refusals(SharedClusterCase):
         self.assert_problem(self.node.list("_sessions"), 403)
         self.assert_problem(self.node.batch("_x", {"then": []}), 403)
         invalid = [state_path("n" * 64, "key"), state_path("has space", "key"), state_path("a/b", "key"),
-                   state_path("app", "k" * 441), state_path("app", "tab\t"), state_path("app", "line\nbreak")]
+                   state_path("app", "k" * 4097)]
         for path in invalid:
             with self.subTest(path[:60]):
                 self.assert_problem(self.node.ask("PUT", path, b"x"), 422)

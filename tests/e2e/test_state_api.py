@@ -99,7 +99,7 @@ class Keys(StateCase):
         self.saw(kind)
 
     def test_any_keys(self) -> None:
-        keys = ["a/b/c", "with space", "ключ", "percent%2F", "question?", "hash#", "plus+", "dots..", "k" * 440,
+        keys = ["a/b/c", "with space", "ключ", "percent%2F", "question?", "hash#", "plus+", "dots..", "k" * 440, "k" * 4096, "line\nbreak",
                 "batch", "_leading", '"quoted"', "a&b=c", "a;b"]
         for key in keys:
             self.assert_status(self.node.put(self.ns, key, key.encode()), 201)

@@ -59,7 +59,6 @@ CAUGHT = [
     ("ignore-expected", "a write that names the revision it expects is done whatever is there"),
     ("no-rotation", "scenario 38: a refresh gives the same refresh token again"),
     ("lease-counts-pause", "scenario 33: the time in which a leader's process stood still counts for leases"),
-    ("forget-restored-row", "scenario 51: what a restore deletes stays in the image"),
     ("restore-keeps-others", "scenario 51: keys that a snapshot lacks outlive its restore"),
     ("forget-table-row", "scenario 51: users, sessions, members, restores and tables do not get into the checkpoint"),
     ("keep-staged-rows", "what a restore has staged stays in memory for ever"),

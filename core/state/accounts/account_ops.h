@@ -11,15 +11,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/types.h"
+#include "core/state/rights/role.h"
 
 namespace patronus {
-
-// Each role may do everything that the roles before it may do.
-enum class UserRole : uint8_t { kViewer = 1, kOperator = 2, kAdmin = 3 };
-inline std::string_view role_text(UserRole role) {
-  static constexpr std::string_view kTexts[] = {"", "viewer", "operator", "admin"};
-  return kTexts[static_cast<size_t>(role)];
-}
 
 // Creates a user who can log in. The password is in its stored form, made and checked outside the core.
 struct CreateUserOp {
@@ -35,7 +29,7 @@ struct CreateUserOp {
     ar(id, limits::kAccountIdBytesMax);
     ar(email, limits::kEmailBytesMax);
     ar(name, limits::kUserNameBytesMax);
-    ar(role, UserRole::kAdmin);
+    serialize_role(ar, role);
     ar(password, limits::kStoredPasswordBytesMax);
     ar(first);
   }
@@ -55,7 +49,8 @@ struct UpdateUserOp {
     ar(id, limits::kAccountIdBytesMax);
     ar(email, limits::kEmailBytesMax);
     ar(name, limits::kUserNameBytesMax);
-    ar.compact(role, UserRole::kAdmin);
+    ar.compact(role, last_role_of(ar));
+    if (role == UserRole::kMember) ar.needs(protocol::kNamespaces);
     ar.compact(disabled, true);
     ar(password, limits::kStoredPasswordBytesMax);
     ar(expected);

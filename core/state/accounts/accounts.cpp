@@ -60,7 +60,7 @@ Outcome Accounts::check(const Authority& authority, const Stamp& stamp) const {
   if (is_over(*of, stamp)) return Outcome::kUnauthorized;
   const User* who = user(of->user_id);
   if (who == nullptr || who->disabled) return Outcome::kUnauthorized;
-  return who->role >= authority.role ? Outcome::kOk : Outcome::kForbidden;
+  return includes(who->role, authority.role) ? Outcome::kOk : Outcome::kForbidden;
 }
 
 std::optional<NextExpiry> Accounts::next_expiry() const {

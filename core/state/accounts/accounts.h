@@ -35,7 +35,7 @@ struct User {
   void serialize(auto& ar) {
     ar(email, limits::kEmailBytesMax);
     ar(name, limits::kUserNameBytesMax);
-    ar(role, UserRole::kAdmin);
+    serialize_role(ar, role);
     ar(disabled);
     ar(password, limits::kStoredPasswordBytesMax);
     ar(password_version);

@@ -25,20 +25,31 @@ struct ApiToken {
   int64_t created_wall_ms = 0;
   int64_t expires_wall_ms = 0;  // 0: never
   std::string created_by;       // a user's id
+  // Of its Redis database 0, see redis_database(). It may use these like `namespaces`. Empty: it has none of
+  // its own.
+  std::string redis_namespace = {};
+
+  // Only for the keys and locks of certain namespaces.
+  [[nodiscard]] bool is_limited() const { return !namespaces.empty() || !redis_namespace.empty(); }
+  [[nodiscard]] bool names(std::string_view ns) const;
 
   void serialize(auto& ar) {
-    uint8_t layout = 1;
+    uint8_t layout = redis_namespace.empty() ? 1 : 2;
     ar(layout);
-    ar.check(layout == 1);
+    ar.check(layout == 1 || layout == 2);
     ar(name, limits::kApiTokenNameBytesMax);
-    ar(role, UserRole::kAdmin);
+    serialize_role(ar, role);
     ar(namespaces, limits::kApiTokenNamespacesMax, 4, limits::kNamespaceBytesMax);
     ar(created_wall_ms);
     ar(expires_wall_ms);
     ar(created_by, limits::kAccountIdBytesMax);
+    if (layout == 2) ar(redis_namespace, limits::kNamespaceBytesMax);
   }
   friend bool operator==(const ApiToken&, const ApiToken&) = default;
 };
+
+// The namespace of a Redis database, given that of database 0.
+[[nodiscard]] std::string redis_database(std::string_view first, int64_t number);
 
 [[nodiscard]] inline bool has_expired(const ApiToken& token, const Stamp& now) {
   return token.expires_wall_ms != 0 &&

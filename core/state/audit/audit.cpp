@@ -1,7 +1,11 @@
 #include "core/state/audit/audit.h"
 
+#include <cstdlib>
+
+#include "core/base/mutant.h"
 #include "core/state/accounts/api_token.h"
 #include "core/state/operation_table.h"
+#include "core/state/rights/registry.h"
 
 namespace patronus {
 namespace {
@@ -10,6 +14,22 @@ std::string listed(const std::vector<std::string>& words) {
   std::string text;
   for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
   return text;
+}
+
+// As many grants as fit.
+std::string described(const NamespaceSettings& settings) {
+  std::vector<std::string> parts{settings.is_private ? "private" : "not private"};
+  if (settings.quota_bytes) parts.push_back("quota " + std::to_string(*settings.quota_bytes));
+  if (settings.history_bytes) parts.push_back("history " + std::to_string(*settings.history_bytes));
+  if (settings.eviction == Eviction::kExpiring) parts.emplace_back("evicts");
+  for (const Grant& grant : settings.grants) {
+    parts.push_back(std::string(grantee_text(grant.kind)) + " " + grant.name +
+                    (grant.access == Action::kWrite ? " writes" : " reads"));
+  }
+  const std::string text = listed(parts);
+  return text.size() <= limits::kAuditDetailBytesMax
+             ? text
+             : text.substr(0, limits::kAuditDetailBytesMax - 3) + "...";
 }
 
 }  // namespace
@@ -47,14 +67,37 @@ Audited audit_correction(const CorrectTimeOp& op, const WriteResult&) {
       "set back by " + std::to_string(op.set_back_ms / 1000) + " s, to what most nodes' clocks show");
 }
 
-// Of the system's own keys, only tokens matter to administrators.
+// Of the system's own keys, only those of the registry matter to administrators.
 Audited audit_batch(const BatchOp& op, const WriteResult&) {
-  if (op.ns != kApiTokenNamespace || op.then.empty()) return std::nullopt;
+  if (!is_in_registry(op.ns) || op.then.empty()) return std::nullopt;
   const BatchStep& step = op.then.front();
-  if (step.kind == StepKind::kDelete) return audited("token.revoke", step.key);
-  const std::optional<ApiToken> token = decode_api_token(step.value.view());
+  const bool deletes = step.kind == StepKind::kDelete;
+  const std::string_view value = step.value.view();
+  if (op.ns == kConfigNamespace)
+    return audited(deletes ? "config.unset" : "config.set", step.key,
+                   std::string(value.substr(0, limits::kAuditDetailBytesMax)));
+  if (op.ns == kSettingsNamespace)
+    return audited("namespace.set", step.key,
+                   described(deserialized<NamespaceSettings>(value).value_or(NamespaceSettings{})));
+  if (op.ns == kGroupNamespace) {
+    if (deletes) return audited("group.delete", step.key);
+    const size_t users = deserialized<Group>(value).value_or(Group{}).users.size();
+    return audited("group.set", step.key, std::to_string(users) + " users");
+  }
+  if (deletes) return audited("token.revoke", step.key);
+  const std::optional<ApiToken> token = decode_api_token(value);
   return audited("token.create", step.key,
                  token ? token->name + ", " + std::string(role_text(token->role)) : "");
+}
+
+std::optional<AuditRecord> audit_of_keys(std::string_view user, std::string_view ns, Index at,
+                                         const Stamp& stamp, const AuditLog& log) {
+  // The cluster's time may have been set back.
+  const AuditRecord* latest = MUTANT(kAuditEachWrite) ? nullptr : log.latest_of_keys(user, ns);
+  if (latest != nullptr && std::abs(stamp.wall_ms - latest->wall_ms) < in_ms(limits::kKeyAuditInterval))
+    return std::nullopt;
+  return AuditRecord{at, stamp.wall_ms,      std::string(user), std::string(kKeysWritten), std::string(ns),
+                     "", UserRole::kOperator};
 }
 
 std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& result, const Stamp& stamp) {
@@ -76,7 +119,7 @@ std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& r
 }
 
 bool may_be_audited(const WriteOp& op) {
-  if (const auto* batch = std::get_if<BatchOp>(&op)) return batch->ns == kApiTokenNamespace;
+  if (const auto* batch = std::get_if<BatchOp>(&op)) return is_in_registry(batch->ns);
   return visit_operation(op, [](const auto&, const auto& row) { return row.audit != nullptr; });
 }
 

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/raft/entry.h"
 #include "core/state/accounts/accounts.h"
@@ -11,12 +12,16 @@
 
 namespace patronus {
 
-// The audit record of a command that was applied with this result. nullopt: it is not audited, such as writes
-// of keys, which are too many.
+// The audit record of a command that was applied with this result. nullopt: it is not audited.
 [[nodiscard]] std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& result,
                                                   const Stamp& stamp);
 
-// True if the operation can cause an audit record.
+// For a person's write of keys. They are too many, so nullopt if the log has a recent one of this user and
+// namespace. It names no key, since keys may be secrets such as the ids of sessions.
+[[nodiscard]] std::optional<AuditRecord> audit_of_keys(std::string_view user, std::string_view ns, Index at,
+                                                       const Stamp& stamp, const AuditLog& log);
+
+// True if the operation gets an audit record whenever it succeeds.
 [[nodiscard]] bool may_be_audited(const WriteOp& op);
 
 // The record as one line of text. `accounts` are needed for the user's email.

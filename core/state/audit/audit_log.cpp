@@ -14,11 +14,20 @@ void AuditLog::add(AuditRecord record) {
   if (size() >= CEILING(kAuditRecords, limits::kAuditKept)) {
     std::deque<Index>& most = *std::max_element(
         kinds_.begin(), kinds_.end(), [](const auto& a, const auto& b) { return a.size() < b.size(); });
+    const AuditRecord* oldest = find(most.front());
+    if (latest_of_keys(oldest->user, oldest->object) == oldest)
+      of_keys_.erase({oldest->user, oldest->object});
     erase(most.front());
     most.pop_front();
   }
   kinds_[static_cast<size_t>(record.role) - 1].push_back(index);
+  if (record.action == kKeysWritten) of_keys_[{record.user, record.object}] = index;
   put(index, std::move(record));
+}
+
+const AuditRecord* AuditLog::latest_of_keys(std::string_view user, std::string_view ns) const {
+  const auto at = of_keys_.find({std::string(user), std::string(ns)});
+  return at == of_keys_.end() ? nullptr : find(at->second);
 }
 
 }  // namespace patronus

@@ -8,6 +8,8 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/types.h"
@@ -37,15 +39,20 @@ struct AuditRecord {
   friend bool operator==(const AuditRecord&, const AuditRecord&) = default;
 };
 
+inline constexpr std::string_view kKeysWritten = "keys.write";  // an action
+
 class AuditLog : public RowTable<RowKind::kAudit, std::map<Index, AuditRecord>> {
  public:
   using Records = std::map<Index, AuditRecord>;
 
   // Makes room if the log is full. Records must come in ascending order of their indexes.
   void add(AuditRecord record);
+  // The latest record of this user's writes to keys of the namespace. Null if the log has none.
+  const AuditRecord* latest_of_keys(std::string_view user, std::string_view ns) const;
 
  private:
-  std::array<std::deque<Index>, 3> kinds_;  // the records by role, the oldest first
+  std::map<std::pair<std::string, std::string>, Index> of_keys_;  // by user and namespace
+  std::array<std::deque<Index>, 3> kinds_;                        // the records by role, the oldest first
 };
 
 }  // namespace patronus

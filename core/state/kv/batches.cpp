@@ -1,12 +1,12 @@
 // Executes batches (key_ops.h): first all comparisons, then all checks, then the steps.
 #include <algorithm>
-#include <map>
-#include <tuple>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/key_rows.h"
-#include "core/state/kv/keys.h"
+#include "core/state/kv/leases.h"
+#include "core/state/kv/version_one.h"
+#include "core/state/kv/writes.h"
 
 namespace patronus {
 namespace {
@@ -34,194 +34,162 @@ std::string end_of_keys(const BatchStep& step) {
   return step.kind == StepKind::kDeletePrefix ? end_of_prefix(step.key) : step.end;
 }
 
-bool is_well_formed(const BatchStep& step) {
+bool is_well_formed(const BatchStep& step, protocol::Version version) {
   const bool is_put = step.kind == StepKind::kPut;
   const bool has_life = step.lease || step.ttl_ms != 0;
   if (has_life && (!is_put || step.keeps_life || (step.lease && step.ttl_ms != 0))) return false;
   // The bounds of a range need not be possible keys.
-  return end_of_keys(step).empty() ? !key_fault(step.key) : !is_put;
+  return end_of_keys(step).empty() ? !key_fault(step.key, version) : !is_put;
 }
 
-}  // namespace
-
-WriteResult Keys::apply(const BatchOp& op, const KeyWrite& write) {
-  WriteResult result;
-  if (stored_namespace_fault(op.ns) || is_lease_namespace(op.ns)) return refused(Outcome::kRefused);
-  if (!may_compare(op)) return refused(Outcome::kTooLarge);
-  for (size_t i = 0; i < op.compare.size() && result.succeeded; ++i) {
-    if (holds(op.ns, op.compare[i])) continue;
-    result.succeeded = false;
-    result.failed_compare = static_cast<uint32_t>(i);
-  }
-  if (!result.succeeded && !op.otherwise) {
-    const bool is_lock = op.compare[result.failed_compare].target == CompareTarget::kLock;
-    result.outcome = is_lock ? Outcome::kLockLost : Outcome::kCompareFailed;
-    return result;
-  }
-  std::vector<ChosenStep> steps;
-  if (!choose_steps(op, result.succeeded ? op.then : *op.otherwise, 0, steps))
-    return refused(Outcome::kRefused);
-  if (const std::optional<Outcome> obstacle = batch_obstacle(op.ns, steps, write)) {
-    result.outcome = *obstacle;
-    return result;
-  }
-  result.steps.reserve(steps.size());
-  for (const ChosenStep& step : steps) result.steps.push_back(run_step(op.ns, step, write));
-  return result;
-}
-
-// Expired keys count too, since looking at them takes as long.
-size_t Keys::may_look_at(uint64_t looked_before) const {
-  const uint64_t looked = looked_ - looked_before;
-  return looked < limits::kDeletePrefixKeysMax ? limits::kDeletePrefixKeysMax - looked : 0;
-}
-
-bool Keys::may_compare(const BatchOp& op) const {
-  const uint64_t before = looked_;
-  const auto is_bounded = [&](const Compare& compare) {
-    return compare.end.empty() || for_each(op.ns, {compare.key, compare.end}, may_look_at(before),
-                                           [](const auto&, const auto&) { return true; });
-  };
-  const auto are_bounded = [&](const std::vector<Compare>& all) {
-    return std::all_of(all.begin(), all.end(), is_bounded);
-  };
-  return are_bounded(op.compare) &&
-         std::all_of(op.branches.begin(), op.branches.end(),
-                     [&](const BatchBranch& branch) { return are_bounded(branch.compare); });
-}
-
-bool Keys::choose_steps(const BatchOp& op, const std::vector<BatchStep>& steps, size_t next_branch,
-                        std::vector<ChosenStep>& chosen) const {
-  for (const BatchStep& step : steps) {
-    if (chosen.size() == limits::kBatchOpsMax) return false;
-    ChosenStep& one = chosen.emplace_back(ChosenStep{&step});
-    if (step.kind != StepKind::kBranch) continue;
-    if (step.number < next_branch || step.number >= op.branches.size()) return false;
-    const BatchBranch& branch = op.branches[step.number];
-    one.branched = std::all_of(branch.compare.begin(), branch.compare.end(),
-                               [&](const Compare& compare) { return holds(op.ns, compare); });
-    if (!choose_steps(op, one.branched ? branch.then : branch.otherwise, step.number + 1, chosen))
-      return false;
-  }
-  return true;
-}
-
-bool Keys::holds(const std::string& ns, const Compare& compare) const {
-  if (compare.target == CompareTarget::kLock)
-    return relates(compare.relation, holder(compare.key).value, compare.number) || MUTANT(kNoFencing);
-  if (compare.end.empty()) return holds(compare, get(ns, compare.key));
-  std::optional<bool> all;
-  for_each(ns, {compare.key, compare.end}, limits::kDeletePrefixKeysMax,
-           [&](const std::string&, const Record& record) {
-             all = holds(compare, &record);
-             return *all && !MUTANT(kCompareFirstOfRange);
-           });
-  return all ? *all : holds(compare, nullptr);
-}
-
-// `record` is null if the key doesn't exist.
-bool Keys::holds(const Compare& compare, const Record* record) const {
+bool holds_for(const Compare& compare, const std::optional<KeyView>& found) {
+  const KeyView one = found.value_or(KeyView{});
   const auto is_number = [&](uint64_t number) { return relates(compare.relation, number, compare.number); };
   switch (compare.target) {
     case CompareTarget::kExists:
-      return is_number(record != nullptr ? 1 : 0);
+      return is_number(found ? 1 : 0);
     case CompareTarget::kVersion:
-      return is_number(record != nullptr ? record->version : 0);
+      return is_number(one.version);
     case CompareTarget::kModRevision:
-      return is_number(record != nullptr ? record->mod_revision.value : 0);
+      return is_number(one.mod_revision.value);
     case CompareTarget::kCreateRevision:
-      return is_number(record != nullptr ? record->create_revision.value : 0);
+      return is_number(one.create_revision.value);
     case CompareTarget::kLease:
-      return is_number(record != nullptr ? record->lease.value : 0);
+      return is_number(one.lease.value);
     case CompareTarget::kValue:
-      if (record == nullptr) return compare.relation == CompareRelation::kNotEqual;
-      return relates(compare.relation, record->value.view(), compare.value.view());
+      if (!found) return compare.relation == CompareRelation::kNotEqual;
+      return relates(compare.relation, one.value, compare.value.view());
     case CompareTarget::kLock:
       break;
   }
   return false;
 }
 
-std::optional<Outcome> Keys::batch_obstacle(const std::string& ns, const std::vector<ChosenStep>& steps,
-                                            const KeyWrite& write) const {
-  const uint64_t before = looked_;
-  size_t added = 0;
-  bool all_are_leased = true;
+class BatchRun {
+ public:
+  BatchRun(const BatchOp& op, Transaction& changes) : op_(op), changes_(changes), keys_(changes.keys()) {}
+
+  WriteResult run();
+
+ private:
+  // How many keys may still be looked at. Expired keys count too, since looking at them takes as long.
+  [[nodiscard]] size_t may_look_at(uint64_t looked_before) const {
+    return growth(keys_.looked() - looked_before, limits::kDeletePrefixKeysMax);
+  }
+  // Whether the comparisons of ranges look at few enough keys.
+  [[nodiscard]] bool may_compare() const;
+  [[nodiscard]] bool holds(const Compare& compare) const;
+  // Adds the steps, and after each branch those that its comparisons choose. Returns false if there are too
+  // many, or if a branch leads back to an earlier one.
+  [[nodiscard]] bool choose(const std::vector<BatchStep>& steps, size_t next_branch);
+  // Why the steps can't be executed; nullopt if they can.
+  [[nodiscard]] std::optional<Outcome> obstacle() const;
+  // An upper bound of the values that a step returns. The batch deletes at most `deleted` keys.
+  [[nodiscard]] size_t returned_by(const BatchStep& step, size_t deleted) const;
+  void execute(const BatchStep& step, StepResult& done);
+  void put(const BatchStep& step, StepResult& done);
+
+  const BatchOp& op_;
+  Transaction& changes_;
+  const Keys& keys_;
+  std::vector<const BatchStep*> steps_;  // those that the comparisons have chosen
+  std::vector<StepResult> results_;      // one for each
+  bool all_are_leased_ = true;
+};
+
+WriteResult BatchRun::run() {
+  WriteResult result;
+  if (stored_namespace_fault(op_.ns) || is_lease_namespace(op_.ns)) return refused(Outcome::kRefused);
+  if (!may_compare()) return refused(Outcome::kTooLarge);
+  for (size_t i = 0; i < op_.compare.size() && result.succeeded; ++i) {
+    if (holds(op_.compare[i])) continue;
+    result.succeeded = false;
+    result.failed_compare = static_cast<uint32_t>(i);
+  }
+  if (!result.succeeded && !op_.otherwise) {
+    const bool is_lock = op_.compare[result.failed_compare].target == CompareTarget::kLock;
+    result.outcome = is_lock ? Outcome::kLockLost : Outcome::kCompareFailed;
+    return result;
+  }
+  if (!choose(result.succeeded ? op_.then : *op_.otherwise, 0)) return refused(Outcome::kRefused);
+  result.outcome = obstacle().value_or(Outcome::kOk);
+  if (result.outcome != Outcome::kOk) return result;
+  for (size_t i = 0; i < steps_.size(); ++i) execute(*steps_[i], results_[i]);
+  const Share share = is_system_namespace(op_.ns) ? Share::kSystem
+                      : all_are_leased_           ? Share::kLeased
+                                                  : Share::kOrdinary;
+  if (std::optional<WriteResult> refusal = changes_.commit(op_.ns, share)) return *refusal;
+  result.steps = std::move(results_);
+  return result;
+}
+
+bool BatchRun::may_compare() const {
+  const uint64_t before = keys_.looked();
+  const auto is_bounded = [&](const Compare& compare) {
+    return compare.end.empty() || keys_.for_each(op_.ns, {compare.key, compare.end}, may_look_at(before),
+                                                 [](const KeyView&) { return true; });
+  };
+  return std::ranges::all_of(op_.compare, is_bounded) &&
+         std::ranges::all_of(op_.branches, [&](const BatchBranch& branch) {
+           return std::ranges::all_of(branch.compare, is_bounded);
+         });
+}
+
+bool BatchRun::choose(const std::vector<BatchStep>& steps, size_t next_branch) {
+  for (const BatchStep& step : steps) {
+    if (steps_.size() == limits::kBatchOpsMax) return false;
+    steps_.push_back(&step);
+    results_.push_back({step.kind, step.key, std::nullopt, 0});
+    if (step.kind != StepKind::kBranch) continue;
+    if (step.number < next_branch || step.number >= op_.branches.size()) return false;
+    const BatchBranch& branch = op_.branches[step.number];
+    const bool branched = std::ranges::all_of(branch.compare, [&](const Compare& one) { return holds(one); });
+    results_.back().branched = branched;
+    if (!choose(branched ? branch.then : branch.otherwise, step.number + 1)) return false;
+  }
+  return true;
+}
+
+bool BatchRun::holds(const Compare& compare) const {
+  if (compare.target == CompareTarget::kLock) {
+    return relates(compare.relation, Leases(keys_).holder(compare.key).value, compare.number) ||
+           MUTANT(kNoFencing);
+  }
+  if (compare.end.empty()) return holds_for(compare, keys_.get(op_.ns, compare.key));
+  std::optional<bool> all;
+  keys_.for_each(op_.ns, {compare.key, compare.end}, limits::kDeletePrefixKeysMax, [&](const KeyView& one) {
+    all = holds_for(compare, one);
+    return *all && !MUTANT(kCompareFirstOfRange);
+  });
+  return all ? *all : holds_for(compare, std::nullopt);
+}
+
+std::optional<Outcome> BatchRun::obstacle() const {
+  const uint64_t before = keys_.looked();
   size_t deleted = 0;
-  for (const ChosenStep& chosen : steps) {
-    const BatchStep& step = *chosen.step;
-    if (step.kind == StepKind::kBranch) continue;
-    if (!is_well_formed(step)) return Outcome::kRefused;
-    if (step.lease && lease_record(step.lease) == nullptr) return Outcome::kNoSuchLease;
-    if (step.kind == StepKind::kPut) {
-      const bool keeps = step.keeps_value || step.keeps_life;
-      const Record* old = keeps ? get(ns, step.key) : nullptr;
-      if (keeps && old == nullptr) return Outcome::kNotFound;
-      const Blob& value = step.keeps_value ? old->value : step.value;
-      all_are_leased = all_are_leased && (step.keeps_life ? old->lease : step.lease);
-      added += put_growth(step.key, value.size(), step.keeps_value ? old->content_type : step.content_type,
-                          step.ttl_ms != 0 || step.lease || step.keeps_life);
-    }
+  for (const BatchStep* step : steps_) {
+    if (step->kind == StepKind::kBranch) continue;
+    if (!is_well_formed(*step, changes_.terms().version)) return Outcome::kRefused;
+    if (step->lease && !Leases(keys_).lives(step->lease)) return Outcome::kNoSuchLease;
+    const bool keeps = step->kind == StepKind::kPut && (step->keeps_value || step->keeps_life);
+    if (keeps && !keys_.get(op_.ns, step->key)) return Outcome::kNotFound;
     size_t found = 0;
-    if (const std::string end = end_of_keys(step); !end.empty()) {
-      const bool is_bounded = for_each(ns, {step.key, end}, may_look_at(before),
-                                       [&](const auto&, const auto&) { return ++found > 0; });
-      if (!is_bounded) return Outcome::kTooLarge;
+    if (const std::string end = end_of_keys(*step); !end.empty()) {
+      const auto count = [&](const KeyView&) { return ++found > 0; };
+      if (!keys_.for_each(op_.ns, {step->key, end}, may_look_at(before), count)) return Outcome::kTooLarge;
     }
-    const bool deletes = step.kind == StepKind::kDelete || step.kind == StepKind::kDeletePrefix;
+    const bool deletes = step->kind == StepKind::kDelete || step->kind == StepKind::kDeletePrefix;
     if (deletes) deleted += std::max<size_t>(found, 1);
   }
   size_t returned = 0;
-  for (const ChosenStep& chosen : steps)
-    returned += kStepAnswerBytes + chosen.step->key.size() + returned_by(ns, *chosen.step, steps, deleted);
-  if (returned > write.returned_max) return Outcome::kTooLarge;
-  const size_t room = is_system_namespace(ns) ? write.room.system
-                      : all_are_leased        ? write.room.leased
-                                              : write.room.ordinary;
-  if (added <= room || (write.room.is_by_growth && growth_by(ns, steps) <= room)) return std::nullopt;
-  return Outcome::kQuotaExceeded;
+  for (const BatchStep* step : steps_)
+    returned += kStepAnswerBytes + step->key.size() + returned_by(*step, deleted);
+  if (returned > changes_.terms().returned_max) return Outcome::kTooLarge;
+  if (version_one::lacks_room(op_, steps_, changes_)) return Outcome::kQuotaExceeded;
+  return std::nullopt;
 }
 
-size_t Keys::growth_by(const std::string& ns, const std::vector<ChosenStep>& steps) const {
-  // The keys that the steps change, as they leave them.
-  std::map<std::string, std::optional<Record>> changed;
-  const auto state_of = [&](const std::string& key) -> std::optional<Record>& {
-    const Record* record = get(ns, key);
-    return changed.try_emplace(key, record == nullptr ? std::nullopt : std::optional(*record)).first->second;
-  };
-  for (const ChosenStep& chosen : steps) {
-    const BatchStep& step = *chosen.step;
-    if (step.kind == StepKind::kPut) {
-      std::optional<Record>& state = state_of(step.key);
-      const Lifetime life = life_of(step.ttl_ms, step.lease);
-      Record made{step.value, step.content_type, {}, {}, 1, life.expires_lease_ms, life.lease};
-      if (state && step.keeps_value)
-        std::tie(made.value, made.content_type) = std::tie(state->value, state->content_type);
-      if (state && step.keeps_life)
-        std::tie(made.expires_lease_ms, made.lease) = std::tie(state->expires_lease_ms, state->lease);
-      state = std::move(made);
-    } else if (step.kind == StepKind::kDelete || step.kind == StepKind::kDeletePrefix) {
-      const std::string end = end_of_keys(step);
-      const KeyRange range{step.key, end};
-      for (auto at = changed.lower_bound(step.key); at != changed.end() && range.contains(at->first); ++at)
-        at->second.reset();
-      for_each(ns, range, limits::kDeletePrefixKeysMax, [&](const std::string& key, const Record&) {
-        changed[key].reset();
-        return true;
-      });
-    }
-  }
-  size_t before = 0;
-  size_t after = 0;
-  for (const auto& [key, state] : changed) {
-    if (const Record* record = get(ns, key)) before += record_cost(key, *record);
-    if (state) after += record_cost(key, *state);
-  }
-  return growth(before, after);
-}
-
-size_t Keys::returned_by(const std::string& ns, const BatchStep& step, const std::vector<ChosenStep>& steps,
-                         size_t deleted) const {
+size_t BatchRun::returned_by(const BatchStep& step, size_t deleted) const {
   if (step.kind != StepKind::kGet && !step.returns_old) return 0;
   const std::string end = end_of_keys(step);
   const KeyRange range{step.key, end};
@@ -229,71 +197,66 @@ size_t Keys::returned_by(const std::string& ns, const BatchStep& step, const std
   const size_t most = step.number == 0 ? 0 : step.number + deleted;
   size_t bytes = 0;
   size_t count = 0;
-  for_each(ns, range, limits::kDeletePrefixKeysMax, [&](const std::string& key, const Record& record) {
-    bytes += record.value.size() + record.content_type.size();
-    if (!range.is_one_key()) bytes += kStepAnswerBytes + key.size();
+  keys_.for_each(op_.ns, range, limits::kDeletePrefixKeysMax, [&](const KeyView& one) {
+    bytes += one.value.size() + one.content_type.size();
+    if (!range.is_one_key()) bytes += kStepAnswerBytes + one.key.size();
     return ++count != most;
   });
-  // A get after a put of the same batch returns what was put.
-  for (const ChosenStep& other : steps) {
-    if (other.step->kind == StepKind::kPut && range.contains(other.step->key))
-      bytes += other.step->value.size() + other.step->content_type.size();
+  // A get after a put of the same batch returns what was put. A put never returns its own value, but version
+  // 1 counts it.
+  const bool counts_itself = changes_.terms().version < protocol::kWideKeys;
+  for (const BatchStep* other : steps_) {
+    if (other->kind == StepKind::kPut && range.contains(other->key) && (other != &step || counts_itself))
+      bytes += other->value.size() + other->content_type.size();
   }
   return bytes;
 }
 
-StepResult Keys::run_step(const std::string& ns, const ChosenStep& chosen, const KeyWrite& write) {
-  const BatchStep& step = *chosen.step;
-  StepResult done{step.kind, step.key, std::nullopt, 0};
+void BatchRun::execute(const BatchStep& step, StepResult& done) {
+  if (step.kind == StepKind::kBranch) return;
+  if (step.kind == StepKind::kPut) return put(step, done);
   const std::string end = end_of_keys(step);
   const KeyRange range{step.key, end};
-  switch (step.kind) {
-    case StepKind::kPut:
-      done.record = run_put(ns, step, write, done);
-      break;
-    case StepKind::kGet:
-      if (range.is_one_key()) {
-        if (const Record* record = get(ns, step.key)) done.record = *record;
-        break;
-      }
-      for_each(ns, range, limits::kDeletePrefixKeysMax + limits::kBatchOpsMax,
-               [&](const std::string& key, const Record& record) {
-                 if (step.number == 0 || done.count < step.number) done.keys.push_back({key, record});
-                 return ++done.count > 0;
-               });
-      break;
-    case StepKind::kDelete:
-    case StepKind::kDeletePrefix: {
-      std::vector<KeyRecord> doomed;
-      for_each(ns, range, limits::kDeletePrefixKeysMax + limits::kBatchOpsMax,
-               [&](const std::string& key, const Record& record) {
-                 doomed.push_back({key, step.returns_old ? record : Record()});
-                 return true;
-               });
-      for (const KeyRecord& one : doomed) erase(ns, one.key, write);
-      done.deleted = doomed.size();
-      if (step.returns_old) done.keys = std::move(doomed);
-      break;
-    }
-    case StepKind::kBranch:
-      done.branched = chosen.branched;
-      break;
+  std::vector<KeyView> found;
+  keys_.for_each(op_.ns, range, limits::kDeletePrefixKeysMax + limits::kBatchOpsMax, [&](const KeyView& one) {
+    found.push_back(one);
+    return true;
+  });
+  if (step.kind == StepKind::kGet && range.is_one_key()) {
+    if (!found.empty()) done.record = found.front().record();
+    return;
   }
-  return done;
+  const bool gets = step.kind == StepKind::kGet;
+  (gets ? done.count : done.deleted) = found.size();
+  for (const KeyView& one : found) {
+    const bool is_returned = gets ? step.number == 0 || done.keys.size() < step.number : step.returns_old;
+    if (is_returned) done.keys.push_back({std::string(one.key), one.record()});
+    if (!gets) changes_.remove(op_.ns, one.key);
+  }
 }
 
-Record Keys::run_put(const std::string& ns, const BatchStep& step, const KeyWrite& write, StepResult& done) {
-  std::optional<Record> old;
-  if (step.returns_old || step.keeps_value || step.keeps_life) {
-    if (const Record* record = get(ns, step.key)) old = *record;
+void BatchRun::put(const BatchStep& step, StepResult& done) {
+  const std::optional<KeyView> old = keys_.get(op_.ns, step.key);
+  KeyView content{.key = step.key,
+                  .content_type = step.content_type,
+                  .expires_lease_ms = changes_.expiry_after(step.ttl_ms),
+                  .lease = step.lease};
+  content.set_value(step.value);
+  if (old && step.keeps_value) {
+    content.share_value_of(*old);
+    content.content_type = old->content_type;
   }
-  const bool keeps_value = old && step.keeps_value;
-  const Lifetime life =
-      old && step.keeps_life ? Lifetime{old->expires_lease_ms, old->lease} : life_of(step.ttl_ms, step.lease);
-  const Record& made = put(ns, step.key, keeps_value ? old->value : step.value,
-                           keeps_value ? old->content_type : step.content_type, life, write);
-  if (step.returns_old && old) done.keys.push_back({step.key, std::move(*old)});
-  return numbers_of(made);
+  if (old && step.keeps_life) {
+    content.expires_lease_ms = old->expires_lease_ms;
+    content.lease = old->lease;
+  }
+  all_are_leased_ = all_are_leased_ && content.lease;
+  done.record = changes_.put(op_.ns, content).numbers();
+  if (old && step.returns_old) done.keys.push_back({step.key, old->record()});
 }
+
+}  // namespace
+
+WriteResult run(const BatchOp& op, Transaction& keys) { return BatchRun(op, keys).run(); }
 
 }  // namespace patronus

@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/state/kv/key_ops.h"
 
 namespace patronus {
 
@@ -52,8 +54,8 @@ struct Edit {
 
   void serialize(auto& ar) {
     ar(kind, EditKind::kDelete);
-    ar(key, limits::kKeyBytesMax);
-    ar(value, limits::kValueBytesMax);
+    serialize_key(ar, key);
+    serialize_value(ar, value);
     ar(number);
     ar(condition, EditIf::kEndingAndSooner);
     ar(life, EditLife::kLimited);
@@ -63,6 +65,13 @@ struct Edit {
   }
   friend bool operator==(const Edit&, const Edit&) = default;
 };
+
+// Like a value that is written over HTTP without a type.
+inline constexpr std::string_view kValueType = "application/octet-stream";
+
+[[nodiscard]] inline bool stores_value(const Edit& edit) {
+  return edit.kind != EditKind::kKeep && edit.kind != EditKind::kDelete;
+}
 
 // Each edit is done or refused by itself, in this order, and nothing else happens between them. Only one of
 // them may return an old value, so that results stay small.
@@ -84,7 +93,7 @@ enum class EditOutcome : uint8_t {
   kNoNumber,   // the value is not a whole number of 64 bits
   kOverflow,   // the sum would not be one
   kTooLarge,   // the value would be, or the operation stores too many long values again
-  kQuotaFull,  // then all edits of the operation that need space are refused, and the others are done
+  kQuotaFull,  // then all edits of the operation that store a value are refused, and the others are done
 };
 
 struct EditResult {

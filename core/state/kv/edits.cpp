@@ -1,138 +1,29 @@
 // Executes edits (edit_ops.h).
 #include <algorithm>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
-#include "core/state/kv/key_rows.h"
-#include "core/state/kv/keys.h"
+#include "core/state/kv/leases.h"
+#include "core/state/kv/version_one.h"
+#include "core/state/kv/writes.h"
 
 namespace patronus {
 namespace {
 
-// Like a value that is written over HTTP without a type.
-constexpr std::string_view kValueType = "application/octet-stream";
-constexpr size_t kNumberBytesMax = 20;
+// Which edits are refused for lack of room.
+enum class Lack : uint8_t { kNone, kForValues, kForExpiries };
 
-// An upper bound of what the edit adds to the state, whatever is there.
-size_t growth_max(const Edit& edit) {
-  const size_t expiry = edit.life == EditLife::kLimited ? kExpiryOverheadBytes : 0;
-  if (edit.kind == EditKind::kDelete) return 0;
-  if (edit.kind == EditKind::kKeep) return expiry;
-  const size_t value = edit.kind == EditKind::kAdd ? kNumberBytesMax : edit.value.size();
-  return key_cost(edit.key.size(), value, kValueType.size()) + expiry;
-}
-
-EditResult refused(EditResult result, EditOutcome outcome) {
-  result.outcome = outcome;
-  return result;
-}
-
-}  // namespace
-
-WriteResult Keys::apply(const EditOp& op, const KeyWrite& write) {
-  const auto& edits = op.edits;
-  const bool is_valid =
-      !namespace_fault(op.ns) &&
-      std::none_of(edits.begin(), edits.end(), [](const Edit& one) { return key_fault(one.key); }) &&
-      std::count_if(edits.begin(), edits.end(), [](const Edit& one) { return one.returns_old; }) <= 1;
-  if (!is_valid) return patronus::refused(Outcome::kRefused);
-  size_t added = 0;
-  for (const Edit& edit : edits) added += growth_max(edit);
-  if (added > write.room.ordinary && write.room.is_by_growth) {
-    added = 0;
-    for (const Edit& edit : edits) added += growth_by(op.ns, edit);
-  }
-  WriteResult result;
-  result.edits.reserve(edits.size());
-  size_t kept = 0;
-  for (const Edit& edit : edits)
-    result.edits.push_back(execute(op.ns, edit, added <= write.room.ordinary, kept, write));
-  return result;
-}
-
-size_t Keys::growth_by(std::string_view ns, const Edit& edit) const {
-  const Record* record = get(ns, edit.key);
-  if (record == nullptr) return edit.kind == EditKind::kKeep ? 0 : growth_max(edit);
-  if (edit.kind == EditKind::kDelete) return 0;
-  size_t content = record->value.size() + record->content_type.size();
-  if (edit.kind == EditKind::kSet) content = edit.value.size() + kValueType.size();
-  if (edit.kind == EditKind::kAppend) content += edit.value.size();
-  const std::optional<int64_t> number =
-      edit.kind == EditKind::kAdd ? exact_number(record->value.view()) : std::nullopt;
-  if (int64_t sum = 0; number && !__builtin_add_overflow(*number, edit.number, &sum))
-    content = std::to_string(sum).size() + record->content_type.size();
-  const bool had_end = record->expires_lease_ms != 0 || record->lease;
-  // An expiry that is dropped gives no room: the next edit of the same operation could set it again for free.
-  return growth(record->value.size() + record->content_type.size(), content) +
-         (edit.life == EditLife::kLimited && !had_end ? kExpiryOverheadBytes : 0);
-}
-
-EditResult Keys::execute(const std::string& ns, const Edit& edit, bool has_room, size_t& kept,
-                         const KeyWrite& write) {
-  const Record* record = get(ns, edit.key);
-  EditResult result;
-  if (edit.returns_old && record != nullptr) result.old = record->value;
-  if (edit.kind == EditKind::kKeep) {
-    const int64_t end = record == nullptr ? 0 : end_of(*record);
-    result.number = record == nullptr ? -2 : end == 0 ? -1 : std::max<int64_t>(end - lease_ms_, 0);
-  }
-  const bool needs_key = edit.kind == EditKind::kKeep || edit.kind == EditKind::kDelete;
-  if ((needs_key && record == nullptr) || !meets(edit, record)) return refused(result, EditOutcome::kUnmet);
-  if (edit.kind == EditKind::kDelete || (edit.life == EditLife::kLimited && edit.ttl_ms == 0)) {
-    erase(ns, edit.key, write);
-    return result;
-  }
-  if (!has_room && growth_max(edit) > 0) return refused(result, EditOutcome::kQuotaFull);
-  // A short command can store a long value again.
-  if (record != nullptr && (edit.kind == EditKind::kKeep || edit.kind == EditKind::kAppend)) {
-    kept += record->value.size();
-    if (kept > limits::kEditsKeptBytesMax) return refused(result, EditOutcome::kTooLarge);
-  }
-  Blob value = edit.value;
-  if (edit.kind == EditKind::kKeep) {
-    value = record->value;
-  } else if (edit.kind == EditKind::kAdd) {
-    const std::optional<int64_t> before = record == nullptr ? 0 : exact_number(record->value.view());
-    if (!before) return refused(result, EditOutcome::kNoNumber);
-    if (__builtin_add_overflow(*before, edit.number, &result.number))
-      return refused(result, EditOutcome::kOverflow);
-    value = Blob(std::to_string(result.number));
-  } else if (edit.kind == EditKind::kAppend) {
-    const std::string_view before = record == nullptr ? std::string_view() : record->value.view();
-    if (before.size() + value.size() > limits::kValueBytesMax) return refused(result, EditOutcome::kTooLarge);
-    if (!before.empty()) {
-      std::string all;
-      all.reserve(before.size() + value.size());  // append() alone could take twice as much
-      value = Blob(std::move(all.append(before).append(value.view())));
-    }
-    result.number = static_cast<int64_t>(value.size());
-  }
-  // A new value has no type. A changed one keeps its type.
-  const bool is_new = record == nullptr || edit.kind == EditKind::kSet;
-  const std::string type(is_new ? kValueType : record->content_type);
-  Lifetime life;
-  if (edit.life == EditLife::kLimited) life = life_of(edit.ttl_ms);
-  if (edit.life == EditLife::kKeep && record != nullptr) life = {record->expires_lease_ms, record->lease};
-  put(ns, edit.key, value, type, life, write);
-  return result;
-}
-
-int64_t Keys::end_of(const Record& record) const {
-  const Record* lease = record.lease ? lease_record(record.lease) : nullptr;
-  return lease == nullptr ? record.expires_lease_ms : lease->expires_lease_ms;
-}
-
-bool Keys::meets(const Edit& edit, const Record* record) const {
-  const int64_t end = record == nullptr ? 0 : end_of(*record);
-  const int64_t new_end = lease_ms_ + edit.ttl_ms;
-  switch (edit.condition) {
+// `end` and `new_end`: when the key expires, and when it would; 0: never.
+bool meets(EditIf condition, bool exists, int64_t end, int64_t new_end) {
+  switch (condition) {
     case EditIf::kAlways:
       return true;
     case EditIf::kMissing:
-      return record == nullptr || MUTANT(kSetExisting);
+      return !exists || MUTANT(kSetExisting);
     case EditIf::kExists:
-      return record != nullptr;
+      return exists;
     case EditIf::kEndless:
       return end == 0;
     case EditIf::kEnding:
@@ -145,6 +36,91 @@ bool Keys::meets(const Edit& edit, const Record* record) const {
       return end != 0 && new_end < end;
   }
   return false;
+}
+
+// Computes the new value of kAdd or kAppend, and the number in the result.
+EditOutcome compute(const Edit& edit, const std::optional<KeyView>& old, size_t bytes_max, Blob& value,
+                    int64_t& number) {
+  if (edit.kind == EditKind::kAdd) {
+    const std::optional<int64_t> before = old ? exact_number(old->value) : 0;
+    if (!before) return EditOutcome::kNoNumber;
+    if (__builtin_add_overflow(*before, edit.number, &number)) return EditOutcome::kOverflow;
+    value = Blob(std::to_string(number));
+    return EditOutcome::kDone;
+  }
+  const std::string_view before = old ? old->value : std::string_view();
+  if (before.size() + edit.value.size() > bytes_max) return EditOutcome::kTooLarge;
+  std::string all;
+  all.reserve(before.size() + edit.value.size());  // append() alone could take twice as much
+  value = Blob(std::move(all.append(before).append(edit.value.view())));
+  number = static_cast<int64_t>(value.size());
+  return EditOutcome::kDone;
+}
+
+// `kept`: bytes of values that the operation stores again.
+EditOutcome execute(const std::string& ns, const Edit& edit, Lack lack, size_t& kept, Transaction& keys,
+                    EditResult& result) {
+  const std::optional<KeyView> old = keys.keys().get(ns, edit.key);
+  const int64_t now_ms = keys.keys().lease_ms();
+  const int64_t end = old ? Leases(keys.keys()).end_of(*old) : 0;
+  const bool ends = edit.life == EditLife::kLimited;
+  if (edit.returns_old && old) result.old = old->own_value();
+  if (edit.kind == EditKind::kKeep)
+    result.number = !old ? -2 : end == 0 ? -1 : std::max<int64_t>(end - now_ms, 0);
+  if ((!stores_value(edit) && !old) || !meets(edit.condition, old.has_value(), end, now_ms + edit.ttl_ms))
+    return EditOutcome::kUnmet;
+  if (edit.kind == EditKind::kDelete || (ends && edit.ttl_ms == 0)) {
+    keys.erase(ns, edit.key);
+    return EditOutcome::kDone;
+  }
+  if (stores_value(edit) ? lack != Lack::kNone : ends && lack == Lack::kForExpiries)
+    return EditOutcome::kQuotaFull;
+  // A short command can store a long value again.
+  if (old && (edit.kind == EditKind::kKeep || edit.kind == EditKind::kAppend)) {
+    kept += old->value.size();
+    if (kept > limits::kEditsKeptBytesMax) return EditOutcome::kTooLarge;
+  }
+  Blob computed;
+  if (edit.kind == EditKind::kAdd || edit.kind == EditKind::kAppend) {
+    const size_t bytes_max = key_limits(keys.terms().version).value_bytes;
+    const EditOutcome outcome = compute(edit, old, bytes_max, computed, result.number);
+    if (outcome != EditOutcome::kDone) return outcome;
+  }
+  // A new value has no type. A changed one keeps its type.
+  KeyView content{.key = edit.key,
+                  .content_type = !old || edit.kind == EditKind::kSet ? kValueType : old->content_type};
+  content.set_value(edit.kind == EditKind::kSet ? edit.value : computed);
+  if (edit.kind == EditKind::kKeep) content.share_value_of(*old);
+  if (ends) content.expires_lease_ms = keys.expiry_after(edit.ttl_ms);
+  if (edit.life == EditLife::kKeep && old) {
+    content.expires_lease_ms = old->expires_lease_ms;
+    content.lease = old->lease;
+  }
+  keys.put(ns, content);
+  return EditOutcome::kDone;
+}
+
+}  // namespace
+
+// If the edits don't fit, they are executed again without those that need room.
+WriteResult run(const EditOp& op, Transaction& keys) {
+  const auto is_faulty = [&](const Edit& one) {
+    return key_fault(one.key, keys.terms().version).has_value();
+  };
+  if (namespace_fault(op.ns) || std::ranges::any_of(op.edits, is_faulty) ||
+      std::ranges::count_if(op.edits, &Edit::returns_old) > 1)
+    return refused(Outcome::kRefused);
+  WriteResult result;
+  const auto attempt = [&](Lack lack) {
+    result.edits.assign(op.edits.size(), {});
+    size_t kept = 0;
+    for (size_t i = 0; i < op.edits.size(); ++i)
+      result.edits[i].outcome = execute(op.ns, op.edits[i], lack, kept, keys, result.edits[i]);
+    return !keys.commit(op.ns, lack == Lack::kNone ? Share::kEdits : Share::kOrdinary);
+  };
+  if (version_one::lacks_room(op, keys) || (!attempt(Lack::kNone) && !attempt(Lack::kForValues)))
+    attempt(Lack::kForExpiries);
+  return result;
 }
 
 }  // namespace patronus

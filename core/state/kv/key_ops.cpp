@@ -18,10 +18,11 @@ std::optional<std::string> stored_namespace_fault(std::string_view ns) {
   return std::nullopt;
 }
 
-std::optional<std::string> key_fault(std::string_view key) {
+std::optional<std::string> key_fault(std::string_view key, protocol::Version version) {
   if (key.empty()) return "a key has at least one byte";
-  if (key.size() > kKeyBytesMax) return "a key has at most " + std::to_string(kKeyBytesMax) + " bytes";
-  if (has_control_character(key)) return "a key has no control characters";
+  const size_t bytes_max = key_limits(version).key_bytes;
+  if (key.size() > bytes_max) return "a key has at most " + std::to_string(bytes_max) + " bytes";
+  if (version < protocol::kWideKeys && has_control_character(key)) return "a key has no control characters";
   return std::nullopt;
 }
 

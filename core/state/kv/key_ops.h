@@ -7,8 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/archive.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/base/types.h"
 
 namespace patronus {
@@ -18,6 +20,29 @@ using Expected = std::optional<Index>;
 
 // Random, so that only those who were told the id can use the lease; 0: none.
 using LeaseId = Counter<struct LeaseTag>;
+
+// What a cluster of some version can store.
+struct KeyLimits {
+  size_t key_bytes = 0;
+  size_t value_bytes = 0;
+};
+[[nodiscard]] constexpr KeyLimits key_limits(protocol::Version version) {
+  return version >= protocol::kWideKeys ? KeyLimits{limits::kWideKeyBytesMax, limits::kWideValueBytesMax}
+                                        : KeyLimits{limits::kKeyBytesMax, limits::kValueBytesMax};
+}
+void serialize_key(auto& ar, std::string& key) {
+  widened(ar, key, limits::kKeyBytesMax, protocol::kWideKeys, limits::kWideKeyBytesMax);
+}
+void serialize_value(auto& ar, Blob& value) {
+  widened(ar, value, limits::kValueBytesMax, protocol::kWideKeys, limits::kWideValueBytesMax);
+}
+
+// The system keeps its own keys in namespaces that clients can't read or write. Only BatchOp writes them.
+[[nodiscard]] inline bool is_system_namespace(std::string_view ns) { return ns.starts_with('_'); }
+// Those that apply() reads from protocol::kNamespaces on (core/state/rights/registry.h).
+inline constexpr std::string_view kConfigNamespace = "_config";
+inline constexpr std::string_view kGroupNamespace = "_groups";
+inline constexpr std::string_view kSettingsNamespace = "_namespaces";
 
 struct PutOp {
   static constexpr uint8_t kTag = 0;
@@ -30,8 +55,8 @@ struct PutOp {
 
   void serialize(auto& ar) {
     ar(ns, limits::kNamespaceBytesMax);
-    ar(key, limits::kKeyBytesMax);
-    ar(value, limits::kValueBytesMax);
+    serialize_key(ar, key);
+    serialize_value(ar, value);
     ar(content_type, limits::kContentTypeBytesMax);
     ar(expected);
     ar(ttl_ms);
@@ -47,7 +72,7 @@ struct DeleteOp {
 
   void serialize(auto& ar) {
     ar(ns, limits::kNamespaceBytesMax);
-    ar(key, limits::kKeyBytesMax);
+    serialize_key(ar, key);
     ar(expected);
   }
   friend bool operator==(const DeleteOp&, const DeleteOp&) = default;
@@ -76,12 +101,12 @@ struct Compare {
   std::string end = {};
 
   void serialize(auto& ar) {
-    ar(key, limits::kKeyBytesMax);
+    serialize_key(ar, key);
     ar(target, CompareTarget::kLease);
     ar(relation, CompareRelation::kGreater);
     ar(number);
-    ar(value, limits::kValueBytesMax);
-    ar(end, limits::kKeyBytesMax);
+    serialize_value(ar, value);
+    serialize_key(ar, end);
   }
   friend bool operator==(const Compare&, const Compare&) = default;
 };
@@ -105,12 +130,12 @@ struct BatchStep {
 
   void serialize(auto& ar) {
     ar(kind, StepKind::kBranch);
-    ar(key, limits::kKeyBytesMax);
-    ar(value, limits::kValueBytesMax);
+    serialize_key(ar, key);
+    serialize_value(ar, value);
     ar(content_type, limits::kContentTypeBytesMax);
     ar(ttl_ms);
     ar(lease);
-    ar(end, limits::kKeyBytesMax);
+    serialize_key(ar, end);
     ar(number);
     ar(returns_old);
     ar(keeps_value);
@@ -152,18 +177,33 @@ struct BatchOp {
     ar(then, limits::kBatchOpsMax, kBatchStepBytesMin);
     ar(otherwise, limits::kBatchOpsMax, kBatchStepBytesMin);
     ar(branches, limits::kBatchOpsMax, 12);
+    if (ns == kConfigNamespace || ns == kGroupNamespace || ns == kSettingsNamespace)
+      ar.needs(protocol::kNamespaces);
   }
   friend bool operator==(const BatchOp&, const BatchOp&) = default;
 };
 
-// The system keeps its own keys in namespaces that clients can't read or write. Only BatchOp writes them.
-[[nodiscard]] inline bool is_system_namespace(std::string_view ns) { return ns.starts_with('_'); }
+// Deletes all keys of a namespace at once. They are removed in steps afterwards, and its history ends.
+struct ClearOp {
+  static constexpr uint8_t kTag = 11;
+  std::string ns;
+  bool drops_settings = false;  // and its grants
+  Expected expected = {};       // of the settings
+
+  void serialize(auto& ar) {
+    ar(ns, limits::kNamespaceBytesMax);
+    ar(drops_settings);
+    ar(expected);
+    ar.needs(protocol::kNamespaces);
+  }
+  friend bool operator==(const ClearOp&, const ClearOp&) = default;
+};
 
 // Why a client may not write the namespace or key; nullopt if it may.
 std::optional<std::string> namespace_fault(std::string_view ns);
 // The same, but the system's own namespaces are allowed.
 std::optional<std::string> stored_namespace_fault(std::string_view ns);
-std::optional<std::string> key_fault(std::string_view key);
+std::optional<std::string> key_fault(std::string_view key, protocol::Version version = protocol::kNewest);
 // The same for a key that is about to be created. It also refuses "." and "..": no URL path can name them, so
 // nobody could read or delete them there. key_fault() allows them, because nodes of earlier versions stored
 // them, and all nodes must apply the log alike.

@@ -1,226 +1,215 @@
 #include "core/state/kv/keys.h"
 
+#include <algorithm>
+#include <bit>
+
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/key_rows.h"
+#include "core/state/kv/access_keys.h"
+#include "core/state/kv/leases.h"
+#include "core/state/quota.h"
 
 namespace patronus {
+namespace {
 
-uint64_t record_hash(std::string_view ns, std::string_view key, const Record& record) {
-  std::string fact;
-  fact.reserve(ns.size() + key.size() + record.content_type.size() + 48);
-  Writer out(fact);
-  out.bytes(ns);
-  out.bytes(key);
-  out.bytes(record.content_type);
-  out.u64(record.create_revision.value);
-  out.u64(record.mod_revision.value);
-  put_version(out, record);
-  return hash64(fact, hash64(record.value.view()));
+constexpr size_t kPlacesPerKey = 8;
+
+template <typename Number>
+void adjust(Number& sum, Number part, bool adds) {
+  sum = adds ? sum + part : sum - part;
 }
 
-const Record* Keys::get(std::string_view ns, std::string_view key) const {
-  const Record* record = find(ns, key);
-  return record == nullptr || is_expired(*record) ? nullptr : record;
+}  // namespace
+
+const Space& Keys::space(std::string_view ns) const {
+  static const Space kEmpty;
+  const auto at = spaces_.find(ns);
+  return at == spaces_.end() ? kEmpty : at->second;
 }
 
-bool Keys::is_expired(const Record& record) const {
-  if (MUTANT(kKeepExpired)) return false;
+SortedList<Item, Space::ByKey>::Position Keys::position_of(const Space& space, std::string_view key) const {
+  const size_t wanted = std::bit_ceil(std::min(kPlacesPerKey * count_, limits::kKeyPlacesMax));
+  if (places_.size() < wanted) places_.resize(wanted);
+  return space.items.lower_bound(key, places_[hash64(key) & (places_.size() - 1)]);
+}
+
+std::optional<KeyView> Keys::find_in(const Space& space, std::string_view key) const {
+  const auto at = position_of(space, key);
+  return at != space.items.end() && at->key() == key ? std::optional(at->view()) : std::nullopt;
+}
+
+std::optional<KeyView> Keys::find(std::string_view ns, std::string_view key) const {
+  return find_in(space(ns), key);
+}
+
+std::optional<KeyView> Keys::get(std::string_view ns, std::string_view key) const {
+  const Space& keys = space(ns);
+  const std::optional<KeyView> one = find_in(keys, key);
+  return one && is_visible(keys, *one) ? one : std::nullopt;
+}
+
+bool Keys::is_visible(const Space& space, const KeyView& one) const {
+  if (space.is_cleared(one) && !MUTANT(kClearOnlyInSteps)) return false;
+  if (MUTANT(kKeepExpired)) return true;
   const int64_t early_ms = MUTANT(kExpireEarly) ? 1'000 : 0;
-  if (record.expires_lease_ms != 0 && record.expires_lease_ms - early_ms <= lease_ms_) return true;
-  return record.lease && lease_record(record.lease) == nullptr && !MUTANT(kKeepKeysOfLeases);
+  if (one.expires_lease_ms != 0 && one.expires_lease_ms - early_ms <= lease_ms_) return false;
+  return !one.lease || Leases(*this).lives(one.lease) || MUTANT(kKeepKeysOfLeases);
 }
 
-const Record* Keys::find(std::string_view ns, std::string_view key) const {
-  const auto keys = namespaces_.find(ns);
-  if (keys == namespaces_.end()) return nullptr;
-  const auto at = lookups_.lower_bound(keys->second, key, count_);
-  return at == keys->second.end() || at->first != key ? nullptr : &at->second.record;
-}
-
-size_t Keys::count(std::string_view ns) const {
-  const auto keys = namespaces_.find(ns);
-  return keys == namespaces_.end() ? 0 : keys->second.size();
-}
-
-std::string_view Keys::namespace_after(std::string_view ns) const {
-  const auto next = namespaces_.upper_bound(ns);
-  return next == namespaces_.end() ? std::string_view() : std::string_view(next->first);
+bool Keys::for_each(std::string_view ns, const KeyRange& range, size_t looked_max,
+                    const KeyVisitor& visit) const {
+  const Space& keys = space(ns);
+  size_t looked = 0;
+  for (auto at = keys.items.lower_bound(range.first);
+       at != keys.items.end() && range.is_before_end(at->key()); ++at) {
+    ++looked_;
+    if (++looked > looked_max) return false;
+    if (const KeyView one = at->view(); is_visible(keys, one) && !visit(one)) return true;
+  }
+  return true;
 }
 
 size_t Keys::system_count() const {
   size_t keys = 0;
-  for (auto ns = namespaces_.lower_bound("_"); ns != namespaces_.end() && is_system_namespace(ns->first);
-       ++ns)
-    keys += ns->second.size();
+  for (auto at = spaces_.lower_bound("_"); at != spaces_.end() && is_system_namespace(at->first); ++at)
+    keys += at->second.count();
   return keys;
 }
 
 size_t Keys::system_bytes() const {
   size_t bytes = 0;
-  for (auto ns = namespaces_.lower_bound("_"); ns != namespaces_.end() && is_system_namespace(ns->first);
-       ++ns) {
-    for (const auto& [key, stored] : ns->second) bytes += record_cost(key, stored.record);
-  }
+  for (auto at = spaces_.lower_bound("_"); at != spaces_.end() && is_system_namespace(at->first); ++at)
+    bytes += at->second.bytes;
   return bytes;
 }
 
-Keys::Position Keys::position_of(std::string_view ns, std::string_view key) {
-  const auto keys = namespaces_.find(ns);
-  if (keys == namespaces_.end()) return {keys, {}, false};
-  const auto found = lookups_.lower_bound(keys->second, key, count_);
-  // To erase an empty range is the way to get an iterator from a const_iterator.
-  const auto slot = keys->second.erase(found, found);
-  return {keys, slot, slot != keys->second.end() && slot->first == key};
+size_t Keys::excess(std::string_view ns) const {
+  const std::optional<size_t> quota = registry_.quota_of(registry_.settings(ns));
+  return quota ? growth(*quota, space(ns).used_bytes()) : 0;
 }
 
-const Record& Keys::put_at(Position at, KeyName name, const Blob& value, const std::string& content_type,
-                           const Lifetime& life, const KeyWrite& write) {
-  if (at.is_taken && is_expired(at.slot->second.record)) {
-    remove(name.ns, name.key, write.at, write.log);
-    at = position_of(name.ns, name.key);
-  }
-  if (at.ns == namespaces_.end()) {
-    at.ns = namespaces_.emplace(std::string(name.ns), Namespace{}).first;
-    at.slot = at.ns->second.end();
-  }
-  if (at.is_taken) {
-    touch(at.ns->first, at.slot);
-  } else {
-    touch(name.ns, name.key);
-    at.slot = at.ns->second.emplace_hint(at.slot, std::string(name.key), Stored{});
-    at.slot->second.touched = changes_.mark();
-  }
-  assign(at.ns->first, at.slot, value, content_type, write.at, life);
-  write.log.put(name.ns, name.key, at.slot->second.record, at.slot->second.hash);
-  return at.slot->second.record;
-}
-
-void Keys::assign(const std::string& ns, Namespace::iterator slot, const Blob& value,
-                  std::string_view content_type, Index at, const Lifetime& life) {
-  auto& [key, stored] = *slot;
-  Record& record = stored.record;
-  if (record.version == 0) {
-    record.create_revision = at;
-    ++count_;
-  } else {
-    hash_ -= stored.hash;
-    bytes_ -= record_cost(key, record);
-  }
-  if (record.expires_lease_ms != 0) expiring_.erase(record.expires_lease_ms, ns, key);
-  record.expires_lease_ms = life.expires_lease_ms;
-  if (record.lease) attached_.erase(record.lease, ns, key);
-  record.lease = life.lease;
-  index(ns, key, record);
-  record.value = value;
-  record.content_type = content_type;
-  record.mod_revision = at;
-  ++record.version;
-  stored.hash = record_hash(ns, key, record);
-  hash_ += stored.hash;
-  bytes_ += record_cost(key, record);
-  stored_bytes_ += value.size();
-}
-
-bool Keys::erase(std::string_view ns, std::string_view key, const KeyWrite& write) {
-  if (get(ns, key) == nullptr) return false;
-  remove(ns, key, write.at, write.log);
-  return true;
-}
-
-void Keys::remove(std::string_view ns, std::string_view key, Index at, ChangeLog& log) {
-  const auto keys = namespaces_.find(ns);
-  const auto slot = keys->second.find(key);
-  if (!MUTANT(kForgetErasedRow)) touch(ns, key);
-  take_out(keys->first, keys->second, slot);
-  log.erase(ns, key, at);
-  if (keys->second.empty()) namespaces_.erase(keys);
-}
-
-void Keys::expire(const Stamp& stamp, Index at, ChangeLog& log) {
-  lease_ms_ = lease_time(stamp);
-  wall_ms_ = stamp.wall_ms;
-  remove_expired(at, log);
-}
-
-void Keys::remove_expired(Index at, ChangeLog& log) {
-  for (size_t i = 0; i < limits::kKeysExpiredPerApplyMax && !expiring_.empty(); ++i) {
-    const auto& next = *expiring_.begin();
-    if (next.mark > lease_ms_ || MUTANT(kKeepExpired)) return;
-    std::string ns = *next.ns;
-    std::string key = *next.key;
-    // The lease itself goes last, so that none of its keys is forgotten.
-    if (ns == kLeaseNamespace && !MUTANT(kKeepKeysOfLeases)) {
-      if (const std::optional<KeyName> attached = attached_to(lease_id(key).value_or(LeaseId{}))) {
-        ns = attached->ns;
-        key = attached->key;
-      }
-    }
-    remove(ns, key, at, log);
-  }
+uint64_t Keys::evicted(std::string_view ns) const {
+  const auto at = evicted_.find(ns);
+  return at == evicted_.end() ? 0 : at->second;
 }
 
 std::optional<NextExpiry> Keys::next_expiry() const {
-  if (expiring_.empty()) return std::nullopt;
-  return NextExpiry{expiring_.begin()->mark, expiring_.size() + attached_.size()};
+  if (due_.empty()) return std::nullopt;
+  return NextExpiry{due_.begin()->first,
+                    std::max<size_t>(expiring_count_ + attachments_.size() + cleared_count_, 1)};
 }
 
-// The caller must have touched the row.
-Keys::Namespace::iterator Keys::take_out(const std::string& ns, Namespace& keys, Namespace::iterator slot) {
-  const Record& record = slot->second.record;
-  if (record.expires_lease_ms != 0) expiring_.erase(record.expires_lease_ms, ns, slot->first);
-  if (record.lease) attached_.erase(record.lease, ns, slot->first);
-  if (ns == kLockNamespace) ++released_;
-  hash_ -= slot->second.hash;
-  bytes_ -= record_cost(slot->first, record);
-  --count_;
-  lookups_.forget(slot->first);
-  return keys.erase(slot);
+Keys::Spaces::iterator Keys::make_space(std::string_view ns) {
+  const auto at = spaces_.lower_bound(ns);
+  return at != spaces_.end() && at->first == ns ? at : spaces_.emplace_hint(at, ns, Space{});
 }
 
-bool Keys::for_each(std::string_view ns, const KeyRange& range, size_t looked_max,
-                    const KeyVisitor& visit) const {
-  const auto keys = namespaces_.find(ns);
-  if (keys == namespaces_.end()) return true;
-  size_t looked = 0;
-  for (auto at = keys->second.lower_bound(range.first);
-       at != keys->second.end() && range.is_before_end(at->first); ++at) {
-    ++looked_;
-    if (++looked > looked_max) return false;
-    if (!is_expired(at->second.record) && !visit(at->first, at->second.record)) return true;
+Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index at) {
+  if (std::exchange(mark_, changes_.mark()) != changes_.mark()) touched_from_ = at;
+  const auto space = make_space(ns);
+  auto& items = space->second.items;
+  auto& expiring = space->second.expiring;
+  const auto position = position_of(space->second, key);
+  Item before = position != items.end() && position->key() == key ? *position : Item();
+  const KeyView old = before ? before.view() : KeyView{};
+  // The mark knows nothing of copies to the database.
+  const bool is_touched = old.mod_revision >= touched_from_ && !decides_access(ns);
+  if (!is_touched && (after || !MUTANT(kForgetErasedRow))) touch(ns, key);
+  if (before && after) {
+    items.replace(position, after);
+  } else if (before) {
+    items.erase(position);
+  } else if (after) {
+    items.insert(position, after);
   }
-  return true;
+  if (before) {
+    // The mutant's index lacks the key.
+    if (old.expires_lease_ms != 0 && expiring.find(Space::ByExpiry::of(before)) != nullptr)
+      expiring.erase(expiring.lower_bound(Space::ByExpiry::of(before)));
+    count_in(space, before, old, false);
+  }
+  if (after) {
+    const KeyView made = after.view();
+    if (made.expires_lease_ms != 0) expiring.insert(after);
+    count_in(space, after, made, true);
+    work_ += made.blob != nullptr && made.value.data() == old.value.data() ? 0 : made.value.size();
+  } else if (ns == kLockNamespace) {
+    ++released_;
+  } else if (ns == kSettingsNamespace) {
+    evicted_.erase(std::string(key));
+  }
+  work_ += limits::kChangedKeyWork;
+  settle(space);
+  return before;
 }
 
-ListPage Keys::list(const ListQuery& query) const {
-  ListPage page;
-  const auto keys = namespaces_.find(query.ns);
-  if (keys == namespaces_.end()) return page;
-  auto at = query.after_key >= query.prefix && !query.after_key.empty()
-                ? keys->second.upper_bound(query.after_key)
-                : keys->second.lower_bound(query.prefix);
-  size_t bytes = 0;
-  size_t skipped = 0;
-  for (; at != keys->second.end() && at->first.starts_with(query.prefix); ++at) {
-    const Record& record = at->second.record;
-    if (is_expired(record)) {
-      if (++skipped < limits::kListSkippedMax) continue;
-      page.more = true;
-      page.stopped_at = at->first;
-      return page;
-    }
-    const size_t item_bytes = at->first.size() + (query.keys_only ? 0 : record.value.size());
-    const bool full = page.items.size() >= query.limit || bytes + item_bytes > limits::kListBytesMax;
-    if (full && !page.items.empty()) {
-      page.more = true;
-      return page;
-    }
-    bytes += item_bytes;
-    page.items.push_back({at->first, record});
-    if (query.keys_only) page.items.back().record.value = Blob();
+void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one, bool adds) {
+  auto& [ns, keys] = *space;
+  const size_t cost = cost_of(one);
+  adjust(hash_, hash_of(ns, one, scratch_), adds);
+  adjust(bytes_, cost, adds);
+  adjust(keys.bytes, cost, adds);
+  adjust<size_t>(count_, 1, adds);
+  if (one.expires_lease_ms != 0) adjust<size_t>(expiring_count_, 1, adds);
+  if (keys.is_cleared(one)) {
+    adjust(keys.cleared_bytes, cost, adds);
+    adjust<size_t>(keys.cleared_count, 1, adds);
+    adjust<size_t>(cleared_count_, 1, adds);
   }
-  return page;
+  if (one.lease && adds) attachments_.insert({ns, item});
+  if (one.lease && !adds) attachments_.erase(attachments_.lower_bound({one.lease, ns, one.key}));
+  if (is_long_key(one.key)) {
+    name_row(ns, one.key, scratch_);
+    if (adds) long_keys_.items_.emplace(scratch_, item);
+    if (!adds) long_keys_.items_.erase(scratch_);
+  }
+  if (is_system_namespace(ns)) follow_system_key(ns, one, adds);
+}
+
+void Keys::follow_system_key(std::string_view ns, const KeyView& one, bool adds) {
+  if (is_lease_namespace(ns)) {
+    const std::string owner = Leases::owner_of(ns, one);
+    if (owner.empty()) return;
+    const auto space = make_space(owner);
+    adjust(space->second.lease_bytes, cost_of(one), adds);
+    return settle(space);
+  }
+  registry_.note(ns, one.key, adds ? std::optional(one.value) : std::nullopt);
+  // Another quota may call for evictions.
+  if (ns == kSettingsNamespace) settle(one.key);
+  if (ns != kConfigNamespace) return;
+  for (const auto& [name, settings] : registry_.configured()) settle(name);
+}
+
+void Keys::set_clearing(std::string_view ns, const Clearing& clearing) {
+  const auto space = make_space(ns);
+  Space& keys = space->second;
+  if (!keys.clearing || keys.clearing->revision != clearing.revision) {
+    cleared_count_ += keys.count();
+    keys.cleared_count = keys.items.size();
+    keys.cleared_bytes = keys.bytes;
+  }
+  store_clearing(space, keys.cleared_count == 0 ? std::nullopt : std::optional(clearing));
+  settle(space);
+}
+
+void Keys::settle(std::string_view ns) {
+  if (const auto space = spaces_.find(ns); space != spaces_.end() && !is_system_namespace(ns)) settle(space);
+}
+
+void Keys::settle(Spaces::iterator space) {
+  auto& [ns, keys] = *space;
+  int64_t due = keys.expiring.empty() ? 0 : keys.expiring.begin()->expires_lease_ms();
+  const bool must_evict =
+      due != 0 && registry_.settings(ns).eviction == Eviction::kExpiring && excess(ns) > 0;
+  if (keys.clearing || must_evict) due = 1;
+  if (due != keys.due_lease_ms) {
+    due_.erase({keys.due_lease_ms, ns});
+    if (due != 0) due_.emplace(due, ns);
+    keys.due_lease_ms = due;
+  }
+  if (keys.items.empty() && keys.lease_bytes == 0 && !keys.clearing) spaces_.erase(space);
 }
 
 }  // namespace patronus

@@ -1,5 +1,6 @@
-// The keys of clients and of the system, with their values. A key may expire, or belong to a lease that ends:
-// from then on nobody sees it, and later entries remove it. Leases and locks are keys too (leases.cpp).
+// The keys of clients and of the system, with their values. A key may expire, belong to a lease that ends, or
+// be in a namespace that is cleared: from then on nobody sees it, and later entries remove it (expiry.cpp).
+// Leases and locks are keys too (leases.h). Only a Transaction changes them.
 #pragma once
 
 #include <algorithm>
@@ -7,232 +8,182 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "core/raft/entry.h"
 #include "core/state/component.h"
-#include "core/state/kv/change_log.h"
-#include "core/state/kv/edit_ops.h"
-#include "core/state/kv/key_index.h"
-#include "core/state/kv/key_ops.h"
+#include "core/state/kv/item.h"
 #include "core/state/kv/key_range.h"
 #include "core/state/kv/key_rows.h"
-#include "core/state/kv/lease_ops.h"
-#include "core/state/kv/listing.h"
-#include "core/state/kv/lookup_cache.h"
-#include "core/state/quota.h"
-#include "core/state/restore/staging.h"
-#include "core/state/result.h"
+#include "core/state/kv/sorted_list.h"
+#include "core/state/rights/registry.h"
 
 namespace patronus {
 
-// For operations on keys: the entry, and limits.
-struct KeyWrite {
-  Index at;
-  Room room;
-  size_t returned_max = 0;  // an operation that would return more bytes does nothing
-  ChangeLog& log;
+// The keys of one namespace, including those that nobody sees any more.
+struct Space {
+  struct ByKey {
+    static std::string_view of(const Item& item) { return item.key(); }
+  };
+  struct ByExpiry {
+    static std::pair<int64_t, std::string_view> of(const Item& item) {
+      return {item.expires_lease_ms(), item.key()};
+    }
+  };
+
+  SortedList<Item, ByKey> items;
+  SortedList<Item, ByExpiry> expiring;  // those with a time to live
+  size_t bytes = 0;                     // in the quota
+  size_t lease_bytes = 0;               // of its locks, and of the leases of those who write only there
+  std::optional<Clearing> clearing;
+  size_t cleared_count = 0;  // items that wait to be removed, and their bytes
+  size_t cleared_bytes = 0;
+  int64_t due_lease_ms = 0;  // from when on it has something to remove; 0: never
+
+  [[nodiscard]] bool is_cleared(const KeyView& one) const {
+    return clearing && one.mod_revision <= clearing->revision;
+  }
+  [[nodiscard]] size_t count() const { return items.size() - cleared_count; }
+  // What counts in its own quota.
+  [[nodiscard]] size_t used_bytes() const { return bytes - cleared_bytes + lease_bytes; }
 };
 
-// What ends a key; see Record.
-struct Lifetime {
-  int64_t expires_lease_ms = 0;
-  LeaseId lease{};
+// A key that has a lease.
+struct Attachment {
+  std::string ns;
+  Item item;
+
+  static std::tuple<LeaseId, std::string_view, std::string_view> of(const Attachment& one) {
+    return {one.item.view().lease, one.ns, one.item.key()};
+  }
+};
+
+// The rows of keys that are too long to name them (key_rows.h).
+class LongKeys : public CustomComponent {
+ public:
+  static constexpr RowKinds kRows{RowKind::kLongKey, RowKind::kLongKey};
+
+  std::optional<RowValue> row(std::string_view key) const;
+  std::optional<std::string> key_after(std::string_view key) const;
+
+ private:
+  friend class Keys;
+  std::map<std::string, Item, std::less<>> items_;  // by the row's key
 };
 
 class Keys : public CustomComponent {
  public:
   static constexpr RowKinds kRows{RowKind::kKey, RowKind::kKey};
+  static auto tables(auto& keys) { return std::tie(keys, keys.long_keys_); }
+  using Spaces = std::map<std::string, Space, std::less<>>;
+  using Attachments = SortedList<Attachment, Attachment>;
+  using Due = std::set<std::pair<int64_t, std::string>>;
 
-  Keys() = default;
-  // The indexes of a copy refer to its own names.
-  Keys(const Keys& other);
-  Keys(Keys&& other) = default;
-  Keys& operator=(const Keys& other) { return *this = Keys(other); }
-  Keys& operator=(Keys&& other) = default;
-  ~Keys() = default;
-
-  // Null if the key doesn't exist or has expired. Valid until the next entry.
-  const Record* get(std::string_view ns, std::string_view key) const;
-  ListPage list(const ListQuery& query) const;
+  // nullopt if the key doesn't exist, or nobody may see it.
+  std::optional<KeyView> get(std::string_view ns, std::string_view key) const;
   // Visits the range's keys in order, until `visit` returns false. Stops after `looked_max` keys, expired
   // ones included, and returns false if there are more.
-  using KeyVisitor = std::function<bool(const std::string& key, const Record& record)>;
+  using KeyVisitor = std::function<bool(const KeyView& one)>;
   bool for_each(std::string_view ns, const KeyRange& range, size_t looked_max, const KeyVisitor& visit) const;
-  size_t count() const { return count_; }
-  // The same for one namespace.
-  size_t count(std::string_view ns) const;
-  // The first namespace after `ns` that has keys; empty if there is none. Valid until the next entry.
-  std::string_view namespace_after(std::string_view ns) const;
+  // These see all keys that are stored. An empty one for a namespace that has none.
+  const Space& space(std::string_view ns) const;
+  const Spaces& spaces() const { return spaces_; }
+  std::optional<KeyView> find(std::string_view ns, std::string_view key) const;
+  const Attachments& attachments() const { return attachments_; }
+  // The namespaces by Space::due_lease_ms.
+  const Due& due() const { return due_; }
+  bool is_visible(const Space& space, const KeyView& one) const;
+
+  // Without those of cleared namespaces.
+  size_t count() const { return count_ - cleared_count_; }
+  size_t count(std::string_view ns) const { return space(ns).count(); }
   // Number of the system's own keys, and what they count in the quota.
   size_t system_count() const;
   size_t system_bytes() const;
+  const Registry& registry() const { return registry_; }
+  // By how many bytes the namespace exceeds its own quota.
+  size_t excess(std::string_view ns) const;
 
-  // All checks come before the first change, so an operation is done completely or not at all.
-  WriteResult apply(const PutOp& op, const KeyWrite& write);
-  WriteResult apply(const DeleteOp& op, const KeyWrite& write);
-  WriteResult apply(const BatchOp& op, const KeyWrite& write);
-  WriteResult apply(const LeaseOp& op, const KeyWrite& write);
-  WriteResult apply(const EditOp& op, const KeyWrite& write);
-
-  // The most that the edit adds to the state, as its key is now.
-  size_t growth_by(std::string_view ns, const Edit& edit) const;
-
-  // When the key expires, or its lease ends, by lease time; 0: never.
-  int64_t end_of(const Record& record) const;
-
-  // Leases and locks (leases.cpp). nullopt if there is no such lease, or it has ended.
-  std::optional<LeaseView> lease(LeaseId id) const;
-  // All that have not ended, in ascending order.
-  std::vector<LeaseId> leases() const;
-  // The fencing token under which the lock is held; 0 if nobody holds it.
-  FencingToken holder(std::string_view lock) const;
-  // True if this place is the first in the lock's queue.
-  bool may_take(std::string_view lock, FencingToken token) const;
-  // The lease's keys in this namespace, at most so many.
-  std::vector<std::string> keys_of(LeaseId id, std::string_view ns, size_t count_max) const;
-  // The locks of a namespace that are held or waited for, by name, from the first after `after`.
-  std::vector<LockView> locks(std::string_view ns, std::string_view after, size_t count_max) const;
-  // Changes whenever a place in a lock's queue is removed, so that another one may be the first. Not part of
-  // the state.
-  uint64_t released() const { return released_; }
-
-  // This cluster continues a lost one. So it may lack the latest locks, and must not use their tokens again.
-  void skip_lost_tokens(const KeyWrite& write);
-  // Removes keys that have expired by this stamp, a limited number at a time.
-  void expire(const Stamp& stamp, Index at, ChangeLog& log);
+  // Of the last entry; from 1, because a key that expires at 0 never does.
+  int64_t lease_ms() const { return lease_ms_; }
+  void expire(const Stamp& stamp) { lease_ms_ = std::max<int64_t>(stamp.lease_ms, 1); }
   std::optional<NextExpiry> next_expiry() const;
-  // Replaces all keys but the system's own by the staged ones (keys_restore.cpp). Equal keys keep their
-  // revisions.
-  RestoreCounts become(const Staging& staging, Index at);
 
-  // How much work this process has done, in bytes of stored values. Not part of the state.
-  uint64_t work() const { return stored_bytes_ + looked_ * limits::kLookedKeyWork; }
+  // These are not part of the state. How much work this process has done, in bytes of stored values.
+  uint64_t work() const { return work_ + looked_ * limits::kLookedKeyWork; }
+  // How many keys for_each() has looked at.
+  uint64_t looked() const { return looked_; }
+  // Changes whenever a place in a lock's queue is removed, so that another one may be the first.
+  uint64_t released() const { return released_; }
+  // How many keys this process has evicted from the namespace since it has settings.
+  uint64_t evicted(std::string_view ns) const;
 
   size_t quota_bytes() const { return bytes_; }
   uint64_t hash() const { return hash_; }
 
-  // Rows (keys_rows.cpp): one for each key, see key_rows.h.
+  // Rows (keys_rows.cpp).
   std::optional<RowValue> row(std::string_view key) const;
-  void load_base(const Base& base) { lease_ms_ = lease_time(base.stamp); }
+  std::optional<std::string> key_after(std::string_view key) const;
+  void load_base(const Base& base) { expire(base.stamp); }
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     const Loading& how);
-  std::optional<std::string> key_after(std::string_view key) const;
+  // Builds the indexes once all rows are loaded.
+  void finish_loading();
   // Tracks the keys of access_keys.h for the dashboard's database; nullopt while they aren't copied.
   std::optional<RowFeed>& access_feed() { return access_feed_; }
   bool has_access_changes() const { return access_feed_ && access_feed_->has_changes(); }
 
  private:
-  struct Stored {
-    Record record;
-    uint64_t hash = 0;
-    uint64_t touched = 0;  // Changes::mark() when the row was touched last
-  };
-  using Namespace = std::map<std::string, Stored, std::less<>>;
-  using Namespaces = std::map<std::string, Namespace, std::less<>>;
-  // Where a key is, or where it would be inserted.
-  struct Position {
-    Namespaces::iterator ns;   // end() if the namespace has no keys
-    Namespace::iterator slot;  // unset in that case
-    bool is_taken = false;     // the key exists, though it may have expired
-  };
+  friend class Transaction;
 
-  // Batches (batches.cpp).
-  struct ChosenStep {
-    const BatchStep* step = nullptr;
-    bool branched = false;  // see StepResult
-  };
-  bool holds(const std::string& ns, const Compare& compare) const;
-  bool holds(const Compare& compare, const Record* record) const;
-  // Adds the steps, and after each branch those that its comparisons choose. Returns false if there are too
-  // many, or if a branch leads back to an earlier one.
-  bool choose_steps(const BatchOp& op, const std::vector<BatchStep>& steps, size_t next_branch,
-                    std::vector<ChosenStep>& chosen) const;
-  // How many keys an operation may still look at; `looked_before`: looked_ when it began.
-  size_t may_look_at(uint64_t looked_before) const;
-  // Whether the comparisons of ranges look at few enough keys.
-  bool may_compare(const BatchOp& op) const;
-  // Why the steps can't be executed; nullopt if they can.
-  std::optional<Outcome> batch_obstacle(const std::string& ns, const std::vector<ChosenStep>& steps,
-                                        const KeyWrite& write) const;
-  // What the steps add to the state, less what they replace and delete.
-  size_t growth_by(const std::string& ns, const std::vector<ChosenStep>& steps) const;
-  // An upper bound of the values that a step returns. The batch deletes at most `deleted` keys.
-  size_t returned_by(const std::string& ns, const BatchStep& step, const std::vector<ChosenStep>& steps,
-                     size_t deleted) const;
-  StepResult run_step(const std::string& ns, const ChosenStep& chosen, const KeyWrite& write);
-  Record run_put(const std::string& ns, const BatchStep& step, const KeyWrite& write, StepResult& done);
-  const Record& put(std::string_view ns, std::string_view key, const Blob& value,
-                    const std::string& content_type, const Lifetime& life, const KeyWrite& write) {
-    return put_at(position_of(ns, key), {ns, key}, value, content_type, life, write);
-  }
-  // `at` must be the key's current position.
-  const Record& put_at(Position at, KeyName name, const Blob& value, const std::string& content_type,
-                       const Lifetime& life, const KeyWrite& write);
-  bool erase(std::string_view ns, std::string_view key, const KeyWrite& write);
-  // These see expired keys too.
-  Position position_of(std::string_view ns, std::string_view key);
-  const Record* find(std::string_view ns, std::string_view key) const;
-  // The key must exist.
-  void remove(std::string_view ns, std::string_view key, Index at, ChangeLog& log);
-  void remove_expired(Index at, ChangeLog& log);
-  bool is_expired(const Record& record) const;
-  // From 1, because a key that expires at 0 never does.
-  static int64_t lease_time(const Stamp& stamp) { return std::max<int64_t>(stamp.lease_ms, 1); }
-  Lifetime life_of(int64_t ttl_ms, LeaseId lease = {}) const {
-    return {ttl_ms == 0 ? 0 : lease_ms_ + ttl_ms, lease};
-  }
+  // Gives the key this content in the entry `at`, or removes it if `after` is empty. Returns what it had.
+  Item exchange(std::string_view ns, std::string_view key, Item after, Index at);
+  // Begins or continues to clear a namespace. It ends when nothing is left to remove.
+  void set_clearing(std::string_view ns, const Clearing& clearing);
+  // True if another key has the row that this one would get.
+  bool is_row_taken(std::string_view ns, std::string_view key) const;
 
-  // edits.cpp
-  // `kept`: bytes of values that the operation stores again.
-  EditResult execute(const std::string& ns, const Edit& edit, bool has_room, size_t& kept,
-                     const KeyWrite& write);
-  bool meets(const Edit& edit, const Record* record) const;
-
-  // leases.cpp
-  WriteResult execute(const GrantLeaseOp& op, const KeyWrite& write);
-  WriteResult execute(const RenewLeaseOp& op, const KeyWrite& write);
-  WriteResult execute(const EndLeaseOp& op, const KeyWrite& write);
-  WriteResult execute(const AcquireLockOp& op, const KeyWrite& write);
-  WriteResult execute(const ReleaseLockOp& op, const KeyWrite& write);
-  const Record* lease_record(LeaseId id) const;
-  void set_lease(LeaseId id, const Lease& content, int64_t left_ms, const KeyWrite& write);
-  void end_lease(LeaseId id, const KeyWrite& write);
-  // The first key that belongs to the lease, also if the lease has ended. Valid until that key is removed.
-  std::optional<KeyName> attached_to(LeaseId id) const;
-  FencingToken last_token() const;
-  void set_last_token(FencingToken token, const KeyWrite& write);
-  // Places in the lock's queue: the first one, and the one of this lease. Null if there is none.
-  const Record* first_place(std::string_view lock) const;
-  const Record* place_of(std::string_view lock, LeaseId lease) const;
-
-  // Shared by put, remove, and restores, which walk over many keys. assign() gives the slot this content; a
-  // slot with version 0 is new. take_out() removes the slot and returns the next one. The caller must have
-  // touched the row. `ns` is the namespace's name in namespaces_.
-  void assign(const std::string& ns, Namespace::iterator slot, const Blob& value,
-              std::string_view content_type, Index at, const Lifetime& life);
-  Namespace::iterator take_out(const std::string& ns, Namespace& keys, Namespace::iterator slot);
+  // The lower bound of the key.
+  SortedList<Item, Space::ByKey>::Position position_of(const Space& space, std::string_view key) const;
+  std::optional<KeyView> find_in(const Space& space, std::string_view key) const;
+  Spaces::iterator make_space(std::string_view ns);
+  // Adds a key to everything that is derived from the keys but `expiring`, or takes it out.
+  void count_in(Spaces::iterator space, const Item& item, const KeyView& one, bool adds);
+  void follow_system_key(std::string_view ns, const KeyView& one, bool adds);
+  void store_clearing(Spaces::iterator space, std::optional<Clearing> clearing);
+  // Updates due_, and removes a namespace that has nothing left.
+  void settle(Spaces::iterator space);
+  void settle(std::string_view ns);
+  // Call it before the row changes.
   void touch(std::string_view ns, std::string_view key);
-  void touch(const std::string& ns, Namespace::iterator slot);
-  // Adds the key to the indexes. The names must be those in namespaces_.
-  void index(const std::string& ns, const std::string& key, const Record& record);
 
-  Namespaces namespaces_;
+  Spaces spaces_;
+  LongKeys long_keys_;
+  Attachments attachments_;
+  Due due_;
+  Registry registry_;
   std::optional<RowFeed> access_feed_;
-  mutable LookupCache<Namespace> lookups_;  // a copy begins with an empty one
   size_t bytes_ = 0;
   size_t count_ = 0;
-  KeyIndex<int64_t> expiring_;  // keys that expire, by when that is in lease time
-  KeyIndex<LeaseId> attached_;  // keys with a lease
-  uint64_t released_ = 0;
-  uint64_t stored_bytes_ = 0;
-  mutable uint64_t looked_ = 0;  // keys that for_each() has looked at
-  int64_t lease_ms_ = 1;         // of the last entry
-  int64_t wall_ms_ = 0;          // of the last entry that this process has applied
+  size_t cleared_count_ = 0;
+  size_t expiring_count_ = 0;
+  int64_t lease_ms_ = 1;
   uint64_t hash_ = 0;
-  std::string touched_;  // the row that was touched last
+  // Keys with this mod_revision or a later one were touched while Changes::mark() was `mark_`.
+  uint64_t mark_ = 0;
+  Index touched_from_;
+  uint64_t released_ = 0;
+  uint64_t work_ = 0;
+  mutable uint64_t looked_ = 0;
+  Registry::ByName<uint64_t> evicted_;
+  std::string scratch_;
+  // Where keys were found lately, by their hash. A search misses the processor's cache at most of its steps.
+  mutable std::vector<uint32_t> places_;
 };
 
 }  // namespace patronus

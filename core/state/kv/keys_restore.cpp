@@ -1,75 +1,76 @@
 // Replaces the keys by those of a snapshot.
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
 #include "core/base/mutant.h"
-#include "core/state/kv/keys.h"
+#include "core/state/kv/leases.h"
+#include "core/state/kv/writes.h"
 
 namespace patronus {
+namespace {
 
-// Walks over both sets of keys in order. Equal keys are skipped, and keep their revisions.
-RestoreCounts Keys::become(const Staging& staging, Index at) {
-  RestoreCounts counts;
-  auto ns = namespaces_.begin();
-  auto slot = Namespace::iterator{};
-  bool is_inside = false;  // `ns` is a staged namespace, and `slot` a position in it
-  const auto erase_until = [&](const std::string_view* key) {
-    while (slot != ns->second.end() && (key == nullptr || slot->first < *key)) {
-      if (MUTANT(kRestoreKeepsOthers)) {
-        ++slot;
-        continue;
-      }
-      if (!MUTANT(kForgetRestoredRow)) touch(ns->first, slot->first);
-      slot = take_out(ns->first, ns->second, slot);
-      ++counts.deleted;
-    }
-  };
-  const auto leave = [&] {
-    erase_until(nullptr);
-    ns = ns->second.empty() ? namespaces_.erase(ns) : std::next(ns);
-    is_inside = false;
-  };
-  const auto pass_until = [&](const std::string_view* name) {
-    while (ns != namespaces_.end() && (name == nullptr || ns->first < *name)) {
-      if (is_system_namespace(ns->first)) {
-        ++ns;
-        continue;
-      }
-      slot = ns->second.begin();
-      leave();
-    }
-  };
+// The views point into the staged pieces.
+void for_each_staged(const Staging& staging, const Transaction& keys, const auto& visit) {
   for (const auto& [number, piece] : staging.pieces()) {
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
-      if (row->ns == kStagedTables) break;
-      if (row->lease && lease_record(row->lease) == nullptr && !MUTANT(kRestoreWithoutLease)) continue;
-      const Lifetime life = life_of(row->ttl_ms, row->lease);
-      if (is_inside && ns->first != row->ns) leave();
-      if (!is_inside) {
-        pass_until(&row->ns);
-        if (ns == namespaces_.end() || ns->first != row->ns)
-          ns = namespaces_.emplace_hint(ns, std::string(row->ns), Namespace{});
-        slot = ns->second.begin();
-        is_inside = true;
-      }
-      erase_until(&row->key);
-      const bool is_there = slot != ns->second.end() && slot->first == row->key;
-      if (is_there) {
-        const Record& record = slot->second.record;
-        const bool is_equal = record.content_type == row->content_type && record.value.view() == row->value;
-        if (is_equal && record.expires_lease_ms == life.expires_lease_ms && record.lease == life.lease) {
-          ++counts.unchanged;
-          ++slot;
-          continue;
-        }
-      }
-      touch(row->ns, row->key);
-      if (!is_there) slot = ns->second.emplace_hint(slot, std::string(row->key), Stored{});
-      assign(ns->first, slot, Blob(std::string(row->value)), row->content_type, at, life);
-      ++counts.put;
-      ++slot;
+      const bool is_orphan = row->lease && !Leases(keys.keys()).lives(row->lease);
+      if (row->ns == kStagedTables || (is_orphan && !MUTANT(kRestoreWithoutLease))) continue;
+      visit(row->ns,
+            KeyView{row->key, row->value, row->content_type, keys.expiry_after(row->ttl_ms), row->lease});
     }
   }
-  if (is_inside) leave();
-  pass_until(nullptr);
+}
+
+// Removes the keys of clients that aren't staged.
+uint64_t remove_others(const Staging& staging, Transaction& keys) {
+  std::map<std::string_view, std::vector<std::string_view>> staged;
+  for_each_staged(staging, keys,
+                  [&](std::string_view ns, const KeyView& one) { staged[ns].push_back(one.key); });
+  std::vector<std::string> namespaces;
+  for (const auto& [ns, space] : keys.keys().spaces()) {
+    if (!is_system_namespace(ns)) namespaces.push_back(ns);
+  }
+  uint64_t deleted = 0;
+  for (const std::string& ns : namespaces) {
+    std::vector<std::string_view>& names = staged[ns];
+    // Long keys come in the order of their rows.
+    if (!std::ranges::is_sorted(names)) std::ranges::sort(names);
+    const Space& space = keys.keys().space(ns);
+    std::vector<Item> others;
+    auto next = names.begin();
+    for (const Item& item : space.items) {
+      while (next != names.end() && *next < item.key()) ++next;
+      const bool is_cleared = space.is_cleared(item.view());
+      if (!is_cleared && next != names.end() && *next == item.key()) continue;
+      others.push_back(item);
+      deleted += is_cleared ? 0 : 1;
+    }
+    for (; !others.empty(); others.pop_back()) keys.overwrite(ns, others.back().key(), {});
+  }
+  return deleted;
+}
+
+}  // namespace
+
+RestoreCounts restore_keys(const Staging& staging, Transaction& keys) {
+  RestoreCounts counts;
+  if (!MUTANT(kRestoreKeepsOthers)) counts.deleted = remove_others(staging, keys);
+  for_each_staged(staging, keys, [&](std::string_view ns, KeyView one) {
+    const std::optional<KeyView> old = keys.keys().find(ns, one.key);
+    if (old && old->content_type == one.content_type && old->value == one.value &&
+        old->expires_lease_ms == one.expires_lease_ms && old->lease == one.lease) {
+      ++counts.unchanged;
+      return;
+    }
+    one.create_revision = old ? old->create_revision : keys.terms().at;
+    one.mod_revision = keys.terms().at;
+    one.version = old ? old->version + 1 : 1;
+    keys.overwrite(ns, one.key, Item(one));
+    ++counts.put;
+  });
   return counts;
 }
 

@@ -1,6 +1,9 @@
 // Keys as rows, and back.
+#include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/kv/access_keys.h"
@@ -10,100 +13,114 @@
 namespace patronus {
 namespace {
 
-RowValue encoded_key(const Record& record) {
-  RowValue value;
-  Writer out(value.head);
-  out.u64(record.create_revision.value);
-  out.u64(record.mod_revision.value);
-  put_version(out, record);
-  out.bytes(record.content_type);
-  value.tail = record.value;
-  return value;
+uint64_t hash_of(std::string_view ns, const std::optional<Clearing>& clearing) {
+  return clearing ? hash64(ns, hash64(serialized(*clearing))) : 0;
+}
+
+bool is_sane(std::string_view ns, const KeyView& one, Index applied) {
+  // Leases have no lease, so that asking whether one has ended comes to an end.
+  return one.value.size() <= limits::kEntryBytesMax && one.create_revision &&
+         one.create_revision <= one.mod_revision && one.mod_revision <= applied && one.version > 0 &&
+         !(one.lease && ns == kLeaseNamespace);
 }
 
 }  // namespace
 
-Keys::Keys(const Keys& other)
-    : CustomComponent(other),
-      namespaces_(other.namespaces_),
-      access_feed_(other.access_feed_),
-      bytes_(other.bytes_),
-      count_(other.count_),
-      released_(other.released_),
-      lease_ms_(other.lease_ms_),
-      wall_ms_(other.wall_ms_),
-      hash_(other.hash_) {
-  for (const auto& [ns, keys] : namespaces_) {
-    for (const auto& [key, stored] : keys) index(ns, key, stored.record);
-  }
+std::optional<RowValue> LongKeys::row(std::string_view key) const {
+  const auto at = items_.find(key);
+  return at == items_.end() ? std::nullopt : std::optional(encode_key_row(at->second.view()));
 }
 
-void Keys::index(const std::string& ns, const std::string& key, const Record& record) {
-  if (record.expires_lease_ms != 0) expiring_.insert(record.expires_lease_ms, ns, key);
-  if (record.lease) attached_.insert(record.lease, ns, key);
+std::optional<std::string> LongKeys::key_after(std::string_view key) const {
+  const auto next = items_.upper_bound(key);
+  return next == items_.end() ? std::nullopt : std::optional(next->first);
+}
+
+bool Keys::is_row_taken(std::string_view ns, std::string_view key) const {
+  if (!is_long_key(key)) return false;
+  std::string name;
+  name_row(ns, key, name);
+  const auto at = long_keys_.items_.find(name);
+  return at != long_keys_.items_.end() && at->second.key() != key;
 }
 
 void Keys::touch(std::string_view ns, std::string_view key) {
-  // Built in place, so that a row that is already marked as changed costs no allocation.
-  touched_.assign(1, static_cast<char>(RowKind::kKey));
-  touched_ += ns;
-  touched_ += kKeySeparator;
-  touched_ += key;
-  changes_.touch(touched_, *this);
-  if (access_feed_ && decides_access(ns)) access_feed_->touch(touched_, *this);
+  name_row(ns, key, scratch_);
+  if (is_long_key(key)) return long_keys_.changes().touch(scratch_, long_keys_);
+  changes_.touch(scratch_, *this);
+  if (access_feed_ && decides_access(ns)) access_feed_->touch(scratch_, *this);
 }
 
-void Keys::touch(const std::string& ns, Namespace::iterator slot) {
-  // The mark knows nothing of copies to the database.
-  if (std::exchange(slot->second.touched, changes_.mark()) != changes_.mark() || decides_access(ns))
-    touch(ns, slot->first);
+void Keys::store_clearing(Spaces::iterator space, std::optional<Clearing> clearing) {
+  auto& [ns, keys] = *space;
+  touch(ns, "");
+  hash_ += hash_of(ns, clearing) - hash_of(ns, keys.clearing);
+  keys.clearing = std::move(clearing);
 }
 
 std::optional<RowValue> Keys::row(std::string_view key) const {
   const KeyName name = key_name(key);
-  const Record* record = find(name.ns, name.key);
-  return record == nullptr ? std::nullopt : std::optional(encoded_key(*record));
-}
-
-std::optional<std::string> Keys::load_row(std::string_view key, std::string_view value, const Loading& how) {
-  const KeyName name = key_name(key);
-  const std::optional<KeyRow> row = decode_key_row(value);
-  const bool sane = row && row->value.size() <= limits::kEntryBytesMax && row->create_revision &&
-                    row->create_revision <= row->mod_revision && row->mod_revision <= how.applied &&
-                    row->version > 0;
-  // Leases have no lease, so that asking whether one has ended comes to an end.
-  const bool has_own_lease = row && row->lease && name.ns == kLeaseNamespace;
-  if (!sane || has_own_lease || stored_namespace_fault(name.ns) || name.key.empty())
-    return "a key makes no sense";
-  Record record{Blob(std::string(row->value)),
-                std::string(row->content_type),
-                row->create_revision,
-                row->mod_revision,
-                row->version,
-                row->expires_lease_ms,
-                row->lease};
-  const uint64_t hash = record_hash(name.ns, name.key, record);
-  hash_ += hash;
-  if (!how.keeps_rows) return std::nullopt;
-  std::string id(name.key);
-  bytes_ += record_cost(id, record);
-  ++count_;
-  // Rows come in order, so each key is the last of its namespace so far.
-  const auto ns = namespaces_.try_emplace(namespaces_.end(), std::string(name.ns));
-  const auto slot =
-      ns->second.emplace_hint(ns->second.end(), std::move(id), Stored{std::move(record), hash, 0});
-  if (!MUTANT(kForgetExpiryAtStart)) index(ns->first, slot->first, slot->second.record);
-  return std::nullopt;
+  if (name.key.empty()) {
+    const std::optional<Clearing>& clearing = space(name.ns).clearing;
+    return clearing ? std::optional(row_value(*clearing)) : std::nullopt;
+  }
+  const std::optional<KeyView> one = find(name.ns, name.key);
+  return one ? std::optional(encode_key_row(*one)) : std::nullopt;
 }
 
 std::optional<std::string> Keys::key_after(std::string_view key) const {
   const KeyName name = key_name(key);
-  for (auto ns = namespaces_.lower_bound(name.ns); ns != namespaces_.end(); ++ns) {
-    const auto& [id, keys] = *ns;
-    const auto next = id == name.ns ? keys.upper_bound(name.key) : keys.begin();
-    if (next != keys.end()) return row_key(RowKind::kKey, id + std::string(kKeySeparator) + next->first);
+  std::string next;
+  for (auto space = spaces_.lower_bound(name.ns); space != spaces_.end(); ++space) {
+    const auto& [ns, keys] = *space;
+    const bool is_inside = ns == name.ns;
+    auto at = is_inside ? keys.items.lower_bound(name.key) : keys.items.begin();
+    while (at != keys.items.end() && (is_long_key(at->key()) || (is_inside && at->key() == name.key))) ++at;
+    const bool begins_with_clearing = !is_inside && keys.clearing;
+    if (!begins_with_clearing && at == keys.items.end()) continue;
+    name_row(ns, begins_with_clearing ? std::string_view() : at->key(), next);
+    return next;
   }
   return std::nullopt;
+}
+
+std::optional<std::string> Keys::load_row(std::string_view key, std::string_view value, const Loading& how) {
+  const std::string_view ns = key_name(key).ns;
+  if (is_clearing_row(key)) {
+    std::optional<Clearing> clearing = deserialized<Clearing>(value);
+    if (!clearing || clearing->revision > how.applied || namespace_fault(ns))
+      return "the clearing of a namespace makes no sense";
+    hash_ += hash_of(ns, clearing);
+    if (how.keeps_rows) make_space(ns)->second.clearing = std::move(clearing);
+    return std::nullopt;
+  }
+  const std::optional<KeyView> one = decode_key_row(key, value);
+  if (!one || !is_sane(ns, *one, how.applied) || stored_namespace_fault(ns)) return "a key makes no sense";
+  if (!how.keeps_rows) {
+    hash_ += hash_of(ns, *one, scratch_);
+    return std::nullopt;
+  }
+  const auto space = make_space(ns);
+  const Item item(*one);
+  space->second.items.insert(item);
+  count_in(space, item, item.view(), true);
+  return std::nullopt;
+}
+
+// One sort is many times faster than a search for each key.
+void Keys::finish_loading() {
+  for (auto next = spaces_.begin(); next != spaces_.end();) {
+    const auto space = next++;
+    Space& keys = space->second;
+    std::vector<std::pair<int64_t, const Item*>> expiring;
+    for (const Item& item : keys.items) {
+      if (item.expires_lease_ms() != 0 && !MUTANT(kForgetExpiryAtStart))
+        expiring.emplace_back(item.expires_lease_ms(), &item);
+    }
+    std::ranges::stable_sort(expiring, {}, &std::pair<int64_t, const Item*>::first);
+    for (const auto& [when, item] : expiring) keys.expiring.insert(keys.expiring.end(), *item);
+    settle(space);
+  }
 }
 
 }  // namespace patronus

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/base/types.h"
@@ -106,9 +107,34 @@ struct Lease {
     ar(is_locks);
   }
 };
+// What the creator of a lease might write. Whoever else renews or ends the lease must be permitted as much.
+// If it names nothing, the creator had only grants, and only administrators cover it.
+struct LeaseScope {
+  std::string creator;                  // the id of a user or token
+  bool is_open = false;                 // all namespaces that aren't private
+  std::vector<std::string> namespaces;  // those that its token names
+  std::string owner = {};               // the namespace in whose quota the lease counts; empty if it is open
+
+  void serialize(auto& ar) {
+    ar(creator, limits::kAccountIdBytesMax);
+    ar(is_open);
+    ar(namespaces, limits::kApiTokenNamespacesMax + 1, 4, limits::kNamespaceBytesMax);
+    ar(owner, limits::kNamespaceBytesMax);
+  }
+  friend bool operator==(const LeaseScope&, const LeaseScope&) = default;
+};
+// The value of a lease's key.
+struct StoredLease {
+  Lease lease;
+  std::optional<LeaseScope> scope = {};  // none for those of version 1, and the system's own
+
+  [[nodiscard]] std::string encoded() const;
+  [[nodiscard]] static StoredLease of(std::string_view bytes);
+};
 struct LeaseView {
   int64_t ttl_ms = 0;
   int64_t expires_lease_ms = 0;
+  std::optional<LeaseScope> scope = {};
 };
 // A lock that somebody holds, or is about to take.
 struct LockView {

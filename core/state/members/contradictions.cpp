@@ -17,9 +17,9 @@ BatchOp delete_record_of(const NodeId& id) {
 }
 
 std::optional<Contradiction> recorded(const Store& store, const NodeId& id, Incarnation incarnation) {
-  const Record* record = store.get(kContradictionNamespace, id);
-  if (record == nullptr) return std::nullopt;
-  const std::optional<Contradiction> found = deserialized<Contradiction>(record->value.view());
+  const std::optional<KeyView> record = store.get(kContradictionNamespace, id);
+  if (!record) return std::nullopt;
+  const std::optional<Contradiction> found = deserialized<Contradiction>(record->value);
   return found && found->incarnation == incarnation ? found : std::nullopt;
 }
 

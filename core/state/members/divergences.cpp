@@ -19,7 +19,7 @@ std::string key_of_divergence(const Divergence& one) {
 }  // namespace
 
 bool is_recorded(const Store& store, const Divergence& divergence) {
-  return store.get(kDivergenceNamespace, key_of_divergence(divergence)) != nullptr;
+  return store.get(kDivergenceNamespace, key_of_divergence(divergence)).has_value();
 }
 
 BatchOp record(const Divergence& divergence) {
@@ -31,8 +31,8 @@ BatchOp record(const Divergence& divergence) {
 
 std::vector<Divergence> divergences_in(const Store& store) {
   std::vector<Divergence> all;
-  store.kv().for_each(kDivergenceNamespace, {"", kNoEnd}, SIZE_MAX, [&](const auto&, const Record& stored) {
-    if (std::optional<Divergence> one = deserialized<Divergence>(stored.value.view()))
+  store.kv().for_each(kDivergenceNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& stored) {
+    if (std::optional<Divergence> one = deserialized<Divergence>(stored.value))
       all.push_back(std::move(*one));
     return true;
   });

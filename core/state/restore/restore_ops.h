@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "core/base/archive.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/base/types.h"
@@ -43,7 +44,8 @@ struct StageRowsOp {
     ar(id, limits::kRestoreIdBytesMax);
     ar.check(!id.empty());
     ar(sequence);
-    ar(rows, limits::kStagedPieceBytesMax + limits::kStagedPieceBytes);
+    widened(ar, rows, limits::kStagedPieceBytesMax + limits::kStagedPieceBytes, protocol::kWideKeys,
+            limits::kWideStagedPieceBytesMax + limits::kStagedPieceBytes);
   }
   friend bool operator==(const StageRowsOp&, const StageRowsOp&) = default;
 };

@@ -14,6 +14,16 @@ namespace {
 
 constexpr uint32_t kLifetimeMark = 0xffffffff;
 
+// As in a snapshot, long keys come last, in the order of their rows.
+bool is_before(const StagedRow& a, const StagedRow& b) {
+  if (!is_long_key(b.key)) return !is_long_key(a.key) && std::pair(a.ns, a.key) < std::pair(b.ns, b.key);
+  std::string first;
+  std::string second;
+  name_row(a.ns, a.key, first);
+  name_row(b.ns, b.key, second);
+  return first < second;
+}
+
 }  // namespace
 
 size_t StagedRow::cost() const {
@@ -52,11 +62,11 @@ std::optional<StagedRow> StagedReader::next() {
     if (row.ttl_ms < 0 || row.ttl_ms > limits::kStampMax || (row.ttl_ms == 0 && !row.lease)) in.fail();
   }
   row.ns = in.bytes(limits::kNamespaceBytesMax);
-  row.key = in.bytes(limits::kKeyBytesMax);
+  row.key = in.bytes(key_limits(version_).key_bytes);
   row.content_type = in.bytes(limits::kContentTypeBytesMax);
-  row.value = in.bytes(limits::kValueBytesMax);
+  row.value = in.bytes(key_limits(version_).value_bytes);
   const bool is_sane = row.ns == kStagedTables ? is_staged_table_row(row.key) && !has_lifetime
-                                               : !namespace_fault(row.ns) && !key_fault(row.key);
+                                               : !namespace_fault(row.ns) && !key_fault(row.key, version_);
   ok_ = in.ok() && is_sane;
   if (!ok_) return std::nullopt;
   begin_ = at_;
@@ -66,20 +76,19 @@ std::optional<StagedRow> StagedReader::next() {
 
 bool StagedSum::add(std::string_view piece, protocol::Version version) {
   StagedSum sum{rows, hash, cost, {}, {}};
-  std::pair<std::string_view, std::string_view> last(last_ns, last_key);
+  StagedRow last{last_ns, last_key, {}, {}};
   StagedReader in(piece, version);
   while (const std::optional<StagedRow> row = in.next()) {
-    const std::pair now(row->ns, row->key);
-    if (sum.rows > 0 && now <= last) return false;
-    last = now;
+    if (sum.rows > 0 && !is_before(last, *row)) return false;
+    last = *row;
     ++sum.rows;
     sum.hash = hash64(in.bytes(), sum.hash);
     sum.cost += row->cost();
   }
   const size_t rows_max = CEILING(kStagedPieceRows, limits::kStagedPieceRowsMax);
   if (!in.ok() || sum.rows == rows || sum.rows - rows > rows_max) return false;
-  sum.last_ns = last.first;
-  sum.last_key = last.second;
+  sum.last_ns = last.ns;
+  sum.last_key = last.key;
   *this = std::move(sum);
   return true;
 }

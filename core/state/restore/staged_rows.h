@@ -4,7 +4,7 @@
 // is no length of a namespace, its remaining time and its lease.
 //
 // The dashboard's tables are in a namespace that clients can't write to, after all others: sites, then
-// policies, each with the key and value of its row (core/state/rows.h).
+// policies, each with the key and value of its row (core/state/rows.h). Long keys follow them.
 #pragma once
 
 #include <cstdint>

@@ -11,13 +11,13 @@
 namespace patronus {
 
 WriteResult Staging::apply(const RestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
-                           protocol::Version version) {
+                           protocol::Version version, size_t quota) {
   WriteResult result;
   if (const auto* begun = std::get_if<BeginRestoreOp>(&op)) {
     result.outcome = begin(*begun, by, at, stamp);
     result.number = last() ? last()->next_piece : 0;
   } else if (const auto* rows = std::get_if<StageRowsOp>(&op)) {
-    result.outcome = stage(*rows, stamp, version);
+    result.outcome = stage(*rows, stamp, version, quota);
     result.number = last() ? last()->next_piece : 0;
   } else if (const auto* dropped = std::get_if<DropStagedOp>(&op)) {
     result.outcome = drop(*dropped, stamp);
@@ -48,14 +48,14 @@ Outcome Staging::begin(const BeginRestoreOp& op, const std::string& by, Index at
   return Outcome::kOk;
 }
 
-Outcome Staging::stage(const StageRowsOp& op, const Stamp& stamp, protocol::Version version) {
+Outcome Staging::stage(const StageRowsOp& op, const Stamp& stamp, protocol::Version version, size_t quota) {
   if (!last() || last()->begun.id != op.id) return Outcome::kNotFound;
   if (last()->stage != RestoreStage::kStaging) return Outcome::kRestoreOver;
   if (op.sequence < last()->next_piece) return op.sequence == 0 ? Outcome::kRefused : Outcome::kOk;
   if (op.sequence > last()->next_piece) return Outcome::kOutOfOrder;
   StagedSum sum = sum_;
   if (!sum.add(op.rows.view(), version) || sum.rows > last()->begun.rows) return Outcome::kRefused;
-  if (sum.cost > with_reserve(limits::kStagingBytesMax, version)) return Outcome::kQuotaExceeded;
+  if (sum.cost > staging_limit(quota, version)) return Outcome::kQuotaExceeded;
   sum_ = std::move(sum);
   pieces_.put(op.sequence, op.rows);
   last_.edit({}, [&](std::optional<Restoration>& last) {
@@ -124,7 +124,7 @@ bool Staging::load(OnlyRow, std::optional<Restoration> last, const Loading&) {
 bool Staging::load(uint64_t number, Blob piece, const Loading&) {
   const bool is_next = last() && number == last()->first_piece + pieces_.size();
   if (!is_next || !sum_.add(piece.view()) ||
-      sum_.cost > with_reserve(limits::kStagingBytesMax, protocol::kNewest))
+      sum_.cost > staging_limit(limits::kQuotaBytesMax, protocol::kNewest))
     return false;
   pieces_.put(number, std::move(piece));
   return true;

@@ -66,7 +66,7 @@ class Staging : public TableComponent<Staging> {
   // not the next piece. kRestoreOver: this restore was abandoned, or is done. kNotFound: no restore has this
   // id. The result's number is the next piece expected, or after a drop, how many pieces are left.
   WriteResult apply(const RestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
-                    protocol::Version version);
+                    protocol::Version version, size_t quota);
   // kOk: the staged rows may replace the keys. kMismatch: they are not what was announced. Others as above.
   [[nodiscard]] Outcome may_finish(const FinishRestoreOp& op) const;
   void finish(Index at, const Stamp& stamp, const RestoreCounts& counts);
@@ -91,7 +91,7 @@ class Staging : public TableComponent<Staging> {
 
  private:
   Outcome begin(const BeginRestoreOp& op, const std::string& by, Index at, const Stamp& stamp);
-  Outcome stage(const StageRowsOp& op, const Stamp& stamp, protocol::Version version);
+  Outcome stage(const StageRowsOp& op, const Stamp& stamp, protocol::Version version, size_t quota);
   Outcome drop(const DropStagedOp& op, const Stamp& stamp);
   void abandon(const Stamp& stamp);
   void drop_some();

@@ -77,6 +77,7 @@ class Tables : public TableComponent<Tables> {
   size_t endpoint_count() const { return endpoint_count_; }
   // Ordered by index; at most kAuditKept.
   const AuditLog::Records& audit() const { return audit_.rows(); }
+  const AuditLog& audit_log() const { return audit_; }
 
   // kNotFound, kPreconditionFailed, kNameTaken, kNoSuchSite, kLimitReached; kExists: the id is taken; kInUse:
   // a policy names the site; kRefused: the fields are invalid.

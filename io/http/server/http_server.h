@@ -117,6 +117,8 @@ class HttpServer final : private Gateway::Codec {
     bool only_reads = false;   // nothing was begun that must be completed
     bool reads_state = false;  // as in PostponedReads::Read
     std::string user = {};     // whose share of what is scarce the request takes
+    // Who reads which namespace. The state that answers may be later than the one that has admitted them.
+    std::optional<std::pair<Caller, std::string>> reader = {};
     size_t body_bytes = 0;
     Instant write_began = Instant::never();
     // What follows, once the result is there.

@@ -77,6 +77,9 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
   if (std::optional<api::Step> elsewhere = redirect(operation, call.request))
     return take_step(id, std::move(waiting), std::move(*elsewhere), now);
   if (call.caller) waiting.user = call.caller->user;
+  if (const std::string_view ns = api::namespace_in(operation, call.request);
+      !ns.empty() && !operation.writes)
+    waiting.reader = {*call.caller, std::string(ns)};
   if (operation.writes) {
     waiting.body_bytes = call.request.body.size();
     if (!call.caller) waiting.user = services_.logins.client_of(call.request, call.remote).limit_key;
@@ -103,7 +106,7 @@ api::Who HttpServer::identify(const api::Operation& operation, const api::Call& 
 bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
   const api::Operation& operation = *waiting.target.operation;
   const bool works_alone = operation.freshness == api::Freshness::kOwn;
-  const bool is_required = operation.need >= api::Need::kViewer;
+  const bool is_required = operation.need >= api::Need::kMember;
   api::Who who = identify(operation, call, now, waiting.caught_up || works_alone);
   if (auto* problem = std::get_if<api::Problem>(&who)) {
     if (is_required) {
@@ -112,6 +115,11 @@ bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
     }
     call.unknown = std::move(*problem);
   }
+  const std::optional<api::Problem> obstacle =
+      api::rights_problem(gateway_, std::get_if<Caller>(&who), operation, call.request);
+  const bool may_be_granted = obstacle && std::holds_alternative<Caller>(who) && !waiting.caught_up &&
+                              api::depends_on_grants(operation, call.request);
+  if (may_be_granted && gateway_.store().version() >= protocol::kNamespaces) who = NotYet{};
   const auto* not_yet = std::get_if<NotYet>(&who);
   // What doesn't need a caller and works without a leader doesn't wait for one either.
   if (not_yet != nullptr && (is_required || !works_alone)) {
@@ -127,10 +135,6 @@ bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
     return false;
   }
   if (auto* caller = std::get_if<Caller>(&who)) call.caller = std::move(*caller);
-  std::optional<api::Problem> obstacle =
-      api::role_problem(operation.need, call.caller ? &*call.caller : nullptr);
-  if (!obstacle && call.caller)
-    obstacle = api::scope_problem(gateway_, *call.caller, operation, call.request);
   if (obstacle) {
     answer(waiting, *obstacle, now);
     return false;

@@ -62,21 +62,25 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
                                                              const api::Origin& origin, Now now) {
   if (std::optional<http::Response> refusal = api::refuse(target, head, one.remote.lacks_tls, origin))
     return refusal;
-  const api::Need need = target.operation->need;
+  const api::Operation& operation = *target.operation;
   // Requests without a body, or with a small one, are checked when they have arrived.
-  if (api::is_read(head.method) || need < api::Need::kViewer) return std::nullopt;
+  if (api::is_read(head.method) || operation.need < api::Need::kMember) return std::nullopt;
   api::Who who = api::identify(gateway_, services_.crypto, head, one.remote.secure, now, false);
+  const std::string* length = head.header("content-length");
+  const bool is_small =
+      length != nullptr && http::parse_number(*length).value_or(UINT64_MAX) <= limits::kAccountBodyBytesMax;
+  // Once this node has caught up, it may know the caller or a grant. Until then, only small bodies are taken
+  // in.
   if (const auto* not_yet = std::get_if<NotYet>(&who)) {
-    // Once this node has caught up, it may know the caller. Until then, only small bodies are taken in.
-    const std::string* length = head.header("content-length");
-    const std::optional<uint64_t> bytes = length == nullptr ? std::nullopt : http::parse_number(*length);
     const bool is_verified = not_yet->revision != Index{};
-    if (is_verified || (bytes && *bytes <= limits::kAccountBodyBytesMax)) return std::nullopt;
+    if (is_verified || is_small) return std::nullopt;
     if (!gateway_.vouches(now)) return api::problem_response(api::cannot_vouch(), origin);
     who = api::identify(gateway_, services_.crypto, head, one.remote.secure, now, true);
   }
   if (const auto* problem = std::get_if<api::Problem>(&who)) return api::problem_response(*problem, origin);
-  const std::optional<api::Problem> obstacle = api::role_problem(need, std::get_if<Caller>(&who));
+  const auto* caller = std::get_if<Caller>(&who);
+  if (is_small && caller != nullptr && api::depends_on_grants(operation, head)) return std::nullopt;
+  const std::optional<api::Problem> obstacle = api::rights_problem(gateway_, caller, operation, head);
   return obstacle ? std::optional(api::problem_response(*obstacle, origin)) : std::nullopt;
 }
 

@@ -228,6 +228,15 @@ void HttpServer::finish(RequestId request, const Answer& core_answer, Now now) {
                  waiting->caught_up, now);
   }
   if (read != nullptr && read->failure) return answer(*waiting, read_problem(*read->failure), now);
+  if (read != nullptr && waiting->reader) {
+    const auto& [caller, ns] = *waiting->reader;
+    if (const std::optional<api::Problem> lost =
+            api::namespace_problem(gateway_, caller, Action::kRead, ns)) {
+      const bool has_ended = !gateway_.store().principal(caller.user, caller.is_program());
+      return answer(*waiting, has_ended ? api::unauthorized("the user or token no longer exists") : *lost,
+                    now);
+    }
+  }
   api::Step step = std::visit(
       [&](const auto& result) {
         using Result = std::decay_t<decltype(result)>;

@@ -33,9 +33,9 @@ std::string describe_response(HostId node, const ScenarioClient::Response& respo
 std::string stored_text(const std::string& value) { return "\"" + value + "\""; }
 
 std::optional<std::string> applied_value(const Host& host, const std::string& key) {
-  const Record* record = host.node().store().get(kKeysNamespace, key);
-  if (record == nullptr) return std::nullopt;
-  return std::string(record->value.view().substr(1, record->value.size() - 2));
+  const std::optional<KeyView> record = host.node().store().get(kKeysNamespace, key);
+  if (!record) return std::nullopt;
+  return std::string(record->value.substr(1, record->value.size() - 2));
 }
 
 bool has_logged(const Host& host, const std::string& key, const std::string& value) {

@@ -108,7 +108,7 @@ void OperatorTrials::a_snapshot_has_what_was_confirmed() {
   bool is_there = false;
   snapshot::Decoder decoder([&](std::string_view key, std::string_view row) -> std::optional<std::string> {
     if (static_cast<RowKind>(key.front()) == RowKind::kKey && key.ends_with("kept"))
-      is_there = decode_key_row(row).value().value == value;
+      is_there = decode_key_row(key, row).value().value == value;
     return std::nullopt;
   });
   if (const auto fault = decoder.feed(*bytes)) fail("a snapshot can't be read: " + *fault);

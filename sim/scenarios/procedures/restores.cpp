@@ -45,7 +45,7 @@ SavedItems items_to_restore(const Host& one) {
   store.for_each_row([&](std::string_view key, const RowValue& value) {
     if (static_cast<RowKind>(key.front()) != RowKind::kKey || key_name(key).ns.starts_with('_')) return;
     const std::string bytes = value.text();
-    const KeyRow row = decode_key_row(bytes).value();
+    const KeyView row = decode_key_row(key, bytes).value();
     content[std::string(key)] = {std::string(row.content_type) + " " + std::string(row.value),
                                  row.mod_revision.value, row.is_temporary()};
   });

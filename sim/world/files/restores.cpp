@@ -135,7 +135,8 @@ void Restores::restore_merged(const Backup& latest, const Backup& older) {
 void Restores::expect(const std::string& directory, Rows rows, Index index) {
   // Revisions go on far above those of the lost cluster, and nobody can watch from before the restore.
   std::erase_if(rows, [](const auto& row) {
-    return kind_of_row(row.first) == RowKind::kChange || kind_of_row(row.first) == RowKind::kCompacted;
+    const RowKind kind = kind_of_row(row.first);
+    return kind == RowKind::kChange || kind == RowKind::kCompacted || kind == RowKind::kHistory;
   });
   index = Index{index.value + kRevisionsSkipped};
   Writer(rows[row_key(RowKind::kCompacted)]).u64(index.value);

@@ -38,11 +38,21 @@ class Story {
     keys();
     tables();
     restore("second", false);
+#ifdef HAS_VERSION_2
+    if (version >= 2) namespaces();
+#endif
     write(MemberOp{AdmitNodeOp{"d", {}, "d:1", "d:2", "admin", {}}});
     write(MemberOp{RemoveNodeOp{"c", true}});
     write(MemberOp{ReinitNodeOp{"b"}});
     // Most of them are refused, each in its own way.
     for (const auto& [name, op] : operations(version)) write(op);
+#ifdef HAS_VERSION_2
+    // The story ends before its keys are removed.
+    if (version >= 2) {
+      write(PutOp{"cleared", "key", {}, "", {}});
+      write(ClearOp{"cleared"});
+    }
+#endif
     apply(EntryKind::kCommand, "\x01 malformed");
   }
 
@@ -59,10 +69,11 @@ class Story {
       line += " " + std::to_string(static_cast<int>(edit.outcome)) + ":" + std::to_string(edit.number);
     lines_.push_back(line + " " + to_hex(store.hash()) + " " + std::to_string(store.bytes()));
   }
-  void write(WriteOp op, std::optional<IdempotencyKey> key = {}) {
+  void write(WriteOp op, std::optional<IdempotencyKey> key = {}, std::optional<Authority> by = {}) {
     ++sequence_;
     apply(EntryKind::kCommand,
-          encode_command({{Incarnation{11}, sequence_, sequence_}, std::move(key), std::move(op)}));
+          encode_command(
+              {{Incarnation{11}, sequence_, sequence_}, std::move(key), std::move(op), std::move(by)}));
   }
   void accounts() {
     write(AccountOp{AddSigningKeyOp{"k1", "public1", "private1", ""}});
@@ -101,6 +112,25 @@ class Story {
     write(EditOp{"redis", {{EditKind::kAdd, "count", {}, 41}, {EditKind::kAppend, "count", Blob("0")}}});
     write(DeleteOp{"ns", "restored", {}});
   }
+#ifdef HAS_VERSION_2
+  void namespaces() {
+    const auto store_as = [&](const char* ns, const char* key, std::string value) {
+      write(BatchOp{ns, {}, {{StepKind::kPut, key, Blob(std::move(value)), ""}}, {}});
+    };
+    store_as("_config", "quota_bytes", "1000000");
+    store_as("_groups", "team", serialized(Group{{"u2"}}));
+    store_as("_namespaces", "cache", serialized(namespace_settings()));
+    write(AccountOp{CreateUserOp{"u3", "three@example.org", "Three", UserRole::kMember, "password4", false}});
+    for (const char* key : {"a", "b", "c"})
+      write(PutOp{"cache", key, Blob(std::string(600, 'v')), "", {}, 700'000});
+    write(EditOp{"cache", {{EditKind::kKeep, "c"}}});
+    write(PutOp{"ns", std::string(441, 'k'), Blob("long"), "", {}});
+    write(ClearOp{"redis"});
+    const Authority person{"s1", "u1", UserRole::kOperator};
+    write(PutOp{"ns", "audited", {}, "", {}}, {}, person);
+    write(LeaseOp{GrantLeaseOp{LeaseId{7}, 700'000}}, {}, person);
+  }
+#endif
   void restore(const std::string& id, bool finishes) {
     std::string rows;
     put_staged(rows, {"ns", "restored", "type", "value"});
@@ -142,7 +172,13 @@ inline void add_records(int version, Lines& lines) {
   add("Restoration", Restoration{});
   add("AuditRecord", AuditRecord{});
 #ifdef HAS_VERSION_2
-  if (version >= 2) add("Divergence", Divergence{"node", Incarnation{5}, Index{6}, 7, true});
+  if (version >= 2) {
+    add("Divergence", Divergence{"node", Incarnation{5}, Index{6}, 7, true});
+    add("NamespaceSettings", namespace_settings());
+    add("Group", Group{{"one", "two"}});
+    add("LeaseScope", LeaseScope{"creator", true, {"ns"}, "owner"});
+    add("RedisToken", ApiToken{"name", UserRole::kMember, {}, 10, 11, "maker", "shop"});
+  }
 #endif
   lines.push_back("record StoredAuthority " +
                   hex(encode(api::StoredAuthority{"certificate", "key", "roots", "pin", 8})));

@@ -99,8 +99,9 @@ TEST(Encodings, NothingLacksASample) {
   EXPECT_EQ(names.size(), std::tuple_size_v<decltype(kOperations)>);
   EXPECT_EQ(messages(protocol::kNewest).size(), kMessageKinds);
   std::set<char> kinds;
-  for (const auto& [key, value] : lines_of(encodings(protocol::kNewest), "row"))
-    kinds.insert(from_hex(key).front());
+  for (const int version : {protocol::kOldest, protocol::kNewest}) {
+    for (const auto& [key, value] : lines_of(encodings(version), "row")) kinds.insert(from_hex(key).front());
+  }
   // The next kind is one that no table has.
   const std::string next(1, static_cast<char>(kinds.size() + 1));
   EXPECT_EQ(StoreLoader(Base{}).add(next, ""), "a row of a kind that this version does not know");

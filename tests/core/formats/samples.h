@@ -29,6 +29,15 @@ inline Configuration configuration() {
            {"c", Incarnation{13}, "c:1", "c:2", MemberState::kLearner}}};
 }
 inline ApiToken api_token() { return {"name", UserRole::kOperator, {"ns1", "ns2"}, 21, 22, "maker"}; }
+#ifdef HAS_VERSION_2
+inline NamespaceSettings namespace_settings() {
+  return {2'000,
+          9'000,
+          Eviction::kExpiring,
+          true,
+          {{Grantee::kGroup, "team", Action::kWrite}, {Grantee::kToken, "t1", Action::kRead}}};
+}
+#endif
 inline SiteFields site(const std::string& name) { return {name, {{"192.0.2.1:7", "lte", 23}}, 24}; }
 inline PolicyFields policy() { return {"policy", true, "s1", "s2", PathPreference::kLoss, 25, 26, 27}; }
 inline VerdictsOp verdicts() {
@@ -83,6 +92,7 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
   if (version >= 2) {
     all.emplace_back("ReinitNodeOp", MemberOp{ReinitNodeOp{"id", Incarnation{71}}});
     all.emplace_back("RaiseVersionOp", RaiseVersionOp{2});
+    all.emplace_back("ClearOp", ClearOp{"ns", true, Index{138}});
   }
 #endif
   return all;

@@ -215,8 +215,8 @@ bool an_older_state_is_fetched() {
 TEST_F(Fetch, AnOlderStateIsNotFetched) {
   EXPECT_FALSE(an_older_state_is_fetched());
   EXPECT_FALSE(fetch_.offered({Index{90}, 1, 0}, "a", Index{1}, kStart)) << "nothing in it";
-  EXPECT_FALSE(fetch_.offered({Index{90}, 1, limits::kSnapshotBytesMax + 1}, "a", Index{1}, kStart));
-  for (const uint64_t bytes : {uint64_t{1}, uint64_t{limits::kSnapshotBytesMax}})
+  EXPECT_FALSE(fetch_.offered({Index{90}, 1, limits::kWideSnapshotBytesMax + 1}, "a", Index{1}, kStart));
+  for (const uint64_t bytes : {uint64_t{1}, uint64_t{limits::kWideSnapshotBytesMax}})
     EXPECT_TRUE(SnapshotFetch().offered({Index{2}, 1, bytes}, "a", Index{1}, kStart));
   const MutantGuard guard(Mutant::kFetchOlder);
   EXPECT_TRUE(an_older_state_is_fetched());

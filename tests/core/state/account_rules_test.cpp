@@ -241,7 +241,7 @@ TEST_P(AccountRules, AnApiTokenHasItsRoleUntilItExpires) {
                        now.wall_ms + 500,
                        std::string(limits::kAccountIdBytesMax, 'u')};
   write(BatchOp{"_tokens", {}, {{StepKind::kPut, "token", Blob(encode(token)), ""}}, {}});
-  EXPECT_TRUE(store.api_token("token") == token);
+  EXPECT_TRUE(*store.api_token("token") == token);
   pass(499);
   EXPECT_EQ(store.check({"", "token", kViewer}, now), kOk);
   EXPECT_EQ(store.check({"", "token", kOperator}, now), kOk);

@@ -240,14 +240,22 @@ TEST(CommandCodec, RefusesWhatIsAboveTheLimits) {
   };
   const auto x = [](size_t size) { return std::string(size, 'x'); };
   EXPECT_TRUE(taken(PutOp{x(limits::kNamespaceBytesMax),
-                          x(limits::kKeyBytesMax),
-                          Blob(x(limits::kValueBytesMax)),
+                          x(limits::kWideKeyBytesMax),
+                          Blob(x(limits::kWideValueBytesMax)),
                           x(limits::kContentTypeBytesMax),
                           {}}));
   EXPECT_FALSE(taken(PutOp{x(limits::kNamespaceBytesMax + 1), "k", {}, "", {}}));
-  EXPECT_FALSE(taken(PutOp{"n", x(limits::kKeyBytesMax + 1), {}, "", {}}));
-  EXPECT_FALSE(taken(PutOp{"n", "k", Blob(x(limits::kValueBytesMax + 1)), "", {}}));
+  EXPECT_FALSE(taken(PutOp{"n", x(limits::kWideKeyBytesMax + 1), {}, "", {}}));
+  EXPECT_FALSE(taken(PutOp{"n", "k", Blob(x(limits::kWideValueBytesMax + 1)), "", {}}));
   EXPECT_FALSE(taken(PutOp{"n", "k", {}, x(limits::kContentTypeBytesMax + 1), {}}));
+  const auto version_for = [](WriteOp op) {
+    return protocol_of_command(encode_command({{Incarnation{1}, 1, 1}, std::nullopt, std::move(op)}));
+  };
+  EXPECT_EQ(version_for(PutOp{"n", x(limits::kKeyBytesMax), Blob(x(limits::kValueBytesMax)), "", {}}), 1);
+  EXPECT_EQ(version_for(PutOp{"n", x(limits::kKeyBytesMax + 1), {}, "", {}}), 2);
+  EXPECT_EQ(version_for(PutOp{"n", "k", Blob(x(limits::kValueBytesMax + 1)), "", {}}), 2);
+  EXPECT_EQ(version_for(BatchOp{std::string(kSettingsNamespace), {}, {}, {}}), 2);
+  EXPECT_EQ(version_for(UpdateUserOp{"u", {}, {}, UserRole::kMember, {}, {}, {}}), 2);
   EXPECT_TRUE(taken(BatchOp{"n", {}, std::vector<BatchStep>(limits::kBatchOpsMax), {}}));
   EXPECT_FALSE(taken(BatchOp{"n", {}, std::vector<BatchStep>(limits::kBatchOpsMax + 1), {}}));
   EXPECT_FALSE(taken(BatchOp{"n", std::vector<Compare>(limits::kBatchOpsMax + 1), {}, {}}));
@@ -272,7 +280,7 @@ TEST(CommandCodec, RefusesNumbersAndIdsOutOfRange) {
   expect_range(1, kStampMax, [](int64_t n) -> WriteOp { return OpenSessionOp{"s", "u", 1, 1, n, "", ""}; });
   expect_range(0, kStampMax, [](int64_t n) -> WriteOp { return RefreshSessionOp{"s", 1, n}; });
   expect_range(1, kStampMax, [](int64_t n) -> WriteOp { return CorrectTimeOp{n}; });
-  expect_range(1, 3, [](int64_t n) -> WriteOp {
+  expect_range(1, 4, [](int64_t n) -> WriteOp {
     return CreateUserOp{"u", "e", "", static_cast<UserRole>(n), "p", false};
   });
   expect_range(0, 1'000'000, [](int64_t n) -> WriteOp {
@@ -321,7 +329,7 @@ TEST(CommandCodec, RefusesRestoresAboveTheLimits) {
     EXPECT_EQ(decode_command(bytes).has_value(), is_valid);
     return is_valid;
   };
-  const size_t piece_max = limits::kStagedPieceBytesMax + limits::kStagedPieceBytes;
+  const size_t piece_max = limits::kWideStagedPieceBytesMax + limits::kStagedPieceBytes;
   EXPECT_TRUE(
       taken(StageRowsOp{std::string(limits::kRestoreIdBytesMax, 'r'), 1, Blob(std::string(piece_max, 'x'))}));
   EXPECT_FALSE(taken(StageRowsOp{"r", 1, Blob(std::string(piece_max + 1, 'x'))}));
@@ -369,12 +377,16 @@ TEST(Names, SayWhatIsWrongWithThem) {
                                  std::string(limits::kNamespaceBytesMax + 1, 'n')}) {
     EXPECT_TRUE(namespace_fault(bad)) << bad;
   }
-  EXPECT_FALSE(key_fault("a/b \xc3\xa4"));
-  EXPECT_FALSE(key_fault(std::string(limits::kKeyBytesMax, 'k')));
-  for (const std::string& bad : {std::string(), std::string("a\nb"), std::string("a\0b", 3),
-                                 std::string("\x7f"), std::string(limits::kKeyBytesMax + 1, 'k')}) {
-    EXPECT_TRUE(key_fault(bad)) << bad;
+  EXPECT_FALSE(key_fault("a/b \xc3\xa4", 1));
+  EXPECT_FALSE(key_fault(std::string(limits::kKeyBytesMax, 'k'), 1));
+  for (const std::string& wide :
+       {std::string("a\nb"), std::string("a\0b", 3), std::string("\x7f"),
+        std::string(limits::kKeyBytesMax + 1, 'k'), std::string(limits::kWideKeyBytesMax, 'k')}) {
+    EXPECT_TRUE(key_fault(wide, 1)) << wide;
+    EXPECT_FALSE(key_fault(wide, 2)) << wide;
   }
+  for (const std::string& bad : {std::string(), std::string(limits::kWideKeyBytesMax + 1, 'k')})
+    EXPECT_TRUE(key_fault(bad, 1) && key_fault(bad, 2)) << bad;
 }
 
 }  // namespace

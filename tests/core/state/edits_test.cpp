@@ -37,10 +37,10 @@ struct Edits : ::testing::Test {
     return one(wanted).outcome;
   }
   std::string value(const std::string& key) const {
-    const Record* record = store.get("n", key);
-    return record == nullptr ? "none" : std::string(record->value.view());
+    const std::optional<KeyView> record = store.get("n", key);
+    return record ? std::string(record->value) : "none";
   }
-  int64_t end(const std::string& key) const { return store.kv().end_of(*store.get("n", key)); }
+  int64_t end(const std::string& key) const { return store.leases().end_of(*store.get("n", key)); }
 
   Store store;
   int64_t lease_ms = 1'000;

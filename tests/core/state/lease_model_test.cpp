@@ -129,22 +129,23 @@ LeaseOp any_op(Dice& dice, const Model& model, const std::string& lock) {
 
 void compare(Model& model, const Store& store) {
   for (uint64_t id = 1; id <= 4; ++id) {
-    const std::optional<LeaseView> found = store.kv().lease(LeaseId{id});
+    const std::optional<LeaseView> found = store.leases().lease(LeaseId{id});
     require(found.has_value() == model.leases.contains(id), "the same leases exist");
     require(!found || (found->expires_lease_ms == model.leases[id].end_ms &&
                        found->ttl_ms == model.leases[id].ttl_ms),
             "a lease ends at the same time");
     const std::string key = std::to_string(id);
-    require((store.get("keys", key) != nullptr) == model.keys.contains(key), "the same keys exist");
+    require((store.get("keys", key).has_value()) == model.keys.contains(key), "the same keys exist");
   }
   for (const char* lock : kLocks)
-    require(store.kv().holder(lock).value == model.holder(lock), "a lock has the same holder");
+    require(store.leases().holder(lock).value == model.holder(lock), "a lock has the same holder");
   for (const Model::Place& place : model.places)
-    require(
-        store.kv().may_take(place.lock, FencingToken{place.token}) == (&place == &*model.first(place.lock)),
-        "only the first in the queue may take the lock");
+    require(store.leases().may_take(place.lock, FencingToken{place.token}) ==
+                (&place == &*model.first(place.lock)),
+            "only the first in the queue may take the lock");
   size_t places = 0;
-  for (const LockView& one : store.kv().locks("locks", "", 10)) places += one.waiting + (one.token ? 1 : 0);
+  for (const LockView& one : store.leases().locks("locks", "", 10))
+    places += one.waiting + (one.token ? 1 : 0);
   require(places == model.places.size(), "the same number of clients hold a lock or wait");
 }
 

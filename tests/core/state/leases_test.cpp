@@ -42,7 +42,7 @@ class Leases : public ::testing::Test {
     return write(BatchOp{"n", {}, {{StepKind::kPut, key, Blob(std::string("v")), "t", 0, lease}}, {}})
         .outcome;
   }
-  bool is_there(const std::string& key) const { return store.get("n", key) != nullptr; }
+  bool is_there(const std::string& key) const { return store.get("n", key).has_value(); }
   WriteResult acquire(LeaseId lease, bool waits = false, int64_t ttl_ms = 0) {
     return write(LeaseOp{AcquireLockOp{kLock, lease, ttl_ms, waits}});
   }
@@ -86,10 +86,10 @@ TEST_F(Leases, KeysAreDeletedWithTheirLease) {
   pass(1);
   EXPECT_FALSE(is_there("one"));
   EXPECT_TRUE(is_there("kept"));
-  EXPECT_EQ(store.kv().lease(kA), std::nullopt);
+  EXPECT_EQ(store.leases().lease(kA), std::nullopt);
   EXPECT_EQ(write(LeaseOp{RenewLeaseOp{kA}}).outcome, Outcome::kNoSuchLease);
-  EXPECT_EQ(store.change_log().all().back().key, "one") << "watches get a deletion";
-  EXPECT_FALSE(store.change_log().all().back().record);
+  EXPECT_EQ(std::prev(store.change_log().of("n").end())->key(), "one") << "watches get a deletion";
+  EXPECT_FALSE(std::prev(store.change_log().of("n").end())->after);
 }
 
 // More than one entry may delete. All are gone at once, and no entry deletes more than its share.
@@ -119,7 +119,7 @@ TEST_F(Leases, ALockHasOneHolderAndTheOthersWaitInOrder) {
   const WriteResult second = acquire(kB, true);
   const WriteResult third = acquire(kC, true);
   EXPECT_FALSE(second.succeeded || third.succeeded);
-  EXPECT_EQ(store.kv().locks("jobs", "", 10).front().waiting, 2U);
+  EXPECT_EQ(store.leases().locks("jobs", "", 10).front().waiting, 2U);
   EXPECT_EQ(put_with_lock(first.number), Outcome::kOk);
   EXPECT_EQ(put_with_lock(second.number), Outcome::kLockLost);
   const uint64_t released = store.kv().released();
@@ -127,7 +127,7 @@ TEST_F(Leases, ALockHasOneHolderAndTheOthersWaitInOrder) {
   EXPECT_NE(store.kv().released(), released);
   EXPECT_EQ(put_with_lock(first.number), Outcome::kLockLost);
   EXPECT_EQ(put_with_lock(second.number), Outcome::kLockLost) << "it has not taken the lock yet";
-  EXPECT_TRUE(store.kv().may_take(kLock, FencingToken{second.number}));
+  EXPECT_TRUE(store.leases().may_take(kLock, FencingToken{second.number}));
   EXPECT_FALSE(acquire(kC, true).succeeded) << "first come, first served";
   EXPECT_TRUE(acquire(kB, true).succeeded);
   EXPECT_EQ(put_with_lock(second.number), Outcome::kOk);
@@ -153,13 +153,13 @@ TEST_F(Leases, ALockIsReleasedWhenItsLeaseEnds) {
   const WriteResult first = acquire(kA, false, 5'000);
   EXPECT_TRUE(first.succeeded);
   EXPECT_EQ(acquire(kB, false, 5'000).outcome, Outcome::kLockHeld);
-  EXPECT_EQ(store.kv().lease(kB), std::nullopt) << "a refused request leaves no lease";
+  EXPECT_EQ(store.leases().lease(kB), std::nullopt) << "a refused request leaves no lease";
   pass(5'000);
   EXPECT_EQ(put_with_lock(first.number), Outcome::kLockLost);
   const WriteResult second = acquire(kB, false, 5'000);
   EXPECT_TRUE(second.succeeded);
   EXPECT_EQ(release(second.number), Outcome::kOk);
-  EXPECT_EQ(store.kv().lease(kB), std::nullopt) << "a lease that was created with the lock ends with it";
+  EXPECT_EQ(store.leases().lease(kB), std::nullopt) << "a lease that was created with the lock ends with it";
   expect_empty(true);
 }
 
@@ -170,7 +170,7 @@ TEST_F(Leases, EndInTheFirstMillisecondOfACluster) {
   EXPECT_EQ(put("key", kA), Outcome::kOk);
   EXPECT_EQ(write(LeaseOp{EndLeaseOp{kA}}).outcome, Outcome::kOk);
   EXPECT_FALSE(is_there("key"));
-  EXPECT_EQ(store.kv().lease(kA), std::nullopt);
+  EXPECT_EQ(store.leases().lease(kA), std::nullopt);
   EXPECT_EQ(store.kv().count(), 0U);
 }
 
@@ -219,11 +219,11 @@ TEST_F(Leases, AListStopsAtVeryManyExpiredKeys) {
 TEST_F(Leases, LocksOfOneNameWithSlashesAreApart) {
   for (const char* lock : {"jobs/a", "jobs/a/b", "jobs2/a"})
     EXPECT_TRUE(write(LeaseOp{AcquireLockOp{lock, kA, 5'000, false}}).succeeded) << lock;
-  const std::vector<LockView> locks = store.kv().locks("jobs", "", 10);
+  const std::vector<LockView> locks = store.leases().locks("jobs", "", 10);
   ASSERT_EQ(locks.size(), 2U);
   EXPECT_EQ(locks[0].name, "a");
   EXPECT_EQ(locks[1].name, "a/b");
-  EXPECT_EQ(store.kv().locks("jobs", "a", 10).size(), 1U);
+  EXPECT_EQ(store.leases().locks("jobs", "a", 10).size(), 1U);
   for (const char* lock : {"jobs", "jobs/", "/a", "_own/a", "jobs/a\n"})
     EXPECT_TRUE(lock_fault(lock)) << lock;
 }

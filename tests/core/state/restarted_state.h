@@ -92,7 +92,8 @@ class RestartedState {
     auto& after = std::get<Store>(loaded);
     require(after.bytes() == store.bytes() && after.next_expiry() == store.next_expiry() &&
                 after.change_log().bytes() == store.change_log().bytes() &&
-                after.change_log().compacted() == store.change_log().compacted(),
+                after.change_log().of("n").compacted() == store.change_log().of("n").compacted() &&
+                after.keys() == store.keys(),
             "a restart keeps the sizes and the next expiry");
     store = std::move(after);
     copy_all_to_database();

@@ -44,7 +44,7 @@ Outcome write_after(AccountOp between, UserRole role) {
   account(OpenSessionOp{"s", "u", 1, kMinute, kMinute, "", ""});
   account(std::move(between));
   const WriteResult result = apply(EntryKind::kCommand, encode_command(write_of("s", "u", role, ++sequence)));
-  EXPECT_EQ(store.get("app", "k") != nullptr, result.outcome == Outcome::kOk);
+  EXPECT_EQ(store.get("app", "k").has_value(), result.outcome == Outcome::kOk);
   return result.outcome;
 }
 TEST(Scenario39, ARevokedSessionOrALoweredRoleDoesNotWrite) {

@@ -200,8 +200,8 @@ class StagingTest : public ::testing::Test {
     world.put("c", "late", "3");
   }
   std::string value(const std::string& ns, const std::string& key) const {
-    const Record* record = world.store.get(ns, key);
-    return record == nullptr ? "none" : std::string(record->value.view());
+    const std::optional<KeyView> record = world.store.get(ns, key);
+    return record ? std::string(record->value) : "none";
   }
   void expect_untouched() const {
     EXPECT_EQ(value("a", "changed"), "new");
@@ -401,7 +401,7 @@ TEST_F(StagingTest, TheMutantsShow) {
   world.put("c", "late", "3");
   (void)changed_rows(world.store);
   {
-    const MutantGuard guard(Mutant::kForgetRestoredRow);
+    const MutantGuard guard(Mutant::kForgetErasedRow);
     EXPECT_EQ(world.restore(snapshot->finish("s")).outcome, Outcome::kOk);
     EXPECT_FALSE(changed_rows(world.store).contains(late));
   }

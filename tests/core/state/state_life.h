@@ -55,7 +55,7 @@ class Life {
   Entry next(const Store& store) {
     stamp_.lease_ms += static_cast<int64_t>(pick(20) == 0 ? 3'600'000 * pick(30) : pick(5'000));
     stamp_.wall_ms += static_cast<int64_t>(pick(5'000));
-    for (const LockView& held : store.kv().locks(name("ns", 2), "", 1)) token_ = held.token;
+    for (const LockView& held : store.leases().locks(name("ns", 2), "", 1)) token_ = held.token;
     Entry entry{
         store.applied().next(), Term{1 + store.applied().value / 40}, EntryKind::kCommand, stamp_, {}};
     const uint64_t kind = store.applied() == Index{} ? 0 : pick(40);
@@ -91,7 +91,11 @@ class Life {
     return command;
   }
   WriteOp op() {
-    switch (pick(12)) {
+    switch (pick(14)) {
+      case 12:
+        return pick(4) == 0 ? WriteOp(RaiseVersionOp{2}) : ClearOp{name("ns", 3), pick(4) == 0};
+      case 13:
+        return settings();
       case 8:
       case 9:
         return lease();
@@ -117,8 +121,21 @@ class Life {
       case 3:
         return member();
       default:
-        return PutOp{name("ns", 3), name("key", 25), Blob(std::string(pick(200), 'v')), "text/plain", {}};
+        return PutOp{name("ns", 3),
+                     name("key", 25) + std::string(pick(9) == 0 ? 500 : 0, 'k'),
+                     Blob(std::string(pick(5) == 0 ? 600 : pick(200), 'v')),
+                     "text/plain",
+                     {}};
     }
+  }
+  BatchOp settings() {
+    NamespaceSettings made{.eviction = static_cast<Eviction>(1 + pick(2))};
+    if (pick(2) == 0) made.quota_bytes = pick(4'000);
+    if (pick(2) == 0) made.history_bytes = 1'000 * pick(4);
+    return {std::string(kSettingsNamespace),
+            {},
+            {{StepKind::kPut, name("ns", 3), Blob(serialized(made)), ""}},
+            {}};
   }
   EditOp edit() {
     EditOp op{name("ns", 3), std::vector<Edit>(1 + pick(3))};

@@ -3,8 +3,10 @@
 
 #include <rapidcheck/gtest.h>
 
+#include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -46,7 +48,10 @@ class Writes {
   }
 
  private:
-  Blob value() { return Blob(std::string(dice_.below(3), "v\0\xff"[dice_.below(3)])); }
+  Blob value() {
+    const size_t size = dice_.percent(20) ? Item::kInlineBytesMax + 1 : dice_.below(3);
+    return Blob(std::string(size, "v\0\xff"[dice_.below(3)]));
+  }
   std::string type() { return std::string(dice_.below(3), 't'); }
   int64_t ttl_ms() { return dice_.percent(30) ? static_cast<int64_t>(1'000 * (1 + dice_.below(3))) : 0; }
   uint64_t near(uint64_t number) {
@@ -101,8 +106,8 @@ void compare_keys(const KeyModel& model, const Store& store, const ListQuery& qu
   const ListPage page = store.list(query);
   size_t matches = 0;
   for (auto [name, record] : model.keys) {
-    const Record* found = store.get(name.first, name.second);
-    require(found != nullptr && *found == record, "a key is the model's");
+    const std::optional<KeyView> found = store.get(name.first, name.second);
+    require(found && found->record() == record, "a key is the model's");
     if (name.first != query.ns || !name.second.starts_with(query.prefix) || name.second <= query.after_key)
       continue;
     if (query.keys_only) record.value = Blob();
@@ -115,46 +120,78 @@ void compare_keys(const KeyModel& model, const Store& store, const ListQuery& qu
           "a page ends at its limit");
 }
 
-void compare_changes(const KeyModel& model, const ChangeLog& log) {
-  require(log.all().size() == model.changes.size(), "watches get as many changes as the model made");
+void compare_changes(const KeyModel& model, const ChangeList& changes, const std::string& ns) {
+  const auto record_of = [](const Item& item) {
+    return item ? std::optional(item.view().record()) : std::nullopt;
+  };
+  std::map<std::string, std::optional<Record>> latest;
   Index revision;
-  uint32_t number = 0;
-  auto found = log.all().begin();
+  auto found = changes.begin();
   for (const KeyModel::Change& change : model.changes) {
-    number = change.revision == revision ? number + 1 : 0;
-    require(number > 0 || log.after(revision) == found, "a watch resumes at the next revision");
+    if (change.name.first != ns) continue;
+    require(found != changes.end(), "watches get all changes that the model made");
+    require(change.revision == revision || changes.after(revision) == found,
+            "a watch resumes at the next revision");
     revision = change.revision;
-    require(found->revision == revision && found->number == number && found->ns == change.name.first &&
-                found->key == change.name.second && found->record == change.record,
+    require(found->revision == revision && found->key() == change.name.second &&
+                record_of(found->after) == change.record,
             "a change is the model's");
+    require(record_of(found->before) == std::exchange(latest[change.name.second], change.record),
+            "a change has what it replaced");
     ++found;
   }
+  require(found == changes.end(), "watches get no other changes");
 }
 
+void compare_past(const std::map<KeyModel::Name, Record>& then, const Store& store, Index revision,
+                  const ListQuery& query) {
+  const ListRange bounds(query);
+  const ListPage page = store.keys_at(query.ns, bounds.range(), revision).value().list(query);
+  std::vector<KeyRecord> expected;
+  std::vector<KeyRecord> listed;
+  for (const auto& [name, record] : then) {
+    if (name.first == query.ns && name.second.starts_with(query.prefix) && name.second > query.after_key)
+      expected.push_back({name.second, record});
+  }
+  require(page.more == (expected.size() > query.limit), "a page of the past ends at its limit");
+  expected.resize(std::min(expected.size(), query.limit));
+  for (const ListItem& item : page.items) listed.push_back({item.key, item.record});
+  require(listed == expected, "an old revision is as it was");
+}
+
+// The version rises at a random entry, or never.
 void run_history(uint64_t seed) {
   Dice dice(seed);
   test::RestartedState state;
   KeyModel model;
   Writes writes(dice, model);
-  for (int i = 0; i < 30; ++i) {
+  std::map<Index, std::map<KeyModel::Name, Record>> past;
+  const uint64_t raise_at = dice.percent(50) ? 0 : dice.below(40);
+  for (uint64_t i = 0; i < 30; ++i) {
+    if (i == raise_at) state.write(RaiseVersionOp{2});
     state.pass(dice.pause_ms(1));
     const WriteOp op = writes.next();
     const WriteResult expected = model.write(op, state.store.applied().next(), state.now.lease_ms);
     require(state.write(op) == expected, "the result is the model's");
-    if (dice.percent(4)) state.restart();
-    compare_keys(model, state.store,
-                 {writes.ns(), dice.percent(50) ? writes.key() : "", dice.percent(50) ? writes.key() : "",
-                  1 + dice.below(4), dice.percent(30)});
+    if (dice.percent(10)) state.restart();
+    ListQuery query{writes.ns(), dice.percent(50) ? writes.key() : "", dice.percent(50) ? writes.key() : "",
+                    1 + dice.below(4), dice.percent(30)};
+    compare_keys(model, state.store, query);
+    past[state.store.applied()] = model.keys;
+    const auto& [revision, then] = *std::next(past.begin(), static_cast<int>(dice.below(past.size())));
+    query.keys_only = false;
+    compare_past(then, state.store, revision, query);
   }
-  compare_changes(model, state.store.change_log());
+  for (const std::string ns : {"n", "nn"}) compare_changes(model, state.store.change_log().of(ns), ns);
 }
 
 RC_GTEST_PROP(StoreModel, EveryWriteDoesWhatTheModelDoes, (uint64_t seed)) { run_history(seed); }
 
 TEST(StoreModel, NoticesTheMutants) {
   using enum Mutant;
-  for (const Mutant mutant : {kKeepExpired, kExpireEarly, kCompareFirstOfRange, kForgetDeletion,
-                              kForgetExpiryAtStart, kForgetErasedRow, kIgnoreExpected, kKeepDeleted})
+  for (const Mutant mutant :
+       {kKeepExpired, kExpireEarly, kCompareFirstOfRange, kForgetDeletion, kForgetExpiryAtStart,
+        kForgetErasedRow, kIgnoreExpected, kKeepDeleted, kReadPresentForPast, kForgetHistoryRow})
     EXPECT_TRUE(test::fails_with(mutant, run_history)) << static_cast<int>(mutant);
 }
 

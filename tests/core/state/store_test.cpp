@@ -33,16 +33,14 @@ TEST(Store, NamespacesAreApart) {
   Feeder feeder;
   feeder.write(PutOp{"one", "k", Blob("1"), "", {}});
   feeder.write(PutOp{"two", "k", Blob("2"), "", {}});
-  EXPECT_EQ(feeder.store.get("one", "k")->value.view(), "1");
-  EXPECT_EQ(feeder.store.get("two", "k")->value.view(), "2");
-  EXPECT_EQ(feeder.store.get("onet", "k"), nullptr);
-  EXPECT_EQ(feeder.store.kv().namespace_after(""), "one");
-  EXPECT_EQ(feeder.store.kv().namespace_after("one"), "two");
-  EXPECT_EQ(feeder.store.kv().namespace_after("two"), "");
+  EXPECT_EQ(feeder.store.get("one", "k")->value, "1");
+  EXPECT_EQ(feeder.store.get("two", "k")->value, "2");
+  EXPECT_EQ(feeder.store.get("onet", "k"), std::nullopt);
+  EXPECT_EQ(feeder.store.kv().spaces().size(), 2U);
   feeder.write(BatchOp{"one", {}, {step(StepKind::kDeletePrefix, "")}, {}});
-  EXPECT_EQ(feeder.store.get("one", "k"), nullptr);
-  EXPECT_NE(feeder.store.get("two", "k"), nullptr);
-  EXPECT_EQ(feeder.store.kv().namespace_after(""), "two") << "one has no keys left";
+  EXPECT_EQ(feeder.store.get("one", "k"), std::nullopt);
+  EXPECT_NE(feeder.store.get("two", "k"), std::nullopt);
+  EXPECT_FALSE(feeder.store.kv().spaces().contains("one")) << "one has no keys left";
 }
 
 // ---- Atomic batches.
@@ -54,7 +52,7 @@ TEST(Store, ABatchWithOneStepRefusedDoesNothing) {
       BatchOp{"n", {}, {step(StepKind::kDelete, "a"), step(StepKind::kPut, "bad\nkey", "x")}, {}});
   EXPECT_EQ(result.outcome, Outcome::kRefused);
   EXPECT_TRUE(result.steps.empty());
-  EXPECT_EQ(feeder.store.get("n", "a")->value.view(), "1");
+  EXPECT_EQ(feeder.store.get("n", "a")->value, "1");
 }
 
 TEST(Store, ABatchThatWouldReturnTooMuchDoesNothing) {
@@ -63,7 +61,7 @@ TEST(Store, ABatchThatWouldReturnTooMuchDoesNothing) {
   const std::vector<BatchStep> steps{step(StepKind::kPut, "new", "x"), step(StepKind::kGet, "big"),
                                      step(StepKind::kGet, "big")};
   EXPECT_EQ(feeder.write(BatchOp{"n", {}, steps, {}}).outcome, Outcome::kTooLarge);
-  EXPECT_EQ(feeder.store.get("n", "new"), nullptr);
+  EXPECT_EQ(feeder.store.get("n", "new"), std::nullopt);
 }
 
 // After a deletion of the same batch, a get with a limit returns other keys than before it.
@@ -78,7 +76,7 @@ TEST(Store, WhatFollowsDeletedKeysCountsAsReturned) {
   read.number = 3;
   EXPECT_EQ(feeder.write(BatchOp{"n", {}, {read}, {}}).outcome, Outcome::kOk);
   EXPECT_EQ(feeder.write(BatchOp{"n", {}, {clear, read}, {}}).outcome, Outcome::kTooLarge);
-  EXPECT_NE(feeder.store.get("n", "a1"), nullptr);
+  EXPECT_NE(feeder.store.get("n", "a1"), std::nullopt);
 }
 
 // A get sees what an earlier step of its batch has put, so that counts towards the size of the response too.
@@ -88,7 +86,7 @@ TEST(Store, WhatABatchPutsAndGetsCountsAsReturned) {
   const std::vector<BatchStep> steps{put, step(StepKind::kGet, "k"), step(StepKind::kGet, "k")};
   EXPECT_EQ(feeder.write(BatchOp{"n", {}, steps, {}}, IdempotencyKey{"", "i", 1}).outcome,
             Outcome::kTooLarge);
-  EXPECT_EQ(feeder.store.get("n", "k"), nullptr);
+  EXPECT_EQ(feeder.store.get("n", "k"), std::nullopt);
 }
 
 TEST(Store, DeletePrefixIsBounded) {
@@ -130,7 +128,7 @@ TEST(Store, NobodyWatchesFromBeforeSkippedRevisions) {
   const Index before = feeder.store.applied();
   feeder.store.skip_revisions(1000);
   EXPECT_EQ(feeder.store.applied().value, before.value + 1000);
-  EXPECT_EQ(feeder.store.change_log().compacted(), feeder.store.applied());
+  EXPECT_EQ(feeder.store.change_log().of("n").compacted(), feeder.store.applied());
   feeder.put("k", "2");
   EXPECT_EQ(feeder.store.get("n", "k")->mod_revision.value, before.value + 1001);
   EXPECT_EQ(feeder.store.get("n", "k")->create_revision, before);
@@ -173,7 +171,7 @@ class StoreExpiry : public ::testing::Test {
   WriteResult put(const std::string& key, int64_t lease_ms, int64_t ttl_ms) {
     return feeder.write(PutOp{"n", key, Blob(std::string("v")), "t", {}, ttl_ms}, {}, lease_ms);
   }
-  bool is_there(const std::string& key) const { return feeder.store.get("n", key) != nullptr; }
+  bool is_there(const std::string& key) const { return feeder.store.get("n", key).has_value(); }
   void pass_until(int64_t lease_ms) {
     feeder.apply(EntryKind::kLeader, serialized(LeaderRecord{"a", LeaderCause::kTimeout}), {lease_ms, 0});
   }
@@ -190,7 +188,7 @@ TEST_F(StoreExpiry, AKeyIsGoneFromItsTimeOn) {
   pass_until(1'500);
   EXPECT_FALSE(is_there("short"));
   EXPECT_TRUE(is_there("long"));
-  EXPECT_FALSE(feeder.store.change_log().all().back().record) << "watches get a deletion";
+  EXPECT_FALSE(std::prev(feeder.store.change_log().of("n").end())->after) << "watches get a deletion";
   const WriteResult again = put("short", 1'600, 0);
   EXPECT_TRUE(again.created);
   EXPECT_EQ(again.record.version, 1U);
@@ -285,7 +283,7 @@ TEST_F(StoreQuota, ARefusalLeavesStateAndHashAsTheyWere) {
   EXPECT_EQ(apply(failed, Index{77}), Outcome::kPreconditionFailed);
   EXPECT_EQ(refused.bytes(), bytes);
   EXPECT_EQ(refused.keys(), keys);
-  EXPECT_EQ(refused.get("n", "one more"), nullptr);
+  EXPECT_EQ(refused.get("n", "one more"), std::nullopt);
   EXPECT_EQ(refused.hash(), failed.hash());
 }
 
@@ -298,7 +296,7 @@ TEST_F(StoreQuota, ABatchThatDoesNotFitDoesNothing) {
       {}};
   EXPECT_EQ(feeder.write(batch).outcome, Outcome::kQuotaExceeded);
   EXPECT_EQ(feeder.store.keys(), keys);
-  EXPECT_NE(feeder.store.get("n", "full0"), nullptr);
+  EXPECT_NE(feeder.store.get("n", "full0"), std::nullopt);
 }
 
 // Deletions must work in a full store.
@@ -336,7 +334,7 @@ TEST(StoreKeyed, ARepeatedRequestIsAnsweredAndNotDone) {
   EXPECT_TRUE(first.created);
   feeder.put("k", "2");
   EXPECT_EQ(feeder.write(put, key("i")), first) << "with the revision it had";
-  EXPECT_EQ(feeder.store.get("n", "k")->value.view(), "2");
+  EXPECT_EQ(feeder.store.get("n", "k")->value, "2");
 }
 
 TEST(StoreKeyed, FailuresAreStoredToo) {
@@ -351,7 +349,7 @@ TEST(StoreKeyed, AnotherRequestUnderTheKeyIsRefusedAndNotDone) {
   Feeder feeder;
   feeder.write(PutOp{"n", "k", Blob("1"), "", {}}, key("i", 1));
   EXPECT_EQ(feeder.write(PutOp{"n", "k", Blob("2"), "", {}}, key("i", 2)).outcome, Outcome::kKeyReused);
-  EXPECT_EQ(feeder.store.get("n", "k")->value.view(), "1");
+  EXPECT_EQ(feeder.store.get("n", "k")->value, "1");
 }
 
 TEST(StoreKeyed, ARefusedRequestIsNotKept) {
@@ -384,7 +382,7 @@ TEST(StoreKeyed, ResponsesHaveABudgetOfTheirOwn) {
   EXPECT_EQ(feeder.write(DeleteOp{"n", "absent", {}}, key("first")).outcome, Outcome::kNotFound)
       << "what is stored is still answered";
   EXPECT_EQ(feeder.write(PutOp{"n", "k", Blob("1"), "", {}}, key("new")).outcome, Outcome::kKeyCapReached);
-  EXPECT_EQ(feeder.store.get("n", "k"), nullptr);
+  EXPECT_EQ(feeder.store.get("n", "k"), std::nullopt);
   EXPECT_EQ(feeder.store.response_wait_ms(), 600'000);
   EXPECT_EQ(feeder.write(PutOp{"n", "k", Blob("1"), "", {}}, key("new"), 600'000).outcome, Outcome::kOk);
 }
@@ -445,7 +443,7 @@ TEST(Store, AWriteOfAnUnknownDataDirectoryIsRefused) {
   Feeder feeder;
   const Command command{{Incarnation{99}, 1, 1}, {}, PutOp{"n", "k", Blob("1"), "", {}}};
   EXPECT_EQ(feeder.apply(EntryKind::kCommand, encode_command(command)).result.outcome, Outcome::kRefused);
-  EXPECT_EQ(feeder.store.get("n", "k"), nullptr);
+  EXPECT_EQ(feeder.store.get("n", "k"), std::nullopt);
 }
 
 // ---- The history of leaders.

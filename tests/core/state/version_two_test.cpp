@@ -151,7 +151,7 @@ class RestoreOfLifetimes : public testing::Test {
     return outcome;
   }
   [[nodiscard]] RestoreTarget cluster() const {
-    return {state.store.version(), std::make_shared<const std::vector<LeaseId>>(state.store.kv().leases())};
+    return {state.store.version(), std::make_shared<const std::vector<LeaseId>>(state.store.leases().all())};
   }
 
   Feeder state;
@@ -161,9 +161,9 @@ class RestoreOfLifetimes : public testing::Test {
 
 TEST_F(RestoreOfLifetimes, KeysGetTheTimeThatTheyHadLeft) {
   take_snapshot(2);
-  ASSERT_EQ(state.store.get("n", "session"), nullptr);
+  ASSERT_EQ(state.store.get("n", "session"), std::nullopt);
   ASSERT_EQ(restore(cluster()), Outcome::kOk);
-  ASSERT_NE(state.store.get("n", "session"), nullptr);
+  ASSERT_NE(state.store.get("n", "session"), std::nullopt);
   EXPECT_EQ(state.store.get("n", "session")->expires_lease_ms, 100'000 + 51'000);
   EXPECT_EQ(content.left_out.all(), 0U);
 }
@@ -175,9 +175,9 @@ TEST_F(RestoreOfLifetimes, KeysReturnOnlyIfTheirLeaseLives) {
   ASSERT_EQ(restore(cluster()), Outcome::kOk);
   EXPECT_EQ(content.left_out.text(),
             "not restored, and deleted from the cluster: 1 key whose lease has ended (1 in n)");
-  EXPECT_EQ(state.store.kv().keys_of(LeaseId{1}, "n", 9), std::vector<std::string>{"lease1"});
-  EXPECT_EQ(state.store.kv().leases(), std::vector{LeaseId{1}});
-  EXPECT_EQ(state.store.kv().holder("n/lock"), token);
+  EXPECT_EQ(state.store.leases().keys_of(LeaseId{1}, "n", 9), std::vector<std::string>{"lease1"});
+  EXPECT_EQ(state.store.leases().all(), std::vector{LeaseId{1}});
+  EXPECT_EQ(state.store.leases().holder("n/lock"), token);
   EXPECT_EQ(state.store.keys(), 3U);
 }
 

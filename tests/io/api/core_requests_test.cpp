@@ -149,8 +149,6 @@ TEST_F(CoreRequests, AWriteCarriesItsSessionTheRoleThatItNeedsAndItsRequestId) {
     EXPECT_EQ(write.authority, (Authority{"s", "u", request.role})) << request.line;
     EXPECT_EQ(write.x_request_id, "this-one") << request.line;
   }
-  const test::MutantGuard mutant(Mutant::kBatchByViewer);
-  EXPECT_NE(sent(batch()).authority, (Authority{"s", "u", batch().role}));
 }
 
 TEST_F(CoreRequests, AKeyIsWrittenAsTheRequestSays) {

@@ -59,10 +59,10 @@ TEST_F(KeyLimits, Parameters) {
 }
 
 TEST_F(KeyLimits, NamesOfKeysAndNamespaces) {
-  const std::string longest(limits::kKeyBytesMax, 'k');
+  const std::string longest(limits::kWideKeyBytesMax, 'k');
   expect_gets("404 key_not_found", {"/" + longest, "/%20"});
   expect_gets("422 invalid_key", {"/" + longest + "k"});
-  for (const char* key : {"/%01", "/a%7f"}) EXPECT_EQ(ask("PUT", key, "x"), "422 invalid_key") << key;
+  for (const char* key : {"/%01", "/a%7f"}) EXPECT_EQ(ask("PUT", key, "x"), "201") << key;
   expect_gets("400 bad_target",
               {"/%00", "/%", "/%g0", "/%ff", "//k", "/k/", "/.", "/%2e.", "/k#x", "?prefix=%c3", "?%zz=1"});
   expect_gets("404 no_such_path", {"/k/k"});
@@ -108,7 +108,7 @@ TEST_F(KeyLimits, Batches) {
     EXPECT_EQ(batch(wrong), "400 malformed_batch") << wrong;
   for (const std::string& wrong :
        Texts{then(R"({"op":"mix","key":"k"})"), then(R"({"op":"get","key":""})"),
-             then(R"({"op":"get","key":"a\u0001"})"), put(R"(,"value":"x","value_base64":"eA==")"),
+             then(R"({"op":"get","key_base64":"a"})"), put(R"(,"value":"x","value_base64":"eA==")"),
              put(R"(,"value_base64":"eA")"), put(R"(,"value":"x","ttl_seconds":0)"),
              put(R"(,"value":"x","content_type":"")"), put(R"(,"value":"x","content_type":"text")"),
              compare(R"("target":"size","op":"=","value":1)"),
@@ -127,7 +127,7 @@ TEST_F(KeyLimits, Batches) {
 }
 
 TEST_F(KeyLimits, TheLargestValuesAndBatches) {
-  const std::string largest(limits::kValueBytesMax, 'v');
+  const std::string largest(limits::kWideValueBytesMax, 'v');
   EXPECT_EQ(ask("PUT", "/k", largest), "200");
   EXPECT_EQ(ask("PUT", "/k", largest + "v"), "413 value_too_large");
   const auto put = [](const std::string& key, const std::string& value) {

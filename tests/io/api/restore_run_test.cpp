@@ -44,7 +44,7 @@ class World {
       }
       return result;
     }
-    return staging.apply(op, "", Index{index}, stamp, protocol::kNewest);
+    return staging.apply(op, "", Index{index}, stamp, protocol::kNewest, limits::kStateBytesMax);
   }
   // Without `marks_end`, an empty piece after the last one marks the end.
   void feed(RestoreRun& run, size_t rows_max = 1, bool marks_end = true) {

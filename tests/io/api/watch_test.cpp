@@ -7,10 +7,7 @@
 
 #include "core/state/kv/key_rows.h"
 #include "io/http/connection.h"
-#include "sim/world/sim_crypto.h"
-#include "tests/core/node/lone_node.h"
 #include "tests/io/api/api_node.h"
-#include "tests/io/gateway/idle_core.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::api::watch_test {
@@ -25,8 +22,8 @@ http::Request request(std::vector<http::QueryParam> query = {}, const std::strin
 }
 
 void put(ChangeLog& log, const std::string& ns, const std::string& key, uint64_t revision) {
-  const Record record{Blob(std::string("v")), "text/plain", Index{revision}, Index{revision}, 1};
-  log.put(ns, key, record, record_hash(ns, key, record));
+  const Item item({key, "v", "text/plain", 0, {}, Index{revision}, Index{revision}, 1});
+  log.add(ns, {Index{revision}, {}, item}, Registry());
 }
 
 TEST(Watch, BeginsAfterTheClientsLastEvent) {
@@ -73,7 +70,7 @@ TEST(Watch, GetsTheEventsOfItsKeysWithOneIdForEachRevision) {
   put(log, "demo", "a2", 3);
   put(log, "other", "a3", 4);
   put(log, "demo", "b", 5);
-  log.erase("demo", "a1", Index{6});
+  log.add("demo", {Index{6}, Item(KeyView{"a1"}), {}}, Registry());
   WatchList watch{{{"demo", "a", {}}}, Index{}};
   const std::string events = next_events(watch, log, Index{8}, 10'000);
   EXPECT_EQ(events,
@@ -125,14 +122,13 @@ http::Request list_request(const std::string& body) {
   return request;
 }
 
-const Caller kCaller{"u", "s", UserRole::kViewer};
-
-std::variant<WatchList, Problem> understand_list(const http::Request& request, const Caller& caller,
-                                                 const ChangeLog& log, Index applied) {
-  test::LoneNode node;
-  sim::SimCrypto crypto{"secret", 1};
-  test::IdleCore core;
-  return understand_watches(request, Gateway({}, *node, crypto, core), caller, log, applied);
+// The client may watch all namespaces but "closed".
+std::variant<WatchList, Problem> understand_list(const http::Request& request, const ChangeLog& log,
+                                                 Index applied) {
+  const auto check = [](std::string_view ns) {
+    return ns == "closed" ? std::optional(Problem::forbidden("forbidden", "")) : std::nullopt;
+  };
+  return understand_watches(request, check, log, applied);
 }
 
 TEST(WatchLists, SayToWhichWatchesAChangeBelongs) {
@@ -144,7 +140,7 @@ TEST(WatchLists, SayToWhichWatchesAChangeBelongs) {
   auto read = understand_list(
       list_request(R"({"watches":[{"namespace":"a","from_revision":1},{"namespace":"b","prefix":"x",
                    "from_revision":2},{"namespace":"b","from_revision":5}]})"),
-      kCaller, log, Index{9});
+      log, Index{9});
   ASSERT_TRUE(std::holds_alternative<WatchList>(read)) << std::get<Problem>(read).detail;
   auto& watched = std::get<WatchList>(read);
   EXPECT_EQ(watched.seen, Index{});
@@ -160,7 +156,7 @@ TEST(WatchLists, ResumeEachWatchFromWhereItBegan) {
   http::Request again = list_request(R"({"watches":[{"namespace":"a","from_revision":3},{"namespace":"b"},
                                      {"namespace":"c","from_revision":8}]})");
   again.headers.push_back({"last-event-id", "5"});
-  const auto read = understand_list(again, kCaller, log, Index{9});
+  const auto read = understand_list(again, log, Index{9});
   const auto& watched = std::get<WatchList>(read);
   EXPECT_EQ(watched.seen, Index{5});
   EXPECT_EQ(watched.all[0].from, Index{6});
@@ -171,8 +167,8 @@ TEST(WatchLists, ResumeEachWatchFromWhereItBegan) {
 TEST(WatchLists, AreRefusedWhole) {
   ChangeLog log;
   log.forget(Index{5});
-  const auto status = [&](const std::string& body, const Caller& caller = kCaller) {
-    const auto read = understand_list(list_request(body), caller, log, Index{9});
+  const auto status = [&](const std::string& body) {
+    const auto read = understand_list(list_request(body), log, Index{9});
     return std::holds_alternative<Problem>(read) ? std::get<Problem>(read).status : 200;
   };
   EXPECT_EQ(status(R"({"watches":[{"namespace":"a"}]})"), 200);
@@ -180,9 +176,7 @@ TEST(WatchLists, AreRefusedWhole) {
   EXPECT_EQ(status(R"({"watches":[{"namespace":"_x"}]})"), 422);
   EXPECT_EQ(status(R"({"watches":[{"namespace":"a"},{"prefix":"b"}]})"), 400);
   EXPECT_EQ(status(R"({"watches":[{"namespace":"a"},{"namespace":"b","from_revision":5}]})"), 410);
-  const Caller program{"t", "", UserRole::kViewer, {"a"}};
-  EXPECT_EQ(status(R"({"watches":[{"namespace":"a"}]})", program), 200);
-  EXPECT_EQ(status(R"({"watches":[{"namespace":"a"},{"namespace":"b"}]})", program), 403);
+  EXPECT_EQ(status(R"({"watches":[{"namespace":"a"},{"namespace":"closed"}]})"), 403);
 }
 
 std::string ask(http::Connection& connection, const std::string& version) {

@@ -62,13 +62,38 @@ TEST_F(Etcd, AWatchOfDeletionsGetsTheValueThatTheSameBatchHasPut) {
       << events;
 }
 
-TEST_F(Etcd, ResponsesHaveALimit) {
-  const std::string value(1'200'000, 'A');
+// The chunks of a response, without their sizes.
+std::string without_chunks(std::string_view text) {
+  std::string body;
+  while (const size_t size = std::stoul(std::string(text.substr(0, 16)), nullptr, 16)) {
+    text.remove_prefix(text.find('\n') + 1);
+    body += text.substr(0, size);
+    text.remove_prefix(size + 2);
+  }
+  return body;
+}
+
+TEST_F(Etcd, ALargeResponseComesInPiecesFromOneRevision) {
+  const auto put = [&](const char* key, size_t bytes) {
+    (void)api_.node.write(PutOp{"etcd", key, Blob(std::string(bytes, '\0')), "", {}});
+  };
+  for (const char* key : {"a", "b", "c", "d", "e", "f"}) put(key, 900'000);
+  const ConnId conn = api_.send("POST /v3/kv/range", R"({"key":"AA==","range_end":"AA==","limit":5})");
+  std::string text = api_.one_turn()[conn];
+  EXPECT_LT(text.size(), 3'000'000U);
+  put("e", 1);
+  put("dd", 1);
+  for (int i = 0; i < 10; ++i) text += api_.output(conn);
+  std::string body = without_chunks(text.substr(text.find("\r\n\r\n") + 4));
+  const std::string value = R"(,"value":")" + std::string(1'200'000, 'A') + '"';
+  for (size_t at = 0; (at = body.find(value, at)) != std::string::npos;) body.erase(at, value.size());
+  std::string keys;
   for (const std::string key : {"YQ==", "Yg==", "Yw==", "ZA==", "ZQ=="})
-    ask("kv/put", R"({"key":")" + key + R"(","value":")" + value + "\"}");
-  ask("kv/range", R"({"key":"AA==","range_end":"AA=="})", 429);
+    keys += (keys.empty() ? R"({"key":")" : R"(,{"key":")") + key + R"(","version":"1"})";
+  EXPECT_EQ(plain(body), R"({"kvs":[)" + keys + R"(],"more":true,"count":"6"})");
+  ask("kv/range", R"({"key":"AA==","range_end":"AA==","sort_order":"DESCEND"})", 429);
   ask("kv/range", R"({"key":"AA==","range_end":"AA==","keys_only":true})");
-  EXPECT_EQ(ask("kv/range", R"({"key":"AA==","range_end":"AA==","count_only":true})"), R"({"count":"5"})");
+  EXPECT_EQ(ask("kv/range", R"({"key":"AA==","range_end":"AA==","count_only":true})"), R"({"count":"7"})");
   ask("kv/range",
       R"({"key":"AA==","range_end":"AA==","sort_order":"DESCEND","sort_target":"MOD","limit":1})");
 }
@@ -97,15 +122,14 @@ TEST_F(Etcd, WrongRequestsAreRefusedAndChangeNothing) {
       {"kv/put", "", "key is not provided"},
       {"kv/put", R"({"key":"!"})", "base64"},
       {"kv/put", R"({"key":1})", "a text"},
-      {"kv/put", R"({"key":"/w=="})", "UTF-8"},
-      {"kv/put", R"({"key":"AQ=="})", "can't be stored"},
+      {"kv/put", R"({"key":"Lg=="})", "can't be stored"},
       {"kv/put", R"({"key":"YQ==","lease":"x"})", "whole number"},
       {"kv/put", R"({"key":"YQ==","prevKv":1})", "true or false"},
       {"kv/put", R"({"key":"YQ==","value":"YQ==","ignore_value":true})", "value is provided"},
       {"kv/put", R"({"key":"YQ==","lease":1,"ignore_lease":true})", "lease is provided"},
       {"kv/range", "{}", "key is not provided"},
       {"kv/range", R"({"key":"YQ==","sort_order":3})", "known choice"},
-      {"kv/deleterange", R"({"key":")" + std::string(600, 'Y') + R"("})", "at most"},
+      {"kv/deleterange", R"({"key":")" + std::string(6'000, 'Y') + R"("})", "at most"},
       {"kv/txn", R"({"success":{}})", "a list"},
       {"kv/txn", R"({"success":[{}]})", "key not found"},
       {"kv/txn", R"({"success":[)" + many + "]}", "too many operations"},
@@ -193,23 +217,23 @@ TEST_F(Etcd, ReadsAnEarlierRevisionOnlyIfNothingHasChanged) {
   revision("Yg==");
   EXPECT_EQ(ask("kv/range", R"({"key":"YQ==","revision":")" + first + "\"}"),
             R"({"kvs":[{"key":"YQ==","version":"1"}],"count":"1"})");
-  EXPECT_EQ(ask("kv/range", R"({"key":"Yg==","revision":")" + first + "\"}", 400),
-            error("etcdserver: mvcc: required revision has been compacted", 11));
+  EXPECT_EQ(ask("kv/range", R"({"key":"Yg==","revision":")" + first + "\"}"), "{}");
   EXPECT_EQ(ask("kv/range", R"({"key":"Yg==","revision":99999})", 400),
             error("etcdserver: mvcc: required revision is a future revision", 11));
 }
 
 TEST_F(Etcd, ReadsAtTheCompactedRevisionButNotBefore) {
   ask("kv/put", R"({"key":"YQ=="})");
-  const ChangeLog& changes = (*api_.node).store().change_log();
-  const std::string value(limits::kValueBytesMax, 'v');
-  while (!changes.compacted())
-    ASSERT_LT(api_.ask("PUT /api/v1/state/other/k", value, "Content-Type: text/plain\r\n").status, 300);
+  const auto compacted = [&] { return (*api_.node).store().change_log().of("etcd").compacted(); };
+  for (char letter = 'a'; !compacted(); ++letter) {
+    const std::string value(limits::kValueBytesMax, letter);
+    ASSERT_LT(api_.ask("PUT /api/v1/state/etcd/k", value, "Content-Type: text/plain\r\n").status, 300);
+  }
   const auto at = [](uint64_t revision) {
     return R"({"key":"Yg==","revision":)" + std::to_string(revision) + "}";
   };
-  EXPECT_EQ(ask("kv/range", at(changes.compacted().value)), "{}");
-  EXPECT_EQ(ask("kv/range", at(changes.compacted().value - 1), 400),
+  EXPECT_EQ(ask("kv/range", at(compacted().value)), "{}");
+  EXPECT_EQ(ask("kv/range", at(compacted().value - 1), 400),
             error("etcdserver: mvcc: required revision has been compacted", 11));
 }
 

@@ -16,8 +16,6 @@
 namespace patronus::gateway_test {
 namespace {
 
-using Action = Gateway::Action;
-using Verdict = Gateway::Verdict;
 using Tickets = std::vector<uint64_t>;
 
 struct Listener : Gateway::Codec {
@@ -52,14 +50,30 @@ class GatewayTest : public ::testing::Test {
   Listener redis_;
 };
 
-TEST_F(GatewayTest, GrantsByRoleAndNamespace) {
-  const Caller viewer{"u", "s", UserRole::kViewer};
-  EXPECT_EQ(gateway_.authorize(viewer, Action::kRead, "a"), Verdict::kGranted);
-  EXPECT_EQ(gateway_.authorize(viewer, Action::kWrite, "a"), Verdict::kLacksRole);
-  const Caller program{"t", "", UserRole::kOperator, {"a", "b"}};
-  EXPECT_EQ(gateway_.authorize(program, Action::kWrite, "b"), Verdict::kGranted);
-  EXPECT_EQ(gateway_.authorize(program, Action::kWrite, "ab"), Verdict::kOutOfScope);
-  EXPECT_EQ(gateway_.authorize(program, Action::kRead, ""), Verdict::kOutOfScope);
+TEST_F(GatewayTest, JudgesByTheStateAndNotByWhatTheCallerWas) {
+  const Caller program{"t", "", UserRole::kAdmin};
+  EXPECT_EQ(gateway_.authorize(program, Action::kRead, "a"), Permission::kNeedsRole);
+  const ApiToken token{"bot", UserRole::kViewer, {"a"}, 0, 0, "u"};
+  (void)node_.write(BatchOp{"_tokens", {}, {{StepKind::kPut, "t", Blob(encode(token)), ""}}, {}});
+  EXPECT_EQ(gateway_.authorize(program, Action::kRead, "a"), Permission::kGiven);
+  EXPECT_EQ(gateway_.authorize(program, Action::kWrite, "a"), Permission::kNeedsRole);
+  EXPECT_EQ(gateway_.authorize(program, Action::kRead, "ab"), Permission::kOutsideToken);
+}
+
+TEST_F(GatewayTest, AClusterOfVersionOneGetsNoBinaryKeys) {
+  test::LoneNode old({}, protocol::kOldest);
+  Gateway gateway({kTimeout, kRoom}, *old, crypto_, core_);
+  const auto is_passed = [&](WriteOp op) {
+    const size_t before = core_.asked.size();
+    gateway.submit({&http_, RequestId{1}}, ClientWrite{{}, std::move(op), {}, {}}, old.now());
+    return core_.asked.size() > before;
+  };
+  for (const std::string key : {"\xff", "a\n", "ü"}) {
+    EXPECT_EQ(is_passed(PutOp{"n", key, {}, "", {}}), key == "ü");
+    EXPECT_EQ(is_passed(EditOp{"n", {{.key = key}}}), key == "ü");
+    EXPECT_EQ(is_passed(BatchOp{"n", {}, {}, {}, {{{}, {}, {{StepKind::kPut, key, {}, ""}}}}}), key == "ü");
+  }
+  EXPECT_EQ(http_.tickets.size(), 6U) << "the others are answered at once";
 }
 
 TEST_F(GatewayTest, AnAnswerGoesToTheCodecThatAsked) {

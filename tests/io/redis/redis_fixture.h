@@ -35,10 +35,11 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
     EXPECT_EQ(say("AUTH app " + secret_), kOk);
   }
 
-  std::string make_token(const std::string& name, UserRole role, std::vector<std::string> namespaces = {}) {
+  std::string make_token(const std::string& name, UserRole role, std::vector<std::string> namespaces = {},
+                         const std::string& own_databases = "") {
     const std::string secret = auth::new_api_token(crypto_);
     const std::string key = auth::api_token_id(secret, crypto_);
-    const ApiToken token{name, role, std::move(namespaces), 0, 0, "u"};
+    const ApiToken token{name, role, std::move(namespaces), 0, 0, "u", own_databases};
     EXPECT_TRUE(node_.write(
         BatchOp{std::string(kApiTokenNamespace), {}, {{StepKind::kPut, key, Blob(encode(token)), ""}}, {}}));
     return secret;

@@ -85,7 +85,7 @@ TEST_F(RedisServer, ATransactionIsOneWrite) {
   EXPECT_TRUE(say("EXEC").starts_with("-ERR a transaction that writes can read only with "));
   EXPECT_EQ(say("MULTI\r\nINCR k\r\nEXPIRE k 90 NX\r\nTTL k\r\nPTTL none\r\nGET k\r\nEXISTS k\r\nEXISTS no"),
             kOk + queued + queued + queued + queued + queued + queued + queued);
-  EXPECT_EQ((*node_).store().get("redis", "k"), nullptr) << "nothing happens before EXEC";
+  EXPECT_EQ((*node_).store().get("redis", "k"), std::nullopt) << "nothing happens before EXEC";
   EXPECT_EQ(core_requests_, before);
   EXPECT_EQ(say("EXEC"),
             "*7\r\n" + number(1) + number(1) + number(90) + number(-2) + text("1") + number(1) + number(0));
@@ -178,7 +178,7 @@ TEST_F(RedisServer, WhatIsTooLargeIsRefusedAndTheConnectionContinues) {
     return send("*3\r\n" + text("SET") + text("k") + text(std::string(bytes, 'x')));
   };
   EXPECT_TRUE(set(limits::kRedisRequestBytesMax).starts_with("-ERR a command has at most "));
-  EXPECT_TRUE(set(limits::kValueBytesMax + 1).starts_with("-ERR string exceeds "));
+  EXPECT_TRUE(set(limits::kWideValueBytesMax + 1).starts_with("-ERR string exceeds "));
   EXPECT_EQ(say("GET k"), kNil);
 }
 
@@ -326,7 +326,7 @@ TEST_F(RedisServer, TokensPermitWhatTheyAreFor) {
   EXPECT_EQ(say("AUTH narrow " + make_token("narrow", UserRole::kOperator, {"redis-2"}), 3), kOk);
   EXPECT_EQ(say("GET k\r\nSELECT 2\r\nSET k v", 3),
             error("NOPERM No permissions to access a key") + kOk + kOk);
-  EXPECT_NE((*node_).store().get("redis-2", "k"), nullptr);
+  EXPECT_NE((*node_).store().get("redis-2", "k"), std::nullopt);
   EXPECT_EQ(say("SELECT 16\r\nSELECT x", 3),
             error("ERR DB index is out of range") + error("ERR value is not an integer or out of range"));
 }
@@ -335,8 +335,6 @@ TEST_F(RedisServer, WhatIsUnknownIsNamed) {
   EXPECT_EQ(say("LPUSH list a"), error("ERR unknown command 'LPUSH', with args beginning with: 'list' 'a' "));
   EXPECT_EQ(say("GET"), error("ERR wrong number of arguments for 'get' command"));
   EXPECT_EQ(say("CLIENT KILL x"), error("ERR unknown subcommand 'KILL'. Try CLIENT HELP."));
-  EXPECT_TRUE(say("SET \"a\\n\" v").starts_with("-ERR this key can't be stored: "));
-  EXPECT_TRUE(say("SET \"\\xff\" v").starts_with("-ERR this key can't be stored: "));
   EXPECT_TRUE(say("DEL a \"\"").starts_with("-ERR this key can't be stored: "));
   EXPECT_TRUE(say("INFO").find("loading:0\r\n") != std::string::npos);
   EXPECT_TRUE(say("COMMAND INFO get none").starts_with("*2\r\n*10\r\n$3\r\nget\r\n:2\r\n"));
@@ -374,6 +372,7 @@ TEST_F(RedisServer, ClientsLeaveSomeOfTheQuotaToOthers) {
   size_t written = 0;
   while (say("SET k" + std::to_string(written) + " 1") == kOk) ++written;
   EXPECT_GT(written, 0U);
+  while (say("APPEND k1 x").starts_with(':')) continue;
   EXPECT_GT((*node_).store().room(), 700U);
   EXPECT_TRUE(say("INCRBY k0 9").starts_with("-OOM "));
   EXPECT_EQ(say("INCR k0"), number(2)) << "it takes no more room";
@@ -382,6 +381,27 @@ TEST_F(RedisServer, ClientsLeaveSomeOfTheQuotaToOthers) {
   EXPECT_EQ(say("DEL k0 k1 k2 k3 k4 k5"), number(6));
   EXPECT_EQ(say("INCR k0"), number(1));
   ceilings = nullptr;
+}
+
+TEST_F(RedisServer, KeysAreAnyBytes) {
+  EXPECT_EQ(say(R"(SET "\xff\x00\n" v)"), kOk);
+  EXPECT_EQ(say("KEYS *"), "*1\r\n" + text(std::string("\xff\0\n", 3)));
+}
+
+TEST_F(RedisServer, ATokenCanHaveDatabasesOfItsOwn) {
+  connect(2);
+  ASSERT_EQ(say("AUTH " + make_token("shop", UserRole::kOperator, {}, "shop"), 2), kOk);
+  EXPECT_EQ(say("SET k shared"), kOk);
+  EXPECT_EQ(say("GET k\r\nSELECT 15\r\nSET k own", 2), std::string(kNil) + kOk + kOk);
+  EXPECT_EQ((*node_).store().get("shop-15", "k").value().value, "own");
+}
+
+TEST_F(RedisServer, APrivateDatabaseTellsOthersNothing) {
+  EXPECT_EQ(say("SET k v"), kOk);
+  const BatchStep step{StepKind::kPut, "redis", Blob(serialized(NamespaceSettings{.is_private = true})), ""};
+  (void)node_.write(BatchOp{std::string(kSettingsNamespace), {}, {step}, {}});
+  EXPECT_EQ(say("GET k"), error("NOPERM No permissions to access a key"));
+  EXPECT_NE(say("INFO keyspace").find("keys=0,"), std::string::npos);
 }
 
 TEST_F(RedisServer, ConnectionsEndOnceAllIsAnswered) {

@@ -46,8 +46,7 @@ RC_GTEST_PROP(RestoreMerge, TakesTheDatabasesRowsAndTheOthersFromTheSnapshot, (u
   Store store;
   life.live(store, 2 + life.pick(200));
   StateContent snapshot = transfer_copy_of(store);
-  const std::optional<Record> key_then =
-      store.get("ns", "key1") == nullptr ? std::nullopt : std::optional(*store.get("ns", "key1"));
+  const Index key_then = store.get("ns", "key1").value_or(KeyView{}).mod_revision;
   const size_t keys_then = store.keys();
   life.live(store, life.pick(200));
   std::variant<StateContent, std::string> merged =
@@ -61,8 +60,7 @@ RC_GTEST_PROP(RestoreMerge, TakesTheDatabasesRowsAndTheOthersFromTheSnapshot, (u
   RC_ASSERT(same);
   RC_ASSERT(twin.accounts().session_count() == 0U);
   RC_ASSERT(twin.keys() == keys_then);
-  RC_ASSERT((twin.get("ns", "key1") != nullptr) == key_then.has_value());
-  if (key_then) RC_ASSERT(twin.get("ns", "key1")->mod_revision == key_then->mod_revision);
+  RC_ASSERT(twin.get("ns", "key1").value_or(KeyView{}).mod_revision == key_then);
   RC_ASSERT(twin.members().wanted() == store.members().wanted());
 }
 
@@ -192,7 +190,7 @@ TEST_F(MergingStates, CreatesADataDirectory) {
   const auto& data = std::get<OpenedData>(opened);
   EXPECT_EQ(data.forces_new_cluster, options.cluster);
   EXPECT_EQ(data.state.store.applied().value, store.applied().value + kRevisionsSkipped);
-  EXPECT_EQ(data.state.store.change_log().compacted(), data.state.store.applied())
+  EXPECT_EQ(data.state.store.change_log().of("n").compacted(), data.state.store.applied())
       << "no watch may resume from before the restore";
   EXPECT_EQ(data.state.store.tables().hash(), store.tables().hash());
   fs::remove_all(place);

@@ -53,7 +53,7 @@ class SkipRevisionsTest : public log_files::LogDirectoryTest {
   static void expect_prepared(const OpenedData& data) {
     const Store& store = data.state.store;
     EXPECT_EQ(store.applied().value, 1 + kPuts + kRevisionsSkipped);
-    EXPECT_EQ(store.change_log().compacted(), store.applied());
+    EXPECT_EQ(store.change_log().of("n").compacted(), store.applied());
     EXPECT_EQ(store.keys(), kPuts);
     EXPECT_EQ(store.get("n", "k5")->mod_revision.value, 1 + kPuts);
     EXPECT_TRUE(data.directory.recovered.entries.empty());

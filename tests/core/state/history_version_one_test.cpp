@@ -1,5 +1,5 @@
-// The latest changes of keys: what is listed, when they are compacted, and that rows bring them back.
-#include "core/state/kv/change_log.h"
+// The change log of version 1: what is listed, when they are compacted, and that rows bring them back.
+#include "core/state/history/change_log.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include "core/base/ceiling.h"
 #include "core/state/store.h"
 
-namespace patronus::change_log_test {
+namespace patronus::history_version_one_test {
 namespace {
 
 class Changed {
@@ -34,9 +34,9 @@ class Changed {
   // As "3 a" for a put at revision 3, and "4 -a" for a deletion.
   std::vector<std::string> after(Index revision) const {
     std::vector<std::string> texts;
-    const ChangeLog& log = store.change_log();
-    for (auto at = log.after(revision); at != log.all().end(); ++at)
-      texts.push_back(std::to_string(at->revision.value) + (at->record ? " " : " -") + at->key);
+    const ChangeList log = store.change_log().of("demo");
+    for (auto at = log.after(revision); at != log.end(); ++at)
+      texts.push_back(std::to_string(at->revision.value) + (at->after ? " " : " -") + std::string(at->key()));
     return texts;
   }
 };
@@ -50,8 +50,9 @@ TEST(ChangeLog, ListsWhatEntriesChanged) {
   changed.apply(DeleteOp{"demo", "a", {}});
   EXPECT_EQ(changed.after(Index{}), (Texts{"2 a", "3 b", "4 -a"})) << "what changes nothing is no change";
   EXPECT_EQ(changed.after(Index{3}), (Texts{"4 -a"}));
-  changed.put("_system", "x");
-  EXPECT_EQ(changed.after(Index{5}), Texts{}) << "the system's own keys concern nobody";
+  changed.apply(BatchOp{"_system", {}, {{StepKind::kPut, "x", {}, ""}}, {}});
+  const ChangeList system = changed.store.change_log().of("_system");
+  EXPECT_EQ(system.begin(), system.end()) << "the system's own keys concern nobody";
 }
 
 TEST(ChangeLog, HasAllChangesOfABatchUnderOneRevision) {
@@ -72,7 +73,7 @@ TEST(ChangeLog, CompactsTheOldest) {
   ceilings = &low;
   Changed changed;
   for (int i = 0; i < 10; ++i) changed.put("demo", "k" + std::to_string(i));
-  const Index compacted = changed.store.change_log().compacted();
+  const Index compacted = changed.store.change_log().of("demo").compacted();
   EXPECT_GT(compacted, Index{4});
   EXPECT_LT(compacted, Index{11});
   EXPECT_EQ(changed.after(Index{}).size(), 11 - compacted.value);
@@ -81,7 +82,7 @@ TEST(ChangeLog, CompactsTheOldest) {
   for (int i = 0; i < 9; ++i)
     batch.then.push_back({StepKind::kPut, "b" + std::to_string(i), Blob(std::string("v")), "text/plain"});
   const Index last = changed.apply(batch);
-  EXPECT_EQ(changed.store.change_log().compacted(), last);
+  EXPECT_EQ(changed.store.change_log().of("demo").compacted(), last);
   EXPECT_EQ(changed.after(Index{}), Texts{});
   changed.put("demo", "after");
   EXPECT_EQ(changed.after(Index{}), Texts{"13 after"});
@@ -98,11 +99,11 @@ TEST(ChangeLog, ComesBackFromItsRows) {
       [&](std::string_view key, const RowValue& value) { EXPECT_FALSE(loader.add(key, value.text())); });
   std::variant<Store, std::string> loaded = std::move(loader).finish(changed.store.hash());
   ASSERT_TRUE(std::holds_alternative<Store>(loaded)) << std::get<std::string>(loaded);
-  const ChangeLog& log = std::get<Store>(loaded).change_log();
-  ASSERT_EQ(log.all().size(), 3U);
-  EXPECT_EQ(log.all().front().record->value.view(), "one");
-  EXPECT_FALSE(log.all().back().record);
+  const ChangeList log = std::get<Store>(loaded).change_log().of("demo");
+  ASSERT_EQ(log.end() - log.begin(), 3);
+  EXPECT_EQ(log.begin()->after.view().value, "one");
+  EXPECT_FALSE(std::prev(log.end())->after);
 }
 
 }  // namespace
-}  // namespace patronus::change_log_test
+}  // namespace patronus::history_version_one_test

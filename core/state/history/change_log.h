@@ -1,0 +1,66 @@
+// The latest changes of keys. Clients watch them and read old revisions, on any node, because they are part
+// of the replicated state. They are in histories.h, or while the cluster has version 1 in shared_log.h.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include "core/base/protocol.h"
+#include "core/state/component.h"
+#include "core/state/history/change.h"
+#include "core/state/history/compacted.h"
+#include "core/state/history/histories.h"
+#include "core/state/history/shared_log.h"
+#include "core/state/kv/keys.h"
+
+namespace patronus {
+
+class ChangeLog : public StateComponent {
+ public:
+  static auto tables(auto& log) { return std::tie(log.compacted_, log.shared_, log.histories_); }
+
+  ChangeList of(std::string_view ns) const;
+  // Visits at least the namespaces whose changes or compactions are later than this revision. Returns false
+  // if it can't tell which those are.
+  [[nodiscard]] bool for_each_changed(Index after,
+                                      const std::function<void(std::string_view ns)>& visit) const;
+  // What the changes count in their budgets. In version 1, none are a namespace's own.
+  size_t bytes() const { return shared_.bytes() + histories_.bytes(); }
+  size_t bytes(std::string_view ns) const { return histories_.bytes(ns); }
+  uint64_t hash() const { return compacted_.hash() + shared_.hash() + histories_.hash(); }
+
+  // The changes of an entry come in order.
+  void add(std::string_view ns, KeyChange change, const Registry& registry);
+  // Compacts a namespace up to this entry, which changed more keys than can be listed.
+  void end(std::string_view ns, Index revision, const Registry& registry);
+  // The same for all namespaces.
+  void forget(Index revision);
+  void set_budget(std::string_view ns, Histories::Budget budget);
+  // Gives each namespace its own history if the cluster has reached that version.
+  void follow(protocol::Version version);
+
+  void load_base(const Base& base) { recent_after_ = base.index; }
+  [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
+                                                    const Loading& how);
+  [[nodiscard]] std::optional<std::string> finish_loading(const Keys& keys, protocol::Version version);
+
+ private:
+  void note_recent(std::string_view ns, Index revision);
+
+  Compacted compacted_;
+  SharedLog shared_;
+  Histories histories_;
+  bool is_divided_ = false;
+  // Not part of the state: the namespaces that have changed after a revision, each with its last change.
+  std::deque<std::pair<Index, std::string>> recent_;
+  Index recent_after_;
+};
+
+}  // namespace patronus

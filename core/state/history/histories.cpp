@@ -1,0 +1,178 @@
+#include "core/state/history/histories.h"
+
+#include <algorithm>
+
+#include "core/base/ceiling.h"
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+
+namespace patronus {
+namespace {
+
+// What a history takes of the shared budget besides its changes.
+constexpr size_t kHistoryOverheadBytes = 512;
+
+size_t shared_budget() { return CEILING(kChangeLogBytes, limits::kChangeLogBytesMax); }
+
+}  // namespace
+
+ChangeList Histories::of(std::string_view ns, Index floor) const {
+  const auto at = all_.find(ns);
+  return at == all_.end() ? ChangeList(floor, nullptr)
+                          : ChangeList(at->second.compacted, &at->second.changes);
+}
+
+size_t Histories::bytes(std::string_view ns) const {
+  const auto at = all_.find(ns);
+  return at == all_.end() ? 0 : at->second.bytes;
+}
+
+Histories::All::iterator Histories::make(std::string_view ns, Budget budget, Index floor) {
+  auto history = all_.lower_bound(ns);
+  if (history != all_.end() && history->first == ns) return history;
+  changes_.touch(head_key(ns), *this);
+  history = all_.emplace_hint(history, ns, History{});
+  history->second.compacted = floor;
+  history->second.budget = budget;
+  hash_ += head_hash(ns, floor);
+  share(history, true);
+  return history;
+}
+
+void Histories::add(std::string_view ns, KeyChange change, Budget budget, Compacted& floor) {
+  if (budget == 0U) return end(ns, change.revision, budget, floor);
+  const auto history = make(ns, budget, floor.revision());
+  History& own = history->second;
+  if (std::exchange(own.latest, change.revision) != change.revision) own.latest_bytes = 0;
+  // One entry that deletes many large values would push itself out before any watch has seen it. Only an
+  // earlier change needs the value, as its new content.
+  const bool is_needed = change.before && !own.changes.empty() &&
+                         change.before.view().mod_revision >= own.changes.front().revision;
+  if (!change.after && !is_needed && own.latest_bytes > budget.value_or(shared_budget()) / 2)
+    change.forget_replaced();
+  const size_t bytes_before = own.bytes;
+  append(history, std::move(change));
+  own.latest_bytes += own.bytes - bytes_before;
+  trim(history, floor);
+}
+
+void Histories::adopt(std::string_view ns, std::deque<KeyChange>&& all, Compacted& floor) {
+  const auto history = make(ns, std::nullopt, floor.revision());
+  for (KeyChange& change : all) append(history, std::move(change));
+}
+
+void Histories::append(All::iterator history, KeyChange&& change) {
+  auto& [ns, own] = *history;
+  const size_t chunk_bytes =
+      std::min(limits::kHistoryRowBytes, own.budget.value_or(shared_budget()) / limits::kHistoryRowsMin);
+  const bool begins_chunk = own.chunks.empty() || own.chunks.back().bytes >= chunk_bytes;
+  if (begins_chunk) {
+    const Chunk last = own.chunks.empty() ? Chunk{} : own.chunks.back();
+    changes_.touch(chunk_key(ns, last.number + 1), *this);
+    share(history, false);
+    own.chunks.push_back(
+        {last.number + 1, last.first + last.count, 0, 0, first_hash(ns, last.number + 1), changes_.mark()});
+  } else {
+    Chunk& last = own.chunks.back();
+    if (std::exchange(last.touched, changes_.mark()) != changes_.mark() && !MUTANT(kForgetHistoryRow))
+      changes_.touch(chunk_key(ns, last.number), *this);
+    hash_ -= last.hash;
+  }
+  const size_t cost = count_in(own.chunks.back(), change);
+  hash_ += own.chunks.back().hash;
+  own.changes.push_back(std::move(change));
+  own.bytes += cost;
+  bytes_ += cost;
+  if (begins_chunk) {
+    share(history, true);
+  } else if (!own.budget) {
+    shared_bytes_ += cost;
+  }
+}
+
+void Histories::share(All::iterator history, bool enters) {
+  const auto& [ns, own] = *history;
+  if (own.budget) return;
+  const std::pair size(own.chunks.empty() ? 0 : own.bytes - own.chunks.back().bytes, ns);
+  const std::pair age(own.changes.empty() ? own.compacted : own.changes.front().revision, ns);
+  const size_t bytes = kHistoryOverheadBytes + own.bytes;
+  shared_bytes_ = enters ? shared_bytes_ + bytes : shared_bytes_ - bytes;
+  if (enters) {
+    by_size_.insert(size);
+    by_age_.insert(age);
+  } else {
+    by_size_.erase(size);
+    by_age_.erase(age);
+  }
+}
+
+void Histories::set_compacted(All::iterator history, Index revision) {
+  auto& [ns, own] = *history;
+  if (std::exchange(own.touched, changes_.mark()) != changes_.mark()) changes_.touch(head_key(ns), *this);
+  hash_ += head_hash(ns, revision) - head_hash(ns, own.compacted);
+  own.compacted = revision;
+}
+
+void Histories::drop_chunk(All::iterator history) {
+  auto& [ns, own] = *history;
+  const Chunk chunk = own.chunks.front();
+  changes_.touch(chunk_key(ns, chunk.number), *this);
+  share(history, false);
+  set_compacted(history, own.changes[chunk.count - 1].revision);
+  own.changes.erase(own.changes.begin(), own.changes.begin() + static_cast<std::ptrdiff_t>(chunk.count));
+  own.chunks.pop_front();
+  own.bytes -= chunk.bytes;
+  bytes_ -= chunk.bytes;
+  hash_ -= chunk.hash;
+  share(history, true);
+}
+
+void Histories::remove(All::iterator history) {
+  while (!history->second.chunks.empty()) drop_chunk(history);
+  changes_.touch(head_key(history->first), *this);
+  share(history, false);
+  hash_ -= head_hash(history->first, history->second.compacted);
+  all_.erase(history);
+}
+
+void Histories::trim(All::iterator history, Compacted& floor) {
+  const History& own = history->second;
+  while (own.bytes > own.budget.value_or(UINT64_MAX) || own.changes.size() > limits::kHistoryChangesMax)
+    drop_chunk(history);
+  while (shared_bytes_ > shared_budget()) {
+    const auto& [size, largest] = *by_size_.rbegin();
+    const bool is_unfair = size > shared_budget() / limits::kHistoryFairShare;
+    const auto loser = all_.find(is_unfair ? largest : by_age_.begin()->second);
+    if (loser->second.chunks.empty()) {
+      floor.raise(loser->second.compacted);
+      remove(loser);
+    } else {
+      drop_chunk(loser);
+    }
+  }
+}
+
+void Histories::set_budget(std::string_view ns, Budget budget, Compacted& floor) {
+  // One with a budget of its own must not depend on the floor, which other namespaces raise.
+  const auto history = budget ? make(ns, budget, floor.revision()) : all_.find(ns);
+  if (history == all_.end()) return;
+  share(history, false);
+  history->second.budget = budget;
+  share(history, true);
+  trim(history, floor);
+}
+
+void Histories::end(std::string_view ns, Index revision, Budget budget, Compacted& floor) {
+  const auto history = make(ns, budget, floor.revision());
+  while (!history->second.chunks.empty()) drop_chunk(history);
+  share(history, false);
+  set_compacted(history, revision);
+  share(history, true);
+  trim(history, floor);
+}
+
+void Histories::remove_all() {
+  while (!all_.empty()) remove(all_.begin());
+}
+
+}  // namespace patronus

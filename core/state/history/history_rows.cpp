@@ -1,0 +1,243 @@
+// Histories as rows, and back. In a chunk's row, each change is its revision, whether it is a put, its key,
+// and what it has replaced.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/hash.h"
+#include "core/base/limits.h"
+#include "core/state/history/histories.h"
+#include "core/state/kv/key_rows.h"
+
+namespace patronus {
+namespace {
+
+enum class Replaced : uint8_t {
+  kNothing = 1,
+  kUnknown = 2,
+  kRecord = 3,
+  kRecordWithoutValue = 4,  // the change has kept the value, which is large
+};
+
+// What a change takes of the budget besides its bytes.
+constexpr size_t kHistoryChangeBytes = 192;
+
+// A change as it is in a row.
+struct Stored {
+  Index revision;
+  bool is_put = false;
+  Replaced replaced = Replaced::kNothing;
+  KeyView before;  // the key, and as much as `replaced` says
+
+  [[nodiscard]] size_t cost() const {
+    return kHistoryChangeBytes + before.key.size() + before.content_type.size() + before.value.size();
+  }
+};
+
+Stored stored_of(const KeyChange& change) {
+  Stored one{change.revision, static_cast<bool>(change.after), Replaced::kNothing, {change.key()}};
+  if (!change.before) return one;
+  one.before = change.before.view();
+  one.replaced = one.before.version == 0 ? Replaced::kUnknown : Replaced::kRecord;
+  if (one.before.blob != nullptr && change.after && has_same_large_value(one.before, change.after.view())) {
+    one.replaced = Replaced::kRecordWithoutValue;
+    one.before.share_value_of({});
+  }
+  return one;
+}
+
+void put_text(Writer& out, std::string_view text) {
+  out.varint(text.size());
+  out.raw(text);
+}
+
+std::string_view take_text(Reader& in, size_t size_max) {
+  const uint64_t size = in.varint();
+  if (size > size_max) in.fail();
+  return in.raw(size);
+}
+
+// All but the value.
+void put_head(Writer& out, const Stored& one) {
+  out.varint(one.revision.value);
+  out.boolean(one.is_put);
+  out.u8(static_cast<uint8_t>(one.replaced));
+  put_text(out, one.before.key);
+  if (one.replaced < Replaced::kRecord) return;
+  const KeyView& old = one.before;
+  for (const uint64_t number : {old.create_revision.value, old.mod_revision.value, old.version,
+                                static_cast<uint64_t>(old.expires_lease_ms), old.lease.value})
+    out.varint(number);
+  out.u8(static_cast<uint8_t>(old.type));
+  put_text(out, old.content_type);
+}
+
+Stored take_change(Reader& in) {
+  Stored one{Index{in.varint()},
+             in.boolean(),
+             in.enumerated<Replaced>(static_cast<uint8_t>(Replaced::kRecordWithoutValue)),
+             {take_text(in, limits::kWideKeyBytesMax)}};
+  KeyView& old = one.before;
+  const bool needs_put = one.replaced == Replaced::kNothing || one.replaced == Replaced::kRecordWithoutValue;
+  if (old.key.empty() || (needs_put && !one.is_put)) in.fail();
+  if (one.replaced < Replaced::kRecord) return one;
+  old.create_revision = Index{in.varint()};
+  old.mod_revision = Index{in.varint()};
+  old.version = in.varint();
+  old.expires_lease_ms = static_cast<int64_t>(in.varint());
+  old.lease = LeaseId{in.varint()};
+  if (in.u8() != static_cast<uint8_t>(ValueType::kBytes)) in.fail();
+  old.content_type = take_text(in, limits::kContentTypeBytesMax);
+  if (one.replaced == Replaced::kRecord) old.value = take_text(in, limits::kEntryBytesMax);
+  if (old.version == 0 || old.create_revision > old.mod_revision || old.mod_revision > one.revision)
+    in.fail();
+  return one;
+}
+
+uint64_t chained(uint64_t hash, const Stored& one, std::string& scratch) {
+  scratch.clear();
+  Writer out(scratch);
+  put_head(out, one);
+  return hash64(scratch, hash + one.before.value_hash());
+}
+
+// Until finish_loading(), the `after` of a put is a mere mark. Its version says whether it has kept the
+// value.
+KeyChange unfinished_change(const Stored& one) {
+  const KeyView mark{.key = one.before.key,
+                     .version = one.replaced == Replaced::kRecordWithoutValue ? 1U : 0U};
+  return {one.revision, one.replaced == Replaced::kNothing ? Item() : Item(one.before),
+          one.is_put ? Item(mark) : Item()};
+}
+
+// False if `after` can't be the result of the change.
+bool finish_change(KeyChange& change, const Item& after) {
+  if (!change.after || !after) return !change.after && !after;
+  const KeyView made = after.view();
+  if (change.after.view().version == 1) {
+    KeyView old = change.before.view();
+    old.share_value_of(made);
+    change.before = Item(old);
+  }
+  change.after = after;
+  return made.mod_revision == change.revision;
+}
+
+}  // namespace
+
+std::string Histories::head_key(std::string_view ns) {
+  return row_key(RowKind::kHistory, ns).append(kKeySeparator);
+}
+
+std::string Histories::chunk_key(std::string_view ns, uint64_t number) {
+  return head_key(ns) + row_name(number);
+}
+
+uint64_t Histories::head_hash(std::string_view ns, Index compacted) { return hash64(ns, ~compacted.value); }
+
+uint64_t Histories::first_hash(std::string_view ns, uint64_t number) { return hash64(ns, number); }
+
+size_t Histories::count_in(Chunk& chunk, const KeyChange& change) {
+  const Stored one = stored_of(change);
+  chunk.hash = chained(chunk.hash, one, scratch_);
+  chunk.bytes += one.cost();
+  ++chunk.count;
+  return one.cost();
+}
+
+namespace {
+
+// Of a chunk; 0 for the row before them.
+uint64_t number_in(std::string_view name) { return row_number(" " + std::string(name)).value_or(0); }
+
+}  // namespace
+
+std::optional<RowValue> Histories::row(std::string_view key) const {
+  const KeyName name = key_name(key);
+  const auto history = all_.find(name.ns);
+  if (history == all_.end()) return std::nullopt;
+  const History& own = history->second;
+  if (name.key.empty()) return row_value(own.compacted);
+  const uint64_t number = number_in(name.key);
+  if (own.chunks.empty() || number < own.chunks.front().number || number > own.chunks.back().number)
+    return std::nullopt;
+  const Chunk& chunk = own.chunks[number - own.chunks.front().number];
+  RowValue value;
+  Writer out(value.head);
+  for (size_t i = 0; i < chunk.count; ++i) {
+    const Stored one = stored_of(own.changes[chunk.first - own.chunks.front().first + i]);
+    put_head(out, one);
+    if (one.replaced == Replaced::kRecord) put_text(out, one.before.value);
+  }
+  return value;
+}
+
+std::optional<std::string> Histories::key_after(std::string_view key) const {
+  const KeyName name = key_name(key);
+  auto history = all_.lower_bound(name.ns);
+  if (history != all_.end() && history->first == name.ns) {
+    const std::deque<Chunk>& chunks = history->second.chunks;
+    const uint64_t number = number_in(name.key);
+    if (!chunks.empty() && number < chunks.back().number)
+      return chunk_key(name.ns, std::max(number + 1, chunks.front().number));
+    ++history;
+  }
+  return history == all_.end() ? std::nullopt : std::optional(head_key(history->first));
+}
+
+std::optional<std::string> Histories::load_row(std::string_view key, std::string_view value,
+                                               const Loading& how) {
+  constexpr const char* kFault = "the history of a namespace makes no sense";
+  const KeyName name = key_name(key);
+  if (namespace_fault(name.ns)) return kFault;
+  if (name.key.empty()) {
+    const std::optional<Index> compacted = deserialized<Index>(value);
+    if (!compacted || *compacted > how.applied) return kFault;
+    History& made = all_[std::string(name.ns)];
+    made.compacted = made.latest = *compacted;
+    hash_ += head_hash(name.ns, *compacted);
+    return std::nullopt;
+  }
+  const auto history = all_.find(name.ns);
+  const uint64_t number = number_in(name.key);
+  if (history == all_.end() || number == 0 || number > limits::kCounterMax || value.empty()) return kFault;
+  History& own = history->second;
+  if (!own.chunks.empty() && number != own.chunks.back().number + 1) return kFault;
+  Chunk chunk{number, own.changes.size(), 0, 0, first_hash(name.ns, number)};
+  for (Reader in(value); in.remaining() > 0; ++chunk.count) {
+    const Stored one = take_change(in);
+    if (!in.ok() || one.revision < own.latest || one.revision > how.applied) return kFault;
+    own.latest = one.revision;
+    chunk.hash = chained(chunk.hash, one, scratch_);
+    chunk.bytes += one.cost();
+    if (how.keeps_rows) own.changes.push_back(unfinished_change(one));
+  }
+  own.chunks.push_back(chunk);
+  own.bytes += chunk.bytes;
+  bytes_ += chunk.bytes;
+  hash_ += chunk.hash;
+  return std::nullopt;
+}
+
+std::optional<std::string> Histories::finish_loading(const Keys& keys) {
+  for (auto history = all_.begin(); history != all_.end(); ++history) {
+    auto& [ns, own] = *history;
+    const Space& space = keys.space(ns);
+    // What the next change of each key has replaced. The names are those of finished changes.
+    std::map<std::string_view, Item> later;
+    for (auto change = own.changes.rbegin(); change != own.changes.rend(); ++change) {
+      const auto next = later.find(change->key());
+      const Item* present = next == later.end() ? space.items.find(change->key()) : &next->second;
+      const bool exists = present != nullptr && *present && !space.is_cleared(present->view());
+      if (!finish_change(*change, exists ? *present : Item()))
+        return "the history of a namespace doesn't fit its keys";
+      later[change->key()] = change->before;
+    }
+    own.budget = keys.registry().settings(ns).history_bytes;
+    share(history, true);
+  }
+  return std::nullopt;
+}
+
+}  // namespace patronus

@@ -1,0 +1,55 @@
+// The keys of a namespace as they are, or as they were at an earlier revision: the present ones that haven't
+// changed since, and what the later changes have replaced. The past is what watches were told: a key that
+// expires is there until the entry that removes it.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/history/change_log.h"
+#include "core/state/kv/key_range.h"
+#include "core/state/kv/keys.h"
+#include "core/state/kv/listing.h"
+
+namespace patronus {
+
+// Valid until the next entry.
+class KeysAt {
+ public:
+  // The present keys of the range.
+  KeysAt(const Keys& keys, std::string_view ns, const KeyRange& range)
+      : keys_(keys), space_(keys.space(ns)), range_(range) {}
+  // `revision` must be applied; 0 is the present. nullopt if the history doesn't reach back so far. It looks
+  // at all later changes of the namespace.
+  [[nodiscard]] static std::optional<KeysAt> of(const Keys& keys, const ChangeLog& log, std::string_view ns,
+                                                const KeyRange& range, Index revision);
+
+  // As Keys::for_each().
+  bool for_each(size_t looked_max, const Keys::KeyVisitor& visit) const;
+  // The range must be the ListRange of the query.
+  [[nodiscard]] ListPage list(const ListQuery& query) const;
+  // Visits the keys in order, also those that didn't exist, until `visit` returns false.
+  void scan(const std::function<bool(const KeyView& one, bool exists)>& visit) const;
+
+ private:
+  const Keys& keys_;
+  const Space& space_;
+  KeyRange range_;
+  Index revision_;
+  std::vector<const Item*> replaced_;  // a heap, with the first key on top
+};
+
+// The bounds of the keys that a list may return.
+struct ListRange {
+  explicit ListRange(const ListQuery& query);
+  [[nodiscard]] KeyRange range() const { return {first, end}; }
+
+  std::string first;
+  std::string end;
+};
+
+}  // namespace patronus

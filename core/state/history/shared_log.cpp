@@ -1,0 +1,164 @@
+#include "core/state/history/shared_log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/ceiling.h"
+#include "core/base/hash.h"
+#include "core/base/limits.h"
+#include "core/state/kv/key_rows.h"
+
+namespace patronus {
+namespace {
+
+// What a change takes of the budget besides its bytes.
+constexpr size_t kChangeOverheadBytes = 192;
+
+// Only what an earlier change of the log has stored is known after a restart.
+void keep_logged_only(KeyChange& change, Index compacted) {
+  if (change.before && change.before.view().mod_revision <= compacted) change.forget_replaced();
+}
+
+}  // namespace
+
+size_t SharedLog::cost(const Logged& one) {
+  const KeyView view = one.item.view();
+  return kChangeOverheadBytes + one.ns.size() + view.key.size() + view.value.size() +
+         view.content_type.size();
+}
+
+SharedLog::Logged SharedLog::logged(Place place, std::string_view ns, const KeyChange& change) {
+  std::string fact;
+  const uint64_t content_hash = change.after ? hash_of(ns, change.after.view(), fact) : 0;
+  fact.clear();
+  Writer out(fact);
+  out.u64(place.revision.value);
+  out.u32(place.number);
+  out.boolean(static_cast<bool>(change.after));
+  out.bytes(ns);
+  out.raw(change.key());
+  return {place, std::string(ns), change.after ? change.after : Item(KeyView{change.key()}),
+          hash64(fact, content_hash)};
+}
+
+void SharedLog::add(std::string_view ns, KeyChange change, Compacted& compacted) {
+  // The entry's first changes were compacted already, and an entry is here whole or not at all.
+  if (change.revision <= compacted.revision()) return;
+  const bool continues = !log_.empty() && log_.back().place.revision == change.revision;
+  const Place place{change.revision, continues ? log_.back().place.number + 1 : 0};
+  changes_.touch(row_key_of(place), *this);
+  const Logged& added = log_.emplace_back(logged(place, ns, change));
+  hash_ += added.hash;
+  bytes_ += cost(added);
+  keep_logged_only(change, compacted.revision());
+  by_namespace_[added.ns].push_back(std::move(change));
+  while (bytes_ > CEILING(kChangeLogBytes, limits::kChangeLogBytesMax) ||
+         log_.size() > limits::kChangeLogCountMax)
+    compact(log_.front().place.revision, compacted);
+}
+
+void SharedLog::remove_oldest() {
+  changes_.touch(row_key_of(log_.front().place), *this);
+  hash_ -= log_.front().hash;
+  bytes_ -= cost(log_.front());
+  log_.pop_front();
+}
+
+void SharedLog::compact(Index to, Compacted& compacted) {
+  compacted.raise(to);
+  while (!log_.empty() && log_.front().place.revision <= to) {
+    const auto own = by_namespace_.find(log_.front().ns);
+    own->second.pop_front();
+    if (own->second.empty()) by_namespace_.erase(own);
+    remove_oldest();
+  }
+}
+
+SharedLog::ByNamespace SharedLog::take(Index compacted) {
+  while (!log_.empty()) remove_oldest();
+  for (auto& [ns, all] : by_namespace_) {
+    for (KeyChange& change : all) keep_logged_only(change, compacted);
+  }
+  return std::exchange(by_namespace_, {});
+}
+
+const std::deque<KeyChange>* SharedLog::of(std::string_view ns) const {
+  const auto at = by_namespace_.find(ns);
+  return at == by_namespace_.end() ? nullptr : &at->second;
+}
+
+std::string SharedLog::row_key_of(Place place) {
+  return row_key(RowKind::kChange, place.revision.value) + row_name(place.number).substr(4);
+}
+
+SharedLog::Place SharedLog::place_of(std::string_view row_key) {
+  Place place{Index{row_number(row_key.substr(0, 9)).value_or(0)}, 0};
+  for (const char digit : row_key.substr(std::min<size_t>(row_key.size(), 9)))
+    place.number = (place.number << 8) | static_cast<unsigned char>(digit);
+  return place;
+}
+
+std::optional<RowValue> SharedLog::row(std::string_view key) const {
+  const auto at = std::ranges::lower_bound(log_, place_of(key), {}, &Logged::place);
+  if (at == log_.end() || at->place != place_of(key)) return std::nullopt;
+  const KeyView one = at->item.view();
+  RowValue value;
+  Writer out(value.head);
+  out.bytes(at->ns);
+  out.bytes(one.key);
+  out.boolean(one.version != 0);
+  if (one.version == 0) return value;
+  out.u64(one.create_revision.value);
+  put_version(out, one);
+  out.bytes(one.content_type);
+  value.tail = one.own_value();
+  return value;
+}
+
+// An empty key names place 0, which is before all changes.
+std::optional<std::string> SharedLog::key_after(std::string_view key) const {
+  const auto next = std::ranges::upper_bound(log_, place_of(key), {}, &Logged::place);
+  return next == log_.end() ? std::nullopt : std::optional(row_key_of(next->place));
+}
+
+std::optional<std::string> SharedLog::load_row(std::string_view key, std::string_view value,
+                                               const Loading& how, Index compacted) {
+  Reader in(value);
+  const Place place = place_of(key);
+  const std::string_view ns = in.bytes(limits::kNamespaceBytesMax);
+  KeyView one{in.bytes(limits::kKeyBytesMax)};
+  const bool is_put = in.boolean();
+  if (is_put) {
+    one.create_revision = Index{in.u64()};
+    one.mod_revision = place.revision;
+    get_version(in, one);
+    one.content_type = in.bytes(limits::kContentTypeBytesMax);
+    one.value = in.raw(in.remaining());
+  }
+  const bool sane = in.done() && key.size() == 13 && place.revision > compacted &&
+                    place.revision <= how.applied && !namespace_fault(ns) && !one.key.empty() &&
+                    is_put == (one.version != 0);
+  if (!sane) return "a change of a key makes no sense";
+  KeyChange change{place.revision, one.version == 1 ? Item() : Item(KeyView{one.key}),
+                   is_put ? Item(one) : Item()};
+  Logged loaded = logged(place, ns, change);
+  hash_ += loaded.hash;
+  if (!how.keeps_rows) return std::nullopt;
+  bytes_ += cost(loaded);
+  by_namespace_[loaded.ns].push_back(std::move(change));
+  log_.push_back(std::move(loaded));
+  return std::nullopt;
+}
+
+void SharedLog::finish_loading() {
+  for (auto& [ns, all] : by_namespace_) {
+    std::map<std::string, Item> latest;
+    for (KeyChange& change : all) {
+      const Item earlier = std::exchange(latest[std::string(change.key())], change.after);
+      if (change.before && earlier) change.before = earlier;
+    }
+  }
+}
+
+}  // namespace patronus

@@ -1,0 +1,89 @@
+// Removes keys that nobody sees any more, a limited number in each entry.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "core/state/kv/leases.h"
+#include "core/state/kv/writes.h"
+
+namespace patronus {
+namespace {
+
+// The first of the namespace's keys that have expired, but no more than `count_max`.
+std::vector<Item> expired_in(const std::string& ns, size_t count_max, const Keys& keys) {
+  std::vector<Item> expired;
+  for (const Item& item : keys.space(ns).expiring) {
+    if (item.expires_lease_ms() > keys.lease_ms() || expired.size() == count_max) break;
+    expired.push_back(item);
+  }
+  return expired;
+}
+
+// Removes a key that has expired. A lease goes after all its keys, so that none is forgotten; that may take
+// more than `count_max`. Returns how many keys it has removed.
+size_t remove_key(const std::string& ns, std::string_view key, size_t count_max, Transaction& keys) {
+  const LeaseId lease =
+      ns == kLeaseNamespace && !MUTANT(kKeepKeysOfLeases) ? lease_id(key).value_or(LeaseId{}) : LeaseId{};
+  for (size_t removed = 0; removed < count_max; ++removed) {
+    const Attachment* attached = lease ? Leases(keys.keys()).first_of(lease) : nullptr;
+    if (attached == nullptr) {
+      keys.remove(ns, key);
+      return removed + 1;
+    }
+    keys.remove(attached->ns, attached->item.key());
+  }
+  return count_max;
+}
+
+// The namespaces that have something to remove, but no more than `count_max`.
+std::vector<std::string> due_namespaces(const Keys& keys, size_t count_max) {
+  std::vector<std::string> names;
+  for (const auto& [due_lease_ms, ns] : keys.due()) {
+    if (due_lease_ms > keys.lease_ms() || names.size() == count_max || MUTANT(kKeepExpired)) break;
+    names.push_back(ns);
+  }
+  return names;
+}
+
+// Leases get equal parts. Returns how many of `count_max` are left.
+size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys) {
+  const std::vector<Item> expired = expired_in(ns, count_max, keys.keys());
+  size_t left = count_max;
+  for (const Item& item : expired) left -= remove_key(ns, item.key(), count_max / expired.size(), keys);
+  return left;
+}
+
+}  // namespace
+
+// Namespaces get equal parts, so that a million keys of one don't delay the events of another. Version 1 goes
+// by the time of expiry alone.
+void remove_expired(Transaction& keys) {
+  if (keys.terms().version >= protocol::kNamespaces) {
+    const std::vector<std::string> due = due_namespaces(keys.keys(), limits::kKeysExpiredPerApplyMax);
+    for (const std::string& ns : due) remove_some(ns, limits::kKeysExpiredPerApplyMax / due.size(), keys);
+  } else {
+    for (size_t i = 0; i < limits::kKeysExpiredPerApplyMax; ++i) {
+      const std::vector<std::string> first = due_namespaces(keys.keys(), 1);
+      if (first.empty() || remove_some(first.front(), 1, keys) == 1) break;
+    }
+  }
+  keys.commit();
+}
+
+void tidy_up(Transaction& keys) {
+  const std::vector<std::string> due = due_namespaces(keys.keys(), limits::kKeysExpiredPerApplyMax);
+  for (const std::string& ns : due) {
+    const size_t left = remove_some(ns, limits::kKeysSweptPerApplyMax / due.size(), keys);
+    keys.commit();
+    if (keys.keys().space(ns).clearing) {
+      keys.sweep(ns, left);
+    } else if (keys.keys().registry().settings(ns).eviction == Eviction::kExpiring) {
+      keys.evict(ns, keys.keys().excess(ns), left);
+      keys.commit();
+    }
+  }
+}
+
+}  // namespace patronus

@@ -1,0 +1,132 @@
+#include "core/state/kv/item.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+
+#include "core/base/assert.h"
+#include "core/base/hash.h"
+#include "core/base/limits.h"
+
+namespace patronus {
+namespace {
+
+// These take one byte.
+constexpr std::array<std::string_view, 3> kUsualTypes{"application/octet-stream", "text/plain; charset=utf-8",
+                                                      "application/json"};
+
+// Like Writer::varint(), in memory that is known to have room.
+char* put_number(char* at, uint64_t number) {
+  for (; number > 0x7f; number >>= 7U) *at++ = static_cast<char>(0x80U | (number & 0x7fU));
+  *at++ = static_cast<char>(number);
+  return at;
+}
+
+uint64_t take_number(const char*& at) {
+  uint64_t number = 0;
+  for (unsigned shift = 0;; shift += 7) {
+    const auto byte = static_cast<uint8_t>(*at++);
+    number |= uint64_t{byte & 0x7fU} << shift;
+    if (byte <= 0x7f) return number;
+  }
+}
+
+}  // namespace
+
+void KeyView::set_value(const Blob& bytes) {
+  value = bytes.view();
+  blob = &bytes;
+  known_hash.reset();
+}
+
+void KeyView::share_value_of(const KeyView& other) {
+  value = other.value;
+  blob = other.blob;
+  known_hash = other.known_hash;
+}
+
+uint64_t KeyView::value_hash() const { return known_hash ? *known_hash : hash64(value); }
+
+Blob KeyView::own_value() const {
+  if (blob != nullptr) return *blob;
+  return value.empty() ? Blob() : Blob(std::string(value));
+}
+
+Record KeyView::record() const {
+  return {own_value(), std::string(content_type), create_revision, mod_revision, version, expires_lease_ms,
+          lease};
+}
+
+Record KeyView::numbers() const { return {{}, {}, create_revision, mod_revision, version}; }
+
+KeyView view_of(std::string_view key, const Record& record) {
+  return {key,          record.value.view(),    record.content_type, record.expires_lease_ms,
+          record.lease, record.create_revision, record.mod_revision, record.version};
+}
+
+Item::Item(const KeyView& content) {
+  PATRONUS_ASSERT(content.key.size() <= limits::kWideKeyBytesMax, "decoders limit keys");
+  const bool is_large = content.value.size() > kInlineBytesMax;
+  const std::string_view small = is_large ? std::string_view() : content.value;
+  const auto usual =
+      static_cast<size_t>(std::ranges::find(kUsualTypes, content.content_type) - kUsualTypes.begin());
+  const std::string_view type = usual < kUsualTypes.size() ? std::string_view() : content.content_type;
+  std::array<char, 70> numbers{};
+  char* end = numbers.data();
+  for (const uint64_t number :
+       {static_cast<uint64_t>(content.expires_lease_ms), content.lease.value, content.mod_revision.value,
+        content.mod_revision.value - content.create_revision.value, content.version,
+        uint64_t{usual + type.size()}, uint64_t{small.size()}})
+    end = put_number(end, number);
+  const std::array<std::string_view, 4> parts{content.key, std::string_view(numbers.data(), end), type,
+                                              small};
+  const size_t key_at = sizeof(Head) + (is_large ? sizeof(Large) : 0);
+  size_t size = key_at;
+  for (const std::string_view part : parts) size += part.size();
+
+  char* bytes = static_cast<char*>(::operator new(size));
+  head_ = std::construct_at(reinterpret_cast<Head*>(bytes), Head{1, static_cast<uint16_t>(content.key.size()),
+                                                                 static_cast<uint8_t>(key_at), content.type});
+  if (is_large) std::construct_at(large(), Large{content.own_value(), content.value_hash()});
+  bytes += key_at;
+  for (const std::string_view part : parts) bytes = std::ranges::copy(part, bytes).out;
+}
+
+Item::Large* Item::large() const {
+  static_assert(sizeof(Head) % alignof(Large) == 0);
+  return head_->key_at == sizeof(Head) ? nullptr : reinterpret_cast<Large*>(head_ + 1);
+}
+
+void Item::destroy() {
+  if (Large* own = large()) std::destroy_at(own);
+  ::operator delete(head_);
+}
+
+int64_t Item::expires_lease_ms() const {
+  const char* at = key().data() + head_->key_size;
+  return static_cast<int64_t>(take_number(at));
+}
+
+KeyView Item::view() const {
+  KeyView view{key()};
+  const char* at = view.key.data() + view.key.size();
+  view.type = head_->type;
+  view.expires_lease_ms = static_cast<int64_t>(take_number(at));
+  view.lease = LeaseId{take_number(at)};
+  view.mod_revision = Index{take_number(at)};
+  view.create_revision = Index{view.mod_revision.value - take_number(at)};
+  view.version = take_number(at);
+  const size_t type = take_number(at);
+  const size_t small = take_number(at);
+  const size_t type_size = type - std::min(type, kUsualTypes.size());
+  view.content_type = type < kUsualTypes.size() ? kUsualTypes[type] : std::string_view(at, type_size);
+  view.value = {at + type_size, small};
+  if (const Large* own = large()) {
+    view.set_value(own->value);
+    view.known_hash = own->hash;
+  }
+  return view;
+}
+
+}  // namespace patronus

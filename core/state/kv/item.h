@@ -1,0 +1,99 @@
+// A key with its value as it is in memory: one immutable allocation, which the keys, their indexes and the
+// history share. Most of a large state's memory is here, so numbers take only the bytes that they need.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/types.h"
+#include "core/state/result.h"
+
+namespace patronus {
+
+// What the value of a key is. The numbers are permanent, and rows have room for 16.
+enum class ValueType : uint8_t { kBytes = 0 };
+
+// A key as readers see it, and as writers describe it. It owns nothing: what the state returns is valid until
+// the key changes. Record explains the fields.
+struct KeyView {
+  std::string_view key;
+  std::string_view value = {};
+  std::string_view content_type = {};
+  int64_t expires_lease_ms = 0;
+  LeaseId lease{};
+  Index create_revision{};
+  Index mod_revision{};
+  uint64_t version = 0;
+  ValueType type = ValueType::kBytes;
+  // If they are set, a large value is neither copied nor hashed again.
+  const Blob* blob = nullptr;
+  std::optional<uint64_t> known_hash = {};
+
+  // The blob must outlive the view.
+  void set_value(const Blob& bytes);
+  void share_value_of(const KeyView& other);
+  [[nodiscard]] bool is_temporary() const { return expires_lease_ms != 0 || lease; }
+  [[nodiscard]] uint64_t value_hash() const;
+  [[nodiscard]] Blob own_value() const;
+  [[nodiscard]] Record record() const;
+  // The revisions and version, for responses that don't repeat the value.
+  [[nodiscard]] Record numbers() const;
+};
+
+// Valid as long as both.
+[[nodiscard]] KeyView view_of(std::string_view key, const Record& record);
+
+// Copies share the allocation, and must stay on one thread.
+class Item {
+ public:
+  // A larger value has an allocation of its own, which the key keeps when only its expiry changes.
+  static constexpr size_t kInlineBytesMax = 512;
+
+  Item() = default;
+  explicit Item(const KeyView& content);
+  Item(const Item& other) : head_(other.head_) {
+    if (head_ != nullptr) ++head_->holders;
+  }
+  Item(Item&& other) noexcept : head_(std::exchange(other.head_, nullptr)) {}
+  Item& operator=(const Item& other) { return *this = Item(other); }
+  Item& operator=(Item&& other) noexcept {
+    std::swap(head_, other.head_);
+    return *this;
+  }
+  ~Item() {
+    if (head_ != nullptr && --head_->holders == 0) destroy();
+  }
+
+  explicit operator bool() const { return head_ != nullptr; }
+  // These need an item that isn't empty.
+  [[nodiscard]] std::string_view key() const {
+    return {reinterpret_cast<const char*>(head_) + head_->key_at, head_->key_size};
+  }
+  [[nodiscard]] int64_t expires_lease_ms() const;
+  [[nodiscard]] KeyView view() const;
+
+ private:
+  // Then come a Large if the value is large, the key, the numbers, the content type, and a small value.
+  struct Head {
+    uint32_t holders;
+    uint16_t key_size;
+    uint8_t key_at;  // from the beginning
+    ValueType type;
+  };
+  struct Large {
+    Blob value;
+    uint64_t hash = 0;
+  };
+
+  // Null if the value is small.
+  [[nodiscard]] Large* large() const;
+  void destroy();
+
+  Head* head_ = nullptr;
+};
+
+}  // namespace patronus

@@ -1,0 +1,82 @@
+#include "core/state/kv/key_rows.h"
+
+#include "core/base/bytes.h"
+#include "core/base/hash.h"
+
+namespace patronus {
+namespace {
+
+// The type of the value is in the version, below the bits of put_version().
+constexpr uint64_t kTypeShift = 58;
+
+void put_numbers(Writer& out, KeyView one) {
+  out.u64(one.create_revision.value);
+  out.u64(one.mod_revision.value);
+  one.version |= uint64_t{static_cast<uint8_t>(one.type)} << kTypeShift;
+  put_version(out, one);
+}
+
+}  // namespace
+
+uint64_t hash_of(std::string_view ns, const KeyView& one, std::string& scratch) {
+  scratch.clear();
+  Writer out(scratch);
+  out.bytes(ns);
+  out.bytes(one.key);
+  out.bytes(one.content_type);
+  put_numbers(out, one);
+  return hash64(scratch, one.value_hash());
+}
+
+void name_row(std::string_view ns, std::string_view key, std::string& row_key) {
+  row_key.assign(1, static_cast<char>(is_long_key(key) ? RowKind::kLongKey : RowKind::kKey));
+  row_key += ns;
+  row_key += kKeySeparator;
+  if (!is_long_key(key)) {
+    row_key += key;
+    return;
+  }
+  const uint64_t first = hash64(key);
+  Writer(row_key).u64(first);
+  Writer(row_key).u64(hash64(key, first));
+}
+
+RowValue encode_key_row(const KeyView& one) {
+  const bool is_shared = one.blob != nullptr;
+  RowValue value;
+  value.head.reserve(48 + one.content_type.size() + (is_shared ? 0 : one.value.size()));
+  Writer out(value.head);
+  if (is_long_key(one.key)) out.bytes(one.key);
+  put_numbers(out, one);
+  out.bytes(one.content_type);
+  if (is_shared) {
+    value.tail = *one.blob;
+  } else {
+    out.raw(one.value);
+  }
+  return value;
+}
+
+std::optional<KeyView> decode_key_row(std::string_view row_key, std::string_view bytes) {
+  const KeyName name = key_name(row_key);
+  if (name.key.empty()) return std::nullopt;
+  Reader in(bytes);
+  KeyView one{name.key};
+  if (static_cast<RowKind>(row_key.front()) == RowKind::kLongKey) {
+    one.key = in.bytes(limits::kWideKeyBytesMax);
+    std::string expected;
+    name_row(name.ns, one.key, expected);
+    if (expected != row_key) in.fail();
+  } else if (is_long_key(one.key)) {
+    in.fail();
+  }
+  one.create_revision = Index{in.u64()};
+  one.mod_revision = Index{in.u64()};
+  get_version(in, one);
+  if (one.version >> kTypeShift != static_cast<uint8_t>(ValueType::kBytes)) in.fail();
+  one.content_type = in.bytes(limits::kContentTypeBytesMax);
+  one.value = in.raw(in.remaining());
+  return in.ok() ? std::optional(one) : std::nullopt;
+}
+
+}  // namespace patronus

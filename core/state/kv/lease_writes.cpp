@@ -1,0 +1,169 @@
+// Executes the operations on leases and locks (leases.h).
+#include <algorithm>
+#include <variant>
+
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "core/state/kv/leases.h"
+#include "core/state/kv/lock_place.h"
+#include "core/state/kv/writes.h"
+
+namespace patronus {
+namespace {
+
+// The bits above the time count how often the cluster was lost and continued from an older state. JavaScript
+// reads a token exactly until there were a thousand such losses.
+constexpr uint64_t kOneLoss = uint64_t{1} << 43;  // in milliseconds, the year 2248
+uint64_t losses_in(FencingToken token) { return token.value / kOneLoss * kOneLoss; }
+
+FencingToken token_after(FencingToken last, int64_t wall_ms) {
+  const FencingToken by_time{losses_in(last) + static_cast<uint64_t>(wall_ms)};
+  return MUTANT(kTokensByClock) ? by_time : std::max(last.next(), by_time);
+}
+
+// It is stored because the cluster's wall time can be set back.
+FencingToken last_token(const Transaction& keys) {
+  const std::optional<KeyView> last = keys.keys().find(kLockNamespace, kLastTokenKey);
+  return last ? Leases::token_of(*last) : FencingToken{};
+}
+
+// A place, or kLastTokenKey.
+void put_token(KeyView content, FencingToken token, Transaction& keys) {
+  std::string value;
+  Writer(value).u64(token.value);
+  content.value = value;
+  keys.put(kLockNamespace, content);
+}
+
+// Of a lease that hasn't ended.
+std::optional<StoredLease> stored_lease(LeaseId id, const Transaction& keys) {
+  const std::optional<KeyView> one = keys.keys().get(kLeaseNamespace, to_hex(id.value));
+  return one ? std::optional(StoredLease::of(one->value)) : std::nullopt;
+}
+
+// An ended lease keeps its id until all its keys are deleted.
+bool is_taken(LeaseId id, const Transaction& keys) {
+  return keys.keys().find(kLeaseNamespace, to_hex(id.value)).has_value();
+}
+
+StoredLease new_lease(const Lease& lease, const Transaction& keys) {
+  const std::optional<Principal>& caller = keys.terms().caller;
+  return {lease, caller ? std::optional(keys.keys().registry().scope_of(*caller)) : std::nullopt};
+}
+
+bool is_out_of_scope(const StoredLease& stored, const Transaction& keys) {
+  const std::optional<Principal>& caller = keys.terms().caller;
+  return caller && stored.scope && !keys.keys().registry().covers(*caller, *stored.scope);
+}
+
+// Why there is no room for a lease or a place that counts for `owner`.
+std::optional<WriteResult> lack_of_room(std::string_view owner, const Transaction& keys) {
+  const Registry& registry = keys.keys().registry();
+  if (const std::optional<Room> own = keys.room_of(owner); own && own->system == 0)
+    return namespace_is_full(owner, registry.quota_of(registry.settings(owner)).value());
+  if (limits::kLeaseRoomBytes > keys.room().system) return refused(Outcome::kQuotaExceeded);
+  return std::nullopt;
+}
+
+// Creates or renews the lease. It ends after `left_ms`.
+void set_lease(LeaseId id, const StoredLease& stored, int64_t left_ms, Transaction& keys) {
+  keys.put(kLeaseNamespace, {to_hex(id.value), stored.encoded(), "", keys.keys().lease_ms() + left_ms});
+}
+
+// Readers stop seeing the lease's keys at once. Each entry deletes a limited number of them.
+void end_lease(LeaseId id, const StoredLease& stored, Transaction& keys) {
+  if (Leases(keys.keys()).first_of(id) == nullptr) return keys.remove(kLeaseNamespace, to_hex(id.value));
+  set_lease(id, stored, 0, keys);
+  remove_expired(keys);
+}
+
+WriteResult execute(const GrantLeaseOp& op, Transaction& keys) {
+  if (is_taken(op.id, keys)) return refused(Outcome::kExists);
+  const StoredLease stored = new_lease({op.ttl_ms, false}, keys);
+  if (auto refusal = lack_of_room(Leases::owner_of(kLeaseNamespace, {"", stored.encoded()}), keys))
+    return *refusal;
+  set_lease(op.id, stored, op.ttl_ms, keys);
+  return done(to_hex(op.id.value));
+}
+
+WriteResult execute(const RenewLeaseOp& op, Transaction& keys) {
+  const std::optional<StoredLease> stored = stored_lease(op.id, keys);
+  if (!stored) return refused(Outcome::kNoSuchLease);
+  if (is_out_of_scope(*stored, keys)) return refused(Outcome::kOutOfScope);
+  if (!MUTANT(kForgetRenewal)) set_lease(op.id, *stored, stored->lease.ttl_ms, keys);
+  return done(to_hex(op.id.value));
+}
+
+WriteResult execute(const EndLeaseOp& op, Transaction& keys) {
+  const std::optional<StoredLease> stored = stored_lease(op.id, keys);
+  if (!stored) return refused(Outcome::kNoSuchLease);
+  // The scope doesn't tell which private namespaces the creator has used, and some leases have none.
+  const std::optional<Principal>& caller = keys.terms().caller;
+  const bool is_stranger = caller && (!stored->scope || stored->scope->creator != caller->id);
+  if (is_out_of_scope(*stored, keys) || (is_stranger && !Leases(keys.keys()).may_delete_all(*caller, op.id)))
+    return refused(Outcome::kOutOfScope);
+  end_lease(op.id, *stored, keys);
+  return done(to_hex(op.id.value));
+}
+
+WriteResult execute(const AcquireLockOp& op, Transaction& keys) {
+  if (lock_fault(op.lock)) return refused(Outcome::kRefused);
+  const std::optional<StoredLease> given = stored_lease(op.lease, keys);
+  if (!given && op.ttl_ms == 0) return refused(Outcome::kNoSuchLease);
+  if (!given && is_taken(op.lease, keys)) return refused(Outcome::kExists);
+  if (given && is_out_of_scope(*given, keys)) return refused(Outcome::kOutOfScope);
+  const Leases leases(keys.keys());
+  const std::optional<KeyView> own = leases.place_of(op.lock, op.lease);
+  const std::optional<KeyView> first = leases.first_place(op.lock);
+  const bool is_skipped = MUTANT(kSkipWaiter) && first && first->expires_lease_ms != 0;
+  const bool is_free = !first || (own && first->key == own->key) || is_skipped || MUTANT(kGrantHeldLock);
+  if (!is_free && !op.waits) {
+    if (own) keys.remove(kLockNamespace, own->key);
+    return refused(Outcome::kLockHeld);
+  }
+  if (auto refusal = own ? std::nullopt : lack_of_room(namespace_of_lock(op.lock), keys)) return *refusal;
+  const FencingToken token =
+      own ? Leases::token_of(*own) : token_after(last_token(keys), keys.terms().wall_ms);
+  if (!own) put_token({kLastTokenKey}, token, keys);
+  const StoredLease stored = given ? *given : new_lease({op.ttl_ms, true}, keys);
+  const int64_t ttl_ms = stored.lease.ttl_ms;
+  set_lease(op.lease, stored, is_free ? ttl_ms : std::max(ttl_ms, limits::kLockPlaceMs), keys);
+  const int64_t place_ms = MUTANT(kKeepPlaces) ? ttl_ms : limits::kLockPlaceMs;
+  put_token({.key = place_key(op.lock, token),
+             .expires_lease_ms = keys.expiry_after(is_free ? 0 : place_ms),
+             .lease = op.lease},
+            token, keys);
+  WriteResult result = done(to_hex(op.lease.value), token.value);
+  result.succeeded = is_free;
+  return result;
+}
+
+WriteResult execute(const ReleaseLockOp& op, Transaction& keys) {
+  const Leases leases(keys.keys());
+  const bool is_for_other = MUTANT(kReleaseForOthers) && leases.holder(op.lock);
+  const std::string key = place_key(op.lock, is_for_other ? leases.holder(op.lock) : op.token);
+  const std::optional<KeyView> place = keys.keys().get(kLockNamespace, key);
+  const bool matches = place && (!op.lease || place->lease == op.lease);
+  if (!matches || (op.only_place && place->expires_lease_ms == 0)) return refused(Outcome::kLockLost);
+  keys.remove(kLockNamespace, key);
+  const std::optional<StoredLease> stored = stored_lease(place->lease, keys);
+  if (stored && stored->lease.is_locks && leases.first_of(place->lease) == nullptr)
+    end_lease(place->lease, *stored, keys);
+  return {};
+}
+
+}  // namespace
+
+WriteResult run(const LeaseOp& op, Transaction& keys) {
+  WriteResult result = std::visit([&](const auto& one) { return execute(one, keys); }, op);
+  keys.commit();
+  return result;
+}
+
+void skip_lost_tokens(Transaction& keys) {
+  if (MUTANT(kRepeatLostTokens)) return;
+  put_token({kLastTokenKey}, FencingToken{losses_in(last_token(keys)) + kOneLoss}, keys);
+  keys.commit();
+}
+
+}  // namespace patronus

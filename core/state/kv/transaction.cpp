@@ -1,0 +1,169 @@
+#include "core/state/kv/transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+
+namespace patronus {
+
+Room Transaction::room() const {
+  return Room::of(terms_.others_bytes + bytes_before_, keys_.registry().quota(), terms_.version);
+}
+
+std::optional<Room> Transaction::room_of(std::string_view ns) const {
+  const std::optional<size_t> quota = keys_.registry().quota_of(keys_.registry().settings(ns));
+  if (!quota || MUTANT(kIgnoreNamespaceQuota)) return std::nullopt;
+  return Room::of(keys_.space(ns).used_bytes(), *quota, terms_.version);
+}
+
+KeyView Transaction::put(std::string_view ns, KeyView content) {
+  std::optional<KeyView> old = keys_.find(ns, content.key);
+  if (old && !keys_.is_visible(keys_.space(ns), *old)) {
+    remove(ns, content.key);
+    old.reset();
+  }
+  content.create_revision = old ? old->create_revision : terms_.at;
+  content.mod_revision = terms_.at;
+  content.version = old ? old->version + 1 : 1;
+  if (old && has_same_large_value(*old, content)) content.share_value_of(*old);
+  if (keys_.is_row_taken(ns, content.key)) {
+    has_clash_ = true;
+    return content;
+  }
+  const Item after(content);
+  steps_.push_back({std::string(ns), keys_.exchange(ns, after.key(), after, terms_.at), after});
+  return after.view();
+}
+
+bool Transaction::erase(std::string_view ns, std::string_view key) {
+  if (!keys_.get(ns, key)) return false;
+  remove(ns, key);
+  return true;
+}
+
+void Transaction::remove(std::string_view ns, std::string_view key) {
+  // Both names may belong to what is removed.
+  Step step{std::string(ns), {}, {}};
+  const Space& space = keys_.space(ns);
+  const Item* item = space.items.find(key);
+  PATRONUS_ASSERT(item != nullptr, "only a key that is stored is removed");
+  step.before = *item;
+  step.is_news = !space.is_cleared(item->view());
+  keys_.exchange(step.ns, step.before.key(), {}, terms_.at);
+  steps_.push_back(std::move(step));
+}
+
+size_t Transaction::growth_of(std::string_view ns) const {
+  size_t freed = 0;
+  size_t added = 0;
+  for (const Step& step : steps_) {
+    if (step.ns != ns || !step.is_news) continue;
+    freed += step.before ? cost_of(step.before.view()) : 0;
+    added += step.after ? cost_of(step.after.view()) : 0;
+  }
+  return growth(freed, added);
+}
+
+std::optional<WriteResult> Transaction::commit(std::string_view ns, Share share) {
+  const NamespaceSettings& settings = keys_.registry().settings(ns);
+  const std::optional<size_t> quota = keys_.registry().quota_of(settings);
+  const auto cluster_lacks = [&] {
+    return growth(room().left_for(share), growth(bytes_before_, keys_.quota_bytes()));
+  };
+  // One that is above its quota, which was lowered, must only not grow.
+  const auto namespace_lacks = [&]() -> size_t {
+    if (!quota || MUTANT(kIgnoreNamespaceQuota)) return 0;
+    const Share own = share == Share::kEdits ? Share::kOrdinary : share;
+    const size_t excess =
+        growth(Room::of(0, *quota, terms_.version).left_for(own), keys_.space(ns).used_bytes());
+    return excess == 0 ? 0 : std::min(excess, growth_of(ns));
+  };
+  if (settings.eviction == Eviction::kExpiring)
+    evict(ns, std::max(cluster_lacks(), namespace_lacks()), limits::kEvictedPerWriteMax);
+  std::optional<WriteResult> refusal;
+  if (has_clash_) {
+    refusal = refused(Outcome::kRefused);
+  } else if (namespace_lacks() > 0) {
+    refusal = namespace_is_full(ns, *quota);
+  } else if (cluster_lacks() > 0) {
+    refusal = refused(Outcome::kQuotaExceeded);
+  }
+  if (refusal && !MUTANT(kKeepRefusedChanges)) roll_back();
+  commit();
+  return refusal;
+}
+
+void Transaction::commit() {
+  for (Step& step : steps_) {
+    if (step.ns == kSettingsNamespace) {
+      const std::string_view ns = (step.after ? step.after : step.before).key();
+      log_.set_budget(ns, keys_.registry().settings(ns).history_bytes);
+    }
+    if (!step.is_news || is_system_namespace(step.ns)) continue;
+    has_changed_keys_ = true;
+    if (!step.after && MUTANT(kForgetDeletion)) continue;
+    log_.add(step.ns, {terms_.at, std::move(step.before), std::move(step.after)}, keys_.registry());
+  }
+  if (evicted_) keys_.evicted_[evicted_->first] += evicted_->second;
+  evicted_.reset();
+  steps_.clear();
+  bytes_before_ = keys_.quota_bytes();
+}
+
+void Transaction::roll_back() {
+  for (; !steps_.empty(); steps_.pop_back()) {
+    const Step& step = steps_.back();
+    keys_.exchange(step.ns, (step.after ? step.after : step.before).key(), step.before, terms_.at);
+  }
+  evicted_.reset();
+  has_clash_ = false;
+}
+
+size_t Transaction::evict(std::string_view ns, size_t bytes, size_t count_max) {
+  if (bytes == 0) return 0;
+  const Space& space = keys_.space(ns);
+  std::vector<Item> chosen;
+  size_t freed = 0;
+  for (auto at = space.expiring.begin(); at != space.expiring.end() && freed < bytes; ++at) {
+    const Item& item = MUTANT(kEvictLatest) && chosen.empty() ? space.expiring.back() : *at;
+    const KeyView one = item.view();
+    if (one.mod_revision == terms_.at || (!chosen.empty() && chosen.front().key() == one.key)) continue;
+    if (chosen.size() == count_max) break;
+    chosen.push_back(item);
+    freed += space.is_cleared(one) ? 0 : cost_of(one);
+  }
+  for (const Item& item : chosen) remove(ns, item.key());
+  if (!chosen.empty()) evicted_.emplace(ns, chosen.size());
+  return chosen.size();
+}
+
+void Transaction::clear(std::string_view ns) {
+  PATRONUS_ASSERT(steps_.empty(), "the history ends after all earlier changes");
+  if (keys_.count(ns) == 0) return;
+  keys_.set_clearing(ns, {terms_.at, ""});
+  log_.end(ns, terms_.at, keys_.registry());
+}
+
+void Transaction::sweep(std::string_view ns, size_t count_max) {
+  const Space& space = keys_.space(ns);
+  Clearing clearing = space.clearing.value();
+  std::vector<Item> cleared;
+  auto at = space.items.lower_bound(clearing.swept_to);
+  for (size_t looked = 0; at != space.items.end() && looked < count_max; ++at, ++looked) {
+    if (space.is_cleared(at->view())) cleared.push_back(*at);
+  }
+  clearing.swept_to = at == space.items.end() ? "" : at->key();
+  for (const Item& item : cleared) overwrite(ns, item.key(), {});
+  keys_.set_clearing(ns, clearing);
+}
+
+void Transaction::overwrite(std::string_view ns, std::string_view key, Item item) {
+  PATRONUS_ASSERT(steps_.empty(), "nothing is left to be undone");
+  keys_.exchange(ns, key, std::move(item), terms_.at);
+  bytes_before_ = keys_.quota_bytes();
+}
+
+}  // namespace patronus

@@ -1,0 +1,100 @@
+// The only way to change keys. An operation (writes.h) reads and changes keys in any namespaces as it goes,
+// and sees its own changes. Then commit() checks them against the quotas, evicts, and adds them to the
+// histories. What isn't committed is undone, so an operation is done completely or not at all.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/protocol.h"
+#include "core/state/history/change_log.h"
+#include "core/state/kv/keys.h"
+#include "core/state/quota.h"
+#include "core/state/result.h"
+
+namespace patronus {
+
+// The entry that a transaction belongs to.
+struct Terms {
+  Index at;
+  protocol::Version version = protocol::kOldest;
+  int64_t wall_ms = 0;
+  size_t others_bytes = 0;  // what the state has in its quota besides keys
+  size_t returned_max = 0;  // an operation that would return more bytes does nothing
+  // For whom it is done; nullopt for the system, and in version 1.
+  std::optional<Principal> caller = {};
+};
+
+class Transaction {
+ public:
+  Transaction(Keys& keys, ChangeLog& log, const Terms& terms)
+      : keys_(keys), log_(log), terms_(terms), bytes_before_(keys.quota_bytes()) {}
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+  ~Transaction() { roll_back(); }
+
+  [[nodiscard]] const Keys& keys() const { return keys_; }
+  [[nodiscard]] const Terms& terms() const { return terms_; }
+  // When something ends that lasts so long; 0 for 0, which is never.
+  [[nodiscard]] int64_t expiry_after(int64_t ttl_ms) const {
+    return ttl_ms == 0 ? 0 : keys_.lease_ms() + ttl_ms;
+  }
+  // What was left of the cluster's quota before the changes that aren't committed.
+  [[nodiscard]] Room room() const;
+  // What is left of a namespace's own quota; nullopt if it has none.
+  [[nodiscard]] std::optional<Room> room_of(std::string_view ns) const;
+
+  // Sets the key's value, types and lifetime, and returns it with its revisions. The views that a transaction
+  // has seen stay valid until it commits or rolls back.
+  KeyView put(std::string_view ns, KeyView content);
+  // False if nobody could see the key.
+  bool erase(std::string_view ns, std::string_view key);
+  // The key must be stored, but needn't be visible.
+  void remove(std::string_view ns, std::string_view key);
+
+  // Commits if the changes fit the quotas, or if they don't make anything grow. Otherwise it rolls back, and
+  // returns the refusal. `ns` is the namespace that may have grown.
+  [[nodiscard]] std::optional<WriteResult> commit(std::string_view ns, Share share);
+  // For changes whose room is checked in another way.
+  void commit();
+  void roll_back();
+  // True if committed changes are in a namespace of clients.
+  [[nodiscard]] bool has_changed_keys() const { return has_changed_keys_; }
+
+  // Removes keys that expire until `bytes` are free in the namespace, but at most `count_max`, and none that
+  // this entry has written. Returns how many.
+  size_t evict(std::string_view ns, size_t bytes, size_t count_max);
+  // These can't be undone. All changes before them must be committed.
+  void clear(std::string_view ns);
+  // Removes keys of a namespace that is being cleared; it looks at no more than `count_max`.
+  void sweep(std::string_view ns, size_t count_max);
+  // Stores or removes a key and tells no history, for a restore that ends all of them.
+  void overwrite(std::string_view ns, std::string_view key, Item item);
+
+ private:
+  struct Step {
+    std::string ns;
+    Item before;
+    Item after;
+    bool is_news = true;  // false: the key was deleted when its namespace was cleared
+  };
+
+  // What the steps have added to the namespace, less what they have freed.
+  [[nodiscard]] size_t growth_of(std::string_view ns) const;
+
+  Keys& keys_;
+  ChangeLog& log_;
+  Terms terms_;
+  std::vector<Step> steps_;                                // that aren't committed
+  size_t bytes_before_;                                    // of all keys, without these steps
+  std::optional<std::pair<std::string, size_t>> evicted_;  // by these steps
+  bool has_clash_ = false;                                 // a long key would get the row of another one
+  bool has_changed_keys_ = false;
+};
+
+}  // namespace patronus

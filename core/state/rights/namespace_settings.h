@@ -1,0 +1,67 @@
+// What administrators set for a namespace, and the groups that its grants name. Each is the value of a key of
+// the system, named like the namespace or group.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/limits.h"
+
+namespace patronus {
+
+// To write includes to read.
+enum class Action : uint8_t { kRead = 1, kWrite = 2 };
+
+enum class Grantee : uint8_t { kGroup = 1, kUser = 2, kToken = 3 };
+[[nodiscard]] constexpr std::string_view grantee_text(Grantee kind) {
+  return kind == Grantee::kGroup ? "group" : kind == Grantee::kUser ? "user" : "token";
+}
+
+struct Grant {
+  Grantee kind = Grantee::kGroup;
+  std::string name;  // of a group; the id of a user or token
+  Action access = Action::kRead;
+
+  void serialize(auto& ar) {
+    ar(kind, Grantee::kToken);
+    ar(name, limits::kAccountIdBytesMax);
+    ar(access, Action::kWrite);
+  }
+  friend bool operator==(const Grant&, const Grant&) = default;
+};
+
+enum class Eviction : uint8_t {
+  kNone = 1,      // a write that doesn't fit is refused
+  kExpiring = 2,  // it removes keys that have a time to live, the nearest expiry first
+};
+
+struct NamespaceSettings {
+  std::optional<uint64_t> quota_bytes = {};    // nullopt: only the cluster's
+  std::optional<uint64_t> history_bytes = {};  // nullopt: it shares limits::kChangeLogBytesMax with others
+  Eviction eviction = Eviction::kNone;
+  bool is_private = false;  // roles below admin give no access
+  std::vector<Grant> grants = {};
+
+  void serialize(auto& ar) {
+    ar(quota_bytes);
+    ar(history_bytes);
+    ar.check(quota_bytes.value_or(0) <= limits::kQuotaBytesMax &&
+             history_bytes.value_or(0) <= limits::kHistoryBudgetMax);
+    ar(eviction, Eviction::kExpiring);
+    ar(is_private);
+    ar(grants, limits::kGrantsMax, 6);
+  }
+  friend bool operator==(const NamespaceSettings&, const NamespaceSettings&) = default;
+};
+
+struct Group {
+  std::vector<std::string> users;  // ids, in ascending order; some may have been deleted since
+
+  void serialize(auto& ar) { ar(users, limits::kUsersMax, 4, limits::kAccountIdBytesMax); }
+  friend bool operator==(const Group&, const Group&) = default;
+};
+
+}  // namespace patronus

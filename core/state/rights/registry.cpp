@@ -1,0 +1,123 @@
+#include "core/state/rights/registry.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "core/base/ceiling.h"
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "core/base/number_text.h"
+
+namespace patronus {
+namespace {
+
+template <typename T>
+void follow(Registry::ByName<T>& all, std::string_view key, std::optional<std::string_view> value) {
+  if (std::optional<T> decoded = value ? deserialized<T>(*value) : std::nullopt) {
+    all.insert_or_assign(std::string(key), std::move(*decoded));
+  } else {
+    all.erase(std::string(key));
+  }
+}
+
+template <typename T>
+const T* find_in(const Registry::ByName<T>& all, std::string_view name) {
+  const auto at = all.find(name);
+  return at == all.end() ? nullptr : &at->second;
+}
+
+bool role_permits(const Principal& who, Action action) {
+  return includes(who.role, action == Action::kRead ? UserRole::kViewer : UserRole::kOperator);
+}
+
+}  // namespace
+
+void Registry::note(std::string_view ns, std::string_view key, std::optional<std::string_view> value) {
+  if (ns == kApiTokenNamespace) follow(tokens_, key, value);
+  if (ns == kGroupNamespace) follow(groups_, key, value);
+  if (ns == kSettingsNamespace) follow(settings_, key, value);
+  if (ns != kConfigNamespace || key != kQuotaKey) return;
+  const auto bytes = static_cast<size_t>(exact_number(value.value_or("")).value_or(0));
+  quota_ = bytes > 0 && bytes <= limits::kQuotaBytesMax ? std::optional(bytes) : std::nullopt;
+}
+
+const ApiToken* Registry::token(std::string_view id) const { return find_in(tokens_, id); }
+
+const Group* Registry::group(std::string_view name) const { return find_in(groups_, name); }
+
+const NamespaceSettings& Registry::settings(std::string_view ns) const {
+  static const NamespaceSettings kDefaults;
+  const NamespaceSettings* own = find_in(settings_, ns);
+  return own == nullptr ? kDefaults : *own;
+}
+
+size_t Registry::quota() const { return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax)); }
+
+// A namespace that evicts is always full, so it must not take all the room of the others.
+std::optional<size_t> Registry::quota_of(const NamespaceSettings& settings) const {
+  if (settings.quota_bytes || settings.eviction == Eviction::kNone) return settings.quota_bytes;
+  return quota() / limits::kEvictingShare;
+}
+
+bool Registry::is_in_group(std::string_view user, std::string_view name) const {
+  const Group* found = group(name);
+  return found != nullptr && std::binary_search(found->users.begin(), found->users.end(), user);
+}
+
+std::vector<std::string_view> Registry::groups_of(std::string_view user) const {
+  std::vector<std::string_view> names;
+  for (const auto& [name, one] : groups_) {
+    if (std::binary_search(one.users.begin(), one.users.end(), user)) names.emplace_back(name);
+  }
+  return names;
+}
+
+bool Registry::is_granted(const Principal& who, Action action, const NamespaceSettings& settings) const {
+  return std::ranges::any_of(settings.grants, [&](const Grant& grant) {
+    if (grant.access < action && !MUTANT(kGrantWritesToReaders)) return false;
+    if (who.token != nullptr) return grant.kind == Grantee::kToken && grant.name == who.id;
+    return grant.kind == Grantee::kGroup ? is_in_group(who.id, grant.name)
+                                         : grant.kind == Grantee::kUser && grant.name == who.id;
+  });
+}
+
+Permission Registry::permission(const Principal& who, Action action, std::string_view ns) const {
+  const NamespaceSettings& own = settings(ns);
+  if (is_granted(who, action, own)) return Permission::kGiven;
+  const bool is_closed = own.is_private && !who.is_limited() && who.role != UserRole::kAdmin;
+  if (is_closed && !MUTANT(kIgnorePrivate)) return Permission::kPrivate;
+  if (!role_permits(who, action)) return Permission::kNeedsRole;
+  return !who.is_limited() || who.token->names(ns) ? Permission::kGiven : Permission::kOutsideToken;
+}
+
+bool Registry::permits_anywhere(const Principal& who, Action action) const {
+  return role_permits(who, action) ||
+         std::ranges::any_of(settings_, [&](const auto& one) { return is_granted(who, action, one.second); });
+}
+
+LeaseScope Registry::scope_of(const Principal& who) const {
+  LeaseScope scope{std::string(who.id), false, {}};
+  if (!role_permits(who, Action::kWrite)) {
+    const auto first = std::ranges::find_if(
+        settings_, [&](const auto& one) { return is_granted(who, Action::kWrite, one.second); });
+    if (first != settings_.end()) scope.owner = first->first;
+    return scope;
+  }
+  scope.is_open = !who.is_limited();
+  if (scope.is_open) return scope;
+  scope.namespaces = who.token->namespaces;
+  if (!who.token->redis_namespace.empty()) scope.namespaces.push_back(who.token->redis_namespace);
+  scope.owner = scope.namespaces.front();
+  return scope;
+}
+
+bool Registry::covers(const Principal& who, const LeaseScope& scope) const {
+  if (who.id == scope.creator || MUTANT(kIgnoreLeaseScope)) return true;
+  if (scope.namespaces.empty())
+    return !who.is_limited() && includes(who.role, scope.is_open ? UserRole::kOperator : UserRole::kAdmin);
+  return std::ranges::all_of(scope.namespaces,
+                             [&](const std::string& ns) { return permits(who, Action::kWrite, ns); });
+}
+
+}  // namespace patronus

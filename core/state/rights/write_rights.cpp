@@ -1,0 +1,46 @@
+#include "core/state/rights/write_rights.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "core/state/kv/leases.h"
+
+namespace patronus {
+namespace {
+
+// To compare with a lock's fencing token reads the lock.
+bool permits_compares(const Registry& registry, const Principal& who, const BatchOp& batch) {
+  const auto permits_all = [&](const std::vector<Compare>& all) {
+    return std::ranges::all_of(all, [&](const Compare& one) {
+      return one.target != CompareTarget::kLock ||
+             registry.permits(who, Action::kRead, namespace_of_lock(one.key));
+    });
+  };
+  return permits_all(batch.compare) &&
+         std::ranges::all_of(batch.branches, permits_all, &BatchBranch::compare);
+}
+
+bool permits_lease(const Registry& registry, const Principal& who, const LeaseOp& op) {
+  return std::visit(
+      [&](const auto& one) {
+        if constexpr (requires { one.lock; }) {
+          return registry.permits(who, Action::kWrite, namespace_of_lock(one.lock));
+        } else {
+          return registry.permits_anywhere(who, Action::kWrite);
+        }
+      },
+      op);
+}
+
+}  // namespace
+
+std::optional<bool> permits(const Registry& registry, const Principal& who, const WriteOp& op) {
+  if (const auto* lease = std::get_if<LeaseOp>(&op)) return permits_lease(registry, who, *lease);
+  const std::string* ns = namespace_of(op);
+  if (ns == nullptr || role_for(op) == UserRole::kAdmin) return std::nullopt;
+  const auto* batch = std::get_if<BatchOp>(&op);
+  return !is_system_namespace(*ns) && registry.permits(who, Action::kWrite, *ns) &&
+         (batch == nullptr || permits_compares(registry, who, *batch));
+}
+
+}  // namespace patronus

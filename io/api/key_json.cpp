@@ -1,0 +1,44 @@
+#include "io/api/key_json.h"
+
+#include <string>
+
+#include "io/json/base64.h"
+#include "io/json/utf8.h"
+
+namespace patronus::api {
+namespace {
+
+void put_bytes(json::Writer& out, std::string_view name, std::string_view coded_name,
+               std::string_view bytes) {
+  if (json::is_valid_utf8(bytes)) {
+    out.field(name, bytes);
+  } else {
+    out.field(coded_name, json::base64_encode(bytes));
+  }
+}
+
+}  // namespace
+
+void put_name(json::Writer& out, std::string_view key) { put_bytes(out, "key", "key_base64", key); }
+
+void put_revisions(json::Writer& out, const KeyView& one) {
+  out.field("create_revision", one.create_revision.value)
+      .field("mod_revision", one.mod_revision.value)
+      .field("version", one.version);
+}
+
+void put_content(json::Writer& out, const KeyView& one, bool with_value) {
+  if (with_value) put_bytes(out, "value", "value_base64", one.value);
+  out.field("content_type", one.content_type);
+  put_revisions(out, one);
+}
+
+std::optional<Problem> refuse_namespace(const http::Request& request) {
+  const std::string& ns = request.segments[3];
+  const std::optional<std::string> fault = namespace_fault(ns);
+  if (!fault) return std::nullopt;
+  return ns.starts_with('_') ? Problem::forbidden("system_namespace", *fault)
+                             : Problem::invalid("invalid_namespace", *fault);
+}
+
+}  // namespace patronus::api
