@@ -31,7 +31,7 @@ OTHER_NODE := $(FASTEST)/patronusd
 package test test-full bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
+.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-memory bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -258,6 +258,12 @@ bench-image: ## memory, checkpoints, start, expiry and restore with a million ke
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-image patronus-restore
 	@$(RELEASE)/patronus-image
 	@$(RELEASE)/patronus-restore
+
+# Options in MEMORY, such as MEMORY='--keys 10000000 --writes 0'.
+bench-memory: ## memory of three nodes with a million keys, beside Redis and etcd; MEMORY=--help
+	@deploy/deps.sh build bench
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load
+	@bench/memory.py $(MEMORY)
 
 # Each target for FUZZ_SECONDS, with the sanitizers; a finding ends it.
 FUZZ_SECONDS ?= 60
