@@ -82,8 +82,9 @@ struct NodeContext {
   bool is_abandoned = false;  // another node says that an operator has abandoned this node's cluster
 };
 
-// A part of the node's work, with its own state. After each event, Node calls step(now, effects) of all
-// duties, which does what is due. deadline() says when that is next, if there is no event before.
+// A part of the node's work, with its own state. After each event or burst of requests, Node calls step(now,
+// effects) of all duties, which does what is due. deadline() says when that is next, if there is no event
+// before.
 class Duty {
  public:
   Instant deadline() const { return Instant::never(); }

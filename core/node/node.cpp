@@ -122,8 +122,16 @@ void Node::step(Now now, Event&& event, Effects& out) {
   Raft& raft = context_.raft;
   const bool was_transferring = raft.is_transferring();
   context_.reports.set_write_pace(leadership_.disk_pace().pace(now.mono));
-  if (raft.deadline() <= now.mono) raft.tick(now, out);
+  const bool is_due = raft.deadline() <= now.mono;
+  if (is_due) raft.tick(now, out);
+  const bool is_request =
+      std::holds_alternative<ClientWrite>(event) || std::holds_alternative<ClientRead>(event);
   handle(now, std::move(event), out);
+  // Requests come in bursts, and only add to what is pending. So the duties look at a burst once.
+  if (is_request && !is_due && context_.boot.waits_for_flush) {
+    duties_wait_ = true;
+    return requests_.serve_reads(now, out);
+  }
   if (was_transferring && !raft.is_transferring()) requests_.end_transfer(now, out);
   do_duties(now, out);
   invariants_.check(raft);
@@ -131,6 +139,7 @@ void Node::step(Now now, Event&& event, Effects& out) {
 
 // Applying commits nothing, and answering proposes nothing, so one pass is enough.
 void Node::do_duties(Now now, Effects& out) {
+  duties_wait_ = false;
   std::apply([&](auto&&... duty) { (duty.step(now, out), ...); }, duties(*this));
 }
 

@@ -46,7 +46,7 @@ class Node {
   // When to call step() with Wake, unless another event comes first.
   Instant deadline() const;
   // True if messages wait for the event Flush. The deadline is due meanwhile, but Wake doesn't send them.
-  bool needs_flush() const { return raft().needs_flush() || requests_.needs_flush(); }
+  bool needs_flush() const { return duties_wait_ || raft().needs_flush() || requests_.needs_flush(); }
 
   // How this node identifies itself to its peers.
   PeerIdentity identity() const { return context_.identity(); }
@@ -129,7 +129,7 @@ class Node {
 
   void note(Now now, const Report& report);
 
-  // All duties, in the order in which they are called after each event.
+  // All duties, in the order in which they are called after an event.
   template <typename Self>
   static auto duties(Self& node);
   void do_duties(Now now, Effects& out);
@@ -151,6 +151,7 @@ class Node {
   Health health_;
   Index last_index_at_start_;  // of the log
   Checkpointer checkpointer_;
+  bool duties_wait_ = false;  // for the event Flush
 
   // The duties. Each knows the context, and at most one of those above it.
   Undecodable undecodable_;
