@@ -37,7 +37,7 @@ target_link_libraries(patronus_websocket PRIVATE patronus_options OpenSSL::Crypt
 # What is wrong with a cluster, and what helps.
 file(GLOB FINDINGS_SOURCES CONFIGURE_DEPENDS findings/*.cpp)
 add_library(patronus_findings STATIC ${FINDINGS_SOURCES})
-target_link_libraries(patronus_findings PRIVATE patronus_options PUBLIC patronus_json)
+target_link_libraries(patronus_findings PRIVATE patronus_options patronus_config PUBLIC patronus_json)
 
 # Frames between nodes: takes bytes, uses no sockets.
 add_library(patronus_peer STATIC peer/session.cpp)

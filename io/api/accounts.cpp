@@ -35,12 +35,15 @@ std::optional<Problem> hashing_problem(const auth::PasswordDone& done) {
 
 }  // namespace
 
-void put_user(json::Writer& out, const User& user) {
+void put_user(json::Writer& out, const User& user, const Registry& registry) {
   out.begin_object()
       .field("id", user.id)
       .field("email", user.email)
       .field("name", user.name)
       .field("role", role_text(user.role))
+      .begin_array("groups");
+  for (const std::string_view group : registry.groups_of(user.id)) out.value(group);
+  out.end()
       .field("disabled", user.disabled)
       .field("created_at", rfc3339(user.created_wall_ms))
       .field("mod_revision", user.mod_revision.value)
@@ -61,20 +64,20 @@ void put_session(json::Writer& out, const Session& session, std::string_view own
       .end();
 }
 
-http::Response user_response(int status, const User& user) {
+http::Response user_response(int status, const User& user, const Registry& registry) {
   std::string body;
   json::Writer out(body);
-  put_user(out, user);
+  put_user(out, user, registry);
   http::Response response = json_response(status, std::move(body));
   response.headers.push_back({"ETag", etag(user.mod_revision)});
   return response;
 }
 
-http::Response users_response(const std::vector<const User*>& users, bool more) {
+http::Response users_response(const std::vector<const User*>& users, bool more, const Registry& registry) {
   std::string body;
   json::Writer out(body);
   out.begin_object().begin_array("items");
-  for (const User* user : users) put_user(out, *user);
+  for (const User* user : users) put_user(out, *user, registry);
   json::text_or_null(out.end(), "cursor", more ? std::string_view(users.back()->id) : std::string_view());
   out.finish();
   return json_response(200, std::move(body));
@@ -99,7 +102,7 @@ http::Response ended_response(uint64_t ended) {
 Step user_result(const Services& node, int status, const WriteResult& result) {
   if (result.outcome != Outcome::kOk) return account_problem(result);
   const User* user = node.node.store().accounts().user(result.id);
-  return user == nullptr ? no_content() : user_response(status, *user);
+  return user == nullptr ? no_content() : user_response(status, *user, node.node.store().registry());
 }
 
 Problem account_problem(const WriteResult& result) {
@@ -166,7 +169,7 @@ std::string required_name(json::Fields& in) {
 
 UserRole role_in(json::Fields& in, const std::string& text) {
   const std::optional<UserRole> role = role_of(text);
-  if (!role && !text.empty()) in.error("role", "is viewer, operator or admin");
+  if (!role && !text.empty()) in.error("role", "is member, viewer, operator or admin");
   return role.value_or(UserRole::kViewer);
 }
 
@@ -183,7 +186,9 @@ Write AccountWriter::write(AccountOp&& op, UserRole role,
   ClientWrite write;
   write.op = std::move(op);
   write.idempotency = idempotency;
-  if (caller) write.authority = caller->authority(role);
+  // Only a member's write names that role, which a cluster of version 1 can't decode.
+  const bool is_members = caller && caller->role == UserRole::kMember && role == UserRole::kViewer;
+  if (caller) write.authority = caller->authority(is_members ? UserRole::kMember : role);
   return {std::move(write), std::move(then)};
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/state/accounts/accounts.h"
+#include "core/state/rights/registry.h"
 #include "io/api/call.h"
 #include "io/api/parameters.h"
 #include "io/api/services.h"
@@ -24,6 +25,7 @@ inline const Object kUser{"User",
                            {"email", kText},
                            {"name", kText},
                            {"role", kRole},
+                           {"groups", list_of(kText), "The names of the user's groups."},
                            {"disabled", kBoolean},
                            {"created_at", kTime},
                            {"mod_revision", kInteger}}};
@@ -38,13 +40,14 @@ inline const Object kSession{"Session",
                               {"user_agent", kText}}};
 inline const Object kEndedSessions{"", {{"sessions_ended", kInteger}}};
 
-void put_user(json::Writer& out, const User& user);
+void put_user(json::Writer& out, const User& user, const Registry& registry);
 // `own` is the id of the caller's session. `now` is the cluster's time.
 void put_session(json::Writer& out, const Session& session, std::string_view own, const Stamp& now);
 
-[[nodiscard]] http::Response user_response(int status, const User& user);
+[[nodiscard]] http::Response user_response(int status, const User& user, const Registry& registry);
 // `more`: more users follow on the next page.
-[[nodiscard]] http::Response users_response(const std::vector<const User*>& users, bool more);
+[[nodiscard]] http::Response users_response(const std::vector<const User*>& users, bool more,
+                                            const Registry& registry);
 [[nodiscard]] http::Response sessions_response(const std::vector<Session>& sessions, std::string_view own,
                                                const Stamp& now);
 [[nodiscard]] http::Response ended_response(uint64_t ended);
@@ -73,6 +76,7 @@ struct AccountWriter {
   std::optional<Caller> caller;  // nullopt: the request proves itself in another way
   std::optional<IdempotencyKey> idempotency = {};
 
+  // `role` is what the caller needs. kViewer stands for any user, also a member.
   [[nodiscard]] Write write(AccountOp&& op, UserRole role,
                             std::function<Step(const WriteResult&, Now)>&& then) const;
 };

@@ -9,6 +9,7 @@
 #include "core/base/protocol.h"
 #include "io/api/body.h"
 #include "io/api/call.h"
+#include "io/api/groups.h"
 #include "io/api/limits.h"
 #include "io/api/operations.h"
 #include "io/api/parameters.h"
@@ -41,6 +42,8 @@ constexpr std::string_view kExchangePath = "/_patronus/login";
 constexpr std::string_view kSecure = "https://";
 
 // What an application learns about its user. Load balancers replace these headers in the client's request.
+// Remote-Groups is missing on purpose: a load balancer that isn't configured for it would pass on the
+// client's.
 constexpr std::array<std::string_view, 4> kIdentity{"remote-user", "remote-email", "remote-role",
                                                     "remote-name"};
 
@@ -180,6 +183,10 @@ http::Response identity(const Store& store, const http::Request& request, const 
   } else if (const User* user = store.accounts().user(caller.user)) {
     tell("Remote-Email", user->email);
     tell("Remote-Name", user->name);
+    std::string groups;
+    for (const std::string_view group : store.registry().groups_of(user->id))
+      groups.append(groups.empty() ? "" : ",").append(group);
+    tell("Remote-Groups", groups);
   }
   tell("Cookie", auth::cookies_of_others(request));
   const std::string* authorization = request.header("authorization");
@@ -226,8 +233,12 @@ Step check(Services& node, Call& call, Now) {
   const std::string* role = request.param("role");
   const std::optional<UserRole> least = role == nullptr ? UserRole::kMember : role_of(*role);
   if (!least) {
-    return Problem::bad_request("bad_parameter", "role is viewer, operator or admin, not '" + *role + "'");
+    return Problem::bad_request("bad_parameter",
+                                "role is member, viewer, operator or admin, not '" + *role + "'");
   }
+  const std::string* group = request.param("group");
+  if (const auto fault = group == nullptr ? std::nullopt : group_name_fault(*group))
+    return Problem::bad_request("bad_parameter", "group is '" + *group + "', but " + *fault);
   if (std::any_of(request.headers.begin(), request.headers.end(), pretends_identity))
     return Problem::forbidden("forbidden_header", "clients may not send Remote-* headers");
   const std::string* uri = request.header("x-forwarded-uri");
@@ -246,6 +257,8 @@ Step check(Services& node, Call& call, Now) {
         Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(*least)) +
                                             "; you have " + std::string(role_text(call.caller->role))));
   }
+  if (group != nullptr && !node.node.store().registry().is_in_group(call.caller->user, *group))
+    return refusal(node, request, Problem::forbidden("forbidden", "this is only for the group " + *group));
   if (is_from_another_host(node.applications, request))
     return refusal(node, request,
                    Problem::forbidden("cross_origin", "pages of other hosts can't use this login"));
@@ -358,7 +371,8 @@ const Operation kApplicationOperations[] = {
          "Reads X-Forwarded-Host, X-Forwarded-Method and X-Forwarded-Uri, and the client's Cookie and "
          "Authorization.",
      .need = Need::kApplication,
-     .query = {{"role", kRole, "The lowest role that may use this path of the application."}},
+     .query = {{"role", kRole, "The lowest role that may use this path of the application."},
+               {"group", kText, "Only users of this group may use it, whatever their role."}},
      .results =
          {{200,
            "The load balancer replaces the client's headers of these names, and removes those that are "
@@ -369,6 +383,7 @@ const Operation kApplicationOperations[] = {
             {"Remote-Email", kText, "Missing for a token."},
             {"Remote-Role", kRole},
             {"Remote-Name"},
+            {"Remote-Groups", kText, "The user's groups, separated by commas. Missing if there are none."},
             {"Cookie", kText, "The cookies that the application may see."},
             {"Authorization", kText, "The client's, unless it is a token of Patronus."}}},
           {401,

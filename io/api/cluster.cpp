@@ -4,9 +4,12 @@
 #include <vector>
 
 #include "io/api/call.h"
+#include "io/api/limits.h"
+#include "io/api/namespace_survey.h"
 #include "io/api/operations.h"
 #include "io/api/parameters.h"
 #include "io/api/responses.h"
+#include "io/api/settings_keys.h"
 #include "io/base/time_text.h"
 
 namespace patronus::api {
@@ -39,6 +42,7 @@ std::string own_report(const Services& node, Now now) {
     health.disk = findings::DiskRoom{figures.disk->free_bytes, figures.disk->size_bytes};
     health.file_system = figures.disk->file_system;
   }
+  health.memory = {figures.memory_bytes, figures.is_address_space_limited};
   health.has_backups = node.backup.report.has_value();
   // A cluster without off-site copies may want none.
   if (node.backup.report) health.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
@@ -47,6 +51,7 @@ std::string own_report(const Services& node, Now now) {
 
 namespace {
 
+const Object kNearQuota{"", {{"name", kText}, {"bytes", kInteger}, {"quota_bytes", kInteger}}};
 const Object kClusterStatus{
     "ClusterStatus",
     {{"cluster_id", or_null(kText)},
@@ -74,6 +79,13 @@ const Object kClusterStatus{
      {"applied_index", optional(kInteger)},
      {"state_bytes", optional(kInteger)},
      {"state_quota_bytes", optional(kInteger)},
+     {"memory_needed_bytes", optional(kInteger), "By each node, when the quota is used up."},
+     {"namespaces_near_quota", optional(list_of(kNearQuota, limits::kNamespacesInStatusMax)),
+      "Namespaces that don't evict and have less than a tenth of their quota left. Missing if there are "
+      "none."},
+     {"exposed_namespaces", optional(list_of(kText, limits::kNamespacesInStatusMax)),
+      "Namespaces of Redis or etcd clients that accounts below administrator can read. Missing if there are "
+      "none."},
      {"keyed_writes_refused_to", optional(kText),
       "The id of a user who writes more with an Idempotency-Key than can be remembered for ten minutes. "
       "Missing "
@@ -91,9 +103,28 @@ bool is_degraded(const Status& status) {
          has_no_spare || findings::is_quota_full(status.state_bytes, status.state_quota_bytes);
 }
 
+void put_namespace_survey(json::Writer& out, const Store& store) {
+  out.field("memory_needed_bytes",
+            limits::kNodeMemory.needed_for(store.quota() + history_budgets(store.registry())));
+  if (const std::vector<NamespaceFigures> near = namespaces_near_quota(store); !near.empty()) {
+    out.begin_array("namespaces_near_quota");
+    for (const NamespaceFigures& one : near) {
+      out.begin_object().field("name", one.name).field("bytes", one.bytes);
+      out.field("quota_bytes", one.quota_bytes.value_or(0)).end();
+    }
+    out.end();
+  }
+  if (const std::vector<std::string> exposed = exposed_namespaces(store); !exposed.empty()) {
+    out.begin_array("exposed_namespaces");
+    for (const std::string& name : exposed) out.value(name);
+    out.end();
+  }
+}
+
 // Everybody may know the cluster's id, its leader, whether it accepts writes and whether all is well. The
-// list of nodes needs a login.
-std::string cluster_json(const Status& status, bool in_full) {
+// list of nodes needs a viewer.
+std::string cluster_json(const Services& node, bool in_full) {
+  const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
   out.begin_object();
@@ -120,9 +151,10 @@ std::string cluster_json(const Status& status, bool in_full) {
   out.field("commit_index", status.commit.value).field("applied_index", status.applied.value);
   out.field("state_bytes", uint64_t{status.state_bytes}).field("state_quota_bytes", status.state_quota_bytes);
   if (!status.responses_refused_to.empty()) out.field("keyed_writes_refused_to", status.responses_refused_to);
+  put_namespace_survey(out, node.gateway.store());
   out.begin_array("nodes");
-  for (const NodeView& node : status.nodes) {
-    put_node(out, node);
+  for (const NodeView& view : status.nodes) {
+    put_node(out, view);
     out.end();
   }
   out.finish();
@@ -132,7 +164,8 @@ std::string cluster_json(const Status& status, bool in_full) {
 Step get_status(Services& node, Call& call, Now) {
   // If this node can't check the token now, return what is public.
   if (call.unknown && call.unknown->status != 503) return *call.unknown;
-  return json_response(200, cluster_json(node.control.node_status(), call.caller.has_value()));
+  return json_response(200,
+                       cluster_json(node, call.caller && includes(call.caller->role, UserRole::kViewer)));
 }
 
 const Object kLeaderChange{
@@ -223,7 +256,7 @@ const Object kFinding{
 const Object kFindings{"", {{"findings", list_of(kFinding)}}};
 
 Step get_findings(Services& node, Call&, Now now) {
-  return findings_response(node.self, cluster_json(node.control.node_status(), true),
+  return findings_response(node.self, cluster_json(node, true),
                            node.reports.valid(node.self, own_report(node, now), now.mono), now.wall.unix_ms);
 }
 

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "io/api/call.h"
+#include "io/api/namespace_survey.h"
 #include "io/api/node_reports.h"
 #include "io/api/openapi.h"
 #include "io/api/operations.h"
@@ -92,7 +93,8 @@ Step get_metrics(Services& node, Call&, Now now) {
   http::Response response;
   response.headers.push_back({"Content-Type", "text/plain; version=0.0.4; charset=utf-8"});
   response.body = render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(),
-                                 node.version, backup_figures(node.backup, now.wall.unix_ms));
+                                 node.version, backup_figures(node.backup, now.wall.unix_ms),
+                                 measured_namespaces(node.gateway.store()));
   return response;
 }
 

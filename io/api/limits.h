@@ -38,6 +38,32 @@ inline constexpr size_t kJoinNamesMax = 16;    // of one certificate
 inline constexpr size_t kJoinNameBytesMax = 253;
 inline constexpr size_t kJoinRecordBytesMax = 16 * kKiB;  // each stored or sent certificate, request or list
 
+// Namespaces, groups and the cluster's quota. The node that takes a request checks these, so requests at the
+// same moment can exceed them a little.
+inline constexpr size_t kConfiguredNamespacesMax = 4'096;
+inline constexpr size_t kGroupsMax = 256;
+inline constexpr size_t kGroupsOfUserMax = 64;
+inline constexpr size_t kQuotaBytesMin = 16 * kMiB;
+inline constexpr size_t kRedisNamespaceBytesMax = kNamespaceBytesMax - 3;  // "-15" follows for a database
+static_assert(kRedisDatabases <= 100);
+static_assert(kGroupsOfUserMax * (kGroupNameBytesMax + 1) <= kHttpHeaderBytesMax / 4, "Remote-Groups fits");
+
+// The memory that a node needs when the cluster's quota and the namespaces' own history budgets are used up.
+struct MemoryRule {
+  uint64_t percent = 0;  // of the quota and these budgets
+  uint64_t besides_bytes = 0;
+
+  [[nodiscard]] constexpr uint64_t needed_for(uint64_t bytes) const {
+    return bytes * percent / 100 + besides_bytes;
+  }
+};
+inline constexpr MemoryRule kNodeMemory{150, 256 * kMiB};
+
+// Namespaces in metrics and in the cluster's status.
+inline constexpr size_t kMeasuredNamespaces = 32;      // the largest of those without settings,
+inline constexpr size_t kNamespacesSurveyed = 16'384;  // among the first so many by name
+inline constexpr size_t kNamespacesInStatusMax = 32;   // of each list
+
 // Tickets for WebSockets.
 inline constexpr Duration kSocketTicketLife = 30s;
 inline constexpr Duration kSocketTicketRemembered = 5min;  // after its use

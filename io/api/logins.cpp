@@ -138,7 +138,7 @@ Step tokens_response(Services& node, const std::string& session_id, uint64_t gen
                             static_cast<int64_t>(node.node.store().applied().value)};
   std::string body;
   json::Writer out(body);
-  put_user(out.begin_object().key("user"), *user);
+  put_user(out.begin_object().key("user"), *user, node.node.store().registry());
   out.field("access_token", auth::sign_token(claims, signer->kid, signer->private_key, node.crypto))
       .field("token_type", "Bearer")
       .field("expires_in", kTokenSeconds)

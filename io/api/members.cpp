@@ -31,16 +31,20 @@ Step list_nodes(Services& node, Call&, Now) {
   return json_response(200, std::move(body));
 }
 
-const Object kNodeReport{"",
-                         {{"components", list_of(kComponent)},
-                          {"certificate_ends", list_of(kNumber), "In Unix seconds."},
-                          {"revocations_end", optional(kNumber),
-                           "When its list of revoked certificates expires, in Unix seconds."},
-                          {"disk_free_bytes", optional(kNumber), "Of the disk with the data directory."},
-                          {"disk_size_bytes", optional(kNumber)},
-                          {"file_system", optional(kText), "Of that disk, such as ext4."},
-                          {"has_backups", optional(kBoolean)},
-                          {"backup_problem", or_null(kText)}}};
+const Object kNodeReport{
+    "",
+    {{"components", list_of(kComponent)},
+     {"certificate_ends", list_of(kNumber), "In Unix seconds."},
+     {"revocations_end", optional(kNumber),
+      "When its list of revoked certificates expires, in Unix seconds."},
+     {"disk_free_bytes", optional(kNumber), "Of the disk with the data directory."},
+     {"disk_size_bytes", optional(kNumber)},
+     {"file_system", optional(kText), "Of that disk, such as ext4."},
+     {"memory_bytes", optional(kInteger), "The machine's, or the control group's limit if that is lower."},
+     {"addresses_limited", optional(kBoolean),
+      "It may reserve too few addresses for more than the default quota. Missing otherwise."},
+     {"has_backups", optional(kBoolean)},
+     {"backup_problem", or_null(kText)}}};
 const Object kNodeWithReport{"", {{"report", or_null(object(kNodeReport))}}, &kNode};
 
 Step get_node(Services& node, Call& call, Now now) {

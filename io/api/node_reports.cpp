@@ -6,6 +6,7 @@
 #include "io/api/limits.h"
 #include "io/api/responses.h"
 #include "io/base/time_text.h"
+#include "io/findings/quotas.h"
 #include "io/json/json.h"
 #include "io/json/members.h"
 #include "io/json/validator.h"
@@ -47,6 +48,7 @@ findings::Examined examined(const NodeId& id, const picojson::value& report, int
     one.backup_problem = problem;
   if (report.contains("has_backups")) one.has_backups = json::is_true(report, "has_backups");
   one.file_system = json::text_of(report, "file_system");
+  one.memory = findings::memory_in(report);
   return one;
 }
 
@@ -80,6 +82,8 @@ std::string node_report(const OwnHealth& health) {
   json::text_or_null(out, "backup_problem", health.backup_problem);
   out.field("has_backups", health.has_backups);
   if (!health.file_system.empty()) out.field("file_system", health.file_system);
+  if (health.memory.bytes > 0) out.field("memory_bytes", health.memory.bytes);
+  if (health.memory.is_address_space_limited) out.field("addresses_limited", true);
   out.finish();
   return text;
 }

@@ -1,5 +1,6 @@
 // What every node says about its own health, so that any node can answer questions about all of them: its
-// components, when its certificates expire, the room on its disk, and problems of its off-site copies.
+// components, when its certificates expire, its memory, the room on its disk, and problems of its off-site
+// copies.
 #pragma once
 
 #include <map>
@@ -39,7 +40,8 @@ struct OwnHealth {
   std::optional<findings::DiskRoom> disk{};
   std::string backup_problem{};
   bool has_backups = false;
-  std::string file_system{};  // of the data directory
+  std::string file_system{};      // of the data directory
+  findings::NodeMemory memory{};  // 0 bytes: unknown
 };
 [[nodiscard]] std::string node_report(const OwnHealth& health);
 

@@ -32,14 +32,15 @@ constexpr std::string_view kIntroduction =
     "Any node answers any request. HEAD returns the headers of GET. Every response has X-Patronus-Node, "
     "X-Patronus-Leader (if one is known), X-Patronus-Revision and X-Request-Id. x-patronus-role is the "
     "lowest role "
-    "that permits an operation: viewer, operator or admin.";
+    "that permits an operation: member, viewer, operator or admin. In a namespace, its settings and grants "
+    "count too.";
 
 // What parameters in paths mean.
 constexpr std::pair<std::string_view, std::string_view> kPathParameters[] = {
     {"namespace", "Names that begin with _ are reserved for the system."},
     {"key", "One segment: slashes are escaped."},
     {"id", "The object's id."},
-    {"name", "The lock's name."},
+    {"name", "The lock's or group's name."},
     {"version", "The version of the dashboard's files."},
     {"file", "The name of a file."}};
 

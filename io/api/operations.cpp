@@ -18,9 +18,11 @@ std::span<const Operation> backup_operations();
 std::span<const Operation> batch_operations();
 std::span<const Operation> certificate_operations();
 std::span<const Operation> cluster_operations();
+std::span<const Operation> config_operations();
 std::span<const Operation> etcd_cluster_operations();
 std::span<const Operation> etcd_key_operations();
 std::span<const Operation> etcd_lease_operations();
+std::span<const Operation> group_operations();
 std::span<const Operation> health_operations();
 std::span<const Operation> history_operations();
 std::span<const Operation> join_operations();
@@ -29,6 +31,7 @@ std::span<const Operation> lease_operations();
 std::span<const Operation> lock_operations();
 std::span<const Operation> login_operations();
 std::span<const Operation> member_operations();
+std::span<const Operation> namespace_operations();
 std::span<const Operation> page_operations();
 std::span<const Operation> password_operations();
 std::span<const Operation> path_operations();
@@ -65,7 +68,8 @@ constexpr Resource kResources[] = {
     {"users", token_operations},        {"applications", application_operations},
     {"sites", site_operations},         {"policies", policy_operations},
     {"paths", path_operations},         {"paths", history_operations},
-    {"audit", audit_operations}};
+    {"audit", audit_operations},        {"namespaces", namespace_operations},
+    {"users", group_operations},        {"cluster", config_operations}};
 
 constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
 

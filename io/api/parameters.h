@@ -14,7 +14,7 @@
 namespace patronus::api {
 
 inline constexpr Schema kFlag = one_of("0 1 true false");
-inline constexpr Schema kRole = one_of("viewer operator admin");
+inline constexpr Schema kRole = one_of("member viewer operator admin");
 
 inline constexpr Parameter kConsistency{
     "consistency", one_of("linearizable stale"),

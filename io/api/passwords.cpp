@@ -134,7 +134,7 @@ Step recover_user(Services& node, Call& call, Now now) {
   }
   const User* user = user_with_email(node.node.store().accounts(), wanted.email);
   if (user == nullptr) return Problem::not_found("not_found", "there is no such user");
-  if (!wanted.password) return user_response(200, *user);
+  if (!wanted.password) return user_response(200, *user, node.node.store().registry());
   if (auto problem = refuse_recovered(*user, wanted)) return std::move(*problem);
   UpdateUserOp op;
   op.id = user->id;

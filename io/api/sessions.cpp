@@ -20,7 +20,7 @@ Step get_me(Services& node, Call& call, Now now) {
   const std::string& session = call.caller->session;
   std::string body;
   json::Writer out(body);
-  put_user(out.begin_object().key("user"), *accounts.user(call.caller->user));
+  put_user(out.begin_object().key("user"), *accounts.user(call.caller->user), node.node.store().registry());
   put_session(out.key("session"), *accounts.session(session), session, node.node.cluster_stamp(now));
   out.finish();
   return json_response(200, std::move(body));

@@ -30,6 +30,8 @@ using Source = std::function<std::unique_ptr<MessageSource>(const Caller& caller
 
 Step begin_socket(Services& node, const Caller& caller, http::Response&& response, const Source& source,
                   Now now) {
+  if (!includes(caller.role, UserRole::kViewer))
+    return Problem::forbidden("forbidden", "this needs the role viewer; you have member");
   return BeginStream{
       std::move(response),
       std::make_unique<SocketStream>(Permit(node.gateway, caller, caller.role), source(caller, now), now)};

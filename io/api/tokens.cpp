@@ -8,6 +8,7 @@
 #include "io/api/body.h"
 #include "io/api/operations.h"
 #include "io/api/responses.h"
+#include "io/api/settings_keys.h"
 #include "io/auth/api_token_text.h"
 #include "io/base/time_text.h"
 
@@ -20,7 +21,8 @@ void put_token(json::Writer& out, std::string_view id, const ApiToken& token) {
       .field("role", role_text(token.role))
       .begin_array("namespaces");
   for (const std::string& ns : token.namespaces) out.value(ns);
-  out.end().field("created_at", rfc3339(token.created_wall_ms)).field("created_by", token.created_by);
+  json::text_or_null(out.end(), "redis_namespace", token.redis_namespace);
+  out.field("created_at", rfc3339(token.created_wall_ms)).field("created_by", token.created_by);
   time_or_null(out, "expires_at", token.expires_wall_ms);
 }
 
@@ -57,6 +59,7 @@ struct NewToken {
   std::string name;
   UserRole role = UserRole::kViewer;
   std::vector<std::string> namespaces;
+  std::string redis_namespace;
   int64_t expires_ms = 0;
 };
 const Object kNewToken{
@@ -65,6 +68,9 @@ const Object kNewToken{
      {"role", kRole},
      {"namespaces", optional(list_of(kText, limits::kApiTokenNamespacesMax)),
       "Permits only keys and locks in these namespaces. Without it: everything that the role permits."},
+     {"redis_namespace", optional(text(limits::kRedisNamespaceBytesMax)),
+      "Gives the token 16 Redis databases of its own: the namespaces NAME and NAME-1 to NAME-15. It permits "
+      "only these, and `namespaces`."},
      {"expires_at", optional(kTime)}}};
 const Object kCreatedToken{"", {{"token", kText, "For Authorization: Bearer."}}, &kToken};
 
@@ -75,7 +81,7 @@ std::variant<NewToken, Problem> read_new_token(const http::Request& request, int
     if (const std::optional<UserRole> known = role_of(role)) {
       token.role = *known;
     } else if (in.has("role")) {
-      in.error("role", "is viewer, operator or admin");
+      in.error("role", "is member, viewer, operator or admin");
     }
     token.namespaces = in.optional_strings("namespaces", limits::kApiTokenNamespacesMax,
                                            {.bytes_min = 1, .bytes_max = limits::kNamespaceBytesMax})
@@ -84,6 +90,12 @@ std::variant<NewToken, Problem> read_new_token(const http::Request& request, int
       in.error("namespaces", "names at least one; leave it out for a token that permits all of them");
     for (const std::string& ns : token.namespaces) {
       if (const auto fault = namespace_fault(ns)) in.error("namespaces", "has '" + ns + "': " + *fault);
+    }
+    if (const auto first = in.optional_string(
+            "redis_namespace", {.bytes_min = 1, .bytes_max = limits::kRedisNamespaceBytesMax})) {
+      if (const auto fault = namespace_fault(*first))
+        in.error("redis_namespace", "is '" + *first + "': " + *fault);
+      token.redis_namespace = *first;
     }
     const std::optional<std::string> expires = in.optional_string("expires_at", {.bytes_max = 64});
     if (!expires) return;
@@ -109,8 +121,12 @@ Step create_token(Services& node, Call& call, Now now) {
                                                     " tokens; revoke those that nobody uses");
   }
   auto& wanted = std::get<NewToken>(body);
-  const ApiToken token{std::move(wanted.name), wanted.role,      std::move(wanted.namespaces), now_ms,
-                       wanted.expires_ms,      call.caller->user};
+  // A node of version 1 would store such a token, but could not decode it.
+  if (wanted.role == UserRole::kMember || !wanted.redis_namespace.empty()) {
+    if (const auto refusal = refuse_version_one(node.gateway.store())) return *refusal;
+  }
+  const ApiToken token{std::move(wanted.name), wanted.role,       std::move(wanted.namespaces),     now_ms,
+                       wanted.expires_ms,      call.caller->user, std::move(wanted.redis_namespace)};
   const std::string secret = auth::new_api_token(node.crypto);
   const std::string id = auth::api_token_id(secret, node.crypto);
   std::string text;

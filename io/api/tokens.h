@@ -9,14 +9,17 @@
 
 namespace patronus::api {
 
-inline const Object kToken{"Token",
-                           {{"id", kText},
-                            {"name", kText},
-                            {"role", kRole},
-                            {"namespaces", list_of(kText), "Empty: no limit."},
-                            {"created_at", kTime},
-                            {"created_by", kText, "A user's id."},
-                            {"expires_at", or_null(kTime)}}};
+inline const Object kToken{
+    "Token",
+    {{"id", kText},
+     {"name", kText},
+     {"role", kRole},
+     {"namespaces", list_of(kText), "Empty: no limit, unless it has a redis_namespace."},
+     {"redis_namespace", or_null(kText),
+      "The namespace of its Redis database 0, if it has databases of its own."},
+     {"created_at", kTime},
+     {"created_by", kText, "A user's id."},
+     {"expires_at", or_null(kTime)}}};
 
 // GET /auth/me of a program.
 [[nodiscard]] Step own_token(const Services& node, const Caller& caller);

@@ -25,7 +25,7 @@ Step list_users(Services& node, Call& call, Now) {
   std::vector<const User*> users = node.node.store().accounts().users_after(page->after, most + 1);
   const bool more = users.size() > most;
   if (more) users.pop_back();
-  return users_response(users, more);
+  return users_response(users, more, node.node.store().registry());
 }
 
 struct NewUserBody {
@@ -61,7 +61,7 @@ Step create_user(Services& node, Call& call, Now) {
 
 Step get_user(Services& node, Call& call, Now) {
   const User* user = node.node.store().accounts().user(call.request.segments[3]);
-  return user == nullptr ? Step(no_such_user()) : user_response(200, *user);
+  return user == nullptr ? Step(no_such_user()) : user_response(200, *user, node.node.store().registry());
 }
 
 struct UserChangesBody {

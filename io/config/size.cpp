@@ -35,4 +35,14 @@ std::string format_size(uint64_t bytes) {
   return std::to_string(bytes) + "B";
 }
 
+std::string rounded_size(uint64_t bytes) {
+  for (const auto& [name, unit] : kUnits) {
+    if (bytes < unit) continue;
+    const uint64_t tenths = bytes / unit * 10 + (bytes % unit * 10 + unit / 2) / unit;
+    const std::string decimal = tenths % 10 == 0 ? "" : "." + std::to_string(tenths % 10);
+    return std::to_string(tenths / 10) + decimal + " " + std::string(name);
+  }
+  return std::to_string(bytes) + " B";
+}
+
 }  // namespace patronus

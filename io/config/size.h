@@ -13,5 +13,7 @@ namespace patronus {
 [[nodiscard]] std::optional<uint64_t> parse_size(std::string_view text);
 // Uses the largest unit that gives a whole number.
 [[nodiscard]] std::string format_size(uint64_t bytes);
+// For people, with at most one decimal: 1.5 GiB.
+[[nodiscard]] std::string rounded_size(uint64_t bytes);
 
 }  // namespace patronus

@@ -9,6 +9,7 @@
 #include "io/findings/belonging.h"
 #include "io/findings/certificates.h"
 #include "io/findings/help.h"
+#include "io/findings/quotas.h"
 #include "io/findings/resources.h"
 #include "io/findings/versions.h"
 #include "io/json/members.h"
@@ -63,6 +64,8 @@ class Diagnosis {
       look_at_members();
       look_at_outlook();
       look_at_quota(*status_, findings_);
+      look_at_memory(examined_, *status_, findings_);
+      look_at_namespaces(*status_, findings_);
       look_at_removed_nodes(*status_, findings_);
     }
     if (status_ == nullptr && has_leader_) look_at_public_status();

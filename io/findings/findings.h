@@ -18,6 +18,11 @@ struct DiskRoom {
   double size_bytes = 0;
 };
 
+struct NodeMemory {
+  uint64_t bytes = 0;                     // the machine's, or the control group's limit if that is lower
+  bool is_address_space_limited = false;  // it can map a checkpoint store only for the default quota
+};
+
 // What is known of one node, or of one endpoint that was asked.
 struct Examined {
   std::string place;                 // the endpoint; empty if this node was not asked over one
@@ -31,10 +36,11 @@ struct Examined {
   std::optional<int64_t> certificate_days;
   // Days until its list of revoked certificates expires; nullopt if it has none.
   std::optional<int64_t> revocations_days;
-  std::optional<DiskRoom> disk;     // with the data directory
-  std::string backup_problem;       // of its off-site copies; empty if there is none
-  std::optional<bool> has_backups;  // nullopt if unknown
-  std::string file_system;          // of the data directory
+  std::optional<DiskRoom> disk;      // with the data directory
+  std::string backup_problem;        // of its off-site copies; empty if there is none
+  std::optional<bool> has_backups;   // nullopt if unknown
+  std::string file_system;           // of the data directory
+  std::optional<NodeMemory> memory;  // nullopt if unknown
 };
 
 // kOk: advice, nothing is wrong. kWarning: something is, and the cluster works. kCritical: it doesn't.

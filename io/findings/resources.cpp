@@ -5,6 +5,7 @@
 
 #include "io/findings/file_system.h"
 #include "io/findings/help.h"
+#include "io/findings/quotas.h"
 #include "io/json/members.h"
 
 namespace patronus::findings {
@@ -13,7 +14,6 @@ namespace {
 // As in the alerts of deploy/prometheus/alerts.yml.
 constexpr double kLowShare = 0.1;
 constexpr double kLowBytes = 10.0 * (1 << 30);
-constexpr uint64_t kQuotaLowShare = 10;
 constexpr uint64_t kQuotaFullShare = 32;  // Redis clients leave that much
 
 std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
@@ -58,14 +58,15 @@ bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes) {
 void look_at_quota(const picojson::value& status, std::vector<Finding>& findings) {
   const uint64_t bytes = std::strtoull(json::text_of(status, "state_bytes").c_str(), nullptr, 10);
   const uint64_t quota = std::strtoull(json::text_of(status, "state_quota_bytes").c_str(), nullptr, 10);
-  if (bytes <= quota - quota / kQuotaLowShare) return;
+  if (!is_quota_near(bytes, quota)) return;
   const bool is_full = is_quota_full(bytes, quota);
   findings.push_back(
       finding_of(Severity::kWarning, is_full ? "quota_full" : "quota_fills", "",
                  "the state takes " + mebibytes(bytes) + " of its quota of " + mebibytes(quota) +
                      (is_full ? ", so writes that need more room are refused" : ""),
-                 {"delete keys that aren't needed, or give them a time to live. This lists the namespaces",
-                  "patronusctl api GET /api/v1/state"}));
+                 {"delete keys that aren't needed, give them a time to live, or raise the quota with "
+                  "`patronusctl config set quota_bytes SIZE`. This lists the namespaces",
+                  "patronusctl namespace list"}));
 }
 
 }  // namespace patronus::findings

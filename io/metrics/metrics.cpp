@@ -6,6 +6,7 @@
 #include <prometheus/text_serializer.h>
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <vector>
 
@@ -203,6 +204,31 @@ void redis_families(Families& all, const Metrics& metrics) {
   }
 }
 
+void namespace_families(Families& all, const std::vector<NamespaceFigures>& namespaces) {
+  // A namespace has no series where `value_of` returns nullopt.
+  const auto add = [&](const char* name, const char* help, MetricType type, const auto& value_of) {
+    MetricFamily added{name, help, type, {}};
+    for (const NamespaceFigures& one : namespaces) {
+      const std::optional<uint64_t> value = std::invoke(value_of, one);
+      if (!value) continue;
+      ClientMetric& metric = added.metric.emplace_back();
+      metric.label = {{"name", one.name}};
+      metric.gauge.value = metric.counter.value = static_cast<double>(*value);
+    }
+    if (!added.metric.empty()) all.push_back(std::move(added));
+  };
+  add("patronus_namespace_keys", "Keys of a namespace", MetricType::Gauge, &NamespaceFigures::keys);
+  add("patronus_namespace_bytes", "What a namespace takes of its quota", MetricType::Gauge,
+      &NamespaceFigures::bytes);
+  add("patronus_namespace_quota_bytes", "Quota of a namespace that has one", MetricType::Gauge,
+      &NamespaceFigures::quota_bytes);
+  add("patronus_namespace_history_bytes", "Size of a namespace's history", MetricType::Gauge,
+      &NamespaceFigures::history_bytes);
+  add("patronus_namespace_evicted_keys_total", "Keys evicted from a namespace that evicts",
+      MetricType::Counter,
+      [](const NamespaceFigures& one) { return one.evicts ? std::optional(one.evicted) : std::nullopt; });
+}
+
 void process_families(Families& all, const ProcessFigures& process) {
   counter(all, "process_cpu_seconds_total", "CPU time of the process", process.cpu_seconds);
   gauge(all, "process_resident_memory_bytes", "Resident memory", process.resident_bytes);
@@ -320,7 +346,8 @@ void DurationHistogram::observe(Duration duration) {
 }
 
 std::string render_metrics(const Status& status, const Metrics& metrics, const ProcessFigures& process,
-                           const std::string& version, const BackupFigures& backup) {
+                           const std::string& version, const BackupFigures& backup,
+                           const std::vector<NamespaceFigures>& namespaces) {
   Families all;
   cluster_families(all, status);
   service_families(all, status);
@@ -329,6 +356,7 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
   node_families(all, status, metrics, version);
   request_families(all, metrics);
   redis_families(all, metrics);
+  namespace_families(all, namespaces);
   process_families(all, process);
   tls_families(all, metrics, process);
   if (metrics.probes) probe_families(all, *metrics.probes);

@@ -63,6 +63,8 @@ struct Metrics {
 struct ProcessFigures {
   double cpu_seconds = 0;
   double resident_bytes = 0;
+  uint64_t memory_bytes = 0;              // the machine's, or the control group's limit if that is lower
+  bool is_address_space_limited = false;  // it can map a checkpoint store only for the default quota
   double open_fds = 0;
   double max_fds = 0;
   double start_time_seconds = 0;
@@ -96,9 +98,20 @@ struct BackupFigures {
   std::optional<bool> ok;         // no copy has a problem; nullopt if nothing is copied
 };
 
+struct NamespaceFigures {
+  std::string name;
+  uint64_t keys = 0;
+  uint64_t bytes = 0;                        // in its quota
+  std::optional<uint64_t> quota_bytes = {};  // nullopt: only the cluster's
+  uint64_t history_bytes = 0;
+  bool evicts = false;
+  uint64_t evicted = 0;  // keys, since this process started
+};
+
 // Returns text exposition format 0.0.4.
 [[nodiscard]] std::string render_metrics(const Status& status, const Metrics& metrics,
                                          const ProcessFigures& process, const std::string& version,
-                                         const BackupFigures& backup);
+                                         const BackupFigures& backup,
+                                         const std::vector<NamespaceFigures>& namespaces = {});
 
 }  // namespace patronus

@@ -15,6 +15,7 @@
 
 #include "io/base/percent.h"
 #include "io/findings/findings.h"
+#include "io/findings/quotas.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
@@ -79,8 +80,10 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   one.ready = json_of(ask("/health/ready?verbose"));
   add_figures(ask("/metrics").body, one);
   const picojson::value own = json_of(ask("/api/v1/cluster/nodes/" + percent_encoded(one.node)));
-  if (own.contains("report") && own.get("report").is<picojson::object>())
+  if (own.contains("report") && own.get("report").is<picojson::object>()) {
     one.file_system = text_of(own.get("report"), "file_system");
+    one.memory = findings::memory_in(own.get("report"));
+  }
   const picojson::value backup = json_of(ask("/api/v1/backup/status"));
   if (backup.contains("reported_at")) one.has_backups = text_of(backup, "reported_at") != "-";
   if (one.has_backups == true) {

@@ -6,11 +6,15 @@
 #include <sys/statvfs.h>
 #include <uv.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <ctime>
 
 #include "io/findings/file_system.h"
+#include "io/storage/address_space.h"
+#include "io/storage/limits.h"
 #include "io/uv/log.h"
+#include "io/uv/memory_limit.h"
 #include "io/uv/process_limits.h"
 
 namespace patronus::uv {
@@ -54,6 +58,8 @@ ProcessFigures process_figures(const std::string& data_dir) {
   }
   size_t resident = 0;
   if (uv_resident_set_memory(&resident) == 0) figures.resident_bytes = static_cast<double>(resident);
+  figures.memory_bytes = std::min(uv_get_total_memory(), control_group_memory().value_or(UINT64_MAX));
+  figures.is_address_space_limited = checkpoint_map_bytes() < limits::kWideCheckpointMapBytes;
   struct statvfs disk{};
   if (::statvfs(data_dir.c_str(), &disk) == 0) {
     const auto block = static_cast<double>(disk.f_frsize);

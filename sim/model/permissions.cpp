@@ -14,6 +14,7 @@ enum class Callers : uint8_t {
   kUsers,      // no tokens for programs
   kUnlimited,  // users, and tokens that are not limited to namespaces
   kOfSpace,    // the same, and tokens for the request's namespace; nobody in a namespace of the system
+  kSettings,   // like kUnlimited, but nobody for a namespace of the system
   kOfEtcd,     // users, unlimited tokens, and tokens for the namespace "etcd"
   kNone,       // no role is enough: the action has a credential of its own
 };
@@ -38,12 +39,13 @@ constexpr Row kRows[] = {
     {kNobody,   kAll,       "POST",   "/api/v1/auth/init-admin /api/v1/auth/login /api/v1/auth/refresh"},
     {kNobody,   kAll,       "GET",    "/_patronus/login"},
     {kNobody,   kNone,      "POST",   "/api/v1/auth/recover"},
-    {kViewer,   kAll,       "GET",    "/api/v1/auth/me"},
-    {kViewer,   kUnlimited, "GET",    "/api/v1/auth/check"},
-    {kViewer,   kUsers,     "POST",   "/api/v1/auth/logout /api/v1/auth/change-password"},
-    {kViewer,   kUsers,     "POST",   "/api/v1/auth/login-codes /api/v1/ws/ticket"},
-    {kViewer,   kUsers,     "GET DELETE", "/api/v1/auth/sessions"},
-    {kViewer,   kUsers,     "DELETE", "/api/v1/auth/sessions/{id}"},
+    {kMember,   kAll,       "GET",    "/api/v1/auth/me"},
+    {kMember,   kUnlimited, "GET",    "/api/v1/auth/check"},
+    {kMember,   kUsers,     "POST",   "/api/v1/auth/logout /api/v1/auth/change-password"},
+    {kMember,   kUsers,     "POST",   "/api/v1/auth/login-codes"},
+    {kViewer,   kUsers,     "POST",   "/api/v1/ws/ticket"},
+    {kMember,   kUsers,     "GET DELETE", "/api/v1/auth/sessions"},
+    {kMember,   kUsers,     "DELETE", "/api/v1/auth/sessions/{id}"},
 
     // Accounts.
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/users /api/v1/tokens"},
@@ -51,6 +53,16 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/tokens/{id}"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit"},
+
+    // Namespaces, groups and the cluster's quota.
+    {kMember,   kAll,       "GET",    "/api/v1/namespaces"},
+    {kViewer,   kOfSpace,   "GET",    "/api/v1/namespaces/{namespace}"},
+    {kOperator, kOfSpace,   "POST",   "/api/v1/namespaces/{namespace}/clear"},
+    {kAdmin,    kSettings,  "PUT DELETE", "/api/v1/namespaces/{namespace}"},
+    {kAdmin,    kUnlimited, "GET POST", "/api/v1/groups"},
+    {kAdmin,    kUnlimited, "GET PUT DELETE", "/api/v1/groups/{name}"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/config"},
+    {kAdmin,    kUnlimited, "PATCH",  "/api/v1/cluster/config"},
 
     // Keys, locks and leases.
     {kViewer,   kUnlimited, "GET",    "/api/v1/state"},
@@ -153,6 +165,8 @@ bool permits(const Rights& rights, std::string_view action, std::string_view spa
       return is_unlimited && !rights.is_invalid;
     case kOfSpace:
       return !space.starts_with('_') && (is_unlimited || rights.namespaces.contains(std::string(space)));
+    case kSettings:
+      return is_unlimited && !space.starts_with('_');
     case kOfEtcd:
       return is_unlimited || rights.namespaces.contains("etcd");
     case kNone:

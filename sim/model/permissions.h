@@ -10,7 +10,7 @@
 
 namespace patronus::sim::model {
 
-enum class Rank : uint8_t { kNobody, kViewer, kOperator, kAdmin };
+enum class Rank : uint8_t { kNobody, kMember, kViewer, kOperator, kAdmin };
 
 struct Rights {
   Rank rank = Rank::kNobody;              // kNobody: no valid credential

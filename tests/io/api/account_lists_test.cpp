@@ -27,12 +27,18 @@ TEST(AccountLists, ShowUsersAndWhereTheNextPageBegins) {
   second.id = "u2";
   second.role = UserRole::kAdmin;
   second.disabled = true;
+  Registry registry;
+  registry.note(kGroupNamespace, "shop", serialized(Group{{"u1"}}));
+  registry.note(kGroupNamespace, "all", serialized(Group{{"u1", "u2"}}));
   const std::string user =
       R"({"email":"a@example.org","name":"A","created_at":"2000-02-29T00:00:00.007Z","mod_revision":7,)";
-  const std::string items = R"({"items":[)" + user + R"("id":"u1","role":"operator","disabled":false},)" +
-                            user + R"("id":"u2","role":"admin","disabled":true}],"cursor":)";
-  EXPECT_EQ(parsed_json(users_response({&first, &second}, false).body), parsed_json(items + "null}"));
-  EXPECT_EQ(parsed_json(users_response({&first, &second}, true).body), parsed_json(items + R"("u2"})"));
+  const std::string items = R"({"items":[)" + user +
+                            R"("id":"u1","role":"operator","groups":["all","shop"],"disabled":false},)" +
+                            user + R"("id":"u2","role":"admin","groups":["all"],"disabled":true}],"cursor":)";
+  EXPECT_EQ(parsed_json(users_response({&first, &second}, false, registry).body),
+            parsed_json(items + "null}"));
+  EXPECT_EQ(parsed_json(users_response({&first, &second}, true, registry).body),
+            parsed_json(items + R"("u2"})"));
 }
 
 TEST(AccountLists, ShowSessionsWithoutTimesOfAClockThatWasWrong) {

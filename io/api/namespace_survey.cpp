@@ -1,0 +1,103 @@
+#include "io/api/namespace_survey.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <set>
+#include <string_view>
+
+#include "core/base/limits.h"
+#include "core/base/protocol.h"
+#include "core/state/accounts/api_token.h"
+#include "io/api/limits.h"
+#include "io/findings/quotas.h"
+
+namespace patronus::api {
+namespace {
+
+// Where Redis clients without databases of their own, and etcd clients, keep their keys.
+constexpr std::string_view kOfRedisClients = "redis";
+constexpr std::string_view kOfEtcdClients = "etcd";
+
+NamespaceFigures figures_of_namespace(const Store& store, const std::string& name) {
+  const NamespaceSettings& settings = store.registry().settings(name);
+  const Space& space = store.kv().space(name);
+  return {.name = name,
+          .keys = space.count(),
+          .bytes = space.used_bytes(),
+          .quota_bytes = store.registry().quota_of(settings),
+          .history_bytes = store.change_log().bytes(name),
+          .evicts = settings.eviction != Eviction::kNone,
+          .evicted = store.kv().evicted(name)};
+}
+
+bool has_readers_below_admin(const Store& store) {
+  const auto reads_by_role = [](UserRole role) {
+    return role == UserRole::kViewer || role == UserRole::kOperator;
+  };
+  for (const auto& [id, token] : store.registry().tokens()) {
+    if (reads_by_role(token.role) && !token.is_limited() && !has_expired(token, store.base().stamp))
+      return true;
+  }
+  const Accounts& accounts = store.accounts();
+  return std::ranges::any_of(accounts.users_after("", accounts.user_count()),
+                             [&](const User* user) { return reads_by_role(user->role) && !user->disabled; });
+}
+
+}  // namespace
+
+std::vector<NamespaceFigures> measured_namespaces(const Store& store) {
+  const auto& configured = store.registry().configured();
+  std::vector<const Keys::Spaces::value_type*> others;
+  size_t looked = 0;
+  for (const auto& one : store.kv().spaces()) {
+    if (++looked > limits::kNamespacesSurveyed) break;
+    if (!is_system_namespace(one.first) && one.second.count() > 0 && !configured.contains(one.first))
+      others.push_back(&one);
+  }
+  const auto end =
+      others.begin() + static_cast<ptrdiff_t>(std::min(others.size(), limits::kMeasuredNamespaces));
+  // Equal sizes go by name, so that scrapes agree.
+  std::partial_sort(others.begin(), end, others.end(), [](const auto* a, const auto* b) {
+    const size_t first = a->second.used_bytes();
+    const size_t second = b->second.used_bytes();
+    return first != second ? first > second : a->first < b->first;
+  });
+  std::vector<NamespaceFigures> all;
+  for (const auto& [name, settings] : configured) all.push_back(figures_of_namespace(store, name));
+  for (auto at = others.begin(); at != end; ++at) all.push_back(figures_of_namespace(store, (*at)->first));
+  return all;
+}
+
+std::vector<NamespaceFigures> namespaces_near_quota(const Store& store) {
+  std::vector<NamespaceFigures> found;
+  for (const auto& [name, settings] : store.registry().configured()) {
+    if (found.size() == limits::kNamespacesInStatusMax) break;
+    if (settings.quota_bytes && settings.eviction == Eviction::kNone &&
+        findings::is_quota_near(store.kv().space(name).used_bytes(), *settings.quota_bytes))
+      found.push_back(figures_of_namespace(store, name));
+  }
+  return found;
+}
+
+std::vector<std::string> exposed_namespaces(const Store& store) {
+  // Before that version, no command helps.
+  if (store.version() < protocol::kNamespaces) return {};
+  std::set<std::string> found;
+  const auto look_at = [&](std::string name) {
+    const bool is_exposed = store.kv().count(name) > 0 && !store.registry().settings(name).is_private;
+    if (is_exposed && found.size() < limits::kNamespacesInStatusMax) found.insert(std::move(name));
+  };
+  const auto look_at_databases = [&](std::string_view first) {
+    for (int64_t number = 0; number < limits::kRedisDatabases; ++number)
+      look_at(redis_database(first, number));
+  };
+  look_at(std::string(kOfEtcdClients));
+  look_at_databases(kOfRedisClients);
+  for (const auto& [id, token] : store.registry().tokens()) {
+    if (!token.redis_namespace.empty()) look_at_databases(token.redis_namespace);
+  }
+  if (found.empty() || !has_readers_below_admin(store)) return {};
+  return {found.begin(), found.end()};
+}
+
+}  // namespace patronus::api

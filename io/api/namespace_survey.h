@@ -1,0 +1,23 @@
+// What metrics and findings say about namespaces. Clients can create any number of namespaces, so each list
+// here is limited, and so is the work for it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/state/store.h"
+#include "io/metrics/metrics.h"
+
+namespace patronus::api {
+
+// All namespaces that have settings, and the limits::kMeasuredNamespaces largest others.
+[[nodiscard]] std::vector<NamespaceFigures> measured_namespaces(const Store& store);
+
+// The namespaces that don't evict and have nearly used up their quota.
+[[nodiscard]] std::vector<NamespaceFigures> namespaces_near_quota(const Store& store);
+
+// The namespaces of Redis and etcd clients that have keys and aren't private, if some user or unlimited token
+// below administrator can read them.
+[[nodiscard]] std::vector<std::string> exposed_namespaces(const Store& store);
+
+}  // namespace patronus::api

@@ -1,0 +1,99 @@
+#include "io/findings/quotas.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "io/config/size.h"
+#include "io/findings/help.h"
+#include "io/json/members.h"
+
+namespace patronus::findings {
+namespace {
+
+// 0 if the member is missing.
+uint64_t bytes_in(const picojson::value& object, const std::string& member) {
+  return std::strtoull(json::text_of(object, member).c_str(), nullptr, 10);
+}
+
+// The command line would take a name that begins with '-' for an option.
+std::string namespace_set_command(const std::string& names, const std::string& options) {
+  const bool has_dash = names.starts_with('-') || names.find(" -") != std::string::npos;
+  return "patronusctl namespace set " + (has_dash ? options + " -- " + names : names + " " + options);
+}
+
+void look_at_exposed(const picojson::array& exposed, std::vector<Finding>& findings) {
+  if (exposed.empty()) return;
+  std::string listed;
+  std::string words;
+  for (const picojson::value& name : exposed) {
+    listed += (listed.empty() ? "" : ", ") + name.to_str();
+    words += (words.empty() ? "" : " ") + name.to_str();
+  }
+  findings.push_back(finding_of(
+      Severity::kWarning, "keys_exposed", "",
+      "viewers and operators can read the keys of Redis or etcd clients in the namespace" +
+          std::string(exposed.size() == 1 ? " " : "s ") + listed,
+      {"check with `patronusctl token list` that each of these clients has a token that names its namespace, "
+       "since other tokens lose access. Then keep everybody else out",
+       namespace_set_command(words, "--private")}));
+}
+
+void look_at_near_quota(const picojson::value& space, std::vector<Finding>& findings) {
+  const std::string name = json::text_of(space, "name");
+  const uint64_t bytes = bytes_in(space, "bytes");
+  const uint64_t quota = bytes_in(space, "quota_bytes");
+  const uint64_t doubled_mib = (2 * std::max(bytes, quota) + limits::kMiB - 1) / limits::kMiB;
+  const uint64_t higher = std::min<uint64_t>(doubled_mib * limits::kMiB, limits::kQuotaBytesMax);
+  findings.push_back(finding_of(
+      Severity::kWarning, "namespace_fills", "",
+      "the namespace " + name + " takes " + rounded_size(bytes) + " of its quota of " + rounded_size(quota) +
+          "; writes beyond it are refused",
+      {"delete keys that aren't needed, let a cache evict with --eviction expiring, or raise its quota",
+       namespace_set_command(name, "--quota " + format_size(higher))}));
+}
+
+}  // namespace
+
+std::optional<NodeMemory> memory_in(const picojson::value& report) {
+  const uint64_t bytes = bytes_in(report, "memory_bytes");
+  if (bytes == 0) return std::nullopt;
+  return NodeMemory{bytes, json::is_true(report, "addresses_limited")};
+}
+
+std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory& memory,
+                                       uint64_t quota_bytes, uint64_t needed_bytes) {
+  const bool is_above_default = quota_bytes > limits::kStateBytesMax;
+  if (memory.is_address_space_limited && is_above_default) {
+    return finding_of(Severity::kWarning, "memory_low", node,
+                      "node " + node + " may reserve too few addresses for a quota above " +
+                          rounded_size(limits::kStateBytesMax),
+                      {"remove its limit (ulimit -v, LimitAS=) and restart it, or choose a lower quota"});
+  }
+  if (memory.bytes >= needed_bytes) return std::nullopt;
+  // Many small clusters never come near the default quota.
+  return finding_of(is_above_default ? Severity::kWarning : Severity::kOk, "memory_low", node,
+                    "node " + node + " has " + rounded_size(memory.bytes) + " of memory, and a quota of " +
+                        rounded_size(quota_bytes) + " needs " + rounded_size(needed_bytes),
+                    {"give the node more memory, or choose a lower quota with `patronusctl config set "
+                     "quota_bytes SIZE`"});
+}
+
+void look_at_memory(const std::vector<Examined>& examined, const picojson::value& status,
+                    std::vector<Finding>& findings) {
+  for (const Examined& one : examined) {
+    if (!one.memory) continue;
+    if (auto shortage = memory_shortage(one.node, *one.memory, bytes_in(status, "state_quota_bytes"),
+                                        bytes_in(status, "memory_needed_bytes")))
+      findings.push_back(std::move(*shortage));
+  }
+}
+
+void look_at_namespaces(const picojson::value& status, std::vector<Finding>& findings) {
+  look_at_exposed(json::array_of(status, "exposed_namespaces"), findings);
+  for (const picojson::value& space : json::array_of(status, "namespaces_near_quota"))
+    look_at_near_quota(space, findings);
+}
+
+}  // namespace patronus::findings

@@ -1,0 +1,15 @@
+// How much memory this process may use.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace patronus::uv {
+
+// The lowest memory limit of the process's control group and of the groups above it, in version 1 or 2;
+// nullopt if they have none. libuv 1.44 reads only the topmost group of version 1. `root` stands for "/" in
+// tests.
+[[nodiscard]] std::optional<uint64_t> control_group_memory(const std::string& root = "");
+
+}  // namespace patronus::uv
