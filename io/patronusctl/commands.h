@@ -24,8 +24,10 @@ void add_config_commands(CLI::App& app, const Format& format, Run& run);
 void add_doctor_command(CLI::App& app, const Connection& connection, Run& run);
 // init-admin
 void add_first_admin_command(CLI::App& app, const Connection& connection, Run& run);
+void add_group_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_key_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_lock_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_namespace_commands(CLI::App& app, const Connection& connection, Run& run);
 // probe-responder, site probe-key
 void add_probe_commands(CLI::App& app, const Connection& connection, Run& run);
 // render litestream
@@ -41,6 +43,8 @@ void add_token_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_upgrade_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_user_commands(CLI::App& app, const Connection& connection, Run& run);
 
+// config get, set, unset. The verb `config` must exist.
+void add_cluster_config_commands(CLI::App& app, const Connection& connection, Run& run);
 // node recover. The verb `node` must exist.
 void add_fork_command(CLI::App& app, const Connection& connection, Run& run);
 void add_recover_command(CLI::App& app, const Connection& connection, Run& run);

@@ -51,12 +51,13 @@ int validate_settings(const std::string& file, Format format) {
 }  // namespace
 
 void add_config_commands(CLI::App& app, const Format& format, std::function<int()>& run) {
-  CLI::App* config = app.add_subcommand("config", "The settings of a node.");
+  CLI::App* config = app.add_subcommand("config", "The settings of the cluster, and of a node.");
   config->require_subcommand(1);
   auto file = std::make_shared<std::string>();
   CLI::App* verb = config->add_subcommand(
       "validate",
-      "Checks settings as patronusd does when it starts, with the certificates and secrets that they name. "
+      "Checks a node's settings as patronusd does when it starts, with the certificates and secrets that "
+      "they name. "
       "Prints them as they are understood, and starts nothing. Run it as the node's user, who must be able "
       "to read those files. "
       "Exit code 1 if a node would not start.");

@@ -81,11 +81,13 @@ void add_commands(CLI::App& app, Connection& connection, Format& format, std::fu
   add_setup_commands(app, connection, chosen);
   add_balancer_commands(app, connection, chosen);
   add_state_commands(app, connection, chosen);
+  add_namespace_commands(app, connection, chosen);
   add_lock_commands(app, connection, chosen);
   add_snapshot_commands(app, connection, chosen);
   add_session_commands(app, connection, chosen);
   add_user_commands(app, connection, chosen);
   add_recover_user_command(app, connection, chosen);
+  add_group_commands(app, connection, chosen);
   add_token_commands(app, connection, chosen);
   add_key_commands(app, connection, chosen);
   add_first_admin_command(app, connection, chosen);
@@ -97,6 +99,7 @@ void add_commands(CLI::App& app, Connection& connection, Format& format, std::fu
   add_render_cluster_commands(app, connection, chosen);
   add_tls_commands(app, format, chosen);
   add_config_commands(app, format, chosen);
+  add_cluster_config_commands(app, connection, chosen);
   add_bench_commands(app, format, chosen);
   add_completion_command(app, chosen);
 }

@@ -33,6 +33,7 @@ struct KeyGiven {
   std::string if_match;
   std::string prefix;
   std::string from_revision;
+  std::string revision;
   std::string ttl;
   bool is_new = false;
   bool stale = false;
@@ -45,6 +46,15 @@ std::string path_of(const KeyGiven& g) {
   return "/api/v1/state/" + percent_encoded(g.ns) + "/" + key;
 }
 
+std::string revision_parameter(const KeyGiven& g) {
+  return g.revision.empty() ? "" : "&revision=" + percent_encoded(g.revision);
+}
+
+// The key of an item, result or event. Whoever prints it escapes control characters.
+std::string shown_key(const picojson::value& item) {
+  return item.contains("key_base64") ? "(base64) " + text_of(item, "key_base64") : text_of(item, "key");
+}
+
 void add_conditions(const KeyGiven& g, Question& question) {
   if (!g.if_match.empty()) question.headers.push_back("If-Match: \"" + g.if_match + "\"");
   if (g.is_new) question.headers.emplace_back("If-None-Match: *");
@@ -55,7 +65,7 @@ int get_key(Cluster& cluster, const KeyGiven& g) {
   const bool as_json = cluster.format() == Format::kJson;
   const HttpReply reply =
       cluster.ask(get(path_of(g) + (g.stale ? "?consistency=stale" : "?consistency=linearizable") +
-                      (as_json ? "&meta=1" : "")));
+                      (as_json ? "&meta=1" : "") + revision_parameter(g)));
   if (reply.status != 200) return explain(reply);
   if (as_json) {
     print_json(reply);
@@ -139,10 +149,10 @@ int delete_key(Cluster& cluster, const KeyGiven& g) {
 int list_keys(Cluster& cluster, const KeyGiven& g) {
   const std::string path = "/api/v1/state/" + percent_encoded(g.ns) +
                            "?keys_only=1&limit=1000&prefix=" + percent_encoded(g.prefix) +
-                           (g.stale ? "&consistency=stale" : "");
+                           (g.stale ? "&consistency=stale" : "") + revision_parameter(g);
   return list_pages(cluster, path, {"KEY", "REVISION", "VERSION", "TYPE"},
                     [](const picojson::value& item) -> std::vector<std::string> {
-                      return {text_of(item, "key"), text_of(item, "mod_revision"), text_of(item, "version"),
+                      return {shown_key(item), text_of(item, "mod_revision"), text_of(item, "version"),
                               text_of(item, "content_type")};
                     });
 }
@@ -180,7 +190,7 @@ int run_batch(Cluster& cluster, const KeyGiven& g) {
   const picojson::value batch = json_of(reply);
   Table rows;
   for (const picojson::value& result : array_of(batch, "results"))
-    rows.push_back({text_of(result, "op"), text_of(result, "key"), outcome_of(result)});
+    rows.push_back({text_of(result, "op"), shown_key(result), outcome_of(result)});
   print_table({"OPERATION", "KEY", "RESULT"}, rows);
   print_line(
       std::string(is_true(batch, "succeeded") ? "done" : "a comparison does not hold, so \"else\" was done") +
@@ -196,7 +206,7 @@ void print_event(Format format, uint64_t revision, const WatchEvent& event) {
   const picojson::value data = json_of(reply);
   const bool has_text = data.contains("value");
   const std::string value = has_text ? text_of(data, "value") : "(not text; -o json has it in base64)";
-  print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + text_of(data, "key") +
+  print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + shown_key(data) +
                           (event.name == "put" ? " " + value : "")));
 }
 
@@ -241,6 +251,7 @@ void add_state_commands(CLI::App& app, const Connection& connection, std::functi
   };
   CLI::App* verb = verb_on_key("get", "Prints a value as it is; with -o json its revisions too.");
   verb->add_flag("--stale", given->stale, "what the node that is asked has, without a quorum");
+  verb->add_option("--revision", given->revision, "the value as it was at this revision");
   does(verb, get_key);
   verb = verb_on_key("put", "Writes a value.");
   auto* value = verb->add_option("VALUE", given->value, "the value itself");
@@ -271,6 +282,7 @@ void add_state_commands(CLI::App& app, const Connection& connection, std::functi
   verb->add_option("NAMESPACE", given->ns)->required();
   verb->add_option("--prefix", given->prefix, "only keys that begin so");
   verb->add_flag("--stale", given->stale, "what the node that is asked has, without a quorum");
+  verb->add_option("--revision", given->revision, "the keys as they were at this revision");
   does(verb, list_keys);
   verb = state->add_subcommand("watch", "Prints each change of a namespace's keys until it is interrupted.");
   verb->add_option("NAMESPACE", given->ns)->required();

@@ -3,13 +3,18 @@
 
 #include <memory>
 #include <string>
+#include <variant>
 #include <vector>
 
+#include "core/base/limits.h"
+#include "core/state/accounts/api_token.h"
 #include "io/base/percent.h"
 #include "io/base/time_text.h"
 #include "io/config/duration.h"
 #include "io/json/writer.h"
+#include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/settings.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {
@@ -20,10 +25,35 @@ struct Given {
   std::string name;
   std::string role = "viewer";
   std::vector<std::string> namespaces;
+  std::string redis;
+  bool is_private = false;
   std::string expires;
 };
 
-int add_token(Cluster& cluster, const Given& given) {
+HttpReply ask_to_revoke(Cluster& cluster, const std::string& id) {
+  Question question;
+  question.method = "DELETE";
+  question.path = "/api/v1/tokens/" + percent_encoded(id);
+  question.is_safe_to_repeat = true;
+  return cluster.ask(question);
+}
+
+// Makes all namespaces of the token private, and keeps their other settings. Returns an exit code.
+int make_private(Cluster& cluster, const Given& given) {
+  std::vector<std::string> names = given.namespaces;
+  for (int64_t number = 0; !given.redis.empty() && number < limits::kRedisDatabases; ++number)
+    names.push_back(redis_database(given.redis, number));
+  for (const std::string& name : names) {
+    const auto updated = update_object(cluster, namespace_path(name), [](picojson::object& settings) {
+      settings["private"] = picojson::value(true);
+      return kOk;
+    });
+    if (const int* code = std::get_if<int>(&updated)) return *code;
+  }
+  return kOk;
+}
+
+Question token_request(const Given& given) {
   Question question;
   question.method = "POST";
   question.path = "/api/v1/tokens";
@@ -35,6 +65,7 @@ int add_token(Cluster& cluster, const Given& given) {
     for (const std::string& ns : given.namespaces) out.value(ns);
     out.end();
   }
+  if (!given.redis.empty()) out.field("redis_namespace", given.redis);
   if (!given.expires.empty()) {
     // A number alone is more likely a year than seconds.
     const bool has_unit = given.expires.find_first_not_of("0123456789") != std::string::npos;
@@ -42,38 +73,55 @@ int add_token(Cluster& cluster, const Given& given) {
     out.field("expires_at", life ? rfc3339(wall_now_ms() + in_ms(*life)) : given.expires);
   }
   out.finish();
-  const HttpReply reply = cluster.ask(question);
+  return question;
+}
+
+int add_token(Cluster& cluster, const Given& given) {
+  if (given.is_private && given.namespaces.empty() && given.redis.empty()) {
+    print_error("--private needs namespaces to make private; add --namespace or --redis");
+    return kUsage;
+  }
+  const HttpReply reply = cluster.ask(token_request(given));
   if (reply.status != 201) return explain(reply);
+  const picojson::value token = json_of(reply);
+  // No program must start with this token while its keys are open to others.
+  if (const int code = given.is_private ? make_private(cluster, given) : kOk; code != kOk) {
+    const std::string id = text_of(token, "id");
+    print_error(
+        "not all namespaces could be made private, so the token is not shown; " +
+        (ask_to_revoke(cluster, id).status == 204 ? "it is revoked" : "run patronusctl token revoke " + id));
+    return code;
+  }
   if (cluster.format() == Format::kJson) {
     print_json(reply);
     return kOk;
   }
   // Standard output has the token alone, for T=$(patronusctl token add ...).
-  const picojson::value token = json_of(reply);
   print_line(text_of(token, "token"));
   flush_output();
   print_error("this is the only time that the token is shown; its id is " + text_of(token, "id"));
   return kOk;
 }
 
+std::string scope_text(const picojson::value& token) {
+  picojson::array names = array_of(token, "namespaces");
+  if (token.contains("redis_namespace") && token.get("redis_namespace").is<std::string>())
+    names.emplace_back(text_of(token, "redis_namespace") + " (its Redis databases)");
+  if (text_of(token, "role") == "member") return "by grants";
+  return names.empty() ? "everything" : comma_list(names);
+}
+
 int list_tokens(Cluster& cluster) {
   return list_pages(cluster, "/api/v1/tokens", {"TOKEN", "NAME", "ROLE", "NAMESPACES", "CREATED", "EXPIRES"},
                     [](const picojson::value& token) -> std::vector<std::string> {
-                      std::string namespaces;
-                      for (const picojson::value& ns : array_of(token, "namespaces"))
-                        namespaces += (namespaces.empty() ? "" : ", ") + ns.to_str();
                       return {text_of(token, "id"),         text_of(token, "name"),
-                              text_of(token, "role"),       namespaces.empty() ? "everything" : namespaces,
+                              text_of(token, "role"),       scope_text(token),
                               text_of(token, "created_at"), text_of(token, "expires_at")};
                     });
 }
 
 int revoke_token(Cluster& cluster, const std::string& id) {
-  Question question;
-  question.method = "DELETE";
-  question.path = "/api/v1/tokens/" + percent_encoded(id);
-  question.is_safe_to_repeat = true;
-  const HttpReply reply = cluster.ask(question);
+  const HttpReply reply = ask_to_revoke(cluster, id);
   if (reply.status != 204) return explain(reply);
   print_done(cluster, "revoked", "token " + id + " is revoked");
   return kOk;
@@ -87,14 +135,20 @@ void add_token_commands(CLI::App& app, const Connection& connection, std::functi
   token->require_subcommand(1);
   let_do(token->add_subcommand("list", "All tokens, without their secrets."), connection, run, list_tokens);
   CLI::App* verb = token->add_subcommand("add", "Makes a token and prints it.");
+  verb->alias("create");
   verb->add_option("NAME", given->name, "says what it is for")->required();
-  verb->add_option("--role", given->role, "viewer, operator or admin")
-      ->check(CLI::IsMember({"viewer", "operator", "admin"}))
+  verb->add_option("--role", given->role, "member, viewer, operator or admin")
+      ->check(CLI::IsMember({"member", "viewer", "operator", "admin"}))
       ->capture_default_str();
   verb->add_option("--namespace", given->namespaces,
                    "permits only keys in this namespace; may be repeated [everything that the role may do]")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  verb->add_option("--redis", given->redis,
+                   "gives it 16 Redis databases of its own, the namespaces NAME and NAME-1 to NAME-15, and "
+                   "permits only these and those of --namespace")
+      ->type_name("NAME");
+  verb->add_flag("--private", given->is_private, "makes all these namespaces private");
   verb->add_option(
       "--expires", given->expires,
       "a date or time such as 2030-01-31 or 2030-01-31T12:00:00Z, or a duration such as 90d [never]");

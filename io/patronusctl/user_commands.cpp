@@ -7,9 +7,8 @@
 #include <variant>
 
 #include "io/base/percent.h"
-#include "io/base/text.h"
-#include "io/base/unicode.h"
 #include "io/json/writer.h"
+#include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/password_prompt.h"
 #include "io/patronusctl/verbs.h"
@@ -18,11 +17,14 @@ namespace patronus::ctl {
 namespace {
 
 int list_users(Cluster& cluster) {
-  return list_pages(cluster, "/api/v1/users", {"USER", "EMAIL", "NAME", "ROLE", "STATE"},
+  return list_pages(cluster, "/api/v1/users", {"USER", "EMAIL", "NAME", "ROLE", "STATE", "GROUPS"},
                     [](const picojson::value& user) -> std::vector<std::string> {
-                      return {text_of(user, "id"), text_of(user, "email"), text_of(user, "name"),
+                      return {text_of(user, "id"),
+                              text_of(user, "email"),
+                              text_of(user, "name"),
                               text_of(user, "role"),
-                              text_of(user, "disabled") == "true" ? "disabled" : "active"};
+                              text_of(user, "disabled") == "true" ? "disabled" : "active",
+                              comma_list(array_of(user, "groups"))};
                     });
 }
 
@@ -57,30 +59,6 @@ int add_user(Cluster& cluster, const NewUser& user) {
     print_line("user " + user.email + " is " + user.role + ", with the id " + text_of(json_of(reply), "id"));
   }
   return kOk;
-}
-
-// The id of a user who is named by id or email address. An exit code on an error.
-std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user) {
-  if (user.find('@') == std::string::npos) return user;
-  // As the nodes do at a login: the exact spelling wins.
-  const std::string exact = ascii_lower(trimmed(user));
-  const std::string normal = normal_email(user);
-  std::string similar;
-  std::string cursor;
-  while (cursor != "-") {
-    const HttpReply reply = cluster.ask(get("/api/v1/users?cursor=" + percent_encoded(cursor)));
-    if (reply.status != 200) return explain(reply);
-    const picojson::value page = json_of(reply);
-    for (const picojson::value& one : array_of(page, "items")) {
-      const std::string email = text_of(one, "email");
-      if (email == exact) return text_of(one, "id");
-      if (email == normal || (similar.empty() && normal_email(email) == normal)) similar = text_of(one, "id");
-    }
-    cursor = text_of(page, "cursor");
-  }
-  if (!similar.empty()) return similar;
-  print_error("there is no user " + user + "; patronusctl user list shows all");
-  return kError;
 }
 
 // Sends a change of a user, and says what it means.
@@ -164,8 +142,8 @@ void add_user_commands(CLI::App& app, const Connection& connection, std::functio
   CLI::App* verb = user->add_subcommand("add", "Makes a user; the password as with login.");
   verb->add_option("EMAIL", given->added.email)->required();
   verb->add_option("--name", given->added.name, "[the email address]");
-  verb->add_option("--role", given->added.role, "viewer, operator or admin")
-      ->check(CLI::IsMember({"viewer", "operator", "admin"}))
+  verb->add_option("--role", given->added.role, "member, viewer, operator or admin")
+      ->check(CLI::IsMember({"member", "viewer", "operator", "admin"}))
       ->capture_default_str();
   let_do(verb, connection, run, [given](Cluster& cluster) { return add_user(cluster, given->added); });
 
@@ -173,9 +151,9 @@ void add_user_commands(CLI::App& app, const Connection& connection, std::functio
                           "Sets a user's password, typed as with login, and ends their sessions.", given);
   let_do(verb, connection, run, [given](Cluster& cluster) { return set_password(cluster, given->user); });
   verb = add_verb_on_user(user, "role", "Gives a user another role, at once and in all sessions.", given);
-  verb->add_option("ROLE", given->role, "viewer, operator or admin")
+  verb->add_option("ROLE", given->role, "member, viewer, operator or admin")
       ->required()
-      ->check(CLI::IsMember({"viewer", "operator", "admin"}));
+      ->check(CLI::IsMember({"member", "viewer", "operator", "admin"}));
   let_do(verb, connection, run,
          [given](Cluster& cluster) { return set_role(cluster, given->user, given->role); });
   verb = add_verb_on_user(user, "disable", "Ends a user's sessions and refuses new ones.", given);
