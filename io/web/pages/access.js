@@ -7,7 +7,8 @@ import { expire } from "./poll.js";
 import { ago, button, card, command, empty, pending, search, table, time_of, title, under } from "./ui.js";
 
 const ROLES = [
-  ["viewer", "viewer: may see everything but users"],
+  ["member", "member: may use applications, and what grants permit"],
+  ["viewer", "viewer: may see everything but users and private namespaces"],
   ["operator", "operator: may also write"],
   ["admin", "admin: may do everything"],
 ];
@@ -54,7 +55,7 @@ const remove_user = user =>
       expire("users");
     },
   });
-const change_password = () =>
+export const change_password = () =>
   ask({
     title: "Change your password",
     label: "Change password",
@@ -93,14 +94,19 @@ const add_token = () =>
         label: "Namespaces",
         hint: "Separated by spaces. With them, the token permits only their keys. Empty: everything that the role permits.",
       },
+      {
+        name: "redis_namespace",
+        label: "Own Redis databases",
+        hint: "The namespace of its database 0. The token then permits only its 16 databases and the namespaces above.",
+      },
     ],
     command: "patronusctl token add NAME --role ROLE",
-    run: async ({ name, role, namespaces }) => {
+    run: async ({ name, role, namespaces, redis_namespace }) => {
       const only = namespaces.split(/[\s,]+/).filter(Boolean);
       const made = await write(
         "POST",
         "tokens",
-        { name, role, ...(only.length > 0 && { namespaces: only }) },
+        { name, role, ...(only.length > 0 && { namespaces: only }), ...(redis_namespace && { redis_namespace }) },
         { keyed: false },
       );
       expire("tokens");
@@ -147,6 +153,13 @@ const browser = one =>
   one.user_agent ||
   "unknown program";
 const has_expired = token => token.expires_at && Date.parse(token.expires_at) <= Date.now() + contact.ahead_ms;
+/** @type {(token: any, unlimited: string) => string} */
+const scope_of = (token, unlimited) =>
+  token.role === "member"
+    ? "by grants"
+    : [...token.namespaces, token.redis_namespace && `${token.redis_namespace} (its Redis databases)`]
+        .filter(Boolean)
+        .join(", ") || unlimited;
 const day_of = time => (time ? h("time", { datetime: time, title: time_of(time) }, time.slice(0, 10)) : "never");
 const list = name => app.data[name]?.value?.items;
 const loading = name => h("div", { class: "body" }, pending(name));
@@ -185,7 +198,8 @@ export const access = {
                 ],
               },
               { name: "Email address", class: "middle", value: user => user.email },
-              { name: "Role", class: "middle", value: user => user.role, width: "16%" },
+              { name: "Role", class: "middle", value: user => user.role, width: "12%" },
+              { name: "Groups", class: "middle", value: user => user.groups?.join(", ") ?? "", width: "16%" },
               {
                 name: "Actions",
                 class: "end",
@@ -218,11 +232,11 @@ export const access = {
                   value: token => token.name,
                   view: token => [
                     h("span", { title: token.name }, token.name),
-                    under(`${token.role}, ${token.namespaces.join(", ") || "all namespaces"}`),
+                    under(`${token.role}, ${scope_of(token, "all namespaces")}`),
                   ],
                 },
                 { name: "Role", class: "middle", value: token => token.role, width: "16%" },
-                { name: "Namespaces", class: "middle", value: token => token.namespaces.join(", ") || "all" },
+                { name: "Namespaces", class: "middle", value: token => scope_of(token, "all") },
                 {
                   name: "Expires",
                   value: token => token.expires_at ?? "never",

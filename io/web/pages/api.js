@@ -221,5 +221,5 @@ export async function log_out() {
   forget();
 }
 
-export const may = role =>
-  ["viewer", "operator", "admin"].indexOf(session.user?.role) >= ["viewer", "operator", "admin"].indexOf(role);
+const RANKS = ["member", "viewer", "operator", "admin"];
+export const may = role => RANKS.indexOf(session.user?.role) >= RANKS.indexOf(role);

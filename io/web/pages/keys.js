@@ -1,5 +1,5 @@
 // The keys and values of a namespace.
-import { h } from "./view.js";
+import { h, visible } from "./view.js";
 import { app, update } from "./state.js";
 import { read_all, write } from "./api.js";
 import { ask } from "./dialog.js";
@@ -17,6 +17,15 @@ const place = () => {
 };
 // A key may contain slashes; the address keeps them escaped.
 const link = (namespace, key) => `#/state/${encodeURIComponent(namespace)}/${encodeURIComponent(key)}`;
+
+// A key as one line of text. If it is no UTF-8, all bytes but printable ASCII appear as codes.
+/** @type {(item: { key?: string, key_base64?: string }) => string} */
+const name_of = ({ key, key_base64 }) =>
+  key == null
+    ? atob(key_base64).replace(/[^ -[\]-~]/g, byte => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`)
+    : visible(key).replaceAll("\n", "\\u{a}").replaceAll("\t", "\\u{9}");
+/** @type {(item: { key?: string }) => boolean} */
+const has_address = ({ key }) => key != null && !key.includes("\0") && key !== "." && key !== "..";
 
 // For patronusctl, which must not take a name for an option.
 const words = (namespace, key) =>
@@ -58,7 +67,7 @@ function edit(namespace, item) {
           ...(item ? { "If-Match": `"${item.mod_revision}"` } : { "If-None-Match": "*" }),
         },
       });
-      expire("keys", "key");
+      expire("keys", "key", "namespace");
       if (!item) location.hash = link(namespace, key);
     },
   });
@@ -82,7 +91,7 @@ export const keys = {
   title: () => app.id || "State",
   needs: () => {
     const { namespace, key } = place();
-    if (!namespace) return [{ name: "namespaces", every: 3, load: () => read_all("state?consistency=stale") }];
+    if (!namespace) return [{ name: "namespaces", every: 3, load: () => read_all("namespaces?consistency=stale") }];
     if (key)
       return [{ name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale`, every: 1, of: app.id }];
     const prefix = app.prefix ? `&prefix=${encodeURIComponent(app.prefix)}` : "";
@@ -93,6 +102,7 @@ export const keys = {
         every: 1,
         of: app.id,
       },
+      { name: "namespace", path: `namespaces/${encodeURIComponent(namespace)}?consistency=stale`, every: 3, of: app.id },
     ];
   },
   view() {
@@ -114,6 +124,14 @@ const open = () =>
     },
   });
 
+/** @type {(one: any) => string} */
+const size_of = one => `${bytes(one.usage.bytes)}${one.quota_bytes == null ? "" : ` of ${bytes(one.quota_bytes)}`}`;
+/** @type {(one: any) => any} */
+const badges_of = one =>
+  [one.private && "private", one.eviction !== "none" && "evicts"]
+    .filter(Boolean)
+    .map(word => [" ", h("span", { class: "badge" }, word)]);
+
 function choose() {
   const all = app.data.namespaces?.value;
   const other = button("Open namespace", open, { role: "" });
@@ -131,12 +149,13 @@ function choose() {
             [
               {
                 name: "Namespace",
-                value: one => one.namespace,
-                view: one => h("a", { href: `#/state/${encodeURIComponent(one.namespace)}` }, one.namespace),
+                value: one => one.name,
+                view: one => [h("a", { href: `#/state/${encodeURIComponent(one.name)}` }, one.name), badges_of(one)],
               },
-              { name: "Keys", class: "end", width: "20%", value: one => one.keys },
+              { name: "Size", class: "middle end", width: "25%", value: one => one.usage.bytes, view: size_of },
+              { name: "Keys", class: "end", width: "20%", value: one => one.usage.keys },
             ],
-            one => one.namespace,
+            one => one.name,
           ),
     ),
   ];
@@ -162,10 +181,14 @@ function list_view(namespace) {
   );
   const up = h("p", { key: "up" }, h("a", { href: "#/state" }, "State"));
   if (!found) return [up, head, pending("keys")];
+  const about = app.data.namespace?.value;
+  const usage =
+    about && h("p", { class: "soft", key: "usage" }, `${count(about.usage.keys, "key")}, ${size_of(about)}`, badges_of(about));
   if (found.items.length === 0)
     return [
       up,
       head,
+      usage,
       h(
         "section",
         { class: "card", key: "none" },
@@ -180,6 +203,7 @@ function list_view(namespace) {
   return [
     up,
     head,
+    usage,
     h(
       "section",
       { class: "card", key: "keys" },
@@ -189,8 +213,11 @@ function list_view(namespace) {
         [
           {
             name: "Key",
-            value: item => item.key,
-            view: item => h("a", { href: link(namespace, item.key), title: item.key }, item.key),
+            value: name_of,
+            view: item =>
+              has_address(item)
+                ? h("a", { href: link(namespace, item.key), title: name_of(item) }, name_of(item))
+                : h("code", { title: "No address can name this key. Use a batch, or a Redis or etcd client." }, name_of(item)),
             width: "35%",
           },
           {
@@ -207,7 +234,7 @@ function list_view(namespace) {
           },
           { name: "Revision", class: "middle end", width: "14%", value: item => item.mod_revision },
         ],
-        item => item.key,
+        item => (item.key == null ? `bytes ${item.key_base64}` : `text ${item.key}`),
       ),
     ),
     found.cursor &&
@@ -268,7 +295,7 @@ function key_view(namespace) {
   return [
     up,
     title(
-      item.key,
+      name_of(item),
       may_edit(item) && button("Edit", () => edit(namespace, item)),
       button("Delete", () => remove(namespace, item)),
     ),

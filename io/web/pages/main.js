@@ -17,6 +17,7 @@ import { policies } from "./policies.js";
 import { keys } from "./keys.js";
 import { backups } from "./backups.js";
 import { access } from "./access.js";
+import { is_member, member } from "./member.js";
 import { application } from "./return.js";
 
 // By the letter that opens it after "g".
@@ -31,7 +32,8 @@ const PAGES = [
   ["b", "backups", "Backups", backups],
   ["a", "access", "Access", access],
 ];
-const page_of = name => (name === "return" ? application : (PAGES.find(([, id]) => id === name) ?? PAGES[0])[3]);
+const page_of = name =>
+  name === "return" ? application : is_member() ? member : (PAGES.find(([, id]) => id === name) ?? PAGES[0])[3];
 const STALE_MS = 3500;
 const OLD_MS = 10_000; // of a page's own data, which can fail while the status doesn't
 const STATUS_TIMEOUT_MS = 4000; // the balancer needs up to three seconds to notice a node that hangs
@@ -107,7 +109,7 @@ function check_age() {
 
 function every_second() {
   check_age();
-  keep_open(may_read() && !document.hidden);
+  keep_open(may_read() && !is_member() && !document.hidden);
 }
 
 // Nothing is asked while nobody looks. The status has a loop of its own, since what a page needs may have to wait for a
@@ -149,7 +151,7 @@ function notice_node() {
     app.former_was_down = true;
   }
   if (!contact.node || contact.node === app.node) return;
-  if (app.node && may_read()) {
+  if (app.node && may_read() && !is_member()) {
     Object.assign(app, { former: app.node, former_was_down: false });
     const [left, now] = [app.node, contact.node];
     notify("warning", () => fate(left) && `${left} ${fate(left)}. ${now} answers. You are still logged in.`, 60, "node");
@@ -190,6 +192,36 @@ async function leave() {
   update();
 }
 
+const navigation = () => [
+  h("span", { class: "grow menu" }),
+  h(
+    "button",
+    {
+      type: "button",
+      class: "menu",
+      "aria-expanded": String(Boolean(app.menu)),
+      "aria-controls": "pages",
+      onclick: () => {
+        app.menu = !app.menu;
+        update();
+      },
+    },
+    "Menu",
+  ),
+  h(
+    "nav",
+    { id: "pages", class: app.menu ? "open" : "", "aria-label": "Pages" },
+    PAGES.map(([, id, name]) =>
+      h("a", { key: id, href: `#/${id}`, "aria-current": app.page === id ? "page" : null }, name),
+    ),
+  ),
+  h(
+    "button",
+    { type: "button", class: "plain wide", onclick: shortcuts, "aria-label": "Keyboard shortcuts" },
+    h("kbd", {}, "?"),
+  ),
+];
+
 const frame = () =>
   h(
     "header",
@@ -198,33 +230,7 @@ const frame = () =>
       "div",
       {},
       h("a", { class: "brand", href: "#/" }, h("img", { src: app.icon, alt: "" }), "Patronus"),
-      h("span", { class: "grow menu" }),
-      h(
-        "button",
-        {
-          type: "button",
-          class: "menu",
-          "aria-expanded": String(Boolean(app.menu)),
-          "aria-controls": "pages",
-          onclick: () => {
-            app.menu = !app.menu;
-            update();
-          },
-        },
-        "Menu",
-      ),
-      h(
-        "nav",
-        { id: "pages", class: app.menu ? "open" : "", "aria-label": "Pages" },
-        PAGES.map(([, id, name]) =>
-          h("a", { key: id, href: `#/${id}`, "aria-current": app.page === id ? "page" : null }, name),
-        ),
-      ),
-      h(
-        "button",
-        { type: "button", class: "plain wide", onclick: shortcuts, "aria-label": "Keyboard shortcuts" },
-        h("kbd", {}, "?"),
-      ),
+      is_member() ? h("span", { class: "grow" }) : navigation(),
       h(
         "button",
         { type: "button", class: "plain", onclick: () => choose_theme(theme() === "dark" ? "light" : "dark") },
@@ -269,6 +275,7 @@ const notices = (found, age_ms) =>
       ),
     !app.is_stale &&
       found.kind === "critical" &&
+      !is_member() &&
       app.page !== "overview" &&
       h(
         "div",
@@ -357,7 +364,7 @@ const shortcuts = () =>
 
 let after_g = 0;
 function on_key(event) {
-  if (event.ctrlKey || event.metaKey || event.altKey || app.dialog || !may_read()) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || app.dialog || !may_read() || is_member()) return;
   if (event.target.matches?.("input, textarea, select")) {
     if (event.key === "Escape") event.target.blur();
     return;
