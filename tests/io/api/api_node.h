@@ -61,8 +61,10 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   static constexpr int64_t kHourMs = 3'600'000;
   const std::string kSnapshot = snapshot_id({Index{7}, 1, 0});
 
-  explicit ApiNode(api::ServiceOptions options = {}, bool has_admin = true)
-      : services_(named(std::move(options)), *node, gateway_, crypto, ports_, *this, metrics_) {
+  explicit ApiNode(api::ServiceOptions options = {}, bool has_admin = true,
+                   protocol::Version version = protocol::kNewest)
+      : node({}, version),
+        services_(named(std::move(options)), *node, gateway_, crypto, ports_, *this, metrics_) {
     ports_.ask_history = [this](history::Query&& query) {
       tasks_.emplace_back([this, answer = history::Answer{std::move(query), past}] {
         server_.history_answered(answer, node.now());
@@ -152,6 +154,7 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   std::optional<Status> status;       // instead of the node's own
   std::vector<LoginFailed> failures;  // of logins, as told to other nodes
   RecoveryInfo recovery;
+  ProcessFigures figures;
   std::map<std::string, std::vector<history::Point>> past;  // the node's history
   std::optional<CoreRequest> last_request;                  // of the server to the node
   std::optional<Answer> fixed_result;  // for all requests of its kind, which then don't reach the node
@@ -234,7 +237,7 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   void force_new_cluster() override {}
   NodeId leader_id() const override { return known_leader.value_or((*node).raft().leader()); }
   Index applied_index() const override { return (*node).store().applied(); }
-  ProcessFigures process_figures() const override { return {}; }
+  ProcessFigures process_figures() const override { return figures; }
 
   std::deque<std::function<void()>> tasks_;
   Wire ports_;

@@ -94,6 +94,24 @@ TEST_F(ApplicationsTest, RequiresARole) {
   EXPECT_EQ(check({}, "?role=admin").status, 401);
 }
 
+TEST_F(ApplicationsTest, TellsAndRequiresGroupsAlsoOfAMember) {
+  UpdateUserOp demotion;
+  demotion.id = "o";
+  demotion.role = UserRole::kMember;
+  api_.write(demotion);
+  EXPECT_EQ(check({}).header("Remote-Role"), "member");
+  EXPECT_EQ(check({}).head.find("Remote-Groups"), std::string::npos);
+  EXPECT_EQ(check({}, "?role=viewer").status, 403);
+  EXPECT_EQ(check({}, "?group=shop").status, 403);
+  const std::string admin = "Authorization: Bearer " + api_.token_of("u", "s", "admin") + "\r\n";
+  for (const std::string group : {"shop", "all"})
+    ASSERT_EQ(api_.ask("PUT /api/v1/groups/" + group, R"({"users":["o"]})", admin).status, 201);
+  EXPECT_EQ(check({}, "?role=member&group=shop").header("Remote-Groups"), "all,shop");
+  EXPECT_EQ(api_.ask("GET /api/v1/auth/check?group=shop", "", admin).status, 403);
+  for (const char* query : {"?group=", "?group=all,shop"}) EXPECT_EQ(check({}, query).status, 400) << query;
+  EXPECT_EQ(exchange(new_code(), attempt_, "1").status, 302);
+}
+
 TEST_F(ApplicationsTest, RefusesHeadersThatPassForItsOwn) {
   for (const char* name : {"Remote_User", "Remote.User", "Remote-Groups"})
     EXPECT_EQ(check({{name, "root"}}).status, 403) << name;

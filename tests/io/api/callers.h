@@ -46,7 +46,7 @@ class Callers {
   // `scopes`: the sets of namespaces that tokens are limited to.
   Callers(ApiNode& api, const std::vector<std::set<std::string>>& scopes) : api_(api) {
     all.push_back({"nobody", {}});
-    for (const Rank rank : {Rank::kViewer, Rank::kOperator, Rank::kAdmin}) {
+    for (const Rank rank : {Rank::kMember, Rank::kViewer, Rank::kOperator, Rank::kAdmin}) {
       all.push_back(user(rank));
       all.push_back(user(rank, true));
       all.push_back(token(rank, {}));
@@ -90,6 +90,7 @@ class Callers {
 
  private:
   static UserRole role_of(Rank rank) {
+    if (rank == Rank::kMember) return UserRole::kMember;
     if (rank == Rank::kViewer) return UserRole::kViewer;
     return rank == Rank::kOperator ? UserRole::kOperator : UserRole::kAdmin;
   }

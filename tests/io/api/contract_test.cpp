@@ -71,6 +71,7 @@ class Contract : public ::testing::Test {
   void check_cluster();
   void check_copies();
   void check_keys();
+  void check_namespaces();
   void check_etcd();
   void check_tables();
   void check_users();
@@ -253,6 +254,27 @@ void Contract::check_keys() {
   check("endLease", "DELETE /api/v1/leases/" + lease, 204);
 }
 
+void Contract::check_namespaces() {
+  check("createGroup", "POST /api/v1/groups", 201, R"({"name":"team","users":["u"]})");
+  check("putGroup", "PUT /api/v1/groups/team", 200, R"({"users":["u","viewer"]})");
+  check("groups", "GET /api/v1/groups", 200);
+  check("group", "GET /api/v1/groups/team", 200);
+  check("putNamespace", "PUT /api/v1/namespaces/app", 201,
+        R"({"quota_bytes":100,"history_bytes":0,"eviction":"none","private":false,)"
+        R"("grants":[{"group":"other","access":"write"},{"user":"u","access":"read"}]})");
+  check("namespaces", "GET /api/v1/namespaces", 200);
+  check("namespace", "GET /api/v1/namespaces/app", 200);
+  EXPECT_TRUE(
+      check("clusterStatus", "GET /api/v1/cluster/status", 200).json().contains("namespaces_near_quota"));
+  check("clearNamespace", "POST /api/v1/namespaces/app/clear", 200);
+  check("deleteNamespace", "DELETE /api/v1/namespaces/app", 204);
+  check("deleteGroup", "DELETE /api/v1/groups/team", 204);
+  api_.figures.memory_bytes = 4'096 * limits::kMiB;
+  check("node", "GET /api/v1/cluster/nodes/a", 200);
+  check("clusterConfig", "GET /api/v1/cluster/config", 200);
+  check("changeClusterConfig", "PATCH /api/v1/cluster/config", 200, R"({"quota_bytes":1073741824})");
+}
+
 void Contract::check_etcd() {
   check("etcdVersion", "GET /version", 200);
   check("etcdMembers", "POST /v3/cluster/member/list", 200);
@@ -294,7 +316,8 @@ void Contract::check_users() {
   check("user", "GET /api/v1/users/" + id, 200);
   check("changeUser", "PUT /api/v1/users/" + id, 200, R"({"name":"M","disabled":true})");
   check("deleteUser", "DELETE /api/v1/users/" + id, 204);
-  check("createToken", "POST /api/v1/tokens", 201, R"({"name":"t","role":"viewer","namespaces":["app"]})");
+  check("createToken", "POST /api/v1/tokens", 201,
+        R"({"name":"t","role":"viewer","namespaces":["app"],"redis_namespace":"own"})");
   const std::string program = last_.text("id");
   check("tokens", "GET /api/v1/tokens", 200);
   check("revokeToken", "DELETE /api/v1/tokens/" + program, 204);
@@ -350,6 +373,7 @@ TEST_F(Contract, EachOperationDoesWhatIsDescribed) {
   check_cluster();
   check_copies();
   check_keys();
+  check_namespaces();
   check_etcd();
   check_tables();
   check_users();

@@ -39,6 +39,7 @@ std::set<std::string> routes() {
   const std::map<http::Method, std::string> names{{http::Method::kGet, "GET "},
                                                   {http::Method::kPut, "PUT "},
                                                   {http::Method::kPost, "POST "},
+                                                  {http::Method::kPatch, "PATCH "},
                                                   {http::Method::kDelete, "DELETE "}};
   std::set<std::string> all;
   for (const Endpoint& endpoint : endpoints()) {
@@ -79,6 +80,10 @@ const std::map<std::string, Details>& details() {
         "__Host-patronus_login={attempt}\r\n"}},
       {"POST /api/v1/users", {user + R"(,"role":"viewer"})"}},
       {"PUT /api/v1/users/{id}", {R"({"name":"M"})"}},
+      {"PUT /api/v1/namespaces/{namespace}", {"{}"}},
+      {"POST /api/v1/groups", {R"({"name":"g"})"}},
+      {"PUT /api/v1/groups/{name}", {R"({"users":[]})"}},
+      {"PATCH /api/v1/cluster/config", {R"({"quota_bytes":null})"}},
       {"POST /api/v1/tokens", {R"({"name":"t","role":"viewer"})"}},
       {"PUT /api/v1/state/{namespace}/{key}", {"1"}},
       {"POST /api/v1/state/{namespace}/batch", {R"({"then":[{"op":"get","key":"k"}]})"}},
@@ -380,7 +385,7 @@ TEST(Permissions, EveryCharacterOfACredentialCounts) {
 
 TEST(Permissions, OnlyAdministratorsEndSessionsOfOtherUsers) {
   Stage stage;
-  for (const Rank rank : {Rank::kViewer, Rank::kOperator, Rank::kAdmin}) {
+  for (const Rank rank : {Rank::kMember, Rank::kViewer, Rank::kOperator, Rank::kAdmin}) {
     const int status =
         stage.api.ask("DELETE /api/v1/auth/sessions/s", "", stage.callers->user(rank).headers()).status;
     EXPECT_EQ(status, rank == Rank::kAdmin ? 204 : 404);
@@ -408,6 +413,15 @@ TEST(Permissions, ThePublicStatusHasFewFacts) {
   EXPECT_EQ(brief.get("cluster_id"), full.get("cluster_id"));
 }
 
+TEST(Permissions, AMemberGetsThePublicStatus) {
+  Stage stage;
+  for (const Rank rank : {Rank::kMember, Rank::kViewer}) {
+    const ApiAnswer status =
+        stage.api.ask("GET /api/v1/cluster/status", "", stage.callers->user(rank).headers());
+    EXPECT_EQ(status.json().contains("nodes"), rank == Rank::kViewer);
+  }
+}
+
 TEST(Permissions, OtherMethodsAndUnknownParametersAreRefused) {
   Stage stage;
   stage.api.token = stage.admin;
@@ -417,7 +431,8 @@ TEST(Permissions, OtherMethodsAndUnknownParametersAreRefused) {
   for (const std::string& route : routes()) {
     Request request = request_for(route);
     const std::string method = route.substr(0, route.find(' '));
-    const ApiAnswer patched = stage.ask({route, "PATCH" + request.line.substr(method.size())}, "");
+    const std::string other = route.ends_with("/cluster/config") ? "PUT" : "PATCH";
+    const ApiAnswer patched = stage.ask({route, other + request.line.substr(method.size())}, "");
     EXPECT_EQ(patched.status, 405) << route;
     // For other methods, these words are names of keys or namespaces.
     const bool is_also_name = route.ends_with("/batch") || route.ends_with("/watch");

@@ -44,6 +44,9 @@ TEST(Values, Sizes) {
   for (const char* text : {"256MiB", "256 mib", "256Mi", "0.25GiB"})
     EXPECT_EQ(parse_size(text), 256U << 20U) << text;
   for (const char* text : {"", "MB", "-1MB", "1 MB B"}) EXPECT_EQ(parse_size(text), std::nullopt) << text;
+  EXPECT_EQ(rounded_size(1'023), "1023 B");
+  EXPECT_EQ(rounded_size(2'000'000'000), "1.9 GiB");
+  EXPECT_EQ(rounded_size((64U << 20U) - 1), "64 MiB");
 }
 
 TEST(Values, Times) {

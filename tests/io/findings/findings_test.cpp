@@ -83,6 +83,42 @@ TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
       finds(with("no_majority", "true"), Severity::kCritical, "wrong answers", "a majority then shows"));
 }
 
+TEST(Findings, NameTheCommandThatMakesExposedNamespacesPrivate) {
+  const auto with = [](const std::string& names) {
+    return find({node("n1", kThree, R"(,"exposed_namespaces":)" + names)});
+  };
+  EXPECT_TRUE(finds(with(R"(["etcd","redis-1"])"), Severity::kWarning, "namespaces etcd, redis-1",
+                    ": patronusctl namespace set etcd redis-1 --private"));
+  EXPECT_TRUE(finds(with(R"(["-x"])"), Severity::kWarning, "namespace -x", "set --private -- -x"));
+}
+
+TEST(Findings, OfferAHigherQuotaToANamespaceThatFillsUp) {
+  const std::string near =
+      R"(,"namespaces_near_quota":[{"name":"shop","bytes":7864320,"quota_bytes":8388608}])";
+  EXPECT_TRUE(finds(find({node("n1", kThree, near)}), Severity::kWarning,
+                    "shop takes 7.5 MiB of its quota of 8 MiB",
+                    "patronusctl namespace set shop --quota 16MiB"));
+}
+
+TEST(Findings, NameANodeWithTooLittleMemoryForTheQuota) {
+  constexpr uint64_t kMiB = 1 << 20;
+  const auto with = [](uint64_t quota_mib, std::optional<NodeMemory> memory) {
+    Examined one =
+        node("n1", kThree,
+             R"(,"memory_needed_bytes":2147483648,"state_quota_bytes":)" + std::to_string(quota_mib * kMiB));
+    one.memory = memory;
+    return find({one});
+  };
+  EXPECT_TRUE(with(1024, NodeMemory{2048 * kMiB}).empty());
+  EXPECT_TRUE(with(1024, std::nullopt).empty());
+  EXPECT_TRUE(finds(with(1024, NodeMemory{1536 * kMiB}), Severity::kWarning,
+                    "n1 has 1.5 GiB of memory, and a quota of 1 GiB needs 2 GiB", "config set quota_bytes"));
+  EXPECT_TRUE(finds(with(384, NodeMemory{512 * kMiB}), Severity::kOk, "n1 has 512 MiB", "more memory"));
+  EXPECT_TRUE(
+      finds(with(1024, NodeMemory{4096 * kMiB, true}), Severity::kWarning, "too few addresses", "ulimit -v"));
+  EXPECT_TRUE(with(384, NodeMemory{4096 * kMiB, true}).empty());
+}
+
 TEST(Findings, RemindOfAnUpgradeThatIsHeld) {
   const std::string held = R"(,"upgrade_held":true,"protocol":2,"cluster_version":)";
   EXPECT_TRUE(
