@@ -314,7 +314,10 @@ EOT
   for node in "${nodes[@]}"; do
     echo "  $node   $(url_of "$node")$([ -e .run/plain ] && echo "  http://127.0.0.1:$((8080 + $(number_of "$node")))")"
   done
-  if [ -e .run/redis ]; then echo "  Redis        redis://NAME:TOKEN@127.0.0.1:6380, nodes on 6381 to 6383; make a token with build/patronusctl token add"; fi
+  if [ -e .run/redis ]; then
+    echo "  Redis        redis://NAME:TOKEN@127.0.0.1:6380, nodes on 6381 to 6383"
+    echo "  Redis token  build/patronusctl token add NAME --role operator --redis NAME --private"
+  fi
   if [ -e .run/backup-targets ]; then echo "  copies       $(cat .run/backup-targets), by Litestream; build/patronusctl backup status"; fi
   if [ -e .run/demo/password ]; then echo "  demo login   $demo_admin, with the password in .run/demo/password"; fi
   if [ -e .run/setup-token ]; then echo "  setup token  .run/setup-token, to make the first administrator"; fi

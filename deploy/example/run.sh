@@ -19,7 +19,8 @@ is_valid() {
   [ -s .run/example/token ] && curl -s -f -o /dev/null --cacert .run/tls/ca.crt \
     -H @<(echo "Authorization: Bearer $(cat .run/example/token)") "$URL/api/v1/state/example"
 }
-is_valid || { build/patronusctl token add example --role operator --namespace redis --namespace example | sed -n 1p >.run/example/token; } ||
+is_valid || { build/patronusctl token add example --role operator --redis example-sessions --namespace example --private |
+  sed -n 1p >.run/example/token; } ||
   fail "log in as an administrator first: the first command of the tour in README.md, or build/patronusctl login"
 TOKEN=$(cat .run/example/token) SECRET=$(cat .run/example/secret)
 export TOKEN SECRET REDIS_URL="redis://example:$TOKEN@127.0.0.1:6380"

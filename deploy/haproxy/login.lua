@@ -10,13 +10,14 @@ local CHECKS = "abns@patronus-check-" .. (os.getenv("FRONT_BIND") or ":443")
 local TIMEOUT_MS = 12000
 local ASKED = { "accept", "authorization", "cookie", "origin", "sec-fetch-site", "x-request-id" }
 -- The check also returns what the application may see of the client's cookies and tokens.
-local TOLD = { "remote-user", "remote-email", "remote-role", "remote-name", "cookie", "authorization" }
+local TOLD = { "remote-user", "remote-email", "remote-role", "remote-name", "remote-groups", "cookie", "authorization" }
 local ATTEMPT = "__Host-patronus_login="
 
 -- The settings of haproxy.cfg, without FRONT_, as patterns.
 local SETTINGS = {
   "BIND", "CERT", "CA", "CRL", "NODE[1-7]", "ID[1-7]", "NODES_DNS", "NODES_PORT", "DNS", "STATS", "USER", "LOG", "CLIENT_LIMIT",
-  "ADDRESS_LIMIT", "METRICS_FROM", "APP[1-3]", "APP_HOST", "APP_OPERATOR", "APP_ADMIN", "LUA", "REDIS", "REDIS_NODE[1-7]",
+  "ADDRESS_LIMIT", "METRICS_FROM", "APP[1-3]", "APP_HOST", "APP_OPERATOR", "APP_ADMIN", "APP_GROUP", "LUA", "REDIS",
+  "REDIS_NODE[1-7]",
 }
 
 -- An error while this file is loaded stops the start.
@@ -72,6 +73,11 @@ if (os.getenv("FRONT_APP_HOST") or ""):find("[,;:/*\"']") then
   stop("FRONT_APP_HOST has host names only, without scheme or port, and with blanks between them")
 end
 
+local GROUP = os.getenv("FRONT_APP_GROUP") or ""
+if GROUP ~= "" and (#GROUP > 63 or not GROUP:find("^%w[%w_.-]*$")) then
+  stop("FRONT_APP_GROUP is the name of one group, such as shop-team")
+end
+
 -- The highest role first.
 local ROLES = {
   { name = "admin", paths = paths_in("FRONT_APP_ADMIN") },
@@ -84,7 +90,16 @@ local function role_for(path)
       if (path .. "/"):sub(1, #beginning) == beginning then return role.name end
     end
   end
-  return "viewer"
+  return nil
+end
+
+-- Without a role, everybody who is logged in may come in. The query doesn't say "member", which nodes of version 1 would refuse.
+local function query_for(path)
+  local parameters = {}
+  local role = role_for(path)
+  if role then parameters[#parameters + 1] = "role=" .. role end
+  if GROUP ~= "" then parameters[#parameters + 1] = "group=" .. GROUP end
+  return #parameters == 0 and "" or "?" .. table.concat(parameters, "&")
 end
 
 -- The cookie with which a login begins. The balancer may have added others.
@@ -126,7 +141,7 @@ local function login(txn)
   }
   for _, name in ipairs(ASKED) do headers[name] = given[name] end
   local answer = core.httpclient():get({
-    url = "http://127.0.0.1/api/v1/auth/check?role=" .. role_for(plain(txn.sf:path())),
+    url = "http://127.0.0.1/api/v1/auth/check" .. query_for(plain(txn.sf:path())),
     dst = CHECKS,
     headers = headers,
     timeout = TIMEOUT_MS,

@@ -208,7 +208,8 @@ groups:
         annotations:
           summary: The state has used up its quota, so writes that need more room are refused
           description: >-
-            Delete keys that aren't needed, or give them a time to live. `patronusctl api GET /api/v1/state` lists the namespaces.
+            Delete keys that aren't needed, or give them a time to live. `patronusctl namespace list` shows who takes the space, and
+            `patronusctl config set quota_bytes SIZE` raises the quota.
 
       - alert: QuotaNearlyFull
         expr: max(cluster_state_size_bytes / patronus_state_quota_bytes) > 0.9 <= 31 / 32
@@ -218,7 +219,20 @@ groups:
         annotations:
           summary: The state takes {{ $value | humanizePercentage }} of its quota
           description: >-
-            Delete keys that aren't needed, or give them a time to live. `patronusctl api GET /api/v1/state` lists the namespaces.
+            Delete keys that aren't needed, or give them a time to live. `patronusctl namespace list` shows who takes the space, and
+            `patronusctl config set quota_bytes SIZE` raises the quota.
+
+      # A namespace that evicts is always full. Only such a namespace has the counter.
+      - alert: NamespaceNearlyFull
+        expr: >-
+          max by (name) (patronus_namespace_bytes / patronus_namespace_quota_bytes unless patronus_namespace_evicted_keys_total) > 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The namespace {{ $labels.name }} takes {{ $value | humanizePercentage }} of its quota
+          description: >-
+            Writes beyond its quota are refused. Delete keys that aren't needed, or raise the quota: `patronusctl doctor` has the command.
 
       - alert: LogLinesDropped
         expr: increase(patronus_log_lines_dropped_total[15m]) > 0

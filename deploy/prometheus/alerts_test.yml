@@ -249,6 +249,22 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="QuotaFull",alertstate="firing",severity="critical"}', value: 1}
 
+  - name: a namespace fills up, and a full cache is no problem
+    interval: 1m
+    input_series:
+      - {series: 'patronus_namespace_quota_bytes{instance="a",name="shop"}', values: 1000x29}
+      - {series: 'patronus_namespace_bytes{instance="a",name="shop"}', values: 890x14 910x14}
+      - {series: 'patronus_namespace_quota_bytes{instance="a",name="cache"}', values: 1000x29}
+      - {series: 'patronus_namespace_bytes{instance="a",name="cache"}', values: 999x29}
+      - {series: 'patronus_namespace_evicted_keys_total{instance="a",name="cache"}', values: 0x29}
+      - {series: 'patronus_namespace_bytes{instance="a",name="unlimited"}', values: 5000x29}
+    promql_expr_test:
+      - {eval_time: 14m, expr: 'ALERTS{alertname="NamespaceNearlyFull"}'}
+      - eval_time: 22m
+        expr: ALERTS{alertname="NamespaceNearlyFull"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="NamespaceNearlyFull",alertstate="firing",severity="warning",name="shop"}', value: 1}
+
   - name: lines of a log are dropped, and the alert ends when none is any more
     interval: 1m
     input_series:

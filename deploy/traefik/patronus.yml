@@ -29,11 +29,11 @@ http:
       service: app
       tls: {}
 
-    # Everybody who is logged in is at least a viewer.
+    # Everybody who is logged in is at least a member.
     app:
       rule: Host(`app.example.org`) && (!HeaderRegexp(`Upgrade`, `.`) || HeaderRegexp(`Upgrade`, `(?i)^websocket$`))
       priority: 1000
-      middlewares: [patronus-clean, patronus-viewer]
+      middlewares: [patronus-clean, patronus-member]
       service: app
       tls: {}
 
@@ -46,16 +46,18 @@ http:
           Remote_Email: ""
           Remote_Role: ""
           Remote_Name: ""
+          Remote_Groups: ""
           Script_Name: ""
           Path_Info: ""
 
-    patronus-viewer:
+    patronus-member:
       forwardAuth: &check
-        address: https://dashboard.example.org/api/v1/auth/check?role=viewer
+        # To require a group too, append for example &group=shop.
+        address: https://dashboard.example.org/api/v1/auth/check?role=member
         tls:
           ca: /etc/traefik/patronus-ca.crt
         # Cookie and Authorization: what the application may see of them.
-        authResponseHeaders: [Remote-User, Remote-Email, Remote-Role, Remote-Name, Cookie, Authorization]
+        authResponseHeaders: [Remote-User, Remote-Email, Remote-Role, Remote-Name, Remote-Groups, Cookie, Authorization]
 
     patronus-operator:
       forwardAuth:
