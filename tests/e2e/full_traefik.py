@@ -9,7 +9,7 @@ import test_applications
 from case import main
 from cluster import ROOT
 from offsite import from_conda
-from test_applications import USER, Browser, Proxy, example
+from test_applications import Browser, Proxy, example
 
 TRAEFIK = ROOT / "deploy" / "traefik" / "patronus.yml"
 
@@ -35,7 +35,7 @@ class BehindTraefik(test_applications.Applications):
         with self.cluster.start() as cluster:
             proxy = self.start_traefik(urlsplit(url).port or 0)
             self.addCleanup(proxy.program.kill)
-            self.user_id = self.assert_status(cluster.nodes[0].post("/api/v1/users", USER), 201).json()["id"]
+            self._add_user()
             browser = Browser(self.authority)
             self._log_in(browser, url)
             self._check_headers(browser, url)

@@ -5,6 +5,7 @@ Durations are shortened here; promtool tests those of production (test_monitorin
 from __future__ import annotations
 
 import itertools
+import json
 import os
 import shlex
 import signal
@@ -237,15 +238,20 @@ class Alerts(SharedClusterCase):
             def findings() -> set[str]:
                 return {one["code"] for one in node.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
 
+            settings = json.dumps({"quota_bytes": 1000}).encode()
+            self.assert_status(node.ask("PUT", "/api/v1/namespaces/small", settings, {"Content-Type": "application/json"}), 201)
+            self.assert_status(node.put("small", "key", bytes(750)), 201)
+            self.assertIn("namespace_fills", findings())
             fill_to(0.91)
             self.assertIn("quota_fills", findings())
             fill_to(0.98)
             self.assertIn("quota_full", findings())
             self.assertTrue(node.status()["degraded"])
             metrics = node.ask("GET", "/metrics").body.decode()
-            for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes"):
+            for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes", 'patronus_namespace_bytes{name="small"}',
+                         'patronus_namespace_quota_bytes{name="small"}'):
                 self.assertIn(f"\n{name} ", metrics)
-        self.saw("what QuotaNearlyFull and QuotaFull read; alerts_test.yml has the rules")
+        self.saw("what NamespaceNearlyFull, QuotaNearlyFull and QuotaFull read; alerts_test.yml has the rules")
 
     def test_a_full_disk(self) -> None:
         if self.disk is None:

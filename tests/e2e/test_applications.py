@@ -28,7 +28,7 @@ from waiting import wait_for
 LUA = ROOT / "deploy" / "haproxy" / "login.lua"
 NGINX = ROOT / "deploy" / "nginx" / "patronus.conf"
 CADDY = ROOT / "deploy" / "caddy" / "Caddyfile"
-USER = {"email": "viewer@example.org", "name": "Ada Übermut", "role": "viewer", "password": "nine slow green herons"}
+USER = {"email": "member@example.org", "name": "Ada Übermut", "role": "member", "password": "nine slow green herons"}
 PAGE = "/reports/2024?sort=name&to=%2Fhome&q=a+b"
 CHECK = "/api/v1/auth/check"
 APP_COOKIE, ATTEMPT_COOKIE = "__Host-patronus_app", "__Host-patronus_login"
@@ -180,8 +180,7 @@ class Applications(Case):
                        for start, port in ((start_nginx, self.nginx_port), (start_caddy, self.caddy_port))]
             for proxy in proxies:
                 self.addCleanup(proxy.program.kill)
-            made = cluster.nodes[0].post("/api/v1/users", USER)
-            self.user_id = self.assert_status(made, 201).json()["id"]
+            self._add_user()
             browser = Browser(self.authority)
             try:
                 for url in self.behind.values():
@@ -202,6 +201,12 @@ class Applications(Case):
                     print(f"--- {proxy.program.log}\n{proxy.program.tail()}", flush=True)
                 raise
         self.saw("login, return to the page, roles, a node killed, logout: through HAProxy, nginx and Caddy")
+
+    def _add_user(self) -> None:
+        node = self.cluster.nodes[0]
+        self.user_id = self.assert_status(node.post("/api/v1/users", USER), 201).json()["id"]
+        for group in ("team", "shop"):
+            self.assert_status(node.post("/api/v1/groups", {"name": group, "users": [self.user_id]}), 201)
 
     def _refused(self, answer: Answer, status: int) -> None:
         """Unlike assert_status(), also by a load balancer or with a page for people."""
@@ -275,10 +280,14 @@ class Applications(Case):
         told = self._headers(browser.open(url, headers={
             "Remote-User": "root", "Remote_User": "root", "Remote-Role": "admin", "Authorization": "Basic b3duOm9uZQ=="}))
         self.assertEqual(told["remote-user"], [self.user_id])
-        self.assertEqual((told["remote-email"], told["remote-role"]), ([USER["email"]], ["viewer"]))
+        self.assertEqual((told["remote-email"], told["remote-role"]), ([USER["email"]], ["member"]))
         self.assertEqual(told["remote-name"][0].encode("latin-1").decode(), USER["name"])
         self.assertEqual((told["cookie"], told["authorization"]), (["theme=dark"], ["Basic b3duOm9uZQ=="]))
         self.assertNotIn("remote_user", told)
+        self.assertEqual(told["remote-groups"], ["shop,team"])
+        for name in ("Remote-Groups", "Remote_Groups"):
+            forged = browser.open(url, headers={name: "root"})
+            self.assertTrue(forged.status == 403 or b"root" not in self.assert_status(forged, 200).body, forged)
 
     def _headers(self, answer: Answer) -> dict[str, list[str]]:
         told: dict[str, list[str]] = {}

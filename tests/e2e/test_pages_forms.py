@@ -96,6 +96,42 @@ class Forms(PagesCase):
         page.wait_text("It is shown only once", selector="dialog")
         page.call("close")
 
+    def test_a_namespace_shows_its_usage_and_keys_of_any_bytes(self) -> None:
+        client = self.cluster.balancer.client()
+        settings = b'{"private": true, "quota_bytes": 1048576}'
+        self.assert_status(client.ask("PUT", "/api/v1/namespaces/odd", settings, {"Content-Type": "application/json"}), 201)
+        self.addCleanup(client.ask, "DELETE", "/api/v1/namespaces/odd")
+        keys = [{"key_base64": "/wBh"}, {"key": "nul\0"}, {"key": "two\nlines"}]
+        self.assert_status(client.batch("odd", {"then": [{"op": "put", **key, "value": "x"} for key in keys]}), 200)
+        page = self.open()
+        self.go(page, "state")
+        page.wait_text("odd private", "of 1.0 MiB")
+        self.go(page, "state/odd")
+        page.wait_text("3 keys", "\\xff\\x00a", "nul\\u{0}", "two\\u{a}lines")
+        self.assertEqual(page.run("document.querySelectorAll('tbody a').length"), 1)
+        self.assert_no_faults(page)
+
+    def test_a_member_changes_the_password_and_sees_nothing_else(self) -> None:
+        client = self.cluster.balancer.client()
+        account = {"email": "member@example.org", "password": PASSWORD}
+        made = self.assert_status(client.post("/api/v1/users", {**account, "name": "M", "role": "member"}), 201).json()["id"]
+        self.addCleanup(client.ask, "DELETE", f"/api/v1/users/{made}")
+        page = self.browser.open(self.cluster.balancer.url + "/#/nodes")
+        self.addCleanup(page.call, "close")
+        page.wait_text("Log in")
+        page.fill(account)
+        page.click("form button.main")
+        page.wait_text("This account is for applications")
+        self.assertFalse(page.run("Boolean(document.querySelector('nav'))"))
+        page.click("text=Change password")
+        page.fill({"current_password": PASSWORD, "new_password": "nine slow green herons"})
+        page.click("dialog button.main")
+        page.wait_text("Your password is changed")
+        page.click("dialog .buttons button")
+        page.click("text=Log out")
+        page.wait_text("Log in")
+        self.assert_no_faults(page)
+
     def test_more_users_than_a_page_of_the_api(self) -> None:
         client = self.cluster.balancer.client()
         names = [f"Many{number}" for number in range(USERS)]
