@@ -32,7 +32,7 @@ class BehindTraefik(test_applications.Applications):
     def test_a_user_comes_and_goes(self) -> None:
         url = self.behind["Caddy"]  # its port is free here
         self.behind = {"Traefik": url}
-        with self.cluster.start() as cluster:
+        with self.cluster.start():
             proxy = self.start_traefik(urlsplit(url).port or 0)
             self.addCleanup(proxy.program.kill)
             self._add_user()

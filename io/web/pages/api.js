@@ -7,6 +7,7 @@ const REFRESH_BEFORE_MS = 60_000;
 const TIMEOUT_MS = 12_000; // a node answers 503 or 504 after ten seconds
 
 // `has_ended`: by itself, not by a logout.
+/** @type {{ token: ?string, user: any, ends: number, has_ended: boolean }} */
 export const session = { token: null, user: null, ends: 0, has_ended: false };
 // The node that answered last, and what it said of the leader.
 export const contact = { node: null, leader: null, at: 0, ahead_ms: 0 }; // its clock, compared with the browser's
