@@ -186,9 +186,8 @@ Write AccountWriter::write(AccountOp&& op, UserRole role,
   ClientWrite write;
   write.op = std::move(op);
   write.idempotency = idempotency;
-  // Only a member's write names that role, which a cluster of version 1 can't decode.
-  const bool is_members = caller && caller->role == UserRole::kMember && role == UserRole::kViewer;
-  if (caller) write.authority = caller->authority(is_members ? UserRole::kMember : role);
+  // The log has no other value for "any user" (Authority::role).
+  if (caller) write.authority = caller->authority(role == UserRole::kMember ? UserRole::kViewer : role);
   return {std::move(write), std::move(then)};
 }
 

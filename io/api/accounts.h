@@ -76,7 +76,7 @@ struct AccountWriter {
   std::optional<Caller> caller;  // nullopt: the request proves itself in another way
   std::optional<IdempotencyKey> idempotency = {};
 
-  // `role` is what the caller needs. kViewer stands for any user, also a member.
+  // `role` is what the caller needs. kViewer and kMember both stand for any user.
   [[nodiscard]] Write write(AccountOp&& op, UserRole role,
                             std::function<Step(const WriteResult&, Now)>&& then) const;
 };

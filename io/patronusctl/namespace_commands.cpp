@@ -201,7 +201,7 @@ int update_grant(Cluster& cluster, const NamespaceGiven& given, const std::strin
   print_line(grantee.shown + has + " the namespace " + given.name);
   flush_output();
   if (!is_true(space, "private"))
-    print_warning("the namespace is not private, so all viewers and operators may use it too");
+    print_warning("the namespace is not private, so all viewers and operators may read it too");
   if (!access.empty() && grantee.kind == "group" &&
       cluster.ask(get("/api/v1/groups/" + grantee.id)).status == 404)
     print_warning("there is no such group yet; patronusctl group add " + grantee.id + " USER creates it");

@@ -234,6 +234,7 @@ TEST_F(NamespacesApi, AMemberManagesTheOwnPasswordAndSessions) {
   const std::string change =
       R"({"current_password":"correct horse battery","new_password":"seven grey herons wait"})";
   EXPECT_EQ(api_.ask("POST /api/v1/auth/change-password", change, member).status, 200);
+  EXPECT_EQ(api_.ask("DELETE /api/v1/auth/sessions/s-ada", "", member).status, 204);
 }
 
 TEST_F(NamespacesApi, TheStatusNamesTheKeysOfClientsThatOtherAccountsCanRead) {
