@@ -34,7 +34,8 @@ class ProgramTokens : public ::testing::Test {
 };
 
 TEST_F(ProgramTokens, AreShownAsTheyWereCreatedUntilTheyAreRevoked) {
-  const std::string fields = R"("name":"Bot \"1\" für 日本","role":"operator","namespaces":["b","a"])";
+  const std::string fields =
+      R"("name":"Bot \"1\" für 日本","role":"operator","namespaces":["b","a"],"redis_namespace":"c")";
   const ApiAnswer made = create(fields + R"(,"expires_at":null)");
   ASSERT_EQ(made.status, 201) << made.body;
   const picojson::value shown = who_has(made).json().get("token");
