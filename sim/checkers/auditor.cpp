@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/kv/key_rows.h"
 #include "core/state/restore/staged_rows.h"
 #include "sim/workload/generator.h"
 #include "sim/workload/http_text.h"
@@ -29,7 +30,7 @@ model::Rules rules_of(const Profile& profile) {
   return {.staleness_ms = profile.by_slowest_clock(3 * profile.election_timeout) / 1ms + 100,
           .quota_bytes = static_cast<int64_t>(limit(Ceiling::kStateBytes, size_t{384} << 20U)),
           .users_per_page = limit(Ceiling::kUsersPage, 100),
-          .forgets_changes = profile.has_low(Ceiling::kChangeLogBytes)};
+          .history_bytes = static_cast<int64_t>(limit(Ceiling::kChangeLogBytes, model::kSharedHistoryBytes))};
 }
 
 }  // namespace
@@ -51,12 +52,12 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
   if (numbered != numbered_.end() && numbered->second.op == command.op) to.label = numbered->second.label;
   to.origin =
       std::to_string(command.origin.incarnation.value) + " " + std::to_string(command.origin.sequence);
-  to.chosen_id = result.id;
   to.chosen_number = static_cast<int64_t>(result.number);
   to.lacked_quota = result.outcome == patronus::Outcome::kQuotaExceeded ||
                     std::any_of(result.edits.begin(), result.edits.end(), [](const EditResult& edit) {
                       return edit.outcome == EditOutcome::kQuotaFull;
                     });
+  if (!to.lacked_quota) to.chosen_id = result.id;
   if (const auto* batch = std::get_if<BatchOp>(&command.op);
       batch != nullptr && batch->ns == kApiTokenNamespace)
     to.chosen_id = batch->then.at(0).key;
@@ -65,6 +66,24 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
   if (user != nullptr && user->first && result.outcome == patronus::Outcome::kOk)
     to.founder = model::object(
         {{"email", kSimEmail}, {"name", user->name}, {"role", "admin"}, {"password", kSimPassword}});
+}
+
+void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
+  to.is_upgraded = state.version() >= protocol::kNamespaces;
+  for (const char* space : model::kSpaces) {
+    const auto bytes = static_cast<int64_t>(state.kv().space(space).used_bytes());
+    model::Usage& usage =
+        to.usage[space] = {bytes, bytes, static_cast<int64_t>(state.change_log().bytes(space)),
+                           static_cast<int64_t>(state.change_log().of(space).compacted().value)};
+    state.kv().for_each(space, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+      usage.held_bytes -= static_cast<int64_t>(cost_of(one));
+      return true;
+    });
+    // The count is deleted with the settings.
+    const auto evicted = static_cast<int64_t>(state.kv().evicted(space));
+    const int64_t more = evicted - std::exchange(evicted_[space], evicted);
+    to.evicted[space] = state.registry().configured().contains(space) ? more : INT64_MAX;
+  }
 }
 
 void Auditor::after_commit(const Entry& entry, const Applied& applied, const Store& state, Instant now) {
@@ -81,6 +100,7 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
     result.restored = static_cast<int64_t>(restored->begun.snapshot.value);
     result.restores_lifetimes = has_staged_lifetimes(state.staging());
   }
+  describe_namespaces(state, result);
   model_.commit(result, (now - Instant{}) / 1ms);
 }
 

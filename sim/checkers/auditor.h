@@ -32,7 +32,10 @@ class Auditor {
   };
   void describe_command(const Command& command, const WriteResult& result, model::LogEntry& to) const;
 
+  void describe_namespaces(const Store& state, model::LogEntry& to);
+
   model::Model model_;
+  std::map<std::string, int64_t> evicted_;  // from each namespace so far
   std::map<std::pair<Incarnation, uint64_t>, Numbered> numbered_;
   bool is_on_;
 };

@@ -9,6 +9,7 @@
 #include "core/state/rows.h"
 #include "io/snapshot/format.h"
 #include "io/snapshot/snapshot_file.h"
+#include "sim/checkers/key_reader.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {
@@ -25,11 +26,12 @@ void RestoreChecker::check(const Store& state, Instant now) {
     while (const std::optional<StagedRow> row = in.next()) keeps_lifetimes |= row->ttl_ms != 0 || row->lease;
   }
   // The restored part of a row, without the revisions that it gets here. `lease_ms`: the time of its state.
+  KeyReader wanted_keys;
+  KeyReader found_keys;
   const auto note = [&](Rows& rows, std::string_view key, std::string_view value, int64_t lease_ms) {
     const std::string name(key);
-    if (static_cast<RowKind>(key.front()) == RowKind::kKey) {
-      if (is_system_namespace(key.substr(1))) return;
-      const KeyView row = decode_key_row(key, value).value();
+    if (const std::optional<KeyView> read = (&rows == &wanted ? wanted_keys : found_keys).read(key, value)) {
+      const KeyView& row = *read;
       const int64_t left_ms = row.expires_lease_ms == 0 ? 0 : row.expires_lease_ms - lease_ms;
       const bool has_ended =
           (row.expires_lease_ms != 0 && left_ms <= 0) || (row.lease && !state.leases().lease(row.lease));

@@ -14,12 +14,18 @@ std::string in_lower_case(std::string text) {
   return text;
 }
 
-Json user_item(const std::string& id, const Row& user) {
+Json user_item(const State& state, const std::string& id) {
+  const Row& user = state.users.at(id);
   const Json& fields = user.fields;
+  List groups;
+  for (const auto& [name, group] : state.groups) {
+    if (std::ranges::count(list_of(group.fields, "users"), Json(id)) > 0) groups.emplace_back(name);
+  }
   return object({{"id", id},
                  {"email", fields.get("email")},
                  {"name", fields.get("name")},
                  {"role", fields.get("role")},
+                 {"groups", groups},
                  {"disabled", flag_of(fields, "disabled")},
                  {"created_at", anything()},
                  {"mod_revision", user.modified}});
@@ -28,7 +34,7 @@ Json user_item(const std::string& id, const Row& user) {
 Response user_response(int status, const std::string& id) {
   return {.later = [=](const State& state) -> Response {
     if (!state.users.contains(id)) return {204};
-    return {status, user_item(id, state.users.at(id)), state.users.at(id).modified};
+    return {status, user_item(state, id), state.users.at(id).modified};
   }};
 }
 
@@ -94,7 +100,7 @@ Response get_user(Execution& run) {
 
 Response list_users(Execution& run) {
   Items items;
-  for (const auto& [id, user] : run.state.users) items.emplace_back(id, user_item(id, user));
+  for (const auto& [id, user] : run.state.users) items.emplace_back(id, user_item(run.state, id));
   return {200, run.page(items, run.rules.users_per_page)};
 }
 
@@ -115,7 +121,7 @@ Response log_in(Execution& run) {
   return {.later = [id = run.chosen_id](const State& state) -> Response {
     if (!state.sessions.contains(id)) return {401};
     const std::string& owner = state.sessions.at(id);
-    return {200, object({{"user", user_item(owner, state.users.at(owner))},
+    return {200, object({{"user", user_item(state, owner)},
                          {"access_token", anything()},
                          {"token_type", "Bearer"},
                          {"expires_in", 900},
@@ -180,6 +186,7 @@ Json token_item(const std::string& id, const Row& token) {
                  {"name", fields.get("name")},
                  {"role", fields.get("role")},
                  {"namespaces", list_of(fields, "namespaces")},
+                 {"redis_namespace", fields.get("redis_namespace")},
                  {"created_at", anything()},
                  {"created_by", fields.get("created_by")},
                  {"expires_at", fields.get("expires_at")}});
@@ -213,8 +220,8 @@ Response get_caller(Execution& run) {
   const std::string& id = run.credential.principal;
   if (run.credential.kind == Credential::Kind::kToken)
     return {200, object({{"token", token_item(id, run.state.tokens.at(id))}})};
-  return {200, object({{"user", user_item(id, run.state.users.at(id))},
-                       {"session", session_item(run, run.credential.id)}})};
+  return {200,
+          object({{"user", user_item(run.state, id)}, {"session", session_item(run, run.credential.id)}})};
 }
 
 // The latest record is the first. A cursor stands for the revision `_below`.

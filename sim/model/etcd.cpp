@@ -28,27 +28,24 @@ Json with_header(const Execution& run, Json response) {
   throw Refusal{{status, object({{"code", code}, {"message", "etcdserver: " + text}})}};
 }
 
-std::vector<std::pair<std::string, Key>> keys_in_range(const State& state, const Json& request) {
+std::vector<std::pair<std::string, Key>> keys_in_range(const Keys& all, const Json& request) {
   std::vector<std::pair<std::string, Key>> keys;
-  for (const auto& [name, key] : state.spaces.at(kEtcdSpace)) {
+  for (const auto& [name, key] : all) {
     if (is_in_range(request, name)) keys.emplace_back(name, key);
   }
   return keys;
 }
 
-void check_read_revision(const Execution& run, const Json& request) {
+Keys etcd_keys_to_read(const Execution& run, const Json& request) {
   const int64_t wanted = number_of(request, "revision");
   if (wanted > run.revision) refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
-  for (const Change& change : run.past.changes) {
-    const bool is_since = wanted != 0 && change.revision > wanted && change.revision <= run.revision;
-    if (is_since && change.space == kEtcdSpace && is_in_range(request, change.key))
-      refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
-  }
+  std::optional<Keys> keys = run.keys_at(kEtcdSpace, wanted);
+  if (!keys) refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
+  return std::move(*keys);
 }
 
 Json etcd_range(const Execution& run, const Json& request) {
-  check_read_revision(run, request);
-  auto keys = keys_in_range(run.state, request);
+  auto keys = keys_in_range(etcd_keys_to_read(run, request), request);
   const size_t count = keys.size();
   if (flag_of(request, "count_only")) return message({{"count", count}});
   const auto is_outside = [&](const std::string& what, int64_t revision) {
@@ -98,7 +95,7 @@ Json etcd_put(Execution& run, const Json& request) {
 
 Json etcd_delete(Execution& run, const Json& request) {
   List old;
-  for (const auto& [name, key] : keys_in_range(run.state, request)) {
+  for (const auto& [name, key] : keys_in_range(run.state.spaces.at(kEtcdSpace), request)) {
     old.push_back(etcd_item(name, key));
     run.erase(kEtcdSpace, name);
   }
@@ -118,7 +115,7 @@ bool etcd_comparison_holds(const State& state, const Json& compare) {
     if (result == "GREATER") return std::is_gt(order);
     return result == "LESS" ? std::is_lt(order) : std::is_eq(order) == (result == "EQUAL");
   };
-  const auto keys = keys_in_range(state, compare);
+  const auto keys = keys_in_range(state.spaces.at(kEtcdSpace), compare);
   if (keys.empty()) return target != "VALUE" && holds(Key());
   return std::all_of(keys.begin(), keys.end(), [&](const auto& one) { return holds(one.second); });
 }
@@ -145,13 +142,14 @@ Response etcd_grant(Execution& run) {
   const int64_t id = wished != 0 ? wished : lease_number(run.chosen_id);
   const int64_t seconds = std::max<int64_t>(number_of(run.request.body, "TTL"), 1);
   if (run.state.leases.contains(id)) refuse_like_etcd(412, 9, "lease already exists");
-  run.state.leases[id] = {seconds * 1000, run.lease_ms + seconds * 1000};
+  run.start_lease(id, seconds * 1000);
   return {200, with_header(run, message({{"ID", id}, {"TTL", seconds}}))};
 }
 
 Response etcd_revoke(Execution& run) {
   const int64_t id = number_of(run.request.body, "ID");
   if (!run.state.leases.contains(id)) refuse_like_etcd(404, 5, "requested lease not found");
+  run.check_scope(id, true);
   run.end_lease(id);
   return {200, with_header(run, object())};
 }
@@ -159,7 +157,10 @@ Response etcd_revoke(Execution& run) {
 Response etcd_keep_alive(Execution& run) {
   const int64_t id = number_of(run.request.body, "ID");
   const auto lease = run.state.leases.find(id);
-  if (lease != run.state.leases.end()) lease->second.expires_ms = run.lease_ms + lease->second.ttl_ms;
+  if (lease != run.state.leases.end()) {
+    run.check_scope(id, false);
+    lease->second.expires_ms = run.lease_ms + lease->second.ttl_ms;
+  }
   return {.later = [id, head = with_header(run, message({{"ID", id}}))](const State& state) -> Response {
     if (!state.leases.contains(id)) return {200, object({{"result", head}})};
     return {200,

@@ -51,9 +51,17 @@ Response delete_key(Execution& run) {
   return {204};
 }
 
+Keys keys_to_read(const Execution& run) {
+  if (run.number_arg("revision") > run.revision) refuse(400, "future_revision");
+  std::optional<Keys> keys = run.keys_at(run.arg("namespace"), run.number_arg("revision"));
+  if (!keys) refuse(410, "compacted");
+  return std::move(*keys);
+}
+
 Response get_key(Execution& run) {
-  const Key* key = run.find(run.arg("namespace"), run.arg("key"));
-  if (key == nullptr) refuse(404, "key_not_found");
+  const Keys keys = keys_to_read(run);
+  if (!keys.contains(run.arg("key"))) refuse(404, "key_not_found");
+  const Key* key = &keys.at(run.arg("key"));
   if (run.number_arg("If-None-Match") == key->modified) return {304, {}, key->modified};
   if (!run.has_arg("meta"))
     return {200, object({{"content_type", key->type}, {"value", key->value}}), key->modified};
@@ -67,11 +75,12 @@ Response get_key(Execution& run) {
 
 Response list_keys(Execution& run) {
   std::vector<std::pair<std::string, Json>> items;
-  for (const auto& [name, key] : run.state.spaces.at(run.arg("namespace"))) {
+  for (const auto& [name, key] : keys_to_read(run)) {
     if (name.starts_with(run.arg("prefix")))
       items.emplace_back(name, http_item(name, key, !run.has_arg("keys_only")));
   }
-  return {200, with(run.page(items), {{"revision", run.revision}})};
+  const int64_t revision = run.has_arg("revision") ? run.number_arg("revision") : run.revision;
+  return {200, with(run.page(items), {{"revision", revision}})};
 }
 
 bool batch_comparison_holds(const Execution& run, const Json& compare) {

@@ -14,14 +14,14 @@ Response lease_response(int status, int64_t id) {
   }};
 }
 
-Lease& living_lease(Execution& run, const std::string& id) {
+Lease& living_lease(Execution& run, const std::string& id, bool ends = false) {
   if (!run.state.leases.contains(lease_number(id))) refuse(404, "lease_not_found");
+  run.check_scope(lease_number(id), ends);
   return run.state.leases.at(lease_number(id));
 }
 
 Response grant_lease(Execution& run) {
-  const int64_t ttl_ms = number_of(run.request.body, "ttl_seconds") * 1000;
-  run.state.leases[lease_number(run.chosen_id)] = {ttl_ms, run.lease_ms + ttl_ms};
+  run.start_lease(lease_number(run.chosen_id), number_of(run.request.body, "ttl_seconds") * 1000);
   return lease_response(201, lease_number(run.chosen_id));
 }
 
@@ -34,7 +34,7 @@ Response renew_lease(Execution& run) {
 }
 
 Response revoke_lease(Execution& run) {
-  living_lease(run, run.arg("id"));
+  living_lease(run, run.arg("id"), true);
   run.end_lease(lease_number(run.arg("id")));
   return {204};
 }
@@ -84,6 +84,43 @@ constexpr Operation kLeaseOperations[] = {
 };
 
 }  // namespace
+
+void Execution::start_lease(int64_t id, int64_t ttl_ms) {
+  Lease& lease = state.leases[id] = {ttl_ms, lease_ms + ttl_ms};
+  if (!state.is_upgraded) return;
+  lease.creator = credential.principal;
+  const Rights rights = rights_of(state, credential);
+  lease.scope.rank = rights.rank;
+  if (!rights.is_token || rights.rank < Rank::kOperator) return;
+  const Json& token = state.tokens.at(lease.creator).fields;
+  List named = list_of(token, "namespaces");
+  if (has(token, "redis_namespace")) named.push_back(token.get("redis_namespace"));
+  for (const Json& space : named) lease.scope.namespaces.insert(space.to_str());
+  if (!named.empty()) lease.home = named[0].to_str();
+}
+
+void Execution::check_scope(int64_t id, bool ends) const {
+  const Lease& lease = state.leases.at(id);
+  if (!state.is_upgraded || lease.creator == credential.principal) return;
+  const Rights rights = rights_of(state, credential);
+  const Rank everywhere = rights.namespaces.empty() ? rights.rank : Rank::kNobody;
+  const bool is_by_grants = lease.scope.rank < Rank::kOperator;
+  if (!lease.creator.empty() && lease.scope.namespaces.empty() &&
+      everywhere < (is_by_grants ? Rank::kAdmin : Rank::kOperator))
+    refuse(403, "forbidden");
+  std::set<std::string> needed = lease.scope.namespaces;
+  for (const auto& [space, keys] : state.spaces) {
+    for (const auto& [name, key] : keys) {
+      if (ends && key.lease == id) needed.insert(space);
+    }
+  }
+  for (const auto& [name, lock] : state.locks) {
+    if (ends && lock.lease == id) needed.insert(name.substr(0, name.find('/')));
+  }
+  for (const std::string& space : needed) {
+    if (rank_in(rights, space) < Rank::kOperator) refuse(403, "forbidden");
+  }
+}
 
 std::span<const Operation> lease_operations() { return kLeaseOperations; }
 

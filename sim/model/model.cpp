@@ -1,6 +1,7 @@
 #include "sim/model/model.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "sim/world/violation.h"
@@ -19,7 +20,7 @@ const std::map<std::string_view, Operation>& all_operations() {
   static const auto kAll = [] {
     std::map<std::string_view, Operation> all;
     for (const auto operations : {key_operations(), lease_operations(), etcd_operations(),
-                                  account_operations(), table_operations()}) {
+                                  account_operations(), table_operations(), namespace_operations()}) {
       for (const Operation& operation : operations) all.emplace(operation.action, operation);
     }
     return all;
@@ -35,40 +36,50 @@ std::string arg_of(const Request& request, const std::string& name) {
   return request.args.contains(name) ? request.args.at(name) : "";
 }
 
-Rights rights_of(const State& state, const Call& call, int64_t wall_ms) {
-  const auto rank_of = [](const Row& row) {
-    const std::string role = text_of(row.fields, "role");
-    return role == "admin" ? Rank::kAdmin : role == "operator" ? Rank::kOperator : Rank::kViewer;
-  };
+Rights valid_rights(const State& state, const Call& call, int64_t wall_ms) {
   const Credential& credential = call.credential;
   if (credential.is_damaged) return {};
-  if (credential.kind == Credential::Kind::kSession && !call.request.is_redis() &&
-      state.sessions.contains(credential.id))
-    return {rank_of(state.users.at(credential.principal))};
-  if (credential.kind != Credential::Kind::kToken || !state.tokens.contains(credential.id)) return {};
-  const Row& token = state.tokens.at(credential.id);
-  const int64_t expires_ms = number_of(token.fields, "expires_ms");
-  if (expires_ms != 0 && expires_ms <= wall_ms) return {};
-  Rights rights{rank_of(token), true};
-  for (const Json& space : list_of(token.fields, "namespaces")) rights.namespaces.insert(space.to_str());
-  return rights;
+  if (credential.kind == Credential::Kind::kSession)
+    return !call.request.is_redis() && state.sessions.contains(credential.id) ? rights_of(state, credential)
+                                                                              : Rights();
+  if (!state.tokens.contains(credential.id)) return {};
+  const int64_t expires_ms = number_of(state.tokens.at(credential.id).fields, "expires_ms");
+  return expires_ms != 0 && expires_ms <= wall_ms ? Rights() : rights_of(state, credential);
 }
 
-// The status that refuses the caller; 0: the caller may do everything that the request names.
-int refusal_of(const Rights& rights, const Request& request) {
-  const auto space_of = [](const std::string& lock) { return lock.substr(0, lock.find('/')); };
-  bool may = permits(rights, request.action, arg_of(request, "namespace") + arg_of(request, "_namespace"));
-  for (const Json& watch : list_of(request.body, "watches"))
-    may = may && permits(rights, request.action, text_of(watch, "namespace"));
-  for (const Words& words : request.commands)
-    may = may && permits(rights, "redis " + words[0], arg_of(request, "_namespace"));
-  if (request.args.contains("lock"))
-    may = may && permits(rights, request.action, space_of(request.args.at("lock")));
-  for (const Json& compare : list_of(request.body, "compare")) {
-    if (text_of(compare, "target") == "lock")
-      may = may && permits(rights, request.action, space_of(text_of(compare, "key")));
-  }
-  return may ? 0 : rights.rank == Rank::kNobody ? 401 : 403;
+// A write that protocol version 1 doesn't know.
+bool needs_upgrade(const Request& request) {
+  const std::string& action = request.action;
+  const bool is_new_route =
+      action.find("/namespaces") != std::string::npos || action.find("/groups") != std::string::npos;
+  return (is_new_route && !action.starts_with("GET")) || text_of(request.body, "role") == "member" ||
+         has(request.body, "redis_namespace");
+}
+
+bool names_wide_key(const Request& request) {
+  const std::string text = describe(request);
+  return std::ranges::any_of(
+      wide_keys(), [&](const auto& key) { return text.find(shown(Json(key))) != std::string::npos; });
+}
+
+// Leases belong to no namespace, so an entry about one doesn't tell which protocol it came by.
+int refusal_in_log(const Rights& rights, const Request& request) {
+  return refusal_of(rights,
+                    request.action.starts_with("POST /v3/lease/") ? Request{"POST /api/v1/leases"} : request);
+}
+
+// `first` is the first change of the request itself.
+void audit_keys(Execution& run, size_t first) {
+  if (!run.state.is_upgraded || run.credential.kind != Credential::Kind::kSession ||
+      run.done.changes.size() == first || run.request.action.find("/lease") != std::string::npos)
+    return;
+  const std::string& space = run.done.changes[first].space;
+  const auto latest =
+      std::find_if(run.past.audit.rbegin(), run.past.audit.rend(), [&](const AuditRecord& one) {
+        return one.action == "keys.write" && one.user == run.credential.principal && one.object == space;
+      });
+  if (latest == run.past.audit.rend() || std::abs(run.wall_ms - latest->wall_ms) >= 60'000)
+    run.audit("keys.write", space);
 }
 
 // Does all of the request or nothing.
@@ -76,6 +87,7 @@ Response run_request(Execution& run) {
   const State before = run.state;
   const History done = run.done;
   try {
+    if (run.is_entry && !run.state.is_upgraded && needs_upgrade(run.request)) refuse(409, "upgrade_pending");
     return operation_of(run.request).run(run);
   } catch (const Refusal& refusal) {
     run.state = before;
@@ -106,8 +118,8 @@ int64_t bytes_of(const State& state) {
 bool may_add_bytes(const Request& request) {
   const std::string& action = request.action;
   const bool deletes = action.starts_with("DELETE") || action.ends_with("/deleterange") ||
-                       action.ends_with("/revoke") || action == "redis DEL" || action == "redis UNLINK" ||
-                       action == "redis GETDEL";
+                       action.ends_with("/revoke") || action.ends_with("/clear") || action == "redis DEL" ||
+                       action == "redis UNLINK" || action == "redis GETDEL";
   return !deletes && writes(request);
 }
 
@@ -140,7 +152,8 @@ bool Model::is_free(const std::string& label) const {
 }
 
 bool Model::permits_now(const Request& request, const Credential& credential) const {
-  return refusal_of(rights_of(state(), {request, credential}, moments_.back().wall_ms), request) == 0;
+  const Call call{as_sent_by(credential, request), credential};
+  return refusal_of(valid_rights(state(), call, moments_.back().wall_ms), call.request) == 0;
 }
 
 bool Model::was_restored_between(int64_t after, int64_t last) const {
@@ -153,15 +166,21 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   Call& call = is_known ? *calls_.at(entry.label) : outsider;
   State next = state();
   Execution run{next, call.request, call.credential, history_, rules_, revision() + 1, entry.lease_ms};
+  run.wall_ms = entry.wall_ms;
   run.expire();
+  if (!is_known) evict_excess(entry, run);
   if (is_known) execute(call, entry, run, now_ms);
   if (entry.founder) run.put_row(next.users, founder_ = entry.chosen_id, *entry.founder);
   if (entry.restored != 0) {
     restore(entry, run);
     restores_.insert(run.revision);
   }
+  mark_losses(run);
   history_.changes.insert(history_.changes.end(), run.done.changes.begin(), run.done.changes.end());
   history_.audit.insert(history_.audit.end(), run.done.audit.begin(), run.done.audit.end());
+  history_.clearings.merge(run.done.clearings);
+  next.is_upgraded = entry.is_upgraded;
+  take_usage(entry, next);
   wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);
   if (entry.used_bytes < bytes_of(next))
     throw Violation("model", "at revision " + std::to_string(run.revision) +
@@ -177,24 +196,32 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
   if (!admissions(call, now_ms).contains(0))
     mismatch(call, is_in_log + ", although the caller may not do that");
   call.revision = run.revision;
-  const Rights rights = rights_of(run.state, call, entry.wall_ms);
-  const int refusal = operation_of(call.request).is_checked_again ? refusal_of(rights, call.request) : 0;
+  const Rights rights = valid_rights(run.state, call, entry.wall_ms);
+  const int refusal = operation_of(call.request).is_checked_again ? refusal_in_log(rights, call.request) : 0;
   if (refusal != 0) {
     call.expected = {refusal};
   } else if (const std::optional<Response> stored = stored_for(call)) {
     call.expected = *stored;
-  } else if (entry.lacked_quota) {
-    check_quota(call, entry, run.state, run.state);
-    call.expected = {507};
   } else {
     const State before = run.state;
+    const History done = run.done;
     run.rank = rights.rank;
     run.began = call.began;
     run.is_entry = true;
     run.chosen_id = entry.chosen_id;
     run.chosen_number = entry.chosen_number;
     call.expected = run_request(run);
+    const bool has_room = make_room(entry, run, before, may_lack_quota(call, revision()));
+    if (entry.lacked_quota) {
+      run.state = before;
+      run.done = done;
+      call.expected = {507};
+      if (has_room) check_quota(call, entry, before, before);
+      return;
+    }
+    if (!has_room) mismatch(call, is_in_log + ", and is done although its namespace has no room");
     check_quota(call, entry, before, run.state);
+    audit_keys(run, done.changes.size());
     if (!stored_name(call).empty()) stored_[stored_name(call)] = {call.request, call.expected, run.revision};
   }
 }
@@ -273,17 +300,24 @@ int64_t Model::oldest_known(const Call& call) const {
 }
 
 std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
-  std::set<int> statuses{refusal_of(rights_of(state(), call, wall_ms(now_ms) + kWallErrorMs), call.request)};
+  std::set<int> statuses{
+      refusal_of(valid_rights(state(), call, wall_ms(now_ms) + kWallErrorMs), call.request)};
   const int64_t earliest_ms = wall_ms(call.began_ms) - kWallErrorMs;
+  // A node that would refuse a caller by namespace first catches up with the leader.
+  const bool catches_up =
+      !spaces_of(call.request).empty() && refusal_of({Rank::kOperator}, call.request) == 0 &&
+      refusal_of(valid_rights(*at(call.began).state, call, wall_ms(now_ms) + kWallErrorMs), call.request) ==
+          0;
   const State* last = nullptr;
   for (int64_t revision = oldest_known(call); revision <= this->revision(); ++revision) {
     const State* state = at(revision).state.get();
-    if (std::exchange(last, state) != state)
-      statuses.insert(refusal_of(rights_of(*state, call, earliest_ms), call.request));
+    if (std::exchange(last, state) == state) continue;
+    const int status = refusal_of(valid_rights(*state, call, earliest_ms), call.request);
+    if (status != 403 || revision >= call.began || !catches_up) statuses.insert(status);
   }
   // What a token never permitted, a node refuses to a Redis client without knowing whether it is revoked.
-  const Rights first = rights_of(*at(call.credential.since).state, call, earliest_ms);
-  if (call.request.is_redis() && refusal_of(first, call.request) == 403) statuses.insert(403);
+  const Rights first = valid_rights(*at(call.credential.since).state, call, earliest_ms);
+  if (call.request.is_redis() && !catches_up && refusal_of(first, call.request) == 403) statuses.insert(403);
   return statuses;
 }
 
@@ -297,7 +331,9 @@ std::optional<Response> Model::read_at(int64_t revision, const Call& call, int64
   const Moment& moment = at(revision);
   State copy = *moment.state;
   Execution run{copy, call.request, call.credential, history_, rules_, revision, moment.lease_ms};
-  run.rank = rights_of(copy, call, 0).rank;
+  run.rank = valid_rights(copy, call, 0).rank;
+  run.sees_grants =
+      permits(rights_of(*at(call.credential.since).state, call.credential), "GET /api/v1/groups", "");
   run.latest_wall_ms = wall_ms(now_ms) + kWallErrorMs;
   run.lag_ms = (now_ms - moment.committed_ms) * 11 / 10 + kCommitDelayMaxMs;
   const Response response = run_request(run);
@@ -333,6 +369,14 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   // see.
   if (admissions(call, now_ms).contains(response.status)) return;
   check_admission(call, 0, now_ms);
+  if (text_of(response.body, "code") == "upgrade_pending" && !at(oldest_known(call)).state->is_upgraded &&
+      (needs_upgrade(call.request) || names_wide_key(call.request)))
+    return;
+  const int64_t past =
+      number_of(call.request.body, "revision") + whole_number(arg_of(call.request, "revision")).value_or(0);
+  const bool is_compacted =
+      response.status == 410 || text_of(response.body, "message").ends_with("compacted");
+  if (is_compacted && past != 0 && may_lack_values(call.request, past)) return;
   if (response.status == 507 && call.request.is_redis() && may_lack_quota(call, oldest_known(call))) return;
   if (const std::optional<Response> stored = stored_for(call)) {
     if (fits_since(call.began, *stored, response)) return;

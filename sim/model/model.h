@@ -33,6 +33,10 @@ struct LogEntry {
   // The entry restores the snapshot of this revision. Protocol version 1 leaves out the keys that expire.
   int64_t restored = 0;
   bool restores_lifetimes = false;
+  bool is_upgraded = false;  // afterwards, the cluster is beyond protocol version 1
+  Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
+  // At most so many keys were evicted from each namespace.
+  std::map<std::string, int64_t> evicted = {};
 };
 
 // One attempt of a request.
@@ -68,6 +72,8 @@ class Model {
   // streams.cpp: the stream has sent these events, and says that they are all after one revision and up to
   // another.
   void check_events(const Request& watch, List events, int64_t after, int64_t last) const;
+  // The stream has gone on to this revision, so its caller must have had the right shortly before.
+  void check_still_admitted(Call call, int64_t reached, int64_t now_ms) const;
   // The stream says that changes after this revision are no longer known.
   void check_compacted(const Request& watch, int64_t after) const;
   List expected_events(const Request& watch, int64_t after, int64_t last) const;
@@ -112,6 +118,14 @@ class Model {
   std::optional<Response> read_at(int64_t revision, const Call& call, int64_t now_ms) const;
   bool was_restored_between(int64_t after, int64_t last) const;
   bool may_lack_quota(const Call& call, int64_t first) const;
+  // budgets.cpp: what the nodes evict by themselves from namespaces that are beyond their quota.
+  static void evict_excess(const LogEntry& entry, Execution& run);
+  // Evicts for the write that has led from `before` to the present state. False if it doesn't fit.
+  static bool make_room(const LogEntry& entry, Execution& run, const State& before, bool is_cluster_full);
+  void mark_losses(Execution& run) const;
+  // True if the request's namespace may lack a value that was replaced after this revision.
+  bool may_lack_values(const Request& request, int64_t after) const;
+  void take_usage(const LogEntry& entry, State& next) const;
 
   Rules rules_;
   std::vector<Moment> moments_;  // by revision

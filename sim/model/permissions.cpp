@@ -1,5 +1,6 @@
 #include "sim/model/permissions.h"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <sstream>
@@ -11,11 +12,12 @@ namespace permission_table {
 // Who may do an action, among the callers whose role is high enough.
 enum class Callers : uint8_t {
   kAll,
+  kAnywhere,   // all, and whoever has such a grant for any namespace
   kUsers,      // no tokens for programs
   kUnlimited,  // users, and tokens that are not limited to namespaces
-  kOfSpace,    // the same, and tokens for the request's namespace; nobody in a namespace of the system
+  kOfSpace,    // by their rank in the request's namespace; nobody in a namespace of the system
   kSettings,   // like kUnlimited, but nobody for a namespace of the system
-  kOfEtcd,     // users, unlimited tokens, and tokens for the namespace "etcd"
+  kOfEtcd,     // by their rank in the namespace "etcd"
   kNone,       // no role is enough: the action has a credential of its own
 };
 using enum Callers;
@@ -72,9 +74,9 @@ constexpr Row kRows[] = {
     {kOperator, kOfSpace,   "PUT DELETE", "/api/v1/state/{namespace}/{key}"},
     {kOperator, kOfSpace,   "POST",   "/api/v1/state/{namespace}/batch"},
     {kOperator, kOfSpace,   "POST DELETE", "/api/v1/locks/{namespace}/{name}"},
-    {kViewer,   kAll,       "GET",    "/api/v1/leases/{id}"},
-    {kOperator, kAll,       "POST",   "/api/v1/leases"},
-    {kOperator, kAll,       "POST DELETE", "/api/v1/leases/{id}"},
+    {kViewer,   kAnywhere,  "GET",    "/api/v1/leases/{id}"},
+    {kOperator, kAnywhere,  "POST",   "/api/v1/leases"},
+    {kOperator, kAnywhere,  "POST DELETE", "/api/v1/leases/{id}"},
 
     // Sites and measurements.
     {kViewer,   kUnlimited, "GET",    "/api/v1/sites /api/v1/sites/{id} /api/v1/policies /api/v1/policies/{id}"},
@@ -113,7 +115,7 @@ constexpr Row kRows[] = {
 
     // Redis, where only tokens for programs are valid credentials. HELLO may carry a credential, like AUTH.
     {kNobody,   kAll,       "redis",  "AUTH QUIT"},
-    {kViewer,   kAll,       "redis",  "HELLO PING ECHO SELECT CLIENT COMMAND INFO TIME MULTI EXEC DISCARD"},
+    {kViewer,   kAnywhere,  "redis",  "HELLO PING ECHO SELECT CLIENT COMMAND INFO TIME MULTI EXEC DISCARD"},
     {kViewer,   kOfSpace,   "redis",  "GET GETRANGE MGET STRLEN EXISTS TYPE SCAN KEYS DBSIZE TTL PTTL"},
     {kOperator, kOfSpace,   "redis",  "SET SETEX PSETEX SETNX GETSET GETEX GETDEL MSET APPEND DEL UNLINK"},
     {kOperator, kOfSpace,   "redis",  "INCR INCRBY DECR DECRBY EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST"},
@@ -148,27 +150,41 @@ const Table& table() {
 
 }  // namespace permission_table
 
+Rank rank_in(const Rights& rights, std::string_view space) {
+  const std::string name(space);
+  const bool has_role = rights.namespaces.empty()
+                            ? rights.rank == Rank::kAdmin || !rights.private_spaces.contains(name)
+                            : rights.namespaces.contains(name);
+  return std::max(has_role ? rights.rank : Rank::kNobody,
+                  rights.grants.contains(name) ? rights.grants.at(name) : Rank::kNobody);
+}
+
 bool permits(const Rights& rights, std::string_view action, std::string_view space) {
   using enum permission_table::Callers;
   const auto found = permission_table::table().find(action);
   if (found == permission_table::table().end())
     throw std::out_of_range("the table of permissions doesn't list " + std::string(action));
   const permission_table::Row& row = found->second;
-  if (rights.rank < row.least) return false;
+  Rank rank = row.callers == kOfSpace  ? rank_in(rights, space)
+              : row.callers == kOfEtcd ? rank_in(rights, "etcd")
+                                       : rights.rank;
+  for (const auto& [name, granted] : rights.grants)
+    rank = row.callers == kAnywhere ? std::max(rank, granted) : rank;
+  if (rank < row.least) return false;
   const bool is_unlimited = rights.namespaces.empty();
   switch (row.callers) {
     case kAll:
+    case kAnywhere:
+    case kOfEtcd:
       return true;
     case kUsers:
       return !rights.is_token;
     case kUnlimited:
       return is_unlimited && !rights.is_invalid;
     case kOfSpace:
-      return !space.starts_with('_') && (is_unlimited || rights.namespaces.contains(std::string(space)));
+      return !space.starts_with('_');
     case kSettings:
       return is_unlimited && !space.starts_with('_');
-    case kOfEtcd:
-      return is_unlimited || rights.namespaces.contains("etcd");
     case kNone:
       break;
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,7 +18,13 @@ struct Rights {
   bool is_token = false;                  // a token for programs, not a user's session
   std::set<std::string> namespaces = {};  // of a token; empty: not limited
   bool is_invalid = false;                // with kNobody: a credential was sent, but it is wrong or has ended
+  std::set<std::string> private_spaces = {};
+  std::map<std::string, Rank> grants = {};  // by namespace; kViewer reads, kOperator writes
+  friend bool operator==(const Rights&, const Rights&) = default;
 };
+
+// The role that counts for the keys and locks of a namespace.
+[[nodiscard]] Rank rank_in(const Rights& rights, std::string_view space);
 
 // `action` is a method and a route as in the manual, "PUT /api/v1/state/{namespace}/{key}", "POST
 // /v3/kv/put", or a Redis command, "redis SET". `space` is the namespace that the request concerns, or empty.

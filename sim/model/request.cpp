@@ -2,6 +2,13 @@
 
 namespace patronus::sim::model {
 
+Request as_sent_by(const Credential& credential, Request request) {
+  if (!request.is_redis()) return request;
+  std::string& space = request.args.at("_namespace");
+  space = credential.redis_space + (space.ends_with("-1") ? "-1" : "");
+  return request;
+}
+
 std::string describe(const Request& request) {
   std::string text = request.action;
   for (const auto& [name, value] : request.args) text += " " + name + "=" + shown(Json(value));

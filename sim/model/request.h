@@ -40,7 +40,11 @@ struct Credential {
   std::string secret = {};
   int64_t since = 0;  // the revision that created it
   bool is_damaged = false;
+  std::string redis_space = "redis";  // of a token: its database 0
 };
+
+// A Redis database is another namespace for a token that has its own.
+Request as_sent_by(const Credential& credential, Request request);
 
 // Refusals of credentials and for lack of quota have no body, and the same status in all protocols. Other
 // problems have their `code`.

@@ -35,6 +35,18 @@ const Key* Execution::find(const std::string& space, const std::string& name) co
   return keys.contains(name) ? &keys.at(name) : nullptr;
 }
 
+std::optional<Keys> Execution::keys_at(const std::string& space, int64_t wanted) const {
+  Keys keys = state.spaces.at(space);
+  if (wanted == 0) return keys;
+  if (wanted < state.usage.at(space).oldest) return std::nullopt;
+  for (auto at = past.changes.rbegin(); at != past.changes.rend() && at->revision > wanted; ++at) {
+    if (at->space != space || at->revision > revision) continue;
+    keys.erase(at->key);
+    if (at->before) keys[at->key] = *at->before;
+  }
+  return keys;
+}
+
 const Key& Execution::put(const std::string& space, const std::string& name, Key key) {
   const Key* old = find(space, name);
   key.created = old == nullptr ? revision : old->created;
@@ -72,7 +84,7 @@ void Execution::expire() {
 
 void Execution::audit(std::string action, std::string object, Json detail) {
   done.audit.push_back(
-      {revision, credential.principal, std::move(action), std::move(object), std::move(detail)});
+      {revision, credential.principal, std::move(action), std::move(object), std::move(detail), wall_ms});
 }
 
 Json Execution::time_left(int64_t expires_ms, int64_t unit_ms, int64_t rounding_ms) const {
@@ -92,6 +104,12 @@ Json Execution::page(const std::vector<std::pair<std::string, Json>>& items, siz
     listed.push_back(item);
   }
   return object({{"items", listed}, {"cursor", Json()}});
+}
+
+const std::array<std::string, 3>& wide_keys() {
+  static const std::array<std::string, 3> kKeys{"b\x01", std::string("b\xff\0", 3),
+                                                "a" + std::string(500, 'L')};
+  return kKeys;
 }
 
 std::string lease_text(int64_t id) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,7 +20,8 @@
 namespace patronus::sim::model {
 
 // The namespaces that only the generator writes to.
-inline constexpr std::array<const char*, 4> kSpaces{"shop", "redis", "redis-1", "etcd"};
+inline constexpr std::array<const char*, 5> kSpaces{"shop", "shop-1", "redis", "redis-1", "etcd"};
+inline constexpr int64_t kSharedHistoryBytes = 32 << 20;
 inline constexpr const char* kUntyped = "application/octet-stream";
 
 struct Key {
@@ -35,6 +37,9 @@ struct Key {
 struct Lease {
   int64_t ttl_ms = 0;
   int64_t expires_ms = 0;
+  std::string creator = {};  // empty: it is of protocol version 1, and has no scope
+  Rights scope = {};         // the creator's role and namespaces
+  std::string home = {};     // the namespace in whose quota it counts
   friend bool operator==(const Lease&, const Lease&) = default;
 };
 struct Lock {
@@ -42,7 +47,8 @@ struct Lock {
   int64_t fencing_token = 0;
   friend bool operator==(const Lock&, const Lock&) = default;
 };
-// A user, token, site or policy: the fields that its creator has sent, with defaults for the others.
+// A user, token, group, site, policy, or the settings of a namespace: the fields that its creator has sent,
+// with defaults for the others.
 struct Row {
   Json fields;
   int64_t created = 0;
@@ -52,13 +58,33 @@ struct Row {
 };
 using Keys = std::map<std::string, Key>;
 using Rows = std::map<std::string, Row>;  // by id
+// What the nodes say of a namespace. The model takes it from the log, and checks it.
+struct Usage {
+  int64_t bytes = 0;
+  int64_t held_bytes = 0;  // of these, for locks and leases
+  int64_t history_bytes = 0;
+  int64_t oldest = 0;  // revision that can be read
+  friend bool operator==(const Usage&, const Usage&) = default;
+};
+using Usages = std::map<std::string, Usage>;
 
 struct State {
   State() {
-    for (const char* space : kSpaces) spaces[space] = {};
+    for (const char* space : kSpaces) {
+      spaces[space] = {};
+      usage[space] = {};
+    }
+  }
+  // A field of the namespace's settings; null if it has none.
+  Json setting(const std::string& space, const std::string& name) const {
+    return settings.contains(space) ? settings.at(space).fields.get(name) : Json();
   }
 
+  bool is_upgraded = false;  // beyond protocol version 1
   std::map<std::string, Keys> spaces;
+  Usages usage;
+  Rows settings;
+  Rows groups;
   std::map<int64_t, Lease> leases;
   std::map<std::string, Lock> locks;  // by "namespace/name"
   int64_t last_fencing_token = 0;
@@ -76,6 +102,7 @@ struct Change {
   std::string key;
   std::optional<Key> before;
   std::optional<Key> after;
+  bool may_lack_before = false;  // in the nodes' history
 };
 struct AuditRecord {
   int64_t revision = 0;
@@ -83,11 +110,13 @@ struct AuditRecord {
   std::string action;
   std::string object;
   Json detail;
+  int64_t wall_ms = 0;
 };
 // What has happened, in the order of revisions.
 struct History {
   std::vector<Change> changes;
   std::vector<AuditRecord> audit;
+  std::set<std::pair<std::string, int64_t>> clearings;  // namespaces and revisions
 };
 
 // What differs between worlds.
@@ -95,7 +124,7 @@ struct Rules {
   int64_t staleness_ms = 0;  // after this time, every node knows of a change of rights, or refuses to serve
   int64_t quota_bytes = 0;
   size_t users_per_page = 0;
-  bool forgets_changes = false;  // the change log is so small that it is compacted
+  int64_t history_bytes = kSharedHistoryBytes;  // that namespaces share
 };
 
 // Thrown by an operation. Nothing that it has done takes effect.
@@ -113,8 +142,10 @@ struct Execution {
   int64_t revision = 0;
   int64_t lease_ms = 0;
   Rank rank = Rank::kNobody;
+  int64_t wall_ms = 0;         // of an entry
   int64_t began = 0;           // the latest revision when the request was sent
   bool is_entry = false;       // the request is in the log, at `revision`
+  bool sees_grants = false;    // of a read: its caller began as an administrator
   int64_t lag_ms = 0;          // of a read: how much later than `lease_ms` it may happen
   int64_t latest_wall_ms = 0;  // at which a node may have refused the request by itself
   // What a node chooses for a new object: its id, and a lock's fencing token.
@@ -128,11 +159,17 @@ struct Execution {
   int64_t number_arg(const std::string& name) const;
 
   const Key* find(const std::string& space, const std::string& name) const;
+  // The keys as they were at an earlier revision, or else as they are; nullopt if that is compacted.
+  std::optional<Keys> keys_at(const std::string& space, int64_t wanted) const;
   // Takes value, type, expiry and lease from `key`, and sets its revisions.
   const Key& put(const std::string& space, const std::string& name, Key key);
   bool erase(const std::string& space, const std::string& name);
   void put_row(Rows& rows, const std::string& id, Json fields) const;
   void end_lease(int64_t id);
+  // leases.cpp: with the caller's scope.
+  void start_lease(int64_t id, int64_t ttl_ms);
+  // Refuses a caller who may not renew the lease, or end it.
+  void check_scope(int64_t id, bool ends) const;
   // Removes the keys and leases whose time is over.
   void expire();
   void audit(std::string action, std::string object, Json detail = Json(""));
@@ -154,7 +191,17 @@ std::span<const Operation> lease_operations();
 std::span<const Operation> etcd_operations();
 std::span<const Operation> account_operations();
 std::span<const Operation> table_operations();
+std::span<const Operation> namespace_operations();
 Response run_redis(Execution& run);
+
+// rights.cpp: what a user or token may do, whether or not its session or time has ended.
+Rights rights_of(const State& state, const Credential& credential);
+// The status that refuses the caller; 0: the caller may do everything that the request names.
+int refusal_of(const Rights& rights, const Request& request);
+// The namespaces that a request names, except those of locks that it depends on.
+std::set<std::string> spaces_of(const Request& request);
+// The generator's keys that protocol version 1 can't store.
+const std::array<std::string, 3>& wide_keys();
 
 // A key as the HTTP API lists it, and as etcd's API does.
 Json http_item(const std::string& name, const Key& key, bool with_value = true);

@@ -8,6 +8,9 @@
 namespace patronus::sim::model {
 namespace {
 
+// A watch ends this soon after its caller has lost the right.
+constexpr int64_t kWatchEndMs = 3'000;
+
 bool is_event_socket(const Request& watch) { return watch.action == "GET /api/v1/ws/events"; }
 
 std::optional<Json> server_sent_event(const Request& watch, const Change& change) {
@@ -101,6 +104,10 @@ void Model::check_events(const Request& watch, List events, int64_t after, int64
     throw Violation("model", range + " is no possible range of revisions");
   if (!is_event_socket(watch) && was_restored_between(after, last))
     throw Violation("model", range + " leads past a restore");
+  for (const std::string& space : spaces_of(watch)) {
+    if (history_.clearings.upper_bound({space, after}) != history_.clearings.upper_bound({space, last}))
+      throw Violation("model", range + " leads past the clearing of " + space);
+  }
   List expected = expected_events(watch, after, last);
   // The model has no records of other clients' writes.
   std::erase_if(events, [&](const Json& event) {
@@ -110,19 +117,24 @@ void Model::check_events(const Request& watch, List events, int64_t after, int64
   sort_where_unordered(watch, expected);
   sort_where_unordered(watch, events);
   for (size_t i = 0; i < std::min(expected.size(), events.size()); ++i) {
-    // An earlier value that is older than the changes that are kept may be missing.
-    const int64_t written =
-        has(expected[i], "prev_kv") ? number_of(expected[i].get("prev_kv"), "mod_revision") : last + 1;
-    const bool may_be_missing = rules_.forgets_changes || was_restored_between(written - 1, revision());
-    if (may_be_missing && !has(events[i], "prev_kv")) expected[i].get<picojson::object>().erase("prev_kv");
+    if (!has(expected[i], "prev_kv") || has(events[i], "prev_kv")) continue;
+    if (may_lack_values(watch, number_of(expected[i].get("kv"), "mod_revision") - 1))
+      expected[i].get<picojson::object>().erase("prev_kv");
   }
   if (!matches(to_json(expected), to_json(events)))
     throw Violation("model", range + " sends " + shown(to_json(events)) + ", but the model has " +
                                  shown(to_json(expected)));
 }
 
+void Model::check_still_admitted(Call call, int64_t reached, int64_t now_ms) const {
+  call.began_ms = std::max(call.began_ms, at(reached).committed_ms - kWatchEndMs);
+  call.began = std::max(call.began, reached);
+  check_admission(call, 0, now_ms);
+}
+
 void Model::check_compacted(const Request& watch, int64_t after) const {
-  if (!rules_.forgets_changes && !was_restored_between(after, revision()))
+  const auto is_compacted = [&](const std::string& space) { return state().usage.at(space).oldest > after; };
+  if (std::ranges::none_of(spaces_of(watch), is_compacted))
     throw Violation("model", describe(watch) + " can't resume after revision " + std::to_string(after) +
                                  ", although nothing was compacted");
 }

@@ -37,7 +37,9 @@ struct Draw {
   std::string id_in(const auto& map) const { return map.empty() || chance(50) ? "none" : pick_of(map).first; }
 
   std::string space() const { return pick_of(model::kSpaces); }
-  std::string key() const { return pick({"a", "ab", "b", "b/c", "\xc3\xa9"}); }
+  std::string key() const {
+    return chance(80) ? pick_of(model::wide_keys()) : pick({"a", "ab", "b", "b/c", "\xc3\xa9"});
+  }
   std::string prefix() const { return pick({"", "a", "b/", "x"}); }
   std::string value(bool may_be_binary = true) const;
   // Short enough to end during the run, or so long that a wrong unit shows.
@@ -46,6 +48,16 @@ struct Draw {
   // Mostly the revision itself, else one beside it.
   int64_t near(int64_t revision) const {
     return chance(300) ? std::max<int64_t>(revision + number(3) - 1, 1) : revision;
+  }
+  // A recent one, or one that is still to come.
+  int64_t old_revision() const {
+    return std::max<int64_t>(model.revision() + 5 - number(chance(500) ? 30 : 300), 1);
+  }
+  // Who ends a session by its id, or asks for grants, is judged by the role at two moments. So half of the
+  // users keep theirs.
+  bool has_fixed_role(const std::string& user) const {
+    return user == model.founder() ||
+           (state().users.contains(user) && state().users.at(user).created % 2 == 0);
   }
   model::Key key_in(const std::string& space, const std::string& name) const;
 
@@ -66,6 +78,7 @@ std::span<const Choice> etcd_choices();
 std::span<const Choice> redis_choices();
 std::span<const Choice> account_choices();
 std::span<const Choice> table_choices();
+std::span<const Choice> namespace_choices();
 
 model::Request draw_founder_login();
 model::Request draw_token(Draw& draw);

@@ -12,7 +12,7 @@ using model::object;
 using model::Request;
 using model::with;
 
-std::string draw_role(const Draw& d) { return d.pick({"operator", "operator", "viewer", "admin"}); }
+std::string draw_role(const Draw& d) { return d.pick({"operator", "operator", "viewer", "admin", "member"}); }
 std::string draw_email(const Draw& d) { return d.pick({"ann", "ANN", "bo", "cy", "di"}) + "@sim.example"; }
 // No two passwords are equal.
 std::string new_password(const Draw& d) { return "herons wait quietly " + std::to_string(d.serial); }
@@ -20,12 +20,6 @@ std::string new_password(const Draw& d) { return "herons wait quietly " + std::t
 std::string draw_user_id(const Draw& d) {
   const std::string id = d.id_in(d.state().users);
   return id == d.model.founder() ? "none" : id;
-}
-
-// Who ends a session by its id is judged by the role at two moments. So half of the users keep theirs.
-bool has_fixed_role(const Draw& d, const std::string& user) {
-  return user == d.model.founder() ||
-         (d.state().users.contains(user) && d.state().users.at(user).created % 2 == 0);
 }
 
 Request draw_new_user(Draw& d) {
@@ -54,7 +48,7 @@ Request draw_user_change(Draw& d) {
   Json changes = object();
   if (d.chance(200)) changes = with(changes, {{"email", draw_email(d)}});
   if (d.chance(200)) changes = with(changes, {{"name", d.pick({"Somebody", "Nobody"})}});
-  if (!has_fixed_role(d, id) && d.chance(700)) changes = with(changes, {{"role", draw_role(d)}});
+  if (!d.has_fixed_role(id) && d.chance(700)) changes = with(changes, {{"role", draw_role(d)}});
   if (d.chance(300)) changes = with(changes, {{"disabled", d.chance(400)}});
   if (d.chance(150)) changes = with(changes, {{"password", new_password(d)}});
   return d.idempotent(d.with_condition({"PUT /api/v1/users/{id}", {{"id", id}}, changes}, d.state().users));
@@ -64,8 +58,7 @@ Request draw_user_change(Draw& d) {
 Request as_a_user(Draw& d, Request request, bool needs_fixed_role = false) {
   std::vector<model::Credential> sessions;
   for (const model::Credential& one : d.credentials) {
-    const bool fits =
-        needs_fixed_role ? has_fixed_role(d, one.principal) : one.principal != d.model.founder();
+    const bool fits = needs_fixed_role ? d.has_fixed_role(one.principal) : one.principal != d.model.founder();
     if (one.kind == model::Credential::Kind::kSession && fits) sessions.push_back(one);
   }
   if (sessions.empty()) return draw_login(d);
@@ -95,8 +88,9 @@ Request draw_audit_search(Draw& d) {
   Request request = d.with_consistency(d.paged({"GET /api/v1/audit"}));
   if (d.chance(500)) request.args["user"] = d.chance(500) ? draw_user_id(d) : d.id_in(d.state().tokens);
   if (!request.args.contains("user") || d.chance(300))
-    request.args["action"] = d.pick(
-        {"user.update", "user.delete", "token.create", "token.revoke", "site.create", "policy.update"});
+    request.args["action"] =
+        d.pick({"user.update", "user.delete", "token.create", "token.revoke", "site.create", "policy.update",
+                "namespace.set", "namespace.clear", "group.set"});
   return request;
 }
 
@@ -187,6 +181,7 @@ Request draw_token(Draw& draw) {
     if (const Json other(draw.space()); other != spaces[0]) spaces.push_back(other);
     request.body = with(request.body, {{"namespaces", spaces}});
   }
+  if (draw.chance(200)) request.body = with(request.body, {{"redis_namespace", "shop"}});
   if (!draw.profile.time_may_be_corrected() && draw.chance(250)) {
     const int64_t expires_ms = draw.model.wall_ms(draw.now_ms) + 200 + draw.number(3'000);
     request.args["_expires_ms"] = std::to_string(expires_ms);

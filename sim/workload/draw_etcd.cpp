@@ -25,9 +25,7 @@ Json draw_etcd_read(const Draw& d) {
 
 Request draw_etcd_whole_read(Draw& d) {
   Json read = with(draw_etcd_read(d), {{"serializable", d.chance(200)}});
-  const bool keeps_changes = !d.profile.restores && !d.profile.has_low(Ceiling::kChangeLogBytes);
-  if (keeps_changes && d.chance(200))
-    read = with(read, {{"revision", std::max<int64_t>(d.model.revision() + 5 - d.number(30), 1)}});
+  if (d.chance(300)) read = with(read, {{"revision", d.old_revision()}});
   return {"POST /v3/kv/range", {}, read};
 }
 

@@ -9,8 +9,11 @@ using model::object;
 using model::Request;
 using model::with;
 
+// A path must be UTF-8.
 Request about_a_key(const Draw& d, const std::string& method) {
-  return {method + " /api/v1/state/{namespace}/{key}", {{"namespace", d.space()}, {"key", d.key()}}};
+  const std::string key = d.key();
+  return {method + " /api/v1/state/{namespace}/{key}",
+          {{"namespace", d.space()}, {"key", key.find('\xff') == std::string::npos ? key : "b\x01"}}};
 }
 
 std::string draw_etag(const Draw& d, const Request& request) {
@@ -41,7 +44,8 @@ Request draw_put(Draw& d) {
   if (!request.args.contains("If-Match") && d.chance(100)) request.args["If-None-Match"] = "*";
   if (d.chance(300)) request.args["Content-Type"] = d.pick({"text/html", "application/json"});
   const int64_t life = d.number(5);
-  if (life == 3) request.args["ttl_seconds"] = std::to_string(d.seconds());
+  if (life == 3 || (life == 2 && d.profile.small_quotas))
+    request.args["ttl_seconds"] = std::to_string(d.seconds());
   if (life == 4) request.args["lease"] = model::lease_text(d.lease());
   return request;
 }
@@ -49,6 +53,8 @@ Request draw_put(Draw& d) {
 Request draw_get(Draw& d) {
   Request request = d.with_consistency(about_a_key(d, "GET"));
   if (d.chance(500)) request.args["meta"] = "1";
+  if (!request.args.contains("meta") && d.chance(500))
+    request.args["revision"] = std::to_string(d.old_revision());
   if (d.chance(100)) request.args["If-None-Match"] = draw_etag(d, request);
   return request;
 }
@@ -57,6 +63,7 @@ Request draw_list(Draw& d) {
   Request request{"GET /api/v1/state/{namespace}", {{"namespace", d.space()}}};
   if (d.chance(400)) request.args["prefix"] = d.prefix();
   if (d.chance(300)) request.args["keys_only"] = "1";
+  if (d.chance(400)) request.args["revision"] = std::to_string(d.old_revision());
   return d.with_consistency(d.paged(request));
 }
 

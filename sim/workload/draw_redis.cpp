@@ -56,7 +56,7 @@ model::Request draw_redis_request(Draw& d) {
   model::Request request{"", {{"_namespace", d.pick({"redis", "redis-1"})}}, {}, {draw_redis_command(d)}};
   request.action = "redis " + request.commands[0][0];
   // With a full quota, a transaction is done in part, by a rule that the model doesn't have.
-  if (d.profile.fills_quota || !d.chance(200)) return request;
+  if (d.profile.fills_quota || d.profile.small_quotas || !d.chance(200)) return request;
   request.action = "redis EXEC";
   for (int64_t left = d.number(3); left > 0; --left) {
     const model::Words command = draw_redis_command(d);

@@ -39,10 +39,12 @@ Generator::Generator(const Profile& profile, Events& events, Tape& tape, Network
     clients_.push_back(std::make_unique<Client>(i, profile, events, tape, network));
   // Each world leaves out some families of operations, so that the others meet more often.
   families_ = {account_choices()};
-  for (const auto family :
-       {account_choices(), key_choices(), lease_choices(), etcd_choices(), redis_choices()})
+  for (const auto family : {account_choices(), key_choices(), lease_choices(), etcd_choices(),
+                            redis_choices(), namespace_choices()})
     families_.insert(families_.end(), tape.track("generator").choose(3), family);
   if (profile.tables) families_.insert(families_.end(), 3, table_choices());
+  if (profile.small_quotas)
+    families_.insert(families_.end(), {namespace_choices(), key_choices(), key_choices()});
   if (profile.fills_quota) families_.insert(families_.end(), 4, key_choices());
 }
 
@@ -59,8 +61,9 @@ void Generator::finish() {
   for (const auto& client : clients_) client->any_node.take_turns();
   for (const char* space : model::kSpaces)
     last_reads_.push_back({"GET /api/v1/state/{namespace}", {{"namespace", space}}});
-  for (const char* path : {"users", "tokens"}) last_reads_.push_back({std::string("GET /api/v1/") + path});
-  for (const char* path : {"sites", "policies", "paths"})
+  for (const char* path : {"users", "tokens", "groups"})
+    last_reads_.push_back({std::string("GET /api/v1/") + path});
+  for (const char* path : {"sites", "policies", "paths", "namespaces"})
     last_reads_.push_back({std::string("GET /api/v1/") + path, {{"consistency", "linearizable"}}});
 }
 
@@ -76,10 +79,12 @@ const model::Credential* Generator::founder_session() const {
   return found == credentials_.end() ? nullptr : &*found;
 }
 
-// Keys that expire, or fill the quota, would disturb the checks of a calm cluster.
+// Settings, and keys that expire or fill the quota, would disturb the checks of a calm cluster.
 std::optional<model::Request> Generator::closing_request() const {
   if (!last_reads_.empty()) return last_reads_.front();
   for (const auto& [space, keys] : model_.state().spaces) {
+    if (model_.state().settings.contains(space))
+      return model::Request{"DELETE /api/v1/namespaces/{namespace}", {{"namespace", space}}};
     const model::List steps{model::object({{"op", "delete_prefix"}, {"key", ""}})};
     if (!keys.empty())
       return model::Request{
@@ -102,7 +107,8 @@ void Generator::act(Client& client) {
     return send(client, next->first, next->second);
   Draw draw{client.tape, profile_, model_, credentials_, now_ms(), ++serial_};
   const model::Request request = draw_request(draw);
-  send(client, request, draw_caller(draw, request));
+  const model::Credential caller = draw_caller(draw, request);
+  send(client, model::as_sent_by(caller, request), caller);
 }
 
 model::Request Generator::draw_request(Draw& draw) const {
@@ -217,6 +223,8 @@ void Generator::learn(Client& client, const model::Call& call, const model::Resp
     const std::string id = model::text_of(body, "id");
     credentials_.push_back(
         {Kind::kToken, id, id, model::text_of(body, "name"), model::text_of(body, "token"), call.revision});
+    if (model::has(call.request.body, "redis_namespace"))
+      credentials_.back().redis_space = model::text_of(call.request.body, "redis_namespace");
   }
   if (credentials_.size() > kCredentialsKept)
     credentials_.erase(credentials_.begin() + 1 + client.tape.choose(kCredentialsKept / 2));

@@ -62,7 +62,7 @@ void Watcher::connect() {
   resumed_ += seen_ > 0 ? 1 : 0;
   // The first administrator gets the audit records too, and has the right to all watches.
   const model::Credential* caller =
-      is_socket || !tape_.chance(300) ? generator_.founder_session() : &draw.pick_of(draw.credentials);
+      is_socket || !tape_.chance(500) ? generator_.founder_session() : &draw.pick_of(draw.credentials);
   if (caller == nullptr) return rest();
   call_ = model_.begin("", request, *caller, now_ms());
   input_.clear();
@@ -185,7 +185,10 @@ void Watcher::reach(int64_t revision) {
   const model::List events = std::exchange(events_since_, {});
   const int64_t before = std::exchange(seen_, revision);
   received_ += events.size();
-  if (before != 0) return model_.check_events(*watch_, events, before, revision);
+  if (before != 0) {
+    model_.check_events(*watch_, events, before, revision);
+    return model_.check_still_admitted(*call_, revision, now_ms());
+  }
   if (revision < call_->began && !watch_->args.contains("Upgrade"))
     throw Violation("model", describe(*watch_) + " begins at revision " + std::to_string(revision) +
                                  ", before it was asked for");

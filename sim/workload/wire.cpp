@@ -1,5 +1,6 @@
 #include "sim/workload/wire.h"
 
+#include <algorithm>
 #include <cctype>
 #include <functional>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "io/base/percent.h"
 #include "io/json/base64.h"
 #include "io/json/json.h"
+#include "sim/model/state.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {
@@ -18,7 +20,7 @@ using model::Json;
 void recode_bytes(Json& json, bool is_etcd, const std::function<std::string(const std::string&)>& recode,
                   const std::string& name = {}) {
   const bool is_bytes = is_etcd ? name == "key" || name == "keys" || name == "value" || name == "range_end"
-                                : name == "value_base64";
+                                : name.ends_with("_base64");
   if (json.is<std::string>() && is_bytes) json = Json(recode(json.get<std::string>()));
   if (json.is<model::List>()) {
     for (Json& item : json.get<model::List>()) recode_bytes(item, is_etcd, recode, name);
@@ -27,7 +29,17 @@ void recode_bytes(Json& json, bool is_etcd, const std::function<std::string(cons
   // Of an etcd header, the model knows only the revision.
   if (name == "header")
     std::erase_if(json.get<picojson::object>(), [](const auto& field) { return field.first != "revision"; });
-  for (auto& [field, value] : json.get<picojson::object>()) recode_bytes(value, is_etcd, recode, field);
+  // The model has every key in `key`. On the wire, one that isn't UTF-8 is in `key_base64`.
+  auto& fields = json.get<picojson::object>();
+  const bool was_coded = fields.contains("key_base64");
+  const auto rename_key = [&](const char* from, const char* to) {
+    if (is_etcd || model::text_of(json, from).find('\xff') == std::string::npos) return;
+    fields[to] = fields.at(from);
+    fields.erase(from);
+  };
+  rename_key("key", "key_base64");
+  for (auto& [field, value] : fields) recode_bytes(value, is_etcd, recode, field);
+  if (was_coded) rename_key("key_base64", "key");
 }
 
 std::string encode_http(const model::Request& request, const model::Credential& credential,
@@ -61,8 +73,7 @@ std::vector<model::Words> redis_pipeline(const model::Request& request, const mo
   std::vector<model::Words> pipeline;
   if (!credential.secret.empty())
     pipeline.push_back({"AUTH", credential.name.empty() ? "default" : credential.name, credential.secret});
-  if (request.args.at("_namespace") != "redis")
-    pipeline.push_back({"SELECT", request.args.at("_namespace").substr(6)});
+  if (request.args.at("_namespace").ends_with("-1")) pipeline.push_back({"SELECT", "1"});
   const bool is_transaction = request.action == "redis EXEC";
   if (is_transaction) pipeline.push_back({"MULTI"});
   pipeline.insert(pipeline.end(), request.commands.begin(), request.commands.end());
@@ -96,10 +107,15 @@ std::optional<Json> take_redis_reply(std::string_view& input) {
   return Json(items);
 }
 
+WireResult upgrade_pending() {
+  return {WireResult::Kind::kResponse, {409, model::object({{"code", "upgrade_pending"}})}};
+}
+
 WireResult decode_etcd_error(int status, const Json& body) {
   const std::string message = model::text_of(body, "message");
   if (model::number_of(body, "code") == 14)
     return {message == "etcdserver: no leader" ? WireResult::Kind::kNotDone : WireResult::Kind::kUnknown};
+  if (message == "etcdserver: upgrade_pending") return upgrade_pending();
   if (message == "etcdserver: mvcc: database space exceeded") return {WireResult::Kind::kResponse, {507}};
   return {WireResult::Kind::kResponse,
           {status, model::object({{"code", body.get("code")}, {"message", message}})}};
@@ -136,7 +152,13 @@ WireResult decode_http(const model::Request& request, const HttpAnswer& response
     const std::string type = text_between(response.headers, "Content-Type: ", "\r\n");
     return {kResponse, {status, model::object({{"content_type", type}, {"value", response.body}}), etag}};
   }
-  const Json body = response.body.empty() ? Json() : decode_json(response.body, request.is_etcd());
+  Json body = response.body.empty() ? Json() : decode_json(response.body, request.is_etcd());
+  // Other clients have namespaces too.
+  if (status == 200 && request.action == "GET /api/v1/namespaces") {
+    std::erase_if(body.get("items").get<model::List>(), [](const Json& item) {
+      return std::ranges::count(model::kSpaces, model::text_of(item, "name")) == 0;
+    });
+  }
   if (status < 400) return {kResponse, {status, body, etag}};
   if (request.is_etcd()) return decode_etcd_error(status, body);
   if (model::text_of(body, "code") == "quota_exceeded") return {kResponse, {status}};
@@ -158,6 +180,7 @@ std::optional<WireResult> decode_redis(const model::Request& request, const mode
     const std::string text = reply.to_str();
     if (text.starts_with("-NOAUTH") || text.starts_with("-WRONGPASS")) return WireResult{kResponse, {401}};
     if (text.starts_with("-NOPERM")) return WireResult{kResponse, {403}};
+    if (text.starts_with("-ERR not every node")) return upgrade_pending();
     if (text.starts_with("-OOM command")) return WireResult{kResponse, {507}};
     if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-TRYAGAIN") || text.starts_with("-OOM the log"))
       return WireResult{kNotDone};

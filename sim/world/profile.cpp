@@ -156,6 +156,7 @@ void draw_features(Track& tape, Profile& p) {
   // Production's threads write the files, and they don't know a world's low limits.
   p.files = tape.chance(100) && p.ceilings == Ceilings{} && p.segment_bytes <= 256 * limits::kKiB;
   if (p.files) p.ceilings[static_cast<size_t>(Ceiling::kSegmentBytes)] = p.segment_bytes;
+  p.small_quotas = tape.chance(400);
 }
 
 // A clone must not take part while the usual checkers run, so all nodes must know each other's addresses.
@@ -293,6 +294,7 @@ std::string Profile::describe() const {
   name(operators, "operators");
   name(tables, "tables");
   name(fills_quota, "full-quota");
+  name(small_quotas, "small-quotas");
   name(probes, "probes");
   name(few_responses, short_responses ? "short-responses" : "few-responses");
   name(has_wishes(*this), "priorities");

@@ -101,9 +101,10 @@ struct Profile {
   bool joins = false;      // machines join with join tokens
   bool generates = false;  // clients send random requests that the model checks (sim/workload/generator.h)
   Duration generator_pause_max{};
-  bool fills_quota = false;  // their values are so large that the state is often full
-  bool tables = false;       // they create, change and delete sites and policies too
-  bool probes = false;       // nodes measure the lines of sites
+  bool fills_quota = false;   // their values are so large that the state is often full
+  bool small_quotas = false;  // they give namespaces quotas that a few keys fill
+  bool tables = false;        // they create, change and delete sites and policies too
+  bool probes = false;        // nodes measure the lines of sites
   Duration probe_interval = std::chrono::milliseconds(100);
   // Each rare turn happens about once in this many calls; 0: never, except by itself.
   std::array<uint32_t, kRareTurns> rare_turns{};

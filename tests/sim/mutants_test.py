@@ -120,6 +120,17 @@ CAUGHT = [
     ("skip-first-change", "a watch that resumes misses a change"),
     ("resend-on-time", "a node never catches up over a slow link, since the leader sends everything again and again"),
     ("repeat-last-change", "a watch that resumes is told a change twice"),
+    ("ignore-private", "everybody with a role reads and writes a private namespace"),
+    ("grant-writes-to-readers", "who was granted to read a namespace writes it"),
+    ("no-grant-check-at-apply", "who has lost a grant still writes through a node that lags"),
+    ("ignore-lease-scope", "one application ends the lease of another"),
+    ("ignore-namespace-quota", "one namespace fills the cluster"),
+    ("evict-latest", "a cache loses the keys that it needs longest"),
+    ("keep-refused-changes", "a write that is refused for lack of quota takes effect"),
+    ("read-present-for-past", "a read at an old revision lacks keys"),
+    ("forget-history-row", "a restarted node has another history"),
+    ("clear-only-in-steps", "keys are still there after their namespace was cleared"),
+    ("audit-each-write", "one user's writes of keys flood the audit log"),
 ]
 
 

@@ -7,10 +7,10 @@
 
 #include "core/base/ceiling.h"
 #include "core/node/message.h"
-#include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
 #include "io/api/limits.h"
 #include "io/json/members.h"
+#include "sim/checkers/key_reader.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {
@@ -42,12 +42,13 @@ std::string text_of_site(const SiteFields& site) {
 SavedItems items_to_restore(const Host& one) {
   const Store& store = one.node().store();
   SavedItems content;
+  KeyReader keys;
   store.for_each_row([&](std::string_view key, const RowValue& value) {
-    if (static_cast<RowKind>(key.front()) != RowKind::kKey || key_name(key).ns.starts_with('_')) return;
     const std::string bytes = value.text();
-    const KeyView row = decode_key_row(key, bytes).value();
-    content[std::string(key)] = {std::string(row.content_type) + " " + std::string(row.value),
-                                 row.mod_revision.value, row.is_temporary()};
+    const std::optional<KeyView> row = keys.read(key, bytes);
+    if (!row) return;
+    content[std::string(key)] = {std::string(row->content_type) + " " + std::string(row->value),
+                                 row->mod_revision.value, row->is_temporary()};
   });
   for (const auto& [id, site] : store.tables().sites())
     content["site " + id] = {text_of_site(site.fields), site.mod_revision.value, false};

@@ -11,6 +11,7 @@
 #include "io/snapshot/format.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/restore.h"
+#include "sim/checkers/key_reader.h"
 #include "sim/world/files/content.h"
 #include "sim/world/files/directory.h"
 #include "sim/world/violation.h"
@@ -24,9 +25,15 @@ constexpr ClusterId kRestoredCluster{{5, 6}};
 RowKind kind_of_row(const std::string& key) { return static_cast<RowKind>(key.front()); }
 
 size_t count_rows(const Backup& backup, RowKind kind) {
-  return static_cast<size_t>(std::count_if(backup.rows.begin(), backup.rows.end(), [&](const auto& row) {
-    return kind_of_row(row.first) == kind && !(kind == RowKind::kKey && row.first[1] == '_');
-  }));
+  return static_cast<size_t>(std::count_if(backup.rows.begin(), backup.rows.end(),
+                                           [&](const auto& row) { return kind_of_row(row.first) == kind; }));
+}
+
+size_t count_keys(const Backup& backup) {
+  KeyReader keys;
+  size_t count = 0;
+  for (const auto& [key, value] : backup.rows) count += keys.read(key, value) ? 1U : 0U;
+  return count;
 }
 
 // The message for the operator.
@@ -37,7 +44,7 @@ void check_restored(const std::variant<SnapshotSummary, std::string>& result, co
   const auto& told = std::get<SnapshotSummary>(result);
   const bool is_right =
       told.snapshot == backup.snapshot && told.cluster == backup.end.base.configuration->cluster_id &&
-      told.term == backup.end.base.term && told.keys == count_rows(backup, RowKind::kKey) &&
+      told.term == backup.end.base.term && told.keys == count_keys(backup) &&
       told.users == count_rows(backup, RowKind::kUser) &&
       told.sessions == (has_sessions ? count_rows(backup, RowKind::kSession) : 0) &&
       told.sites == count_rows(backup, RowKind::kSite) &&

@@ -1,0 +1,158 @@
+// Quotas, eviction and the budgets of histories (deploy/docs/namespaces.md).
+#include <algorithm>
+
+#include "sim/model/model.h"
+#include "sim/world/violation.h"
+
+namespace patronus::sim::model {
+namespace {
+
+constexpr int64_t kItemBytes = 192;       // of a key or a change, besides its texts
+constexpr int64_t kHeldBytesMax = 1'024;  // of a lock or a lease
+constexpr int64_t kUnlimited = INT64_MAX / 2;
+
+int64_t key_bytes(const State& state, const std::string& space) {
+  int64_t bytes = 0;
+  for (const auto& [name, key] : state.spaces.at(space)) {
+    bytes += kItemBytes + std::ssize(name) + std::ssize(key.value) + std::ssize(key.type) +
+             (key.expires_ms != 0 || key.lease != 0 ? 64 : 0);
+  }
+  return bytes;
+}
+
+// The locks and leases that count in the namespace.
+int64_t count_held(const State& state, const std::string& space) {
+  return std::ranges::count_if(state.locks,
+                               [&](const auto& one) { return one.first.starts_with(space + "/"); }) +
+         std::ranges::count_if(state.leases, [&](const auto& one) { return one.second.home == space; });
+}
+
+bool evicts(const State& state, const std::string& space) {
+  return state.setting(space, "eviction") == Json("expiring");
+}
+
+int64_t quota_of(const Execution& run, const std::string& space) {
+  const Json quota = run.state.setting(space, "quota_bytes");
+  if (!quota.is<picojson::null>()) return whole_number(quota.to_str()).value();
+  return evicts(run.state, space) ? run.rules.quota_bytes / 2 : kUnlimited;
+}
+
+// False if no key may go.
+bool evict_one(Execution& run, const std::string& space) {
+  std::optional<std::pair<int64_t, std::string>> first;
+  for (const auto& [name, key] : run.state.spaces.at(space)) {
+    if (key.expires_ms != 0 && key.modified != run.revision && (!first || key.expires_ms < first->first))
+      first = {key.expires_ms, name};
+  }
+  return first && evicts(run.state, space) && run.erase(space, first->second);
+}
+
+int64_t change_bytes(const Change& change) {
+  const int64_t bytes = kItemBytes + std::ssize(change.key);
+  if (!change.before) return bytes;
+  const int64_t replaced = std::ssize(change.before->value);
+  const bool stays = replaced > 512 && change.after && change.after->value == change.before->value;
+  return bytes + std::ssize(change.before->type) + (stays ? 0 : replaced);
+}
+
+// The least and the most that a history counts. Some changes of its oldest revision may be left.
+std::pair<int64_t, int64_t> history_bytes(const History& history, const std::string& space, int64_t oldest) {
+  std::pair<int64_t, int64_t> bytes;
+  for (auto at = history.changes.rbegin(); at != history.changes.rend() && at->revision >= oldest; ++at) {
+    if (at->space != space) continue;
+    if (at->revision > oldest) bytes.first += at->may_lack_before ? kItemBytes : change_bytes(*at);
+    bytes.second += change_bytes(*at);
+  }
+  return bytes;
+}
+
+}  // namespace
+
+void Model::evict_excess(const LogEntry& entry, Execution& run) {
+  for (auto [space, left] : entry.evicted) {
+    const int64_t room = quota_of(run, space) - entry.usage.at(space).held_bytes;
+    while (left > 0 && key_bytes(run.state, space) > room && evict_one(run, space)) --left;
+  }
+}
+
+bool Model::make_room(const LogEntry& entry, Execution& run, const State& before, bool is_cluster_full) {
+  for (const auto& [space, usage] : entry.usage) {
+    const int64_t quota = quota_of(run, space);
+    const auto bytes = [&, &name = space] { return key_bytes(run.state, name); };
+    // A lock or a lease needs some room in the reserve, however large it is.
+    if (count_held(run.state, space) > count_held(before, space) &&
+        bytes() + usage.held_bytes - (entry.lacked_quota ? 0 : kHeldBytesMax) >= quota + quota / 64)
+      return false;
+    const int64_t had = key_bytes(before, space);
+    if (bytes() <= had) continue;
+    const bool has_lease = std::ranges::any_of(run.state.spaces.at(space), [&](const auto& one) {
+      return one.second.modified == run.revision && one.second.lease != 0;
+    });
+    const int64_t room = quota - usage.held_bytes;
+    const int64_t reserve = has_lease && !entry.lacked_quota ? quota / 128 : 0;
+    int64_t left = entry.evicted.at(space);
+    for (; bytes() > std::max(had, room + reserve); --left) {
+      if (!evict_one(run, space)) return false;
+    }
+    while (left > 0 && (is_cluster_full || bytes() > std::max(had, room)) && evict_one(run, space)) --left;
+  }
+  return true;
+}
+
+// Protocol version 1 keeps no replaced values. Nor does a deletion in an entry that has filled half the
+// budget.
+void Model::mark_losses(Execution& run) const {
+  std::map<std::string, int64_t> bytes;
+  for (const Change& change : run.done.changes) bytes[change.space] += change_bytes(change);
+  for (Change& change : run.done.changes) {
+    const Json own = state().setting(change.space, "history_bytes");
+    const int64_t budget =
+        !own.is<picojson::null>() ? whole_number(own.to_str()).value() : rules_.history_bytes;
+    change.may_lack_before =
+        change.before && (!run.state.is_upgraded ||
+                          (!change.after && bytes[change.space] - change_bytes(change) > budget / 2));
+  }
+}
+
+bool Model::may_lack_values(const Request& request, int64_t after) const {
+  return std::ranges::any_of(history_.changes, [&, spaces = spaces_of(request)](const Change& change) {
+    return change.may_lack_before && change.revision > after && spaces.contains(change.space);
+  });
+}
+
+void Model::take_usage(const LogEntry& entry, State& next) const {
+  const int64_t now = revision() + 1;
+  for (const auto& [space, usage] : entry.usage) {
+    const auto demand = [&, &name = space](bool holds, const char* what, int64_t number) {
+      if (!holds)
+        throw Violation("model", "at revision " + std::to_string(now) + ", the namespace " + name + " has " +
+                                     what + std::to_string(number));
+    };
+    const int64_t held = next.is_upgraded ? count_held(next, space) : 0;
+    demand(usage.bytes - usage.held_bytes == key_bytes(next, space),
+           "other keys than the model's, whose bytes are ", key_bytes(next, space));
+    demand(!next.is_upgraded ||
+               (usage.held_bytes >= held * kItemBytes && usage.held_bytes <= held * kHeldBytesMax),
+           "a wrong size of its locks and leases: ", usage.held_bytes);
+    const Usage& was = state().usage.at(space);
+    const auto lacks_budget = [&, &name = space](const State& one) {
+      const Json budget = one.setting(name, "history_bytes");
+      return !budget.is<picojson::null>()
+                 ? history_bytes(history_, name, was.oldest).second > whole_number(budget.to_str()).value()
+                 : rules_.history_bytes < kSharedHistoryBytes;
+    };
+    const bool ends = entry.restored != 0 || history_.clearings.contains({space, now});
+    demand(ends ? usage.oldest == now
+                : usage.oldest == was.oldest ||
+                      (usage.oldest > was.oldest && (lacks_budget(state()) || lacks_budget(next))),
+           "no reason for a history that begins at ", usage.oldest);
+    if (next.is_upgraded && usage != was) {
+      const auto [least, most] = history_bytes(history_, space, usage.oldest);
+      demand(usage.history_bytes >= least && usage.history_bytes <= most,
+             "a wrong size of its history: ", usage.history_bytes);
+    }
+    next.usage.at(space) = usage;
+  }
+}
+
+}  // namespace patronus::sim::model

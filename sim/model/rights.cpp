@@ -1,0 +1,72 @@
+// The rights that a caller has in a state, and those that a request needs.
+#include <algorithm>
+
+#include "sim/model/state.h"
+
+namespace patronus::sim::model {
+namespace {
+
+constexpr int kRedisDatabases = 16;
+
+bool is_grant_for(const State& state, const Json& grant, const std::string& id) {
+  const auto group = state.groups.find(text_of(grant, "group"));
+  if (group != state.groups.end())
+    return std::ranges::count(list_of(group->second.fields, "users"), Json(id)) > 0;
+  return text_of(grant, "user") == id || text_of(grant, "token") == id;
+}
+
+}  // namespace
+
+Rights rights_of(const State& state, const Credential& credential) {
+  const bool is_token = credential.kind == Credential::Kind::kToken;
+  const Rows& rows = is_token ? state.tokens : state.users;
+  if (!rows.contains(credential.principal)) return {};
+  const Json& fields = rows.at(credential.principal).fields;
+  const std::string role = text_of(fields, "role");
+  Rights rights{role == "admin"      ? Rank::kAdmin
+                : role == "operator" ? Rank::kOperator
+                : role == "viewer"   ? Rank::kViewer
+                                     : Rank::kMember,
+                is_token};
+  for (const Json& space : list_of(fields, "namespaces")) rights.namespaces.insert(space.to_str());
+  for (int i = 0; i < kRedisDatabases && has(fields, "redis_namespace"); ++i)
+    rights.namespaces.insert(text_of(fields, "redis_namespace") + (i == 0 ? "" : "-" + std::to_string(i)));
+  for (const auto& [space, settings] : state.settings) {
+    if (flag_of(settings.fields, "private")) rights.private_spaces.insert(space);
+    for (const Json& grant : list_of(settings.fields, "grants")) {
+      if (!is_grant_for(state, grant, credential.principal)) continue;
+      Rank& granted = rights.grants[space];
+      granted = std::max(granted, text_of(grant, "access") == "write" ? Rank::kOperator : Rank::kViewer);
+    }
+  }
+  return rights;
+}
+
+std::set<std::string> spaces_of(const Request& request) {
+  if (request.is_etcd()) return {"etcd"};
+  std::set<std::string> spaces;
+  for (const char* name : {"namespace", "_namespace"}) {
+    if (request.args.contains(name)) spaces.insert(request.args.at(name));
+  }
+  for (const Json& watch : list_of(request.body, "watches")) spaces.insert(text_of(watch, "namespace"));
+  return spaces;
+}
+
+int refusal_of(const Rights& rights, const Request& request) {
+  const auto sees = [&](const std::string& lock) {
+    return rank_in(rights, lock.substr(0, lock.find('/'))) >= Rank::kViewer;
+  };
+  const std::set<std::string> spaces = spaces_of(request);
+  bool may = !spaces.empty() || permits(rights, request.action, "");
+  for (const std::string& space : spaces) {
+    may = may && permits(rights, request.action, space);
+    for (const Words& words : request.commands) may = may && permits(rights, "redis " + words[0], space);
+  }
+  if (request.args.contains("lock")) may = may && sees(request.args.at("lock"));
+  for (const Json& compare : list_of(request.body, "compare")) {
+    if (text_of(compare, "target") == "lock") may = may && sees(text_of(compare, "key"));
+  }
+  return may ? 0 : rights.rank == Rank::kNobody ? 401 : 403;
+}
+
+}  // namespace patronus::sim::model

@@ -1,0 +1,79 @@
+// Requests about the settings of namespaces, their clearing, and groups.
+#include "sim/workload/draw.h"
+
+namespace patronus::sim {
+namespace {
+
+using model::Json;
+using model::object;
+using model::Request;
+using model::with;
+
+std::string draw_group_name(const Draw& d) { return d.pick({"crew", "team"}); }
+
+Request about_a_namespace(const Draw& d, const std::string& method, const std::string& suffix = "") {
+  return {method + " /api/v1/namespaces/{namespace}" + suffix, {{"namespace", d.space()}}};
+}
+
+Request if_unchanged(const Draw& d, Request request, const model::Rows& rows) {
+  const auto row = rows.find(request.args.begin()->second);
+  if (row != rows.end() && d.chance(200))
+    request.args["If-Match"] = '"' + std::to_string(d.near(row->second.modified)) + '"';
+  return request;
+}
+
+Request draw_settings(Draw& d) {
+  model::List grants;
+  const auto grant = [&](const char* kind, const std::string& name) {
+    if (name != "none" && d.chance(600))
+      grants.push_back(object({{kind, name}, {"access", d.pick({"read", "write"})}}));
+  };
+  grant("group", draw_group_name(d));
+  grant("user", d.id_in(d.state().users));
+  grant("token", d.id_in(d.state().tokens));
+  Request request = about_a_namespace(d, "PUT");
+  request.body = object({{"private", d.chance(500)}, {"grants", grants}});
+  if (d.chance(400))
+    request.body = with(request.body, {{"history_bytes", d.chance(200) ? 0 : d.number(3'000)}});
+  if (d.profile.small_quotas && d.chance(850))
+    request.body =
+        with(request.body, {{"quota_bytes", 200 + d.number(d.profile.fills_quota ? 20'000 : 900)}});
+  if (d.profile.small_quotas && d.chance(700)) request.body = with(request.body, {{"eviction", "expiring"}});
+  return if_unchanged(d, request, d.state().settings);
+}
+
+Request draw_usage(Draw& d) {
+  const model::Credential& caller = d.pick_of(d.credentials);
+  if (caller.kind == model::Credential::Kind::kSession && !d.has_fixed_role(caller.principal))
+    return draw_settings(d);
+  d.caller = caller;
+  return d.with_consistency(d.chance(300) ? Request{"GET /api/v1/namespaces"} : about_a_namespace(d, "GET"));
+}
+
+Request draw_group_request(Draw& d) {
+  const std::string method = d.pick({"PUT", "PUT", "POST", "DELETE", "GET", "LIST"});
+  if (method == "LIST") return {"GET /api/v1/groups"};
+  const Request request{method + " /api/v1/groups/{name}", {{"name", draw_group_name(d)}}};
+  if (method[0] != 'P') return request;
+  model::List users;
+  for (const auto& [id, user] : d.state().users) {
+    if (d.chance(600)) users.emplace_back(id);
+  }
+  if (method == "POST")
+    return {"POST /api/v1/groups", {}, object({{"name", draw_group_name(d)}, {"users", users}})};
+  return if_unchanged(d, {request.action, request.args, object({{"users", users}})}, d.state().groups);
+}
+
+constexpr Choice kNamespaceChoices[] = {
+    {7, draw_settings},
+    {4, draw_usage},
+    {1, [](Draw& d) { return about_a_namespace(d, "DELETE"); }},
+    {1, [](Draw& d) { return about_a_namespace(d, "POST", "/clear"); }},
+    {4, draw_group_request},
+};
+
+}  // namespace
+
+std::span<const Choice> namespace_choices() { return kNamespaceChoices; }
+
+}  // namespace patronus::sim
