@@ -39,6 +39,15 @@ Request draw_key_write(const Draw& d, const std::string& method) {
 }
 
 Request draw_put(Draw& d) {
+  // The order of eviction shows only where several keys with a time to live meet.
+  for (const char* space : model::kSpaces) {
+    if (d.state().setting(space, "eviction") != Json("expiring") || !d.chance(400)) continue;
+    return {"PUT /api/v1/state/{namespace}/{key}",
+            {{"namespace", space},
+             {"key", d.pick({"a", "ab", "b", "b/c"})},
+             {"ttl_seconds", std::to_string(d.seconds())}},
+            Json(d.value())};
+  }
   Request request = draw_key_write(d, "PUT");
   request.body = Json(d.value());
   if (!request.args.contains("If-Match") && d.chance(100)) request.args["If-None-Match"] = "*";
