@@ -91,6 +91,9 @@ void Execution::start_lease(int64_t id, int64_t ttl_ms) {
   lease.creator = credential.principal;
   const Rights rights = rights_of(state, credential);
   lease.scope.rank = rights.rank;
+  for (const auto& [space, granted] : rights.grants) {
+    if (rights.rank < Rank::kOperator && granted == Rank::kOperator && lease.home.empty()) lease.home = space;
+  }
   if (!rights.is_token || rights.rank < Rank::kOperator) return;
   const Json& token = state.tokens.at(lease.creator).fields;
   List named = list_of(token, "namespaces");

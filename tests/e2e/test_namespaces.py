@@ -141,6 +141,42 @@ class Namespaces(SharedClusterCase):
         self.assertEqual(self.shown(f"state list quiet --revision {first}")["items"][0]["mod_revision"], first)
         self.saw("a watch resumes after 400 EXPIREs of 100 kB")
 
+    def test_a_noisy_neighbour_costs_no_write_key_or_history(self) -> None:
+        node = self.cluster.nodes[1]
+        noisy, _ = self.client("noisy")
+        self.ctl("namespace set noisy --quota 2MiB")
+        first = node.put("calm", "0", b"kept").json()["mod_revision"]
+
+        def watch(ns: str, query: str = "") -> Raw:
+            stream = Raw(node.port)
+            self.addCleanup(stream.close)
+            stream.send(f"GET /api/v1/state/{ns}/watch{query} HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {node.token}\r\n\r\n".encode())
+            return stream
+
+        def churn() -> int:
+            """Until the namespace is full and has overrun the history that it shares. Returns how many writes were refused."""
+            stream, refused = watch("noisy"), 0
+            for turn in range(45):
+                pipeline = noisy.pipeline(transaction=False)
+                for number in range(50):
+                    pipeline.set(f"k{number}", bytes([turn]) * 20_000)
+                pipeline.execute()
+                refused += isinstance(noisy.pipeline(transaction=False).set(f"more{turn}", bytes(100_000)).execute(False)[0], Exception)
+                stream.read_some(0.001)
+            return refused
+
+        with ThreadPoolExecutor(1) as pool:
+            churning, written = pool.submit(churn), 1
+            while not churning.done():
+                self.assert_status(node.put("calm", str(written), b"kept"), 201)
+                written += 1
+        self.assertGreater(churning.result(), 0)
+        self.assertGreater(self.shown("namespace show noisy")["usage"]["oldest_revision"], first)
+        self.assertEqual(self.shown("namespace show calm")["usage"]["keys"], written)
+        calm = watch("calm", f"?from_revision={first}")
+        wait_for("all changes", lambda: calm.read_some(0.1) and calm.input.count(b"event: put") == written)
+        self.saw(f"{written} writes beside 45 MB of churn")
+
     def test_one_command_empties_a_large_namespace(self) -> None:
         client, _ = self.client("large")
         for part in range(24):
