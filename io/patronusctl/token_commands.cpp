@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -134,26 +135,28 @@ void add_token_commands(CLI::App& app, const Connection& connection, std::functi
   CLI::App* token = app.add_subcommand("token", "Tokens with which programs log in; for administrators.");
   token->require_subcommand(1);
   let_do(token->add_subcommand("list", "All tokens, without their secrets."), connection, run, list_tokens);
-  CLI::App* verb = token->add_subcommand("add", "Makes a token and prints it.");
-  verb->alias("create");
-  verb->add_option("NAME", given->name, "says what it is for")->required();
-  verb->add_option("--role", given->role, "member, viewer, operator or admin")
-      ->check(CLI::IsMember({"member", "viewer", "operator", "admin"}))
-      ->capture_default_str();
-  verb->add_option("--namespace", given->namespaces,
-                   "permits only keys in this namespace; may be repeated [everything that the role may do]")
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  verb->add_option("--redis", given->redis,
-                   "gives it 16 Redis databases of its own, the namespaces NAME and NAME-1 to NAME-15, and "
-                   "permits only these and those of --namespace")
-      ->type_name("NAME");
-  verb->add_flag("--private", given->is_private, "makes all these namespaces private");
-  verb->add_option(
-      "--expires", given->expires,
-      "a date or time such as 2030-01-31 or 2030-01-31T12:00:00Z, or a duration such as 90d [never]");
-  let_do(verb, connection, run, [given](Cluster& cluster) { return add_token(cluster, *given); });
-  verb = token->add_subcommand("revoke", "Ends a token on every node.");
+  for (const auto& [name, about] :
+       {std::pair("add", "Makes a token and prints it."), std::pair("create", "The same as add.")}) {
+    CLI::App* verb = token->add_subcommand(name, about);
+    verb->add_option("NAME", given->name, "says what it is for")->required();
+    verb->add_option("--role", given->role, "member, viewer, operator or admin")
+        ->check(CLI::IsMember({"member", "viewer", "operator", "admin"}))
+        ->capture_default_str();
+    verb->add_option("--namespace", given->namespaces,
+                     "permits only keys in this namespace; may be repeated [everything that the role may do]")
+        ->expected(1)
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    verb->add_option("--redis", given->redis,
+                     "gives it 16 Redis databases of its own, the namespaces NAME and NAME-1 to NAME-15, and "
+                     "permits only these and those of --namespace")
+        ->type_name("NAME");
+    verb->add_flag("--private", given->is_private, "makes all these namespaces private");
+    verb->add_option(
+        "--expires", given->expires,
+        "a date or time such as 2030-01-31 or 2030-01-31T12:00:00Z, or a duration such as 90d [never]");
+    let_do(verb, connection, run, [given](Cluster& cluster) { return add_token(cluster, *given); });
+  }
+  CLI::App* verb = token->add_subcommand("revoke", "Ends a token on every node.");
   verb->add_option("ID", given->id, "from token list")->required();
   let_do(verb, connection, run, [given](Cluster& cluster) { return revoke_token(cluster, given->id); });
 }
