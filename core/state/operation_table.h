@@ -50,7 +50,7 @@ inline constexpr std::tuple kOperations = [] {
       Operation<ClearOp>{kOperator,
                          [](const auto& op, auto& result) {
                            return audited(op.drops_settings ? "namespace.delete" : "namespace.clear", op.ns,
-                                          std::to_string(result.number) + " keys");
+                                          "keys: " + std::to_string(result.number));
                          }},
 
       Operation<CreateUserOp>{kAdmin, audit_creation},

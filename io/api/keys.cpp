@@ -54,19 +54,22 @@ Problem key_problem(const std::string& key, const WriteResult& result) {
   }
 }
 
-const Object kItem{"Item",
-                   {{"key", optional(kText), "If it is valid UTF-8."},
-                    {"key_base64", optional(kText), "Otherwise."},
-                    {"value", optional(kText), "If it is valid UTF-8."},
-                    {"value_base64", optional(kText), "Otherwise."},
-                    {"content_type", kText},
-                    {"create_revision", kInteger},
-                    {"mod_revision", kInteger},
-                    {"version", kInteger}}};
-const Object kItemWithLife{
-    "",
-    {{"ttl_seconds", or_null(kInteger), "Until the key expires; null: never."}, {"lease", or_null(kText)}},
-    &kItem};
+const Object kKeyContent{"",
+                         {{"value", optional(kText), "If it is valid UTF-8."},
+                          {"value_base64", optional(kText), "Otherwise."},
+                          {"content_type", kText},
+                          {"create_revision", kInteger},
+                          {"mod_revision", kInteger},
+                          {"version", kInteger}}};
+const Object kItem{
+    "Item",
+    {{"key", optional(kText), "If it is valid UTF-8."}, {"key_base64", optional(kText), "Otherwise."}},
+    &kKeyContent};
+const Object kItemWithLife{"",
+                           {{"key", kText},
+                            {"ttl_seconds", or_null(kInteger), "Until the key expires; null: never."},
+                            {"lease", or_null(kText)}},
+                           &kKeyContent};
 
 std::string record_json(const KeyView& one, int64_t lease_ms) {
   std::string body;

@@ -59,6 +59,10 @@ class Gateway {
   [[nodiscard]] Identification identify(const shown::Credentials& credentials, Now now, bool stale_will_do);
   // For a connection that shows its token only once: false if the token has ended.
   [[nodiscard]] bool confirm(const Caller& program, Now now) const;
+  // Of a program that was just identified.
+  [[nodiscard]] const ApiToken& token_of(const Caller& program) const {
+    return *store().api_token(program.user);
+  }
   // The caller's session was used, so it doesn't expire.
   void keep_alive(const Caller& caller) { core_.on_session_used(caller.session); }
 

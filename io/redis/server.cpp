@@ -318,7 +318,7 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
     if (std::holds_alternative<NotYet>(who)) return false;
     auto* caller = std::get_if<Caller>(&who);
     if (caller == nullptr) return refuse(kWrongPassword);
-    const ApiToken& token = *gateway_.store().api_token(caller->user);
+    const ApiToken& token = gateway_.token_of(*caller);
     session.caller = std::move(*caller);
     session.user = token.name;
     session.first_namespace = token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;

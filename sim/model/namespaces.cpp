@@ -93,7 +93,7 @@ Response put_namespace(Execution& run) {
 size_t clear_keys(Execution& run, const char* action) {
   const size_t deleted = std::exchange(run.state.spaces.at(run.arg("namespace")), {}).size();
   if (deleted > 0) run.done.clearings.emplace(run.arg("namespace"), run.revision);
-  run.audit(action, run.arg("namespace"), Json(std::to_string(deleted) + " keys"));
+  run.audit(action, run.arg("namespace"), Json("keys: " + std::to_string(deleted)));
   return deleted;
 }
 

@@ -82,7 +82,7 @@ Audited audit_batch(const BatchOp& op, const WriteResult&) {
   if (op.ns == kGroupNamespace) {
     if (deletes) return audited("group.delete", step.key);
     const size_t users = deserialized<Group>(value).value_or(Group{}).users.size();
-    return audited("group.set", step.key, std::to_string(users) + " users");
+    return audited("group.set", step.key, "users: " + std::to_string(users));
   }
   if (deletes) return audited("token.revoke", step.key);
   const std::optional<ApiToken> token = decode_api_token(value);

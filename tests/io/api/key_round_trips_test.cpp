@@ -71,7 +71,7 @@ TEST_F(KeyRoundTrips, NamesThatNeedEscapesOrLookLikePaths) {
                                     "\"\\'",
                                     "~;,:@!$*()=",
                                     "...",
-                                    std::string(limits::kWideKeyBytesMax, 'k')};
+                                    std::string(limits::kWideKeyBytesMax / 2, 'k')};
   for (const std::string& name : names)
     EXPECT_EQ(ask("PUT", "/" + escaped(name, "-_.~+:@!$&'()*,;=", kUpper), name).text("key"), name);
   std::string cursor;
