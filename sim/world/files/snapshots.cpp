@@ -120,6 +120,7 @@ void SnapshotFiles::read_through(const Kept& one, SnapshotTask task) {
   query.task = task;
   query.id = one.info.id;
   query.from_start = true;
+  query.target.version = protocol::kNewest;
   for (SnapshotAnswer wanted; !wanted.at_end; query.from_start = false) {
     wanted = {};
     from_memory.answer(query, read, wanted);
