@@ -303,9 +303,9 @@ std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
   std::set<int> statuses{
       refusal_of(valid_rights(state(), call, wall_ms(now_ms) + kWallErrorMs), call.request)};
   const int64_t earliest_ms = wall_ms(call.began_ms) - kWallErrorMs;
-  // A node that would refuse a caller by namespace first catches up with the leader.
+  // A node that would refuse a caller by namespace first catches up with the leader, except for Redis.
   const bool catches_up =
-      !spaces_of(call.request).empty() && refusal_of({Rank::kOperator}, call.request) == 0 &&
+      !call.request.is_redis() && !spaces_of(call.request).empty() && refusal_of({Rank::kOperator}, call.request) == 0 &&
       refusal_of(valid_rights(*at(call.began).state, call, wall_ms(now_ms) + kWallErrorMs), call.request) ==
           0;
   const State* last = nullptr;
@@ -317,7 +317,7 @@ std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
   }
   // What a token never permitted, a node refuses to a Redis client without knowing whether it is revoked.
   const Rights first = valid_rights(*at(call.credential.since).state, call, earliest_ms);
-  if (call.request.is_redis() && !catches_up && refusal_of(first, call.request) == 403) statuses.insert(403);
+  if (call.request.is_redis() && refusal_of(first, call.request) == 403) statuses.insert(403);
   return statuses;
 }
 
