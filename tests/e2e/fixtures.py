@@ -12,8 +12,8 @@ from cluster import ROOT, Node
 FIXTURES = ROOT / "tests" / "fixtures"
 # What this program writes. Until it is released, these fixtures may be made again.
 NEXT = "next"
-# Fields that change as time passes.
-PASSING = {"ttl_seconds", "expires_at", "last_seen_at", "last_seen", "idle_expires_at", "current"}
+# Fields that change as time passes, or with a restore.
+PASSING = {"ttl_seconds", "expires_at", "last_seen_at", "last_seen", "idle_expires_at", "current", "usage"}
 
 
 def items_of(node: Node, path: str) -> list[Any]:

@@ -65,12 +65,30 @@ def store_more(node: Node, content: dict[str, Any]) -> list[str]:
     return ["/api/v1/state/redis", "/api/v1/state/etcd", f"/api/v1/leases/{lease}", "/api/v1/locks/jobs", "/api/v1/tokens"]
 
 
+def store_namespaces(node: Node, content: dict[str, Any]) -> list[str]:
+    """What protocol version 1 doesn't have."""
+    user = made(node.post("/api/v1/users", {"email": "member@example.org", "name": "Member", "role": "member", "password": PASSWORD}))
+    made(node.post("/api/v1/groups", {"name": "team", "users": [user["id"]]}))
+    shop = {"private": True, "quota_bytes": 1 << 20, "history_bytes": 1 << 16, "eviction": "expiring",
+            "grants": [{"group": "team", "access": "write"}, {"user": user["id"], "access": "read"}]}
+    for method, path, body in (("PUT", "/api/v1/namespaces/shop", shop), ("PATCH", "/api/v1/cluster/config", {"quota_bytes": 1 << 28})):
+        made(node.ask(method, path, json.dumps(body).encode(), {"Content-Type": "application/json"}))
+    made(node.put("shop", "cleared", b"gone"))
+    made(node.post("/api/v1/namespaces/shop/clear", {}))
+    path = f"/api/v1/state/shop?revision={made(node.put('shop', 'cart', b'replaced'))['mod_revision']}"
+    made(node.put("shop", "cart", b"latest"))
+    made(node.put("shop", "k" * 4096, b"the longest key"))
+    content["tail"][path] = items_of(node, path)
+    return ["/api/v1/state/shop", "/api/v1/namespaces/shop", "/api/v1/groups", "/api/v1/cluster/config"]
+
+
 def now_text() -> str:
     return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def store_files(home: Path, is_first: bool) -> dict[str, Any]:
-    content: dict[str, Any] = {}
+def store_files(home: Path, release: str) -> dict[str, Any]:
+    is_first = release == RELEASES[0]
+    content: dict[str, Any] = {"tail": {}}
     ports = Ports()
     began = now_text()
     with Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "5m"}).start() as cluster:
@@ -83,6 +101,8 @@ def store_files(home: Path, is_first: bool) -> dict[str, Any]:
 
         ctl("login", "--email", ADMIN)
         paths = store_basics(node, content) + ([] if is_first else store_more(node, content))
+        if release not in RELEASES[:2]:
+            paths += store_namespaces(node, content)
         content["everywhere"] = {path: items_of(node, path) for path in paths}
         content["sessions"] = {"/api/v1/auth/sessions": items_of(node, "/api/v1/auth/sessions")}
         ctl("snapshot", "save", str(home / "snapshot"))
@@ -100,7 +120,7 @@ def store_files(home: Path, is_first: bool) -> dict[str, Any]:
             path = f"/api/v1/metrics/timeseries?from={began}&to={now_text()}&points=1000"
             content["history"] = {"path": path, "samples": made(node.ask("GET", path))["samples"][:2]}
         made(node.put("tail", "key", b"in the log alone"))
-        content["tail"] = {"/api/v1/state/tail": items_of(node, "/api/v1/state/tail")}
+        content["tail"]["/api/v1/state/tail"] = items_of(node, "/api/v1/state/tail")
         content["endpoint"] = node.address
         cluster.wait_caught_up()
         for one in cluster.nodes:
@@ -138,7 +158,7 @@ def main(release: str) -> None:
     # Only its snapshots and backups are read.
     is_first = release == RELEASES[0]
     with tempfile.TemporaryDirectory(prefix="patronus-e2e-") as home:
-        content = store_files(Path(home), is_first)
+        content = store_files(Path(home), release)
         with tarfile.open(place / "files.tar.xz", "w:xz") as files:
             for path in sorted(Path(home).iterdir()):
                 files.add(path, path.name, filter=anonymous)
