@@ -305,7 +305,8 @@ std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
   const int64_t earliest_ms = wall_ms(call.began_ms) - kWallErrorMs;
   // A node that would refuse a caller by namespace first catches up with the leader, except for Redis.
   const bool catches_up =
-      !call.request.is_redis() && !spaces_of(call.request).empty() && refusal_of({Rank::kOperator}, call.request) == 0 &&
+      !call.request.is_redis() && !spaces_of(call.request).empty() &&
+      refusal_of({Rank::kOperator}, call.request) == 0 &&
       refusal_of(valid_rights(*at(call.began).state, call, wall_ms(now_ms) + kWallErrorMs), call.request) ==
           0;
   const State* last = nullptr;
