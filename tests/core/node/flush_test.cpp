@@ -139,8 +139,10 @@ TEST_F(FlushTest, TheFirstReadOfABurstDoesNotLeaveTheOthersBehind) {
   EXPECT_EQ(a_->unanswered(), 0U);
 }
 
-TEST_F(FlushTest, ReadsWithoutALeaderNeedNoFlush) {
+TEST_F(FlushTest, ReadsWithoutALeaderNeedOnlyTheFlushThatEndsTheirBurst) {
   read();
+  EXPECT_TRUE(a_->needs_flush());
+  a_.step(Flush{});
   EXPECT_FALSE(a_->needs_flush());
 }
 
