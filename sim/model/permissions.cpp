@@ -115,7 +115,7 @@ constexpr Row kRows[] = {
 
     // Redis, where only tokens for programs are valid credentials. HELLO may carry a credential, like AUTH.
     {kNobody,   kAll,       "redis",  "AUTH QUIT"},
-    {kViewer,   kAnywhere,  "redis",  "HELLO PING ECHO SELECT CLIENT COMMAND INFO TIME MULTI EXEC DISCARD"},
+    {kMember,   kAll,       "redis",  "HELLO PING ECHO SELECT CLIENT COMMAND INFO TIME MULTI EXEC DISCARD"},
     {kViewer,   kOfSpace,   "redis",  "GET GETRANGE MGET STRLEN EXISTS TYPE SCAN KEYS DBSIZE TTL PTTL"},
     {kOperator, kOfSpace,   "redis",  "SET SETEX PSETEX SETNX GETSET GETEX GETDEL MSET APPEND DEL UNLINK"},
     {kOperator, kOfSpace,   "redis",  "INCR INCRBY DECR DECRBY EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST"},
