@@ -53,7 +53,7 @@ Request draw_usage(Draw& d) {
 Request draw_group_request(Draw& d) {
   const std::string method = d.pick({"PUT", "PUT", "POST", "DELETE", "GET", "LIST"});
   if (method == "LIST") return {"GET /api/v1/groups"};
-  const Request request{method + " /api/v1/groups/{name}", {{"name", draw_group_name(d)}}};
+  Request request{method + " /api/v1/groups/{name}", {{"name", draw_group_name(d)}}};
   if (method[0] != 'P') return request;
   model::List users;
   for (const auto& [id, user] : d.state().users) {
