@@ -160,6 +160,16 @@ TEST_P(NamespaceLimits, ABusyNamespaceShortensOnlyItsOwnHistory) {
   EXPECT_GT(store.change_log().bytes("own"), 3'000U);
 }
 
+TEST_P(NamespaceLimits, ABudgetOfItsOwnOutlastsSkippedRevisions) {
+  share_history(32'000);
+  set("own", {.history_bytes = 4'000});
+  store.skip_revisions(1'000);
+  const Index start = store.applied();
+  for (int i = 0; i < 60; ++i) put("n" + std::to_string(i), "k");
+  ASSERT_EQ(changes_in("unused", start), Texts{"compacted"});
+  EXPECT_EQ(changes_in("own", start), Texts{});
+}
+
 TEST_P(NamespaceLimits, IdleHistoriesGiveWayToABusyOne) {
   share_history(32'000);
   const Index start = store.applied();
