@@ -87,9 +87,7 @@ std::optional<Command> Store::command_in(std::string_view bytes) const {
 
 void Store::skip_revisions(uint64_t count) {
   base_.index = Index{base_.index.value + count};
-  of<ChangeLog>().forget(base_.index);
-  for (const auto& [ns, settings] : registry().configured())
-    of<ChangeLog>().set_budget(ns, settings.history_bytes);
+  of<ChangeLog>().forget(base_.index, registry());
 }
 
 Outcome Store::check(const Authority& authority, const Stamp& stamp) const {

@@ -54,9 +54,7 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
     return refused(Outcome::kQuotaExceeded);
   Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
   RestoreCounts counts = restore_keys(staging, changes);
-  of<ChangeLog>().forget(at);
-  for (const auto& [ns, settings] : registry().configured())
-    of<ChangeLog>().set_budget(ns, settings.history_bytes);
+  of<ChangeLog>().forget(at, registry());
   of<Tables>().become(staged->tables, at, counts);
   // The administrator who restores stays logged in, to see the result.
   if (finish->end_sessions)

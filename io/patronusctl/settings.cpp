@@ -26,7 +26,7 @@ std::variant<picojson::value, int> update_object(Cluster& cluster, const std::st
     const HttpReply read = cluster.ask(get(path));
     const bool is_new = read.status == 404 && initial.has_value();
     if (read.status != 200 && !is_new) return explain(read);
-    const picojson::value present = is_new ? picojson::value(*initial) : json_of(read);
+    picojson::value present = is_new ? picojson::value(*initial) : json_of(read);
     picojson::value wanted = present;
     if (const int code = change(wanted.get<picojson::object>()); code != kOk) return code;
     if (!is_new && wanted == present) return present;

@@ -39,9 +39,10 @@ void ChangeLog::end(std::string_view ns, Index revision, const Registry& registr
   histories_.end(ns, revision, registry.settings(ns).history_bytes, compacted_);
 }
 
-void ChangeLog::forget(Index revision) {
+void ChangeLog::forget(Index revision, const Registry& registry) {
   shared_.compact(revision, compacted_);
   histories_.remove_all();
+  for (const auto& [ns, settings] : registry.configured()) set_budget(ns, settings.history_bytes);
 }
 
 void ChangeLog::set_budget(std::string_view ns, Histories::Budget budget) {

@@ -40,12 +40,13 @@ class ChangeLog : public StateComponent {
   void add(std::string_view ns, KeyChange change, const Registry& registry);
   // Compacts a namespace up to this entry, which changed more keys than can be listed.
   void end(std::string_view ns, Index revision, const Registry& registry);
-  // The same for all namespaces.
-  void forget(Index revision);
+  // The same for all namespaces, which keep their budgets.
+  void forget(Index revision, const Registry& registry);
   void set_budget(std::string_view ns, Histories::Budget budget);
   // Gives each namespace its own history if the cluster has reached that version.
   void follow(protocol::Version version);
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the store calls each component by its own type
   void load_base(const Base& base) { recent_after_ = base.index; }
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     const Loading& how);

@@ -44,7 +44,7 @@ TEST(Watch, BeginsAfterTheClientsLastEvent) {
 
 TEST(Watch, IsRefusedIfChangesWereCompacted) {
   ChangeLog log;
-  log.forget(Index{5});
+  log.forget(Index{5}, Registry());
   EXPECT_EQ(std::get<Problem>(understand_watch(request({}, "4"), log, Index{9})).status, 410);
   EXPECT_TRUE(std::holds_alternative<WatchList>(understand_watch(request({}, "5"), log, Index{9})));
   const test::MutantGuard mutant(Mutant::kIgnoreCompaction);
@@ -166,7 +166,7 @@ TEST(WatchLists, ResumeEachWatchFromWhereItBegan) {
 
 TEST(WatchLists, AreRefusedWhole) {
   ChangeLog log;
-  log.forget(Index{5});
+  log.forget(Index{5}, Registry());
   const auto status = [&](const std::string& body) {
     const auto read = understand_list(list_request(body), log, Index{9});
     return std::holds_alternative<Problem>(read) ? std::get<Problem>(read).status : 200;

@@ -12,7 +12,7 @@ namespace {
 
 class MemoryLimit : public ::testing::Test {
  protected:
-  ~MemoryLimit() override { std::filesystem::remove_all(root_); }
+  void TearDown() override { std::filesystem::remove_all(root_); }
 
   void write(const std::string& path, const std::string& line) {
     std::filesystem::create_directories(std::filesystem::path(root_ + path).parent_path());
