@@ -46,7 +46,8 @@ class ChangeLog : public StateComponent {
   // Gives each namespace its own history if the cluster has reached that version.
   void follow(protocol::Version version);
 
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the store calls each component by its own type
+  // The store calls each component by its own type.
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method)
   void load_base(const Base& base) { recent_after_ = base.index; }
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     const Loading& how);
