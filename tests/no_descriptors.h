@@ -9,13 +9,11 @@ namespace patronus {
 
 class NoDescriptors {
  public:
-  NoDescriptors() {
+  // `limit` 0: not even after it has closed some.
+  explicit NoDescriptors(int limit = lowest_free()) {
     (void)::getrlimit(RLIMIT_NOFILE, &before_);
     rlimit none = before_;
-    // The lowest free descriptor: all below it are in use.
-    const int next = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-    ::close(next);
-    none.rlim_cur = static_cast<rlim_t>(next);
+    none.rlim_cur = static_cast<rlim_t>(limit);
     (void)::setrlimit(RLIMIT_NOFILE, &none);
   }
   ~NoDescriptors() { (void)::setrlimit(RLIMIT_NOFILE, &before_); }
@@ -23,6 +21,12 @@ class NoDescriptors {
   NoDescriptors& operator=(const NoDescriptors&) = delete;
 
  private:
+  static int lowest_free() {
+    const int next = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+    ::close(next);
+    return next;
+  }
+
   rlimit before_{};
 };
 

@@ -89,6 +89,15 @@ int lengthen_file(MDB_env* environment) {
   return ::ftruncate(file, static_cast<off_t>(needed)) == 0 && ::fsync(file) == 0 ? 0 : errno;
 }
 
+// True if the path still names the file that is open.
+bool is_at(const std::string& path, MDB_env* environment) {
+  mdb_filehandle_t file = -1;
+  struct stat opened{};
+  struct stat named{};
+  return mdb_env_get_fd(environment, &file) == 0 && ::fstat(file, &opened) == 0 &&
+         ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+}
+
 using Cursor = std::unique_ptr<MDB_cursor, void (*)(MDB_cursor*)>;
 
 // Writes or deletes a row. `flags` are those of mdb_cursor_put(). Returns LMDB's error, or 0.
@@ -141,12 +150,11 @@ CheckpointError CheckpointStore::error(std::string_view what, int code) const {
           std::move(text)};
 }
 
-std::optional<CheckpointError> CheckpointStore::open_environment(unsigned flags, size_t map_bytes,
-                                                                 bool may_crash) {
+std::optional<CheckpointError> CheckpointStore::open_environment(unsigned flags, bool may_crash) {
   MDB_env* environment = nullptr;
   if (const int code = mdb_env_create(&environment)) return error("prepare", code);
   environment_.reset(environment);
-  mdb_env_set_mapsize(environment, map_bytes);
+  mdb_env_set_mapsize(environment, map_bytes_);
   mdb_env_set_maxdbs(environment, 2);
   // MDB_NOTLS: a reader belongs to its transaction, not to a thread.
   if (const int code = mdb_env_open(environment, path_.c_str(), MDB_NOSUBDIR | MDB_NOTLS | flags, 0600))
@@ -154,7 +162,7 @@ std::optional<CheckpointError> CheckpointStore::open_environment(unsigned flags,
   if (may_crash || !is_short()) return std::nullopt;
   // LMDB would crash when it reads pages after the end of the file. Usually nobody reads them: the node ended
   // between a commit and lengthen_file(), and only free pages are missing. Another process finds out.
-  if ((flags & MDB_RDONLY) != 0 || check_readable(path_, map_bytes))
+  if ((flags & MDB_RDONLY) != 0 || check_readable(path_, map_bytes_))
     return CheckpointError{CheckpointFault::kDamaged, "the checkpoint " + path_ + " is cut short"};
   if (const int code = lengthen_file(environment)) return error("lengthen", code);
   return std::nullopt;
@@ -179,22 +187,34 @@ std::optional<CheckpointError> CheckpointStore::open_tables(bool read_only) {
 
 std::variant<CheckpointStore, CheckpointError> CheckpointStore::open(const std::string& path,
                                                                      size_t map_bytes, bool may_crash) {
-  CheckpointStore checkpoint_store(path);
-  if (auto failed = checkpoint_store.open_environment(0, map_bytes, may_crash)) return std::move(*failed);
+  CheckpointStore checkpoint_store(path, map_bytes);
+  if (auto failed = checkpoint_store.open_environment(0, may_crash)) return std::move(*failed);
   if (auto failed = checkpoint_store.open_tables(false)) return std::move(*failed);
   return checkpoint_store;
 }
 
 std::variant<CheckpointStore, CheckpointError> CheckpointStore::open_to_read(const std::string& path,
                                                                              size_t map_bytes) {
-  CheckpointStore checkpoint_store(path);
-  if (auto failed = checkpoint_store.open_environment(MDB_RDONLY, map_bytes, false))
-    return std::move(*failed);
+  CheckpointStore checkpoint_store(path, map_bytes);
+  if (auto failed = checkpoint_store.open_environment(MDB_RDONLY, false)) return std::move(*failed);
   if (auto failed = checkpoint_store.open_tables(true)) return std::move(*failed);
   return checkpoint_store;
 }
 
+void CheckpointStore::release_memory() {
+  if (environment_ && !in_transaction() && is_at(path_, environment_.get()) && !is_short()) (void)reopen();
+}
+
+std::optional<CheckpointError> CheckpointStore::reopen() {
+  environment_.reset();
+  std::optional<CheckpointError> failed = open_environment(0, false);
+  if (!failed) failed = open_tables(true);
+  if (failed) environment_.reset();
+  return failed;
+}
+
 std::optional<CheckpointError> CheckpointStore::start(bool read_only, Transaction& transaction) {
+  if (auto failed = environment_ ? std::nullopt : reopen()) return failed;
   if (!read_only && is_declared_full(path_)) return error("begin with", ENOSPC);
   MDB_txn* begun = nullptr;
   if (const int code = mdb_txn_begin(environment_.get(), nullptr, read_only ? MDB_RDONLY : 0U, &begun))
@@ -268,7 +288,7 @@ bool CheckpointStore::has_whole_free_lists() {
 std::optional<CheckpointError> CheckpointStore::begin() {
   // A process that was killed while it read the file would keep all pages that are freed later from being
   // used.
-  mdb_reader_check(environment_.get(), nullptr);
+  if (environment_) mdb_reader_check(environment_.get(), nullptr);
   return start(false, transaction_);
 }
 

@@ -85,6 +85,10 @@ class CheckpointStore {
   bool is_short() const;
   // True if the lists of free pages can be read and contain only pages that may be free.
   [[nodiscard]] bool has_whole_free_lists();
+  // LMDB keeps the pages of its largest transaction, and all that it has mapped, until its file is closed. So
+  // this opens the file again, unless a transaction is open or the file was deleted, replaced or cut short.
+  // If that fails, the next use tries again. Only for a store from open().
+  void release_memory();
   bool in_transaction() const { return transaction_ != nullptr; }
   void abandon() { transaction_.reset(); }
 
@@ -97,14 +101,16 @@ class CheckpointStore {
   };
   using Transaction = std::unique_ptr<MDB_txn, AbortTransaction>;
 
-  std::optional<CheckpointError> open_environment(unsigned flags, size_t map_bytes, bool may_crash);
+  std::optional<CheckpointError> open_environment(unsigned flags, bool may_crash);
   std::optional<CheckpointError> open_tables(bool read_only);
-  explicit CheckpointStore(std::string path) : path_(std::move(path)) {}
+  std::optional<CheckpointError> reopen();
+  CheckpointStore(std::string path, size_t map_bytes) : path_(std::move(path)), map_bytes_(map_bytes) {}
   std::optional<CheckpointError> start(bool read_only, Transaction& transaction);
   CheckpointError error(std::string_view what, int code) const;
 
   std::string path_;
-  std::unique_ptr<MDB_env, CloseEnvironment> environment_;
+  size_t map_bytes_;
+  std::unique_ptr<MDB_env, CloseEnvironment> environment_;  // null after a failed reopen()
   MDB_dbi rows_ = 0;
   MDB_dbi about_ = 0;
   Transaction transaction_;  // declared after environment_: it must be destroyed first

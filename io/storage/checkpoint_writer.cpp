@@ -71,6 +71,7 @@ void CheckpointWriter::take(Checkpoint&& piece) {
     if (full_ && !insist(std::move(error))) return;
     full_ = false;
     pieces_.clear();
+    checkpoint_store_->release_memory();
   }
   finish({});
 }
@@ -193,6 +194,7 @@ std::optional<std::string> CheckpointWriter::take_damage() { return worker_.take
 void CheckpointWriter::make(const std::string& path) {
   std::variant<Snapshot, CheckpointError> made =
       write_transfer_copy(*checkpoint_store_, path, [this] { return worker_.is_stopping().load(); });
+  checkpoint_store_->release_memory();
   SnapshotMade result;
   if (auto* error = std::get_if<CheckpointError>(&made)) {
     note_damage(*error);
@@ -215,6 +217,7 @@ std::optional<SnapshotAnswer> CheckpointWriter::take_snapshot() { return worker_
 void CheckpointWriter::save(const std::string& directory, uint64_t ticket) {
   std::variant<SnapshotInfo, CheckpointError> saved =
       save_snapshot(*checkpoint_store_, directory, [this] { return worker_.is_stopping().load(); });
+  checkpoint_store_->release_memory();
   SnapshotAnswer answer;
   answer.ticket = ticket;
   if (auto* error = std::get_if<CheckpointError>(&saved)) {

@@ -61,6 +61,7 @@ std::variant<LoadedState, StateFault> load_state(LogDirectory& directory, size_t
   if (about.installed) {
     if (const std::optional<CheckpointError> error = checkpoint_store.settle(about)) return fault_of(*error);
   }
+  checkpoint_store.release_memory();
   return LoadedState{std::move(checkpoint_store), std::move(std::get<Store>(built))};
 }
 

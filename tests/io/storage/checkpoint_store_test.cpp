@@ -125,6 +125,30 @@ TEST(CheckpointStore, AKilledReaderKeepsNoSpace) {
   EXPECT_EQ(std::filesystem::file_size(directory.checkpoint_store()), bytes);
 }
 
+// Else the rows that are left could no longer be saved in a snapshot.
+TEST(CheckpointStore, KeepsADeletedFileOpen) {
+  const TemporaryDirectory directory;
+  CheckpointStore store = open(directory.checkpoint_store());
+  ASSERT_FALSE(store.begin() || store.write({{"k", RowValue{"v", {}}}}) ||
+               store.commit(kDirectory, end_at(1)));
+  std::filesystem::remove(directory.checkpoint_store());
+  store.release_memory();
+  EXPECT_EQ(rows_of(store), (Rows{{"k", "v"}}));
+}
+
+TEST(CheckpointStore, OpensItsFileLaterIfNoneCanBeOpened) {
+  const TemporaryDirectory directory;
+  CheckpointStore store = open(directory.checkpoint_store());
+  ASSERT_FALSE(store.begin() || store.write({{"k", RowValue{"v", {}}}}) ||
+               store.commit(kDirectory, end_at(1)));
+  {
+    const NoDescriptors none(0);
+    store.release_memory();
+    EXPECT_EQ(store.begin().value().fault, CheckpointFault::kFull);
+  }
+  EXPECT_EQ(rows_of(store), (Rows{{"k", "v"}}));
+}
+
 TEST(CheckpointStore, IsEmptyAtFirst) {
   const TemporaryDirectory directory;
   CheckpointStore checkpoint_store = open(directory.checkpoint_store());

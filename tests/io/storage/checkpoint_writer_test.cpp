@@ -202,6 +202,27 @@ class CheckpointCopies : public testing::Test {
       directory.checkpoint_store(), kMapBytes, open(directory.checkpoint_store()), kDirectory, 1ms, [] {}};
 };
 
+// The pages of the file that this process has in memory, in kB.
+size_t resident_kb(const std::string& path) {
+  std::ifstream maps("/proc/self/smaps");
+  std::string line;
+  while (std::getline(maps, line) && !line.ends_with(path)) continue;
+  while (std::getline(maps, line) && !line.starts_with("Rss:")) continue;
+  return std::stoul(line.substr(4));
+}
+
+TEST_F(CheckpointCopies, LeaveNoRowsInMemory) {
+  Checkpoint rows{{}, end_at(1)};
+  for (int i = 0; i < 8'000; ++i)
+    rows.rows.push_back({std::to_string(i), RowValue{std::string(1'000, 'v'), {}}});
+  // The second one reads the pages of the first.
+  for (int i = 0; i < 2; ++i) {
+    writer.submit(Checkpoint(rows));
+    EXPECT_EQ(done().error, "");
+  }
+  EXPECT_LT(resident_kb(directory.checkpoint_store()), 4'000U);
+}
+
 TEST_F(CheckpointCopies, FailAtOnceWhileACheckpointWaitsForSpace) {
   for (const bool all : {false, true}) {
     const Store state = stored_states::state_of(all ? 5 : 9);
