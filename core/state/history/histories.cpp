@@ -1,6 +1,7 @@
 #include "core/state/history/histories.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
@@ -13,6 +14,17 @@ namespace {
 constexpr size_t kHistoryOverheadBytes = 512;
 
 size_t shared_budget() { return CEILING(kChangeLogBytes, limits::kChangeLogBytesMax); }
+
+// After a mass deletion, the few keys that the history has of it would each keep a page of the allocator in
+// use. So those of the last `count` changes are moved together, unless an earlier change shares them.
+void pack_deleted(std::deque<KeyChange>& changes, size_t count) {
+  std::vector<Item*> deleted;
+  for (auto change = changes.end() - static_cast<std::ptrdiff_t>(count); change != changes.end(); ++change) {
+    if (!change->after && change->before.view().mod_revision < changes.front().revision)
+      deleted.push_back(&change->before);
+  }
+  Item::pack(deleted);
+}
 
 }  // namespace
 
@@ -68,6 +80,7 @@ void Histories::append(All::iterator history, KeyChange&& change) {
   const bool begins_chunk = own.chunks.empty() || own.chunks.back().bytes >= chunk_bytes;
   if (begins_chunk) {
     const Chunk last = own.chunks.empty() ? Chunk{} : own.chunks.back();
+    pack_deleted(own.changes, last.count);
     changes_.touch(chunk_key(ns, last.number + 1), *this);
     share(history, false);
     own.chunks.push_back(

@@ -94,11 +94,45 @@ Item::Item(const KeyView& content) {
 }
 
 Item::Large* Item::large() const {
-  static_assert(sizeof(Head) % alignof(Large) == 0);
-  return head_->key_at == sizeof(Head) ? nullptr : reinterpret_cast<Large*>(head_ + 1);
+  static_assert(sizeof(Head) % alignof(Large) == 0 && sizeof(Large) != sizeof(Packed));
+  return head_->key_at == sizeof(Head) + sizeof(Large) ? reinterpret_cast<Large*>(head_ + 1) : nullptr;
+}
+
+std::string_view Item::content() const {
+  const KeyView one = view();
+  return {one.key.data(), one.value.data() + one.value.size()};
+}
+
+void Item::pack(const std::vector<Item*>& items) {
+  constexpr size_t kKeyAt = sizeof(Head) + sizeof(Packed);
+  const auto room_for = [](std::string_view content) {
+    return (kKeyAt + content.size() + alignof(Packed) - 1) / alignof(Packed) * alignof(Packed);
+  };
+  size_t size = 0;
+  for (const Item* item : items) size += item->large() == nullptr ? room_for(item->content()) : 0;
+  if (size == 0) return;
+  size_t* alive = std::construct_at(static_cast<size_t*>(::operator new(sizeof(size_t) + size)), 0);
+  char* bytes = reinterpret_cast<char*>(alive + 1);
+  for (Item* item : items) {
+    if (item->large() != nullptr) continue;
+    const std::string_view content = item->content();
+    Item copy;
+    copy.head_ = std::construct_at(reinterpret_cast<Head*>(bytes),
+                                   Head{1, item->head_->key_size, kKeyAt, item->head_->type});
+    std::construct_at(reinterpret_cast<Packed*>(copy.head_ + 1), Packed{alive});
+    std::ranges::copy(content, bytes + kKeyAt);
+    bytes += room_for(content);
+    ++*alive;
+    *item = std::move(copy);
+  }
 }
 
 void Item::destroy() {
+  if (head_->key_at == sizeof(Head) + sizeof(Packed)) {
+    size_t* alive = reinterpret_cast<Packed*>(head_ + 1)->alive;
+    if (--*alive == 0) ::operator delete(alive);
+    return;
+  }
   if (Large* own = large()) std::destroy_at(own);
   ::operator delete(head_);
 }

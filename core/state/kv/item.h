@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/types.h"
@@ -76,8 +77,11 @@ class Item {
   [[nodiscard]] int64_t expires_lease_ms() const;
   [[nodiscard]] KeyView view() const;
 
+  // Replaces those with a small value by copies in one allocation, which lasts as long as any of them.
+  static void pack(const std::vector<Item*>& items);
+
  private:
-  // Then come a Large if the value is large, the key, the numbers, the content type, and a small value.
+  // Then come a Large or a Packed if it is such, the key, the numbers, the content type, and a small value.
   struct Head {
     uint32_t holders;
     uint16_t key_size;
@@ -88,9 +92,14 @@ class Item {
     Blob value;
     uint64_t hash = 0;
   };
+  struct Packed {
+    size_t* alive;  // how many of the allocation's items are; it begins with this number
+  };
 
   // Null if the value is small.
   [[nodiscard]] Large* large() const;
+  // From the key to the end of a small value.
+  [[nodiscard]] std::string_view content() const;
   void destroy();
 
   Head* head_ = nullptr;

@@ -1,6 +1,8 @@
 // Quotas, eviction, histories and the clearing of namespaces, and that one namespace costs another nothing.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 
 #include "core/base/ceiling.h"
@@ -193,6 +195,28 @@ TEST_P(NamespaceLimits, ANewExpiryDoesNotStoreTheValueAgain) {
     return true;
   });
   EXPECT_EQ(keys_in("n", written.next()), Texts{"k"});
+}
+
+// Else each of them would keep a page of the allocator in use.
+TEST_P(NamespaceLimits, DeletedKeysLieTogetherInTheHistory) {
+  set("n", {.history_bytes = 0});
+  fill("n", 200);
+  put("n", "large", 1'000);
+  set("n", {});
+  const Index start = store.applied();
+  EditOp op{"n", {{EditKind::kDelete, "large"}}};
+  for (size_t i = 0; i < 200; ++i) op.edits.push_back({EditKind::kDelete, std::to_string(i * 37 % 200)});
+  write(op);
+  size_t bytes = 0;
+  store.keys_at("n", {"", kNoEnd}, start).value().for_each(SIZE_MAX, [&](const KeyView& one) {
+    bytes += static_cast<size_t>(std::ranges::count(one.value, 'v'));
+    return true;
+  });
+  EXPECT_EQ(bytes, 1'200U);
+  if (GetParam()) return;  // loading puts them together by itself
+  const auto first = store.change_log().of("n").begin();
+  const auto address = [&](int number) { return reinterpret_cast<uintptr_t>(first[number].key().data()); };
+  EXPECT_LT(address(50) - address(1), 50 * 48U);
 }
 
 TEST_P(NamespaceLimits, WithoutAHistoryOnlyThePresentIsKnown) {
