@@ -1,8 +1,8 @@
 // Histories as rows, and back. In a chunk's row, each change is its revision, whether it is a put, its key,
 // and what it has replaced.
 #include <algorithm>
-#include <map>
 #include <utility>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
@@ -224,15 +224,20 @@ std::optional<std::string> Histories::finish_loading(const Keys& keys) {
   for (auto history = all_.begin(); history != all_.end(); ++history) {
     auto& [ns, own] = *history;
     const Space& space = keys.space(ns);
-    // What the next change of each key has replaced. The names are those of finished changes.
-    std::map<std::string_view, Item> later;
-    for (auto change = own.changes.rbegin(); change != own.changes.rend(); ++change) {
-      const auto next = later.find(change->key());
-      const Item* present = next == later.end() ? space.items.find(change->key()) : &next->second;
+    // By key, the latest first. Searches in that order find most of their way in the processor's cache.
+    std::vector<KeyChange*> sorted;
+    sorted.reserve(own.changes.size());
+    for (auto change = own.changes.rbegin(); change != own.changes.rend(); ++change)
+      sorted.push_back(&*change);
+    std::ranges::stable_sort(sorted, {}, &KeyChange::key);
+    const KeyChange* later = nullptr;
+    for (KeyChange* change : sorted) {
+      const bool is_last = later == nullptr || later->key() != change->key();
+      const Item* present = is_last ? space.items.find(change->key()) : &later->before;
       const bool exists = present != nullptr && *present && !space.is_cleared(present->view());
       if (!finish_change(*change, exists ? *present : Item()))
         return "the history of a namespace doesn't fit its keys";
-      later[change->key()] = change->before;
+      later = change;
     }
     own.budget = keys.registry().settings(ns).history_bytes;
     share(history, true);
