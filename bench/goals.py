@@ -32,8 +32,8 @@ class Figures:
         summary = summarise(chosen(self.result["runs"], op, clients, column))
         return summary[name] if summary else None
 
-    def throughput(self, op: str) -> Figure:
-        return lambda column: over(self.of(column, op, "rps"), self.of("etcd-json", op, "rps"))
+    def throughput(self, op: str, peer: str = "etcd-json") -> Figure:
+        return lambda column: over(self.of(column, op, "rps"), self.of(peer, op, "rps"))
 
     def tail(self, op: str) -> Figure:
         both = [p99 for p99 in (self.of(one, op, "p99") for one in ("etcd-json", "etcd-grpc")) if p99]
@@ -41,6 +41,9 @@ class Figures:
 
     def cpu(self, op: str) -> Figure:
         return lambda column: self.of(column, op, "cpu")
+
+    def cpu_over_floor(self, op: str) -> Figure:
+        return lambda column: over(self.of(column, op, "cpu"), self.of("floor", op, "cpu"))
 
     def redis_sets(self, column: str) -> Optional[float]:
         sets = {name: one["requests_per_s"] for name, one in redis_medians(self.result["redis"], "SET").items()}
@@ -60,6 +63,7 @@ class Figures:
 
 def goals_of(figures: Figures) -> list[Goal]:
     return [Goal("64 clients, writes per second over etcd JSON's", figures.throughput("write"), 10, is_minimum=True),
+            Goal("64 clients, writes per second over etcd gRPC's", figures.throughput("write", "etcd-grpc"), 5, is_minimum=True),
             Goal("64 clients, reads per second over etcd JSON's", figures.throughput("read"), 10, is_minimum=True),
             Goal("64 clients, existing keys, p99 over that of etcd's faster interface", figures.tail("write"), 1 / 3),
             Goal("64 clients, new keys, p99 over that of etcd's faster interface", figures.tail("insert"), 1 / 3),
@@ -68,6 +72,8 @@ def goals_of(figures: Figures) -> list[Goal]:
             Goal("64 clients, p50 over three syncs at once or the CPU time of 64 writes", figures.many_clients, 1.3),
             Goal("64 clients, us of CPU for a write, all nodes together", figures.cpu("write"), 40),
             Goal("64 clients, us of CPU for a read, all nodes together", figures.cpu("read"), 20),
+            Goal("64 clients, CPU for a write over the floor's", figures.cpu_over_floor("write"), 2.3),
+            Goal("64 clients, CPU for a read over the floor's", figures.cpu_over_floor("read"), 1.5),
             Goal("MB of a node at rest", figures.memory, 30)]
 
 
