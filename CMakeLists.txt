@@ -55,6 +55,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports false positives inside the standard library's own string and variant code when it inlines.
   target_compile_options(patronus_options INTERFACE
     -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-stringop-overread)
+  target_link_options(patronus_options INTERFACE -Wno-stringop-overflow -Wno-stringop-overread)
 else()
   # Under clang libstdc++ 12 says of its own std::stable_sort that it uses what is deprecated; and the dashboard is in long
   # literals. Captures of constants that clang could do without, g++ needs.
