@@ -99,14 +99,15 @@ Item::Large* Item::large() const {
 }
 
 std::string_view Item::content() const {
-  const KeyView one = view();
-  return {one.key.data(), one.value.data() + one.value.size()};
+  const std::string_view value = view().value;
+  const char* first = reinterpret_cast<const char*>(head_) + head_->key_at;
+  return {first, static_cast<size_t>(value.data() + value.size() - first)};
 }
 
 void Item::pack(const std::vector<Item*>& items) {
-  constexpr size_t kKeyAt = sizeof(Head) + sizeof(Packed);
+  const uint8_t key_at = sizeof(Head) + sizeof(Packed);
   const auto room_for = [](std::string_view content) {
-    return (kKeyAt + content.size() + alignof(Packed) - 1) / alignof(Packed) * alignof(Packed);
+    return (key_at + content.size() + alignof(Packed) - 1) / alignof(Packed) * alignof(Packed);
   };
   size_t size = 0;
   for (const Item* item : items) size += item->large() == nullptr ? room_for(item->content()) : 0;
@@ -118,9 +119,9 @@ void Item::pack(const std::vector<Item*>& items) {
     const std::string_view content = item->content();
     Item copy;
     copy.head_ = std::construct_at(reinterpret_cast<Head*>(bytes),
-                                   Head{1, item->head_->key_size, kKeyAt, item->head_->type});
+                                   Head{1, item->head_->key_size, key_at, item->head_->type});
     std::construct_at(reinterpret_cast<Packed*>(copy.head_ + 1), Packed{alive});
-    std::ranges::copy(content, bytes + kKeyAt);
+    std::ranges::copy(content, bytes + key_at);
     bytes += room_for(content);
     ++*alive;
     *item = std::move(copy);
