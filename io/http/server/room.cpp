@@ -68,7 +68,8 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
   api::Who who = api::identify(gateway_, services_.crypto, head, one.remote.secure, now, false);
   const std::string* length = head.header("content-length");
   const bool is_small =
-      length != nullptr && http::parse_number(*length).value_or(UINT64_MAX) <= limits::kAccountBodyBytesMax;
+      length == nullptr ? head.header("transfer-encoding") == nullptr
+                        : http::parse_number(*length).value_or(UINT64_MAX) <= limits::kAccountBodyBytesMax;
   // Once this node has caught up, it may know the caller or a grant. Until then, only small bodies are taken
   // in.
   if (const auto* not_yet = std::get_if<NotYet>(&who)) {

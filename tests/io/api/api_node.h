@@ -100,7 +100,9 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
       text += "Authorization: Bearer " + token + "\r\n";
     if (!body.empty() && headers.find("Content-Type: ") == std::string::npos)
       text += "Content-Type: application/json\r\n";
-    text += "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+    if (!body.empty() || !line.starts_with("DELETE "))
+      text += "Content-Length: " + std::to_string(body.size()) + "\r\n";
+    text += "\r\n" + body;
     server_.received(conn_, text, node.now());
     return conn_;
   }

@@ -67,6 +67,9 @@ TEST_F(NamespaceKeys, AGrantCountsThatTheNodeLearnsOfWhileItCatchesUp) {
   const ConnId conn = api_.send("GET /api/v1/state/app", "", member_);
   grant(Action::kRead);
   EXPECT_EQ(api_.answer(conn).outcome(), "200");
+  const ConnId without_body = api_.send("DELETE /api/v1/state/app/k", "", member_);
+  grant(Action::kWrite);
+  EXPECT_EQ(api_.answer(without_body).outcome(), "404 key_not_found");
 }
 
 TEST_F(NamespaceKeys, AWatchSendsNothingOnceItsGrantIsGone) {
