@@ -10,8 +10,6 @@
 namespace patronus::redis {
 namespace {
 
-constexpr std::string_view kNoLeader =
-    "CLUSTERDOWN the cluster has no leader now, so nothing was done; try again";
 constexpr std::string_view kBusy = "TRYAGAIN too many commands are under way; nothing was done";
 
 // Why the core did nothing, or may have done nothing.
@@ -281,6 +279,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
   const size_t reply_at = one.output.size();
   ReplyWriter out(one.output, one.session.protocol);
   if (!task.error.empty()) {
+    if (task.error == kNoLeader) one.refusal = kNoLeader;
     out.error(task.error);
   } else if (!task.reply.empty()) {
     out.simple(task.reply);

@@ -114,6 +114,8 @@ std::optional<std::string> obstacle(const Gateway& gateway, Session& session, co
   const auto action = info.kind == CommandKind::kWrite ? Action::kWrite : Action::kRead;
   const Permission permission = gateway.authorize(session.caller, action, session.ns());
   if (permission == Permission::kGiven) return std::nullopt;
+  // There may be a grant that this node hasn't heard of.
+  if (!gateway.vouches(now)) return std::string(kNoLeader);
   if (permission == Permission::kNeedsRole)
     return "NOPERM User " + session.user + " has no permissions to run the '" + std::string(info.name) +
            "' command";

@@ -31,6 +31,9 @@ struct Session {
   std::string ns() const { return redis_database(first_namespace, database); }
 };
 
+inline constexpr std::string_view kNoLeader =
+    "CLUSTERDOWN the cluster has no leader now, so nothing was done; try again";
+
 // Why the client may not use this command; nullopt if it may. A client whose token has ended is unknown from
 // then on.
 [[nodiscard]] std::optional<std::string> obstacle(const Gateway& gateway, Session& session,

@@ -402,6 +402,14 @@ TEST_F(RedisServer, APrivateDatabaseTellsOthersNothing) {
   (void)node_.write(BatchOp{std::string(kSettingsNamespace), {}, {step}, {}});
   EXPECT_EQ(say("GET k"), error("NOPERM No permissions to access a key"));
   EXPECT_NE(say("INFO keyspace").find("keys=0,"), std::string::npos);
+  // A node that is cut off can't know whether there is a grant by now.
+  Now later = node_.now();
+  later.mono = later.mono + std::chrono::hours(1);
+  const size_t before = core_requests_;
+  server_.received(kConn, "GET k\r\nSELECT 1\r\nGET k\r\n", later);
+  server_.flush(later);
+  EXPECT_EQ(output_[kConn].substr(0, 13), "-CLUSTERDOWN ");
+  EXPECT_EQ(core_requests_, before) << "the client repeats the whole pipeline";
 }
 
 TEST_F(RedisServer, ConnectionsEndOnceAllIsAnswered) {
