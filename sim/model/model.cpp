@@ -316,9 +316,6 @@ std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
     const int status = refusal_of(valid_rights(*state, call, earliest_ms), call.request);
     if (status != 403 || revision >= call.began || !catches_up) statuses.insert(status);
   }
-  // What a token never permitted, a node refuses to a Redis client without knowing whether it is revoked.
-  const Rights first = valid_rights(*at(call.credential.since).state, call, earliest_ms);
-  if (call.request.is_redis() && refusal_of(first, call.request) == 403) statuses.insert(403);
   return statuses;
 }
 
