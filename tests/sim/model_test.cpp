@@ -104,12 +104,12 @@ TEST_F(ModelTest, ARevokedTokenMayReadForAMomentAndNeverWrites) {
   EXPECT_THROW(check(send(kRead, token), value_of("x", 3)), Violation);
 }
 
-TEST_F(ModelTest, RedisMayRefuseARevokedTokenForWhatItNeverPermitted) {
+TEST_F(ModelTest, RedisRefusesARevokedTokenAsUnknown) {
   const Credential token = make_token(object({{"role", "viewer"}}));
   write({"DELETE /api/v1/tokens/{id}", {{"id", "token"}}}, root_);
   now_ms_ += 1'000;
-  check(send({"redis DEL", {{"_namespace", "redis"}}, {}, {{"DEL", "a"}}}, token), {403});
-  EXPECT_THROW(check(send({"redis GET", {{"_namespace", "redis"}}, {}, {{"GET", "a"}}}, token), {403}),
+  check(send({"redis DEL", {{"_namespace", "redis"}}, {}, {{"DEL", "a"}}}, token), {401});
+  EXPECT_THROW(check(send({"redis DEL", {{"_namespace", "redis"}}, {}, {{"DEL", "a"}}}, token), {403}),
                Violation);
 }
 
