@@ -119,7 +119,7 @@ bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
       api::rights_problem(gateway_, std::get_if<Caller>(&who), operation, call.request);
   const bool may_be_granted = obstacle && std::holds_alternative<Caller>(who) && !waiting.caught_up &&
                               api::depends_on_grants(operation, call.request);
-  if (may_be_granted && gateway_.store().version() >= protocol::kNamespaces) who = NotYet{};
+  if (may_be_granted) who = NotYet{};
   const auto* not_yet = std::get_if<NotYet>(&who);
   // What doesn't need a caller and works without a leader doesn't wait for one either.
   if (not_yet != nullptr && (is_required || !works_alone)) {

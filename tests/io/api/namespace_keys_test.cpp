@@ -72,6 +72,19 @@ TEST_F(NamespaceKeys, AGrantCountsThatTheNodeLearnsOfWhileItCatchesUp) {
   EXPECT_EQ(api_.answer(without_body).outcome(), "404 key_not_found");
 }
 
+TEST(NamespaceRights, ANodeAtTheFirstVersionCatchesUpBeforeItRefuses) {
+  test::ApiNode api({}, true, protocol::kOldest);
+  api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "password", false});
+  api.write(OpenSessionOp{"of-v", "v", 1, test::ApiNode::kHourMs, test::ApiNode::kHourMs, "", ""});
+  api.token = api.token_of("v", "of-v", "viewer");
+  const ConnId conn = api.send("DELETE /api/v1/state/app/k");
+  UpdateUserOp promotion;
+  promotion.id = "v";
+  promotion.role = UserRole::kOperator;
+  api.write(promotion);
+  EXPECT_EQ(api.answer(conn).outcome(), "404 key_not_found");
+}
+
 TEST_F(NamespaceKeys, AWatchSendsNothingOnceItsGrantIsGone) {
   grant(Action::kRead);
   const ConnId conn = api_.send("GET /api/v1/state/app/watch", "", member_);
