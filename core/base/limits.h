@@ -42,7 +42,9 @@ inline constexpr uint64_t kTermsPerMs = 1 << 10;          // since 1970; no corr
 inline constexpr int64_t kTermClockMinMs = 1LL << 40;     // the year 2004, for machines without a clock
 inline constexpr Duration kContradictionInterval = 1s;    // between log reports while logs contradict
 inline constexpr size_t kNodeReportBytesMax = 32 * kKiB;  // a longer one is not sent
-inline constexpr size_t kPeerConnectionsMax = 64;
+inline constexpr size_t kReplicasMax = 64;
+inline constexpr int64_t kReplicaSilenceTimeouts = 4;  // election timeouts until a replica is forgotten
+inline constexpr size_t kPeerConnectionsMax = 64 + 2 * kReplicasMax;
 inline constexpr Duration kOtherAddressPatience = 20s;  // until a node with another address counts as moved
 inline constexpr Duration kLeaveMargin = 500ms;         // to answer open requests before a node is removed
 
@@ -66,11 +68,11 @@ inline constexpr size_t kQuotaBytesMax = 8'192 * kMiB;  // to which it can be se
 // Edits, which Redis clients send, may not use the last part of the quota. Else a cache that is full could
 // keep others from writing, such as programs that elect a leader here.
 inline constexpr size_t kEditsReservedShare = 32;
-inline constexpr size_t kStateReserveShare = 64;        // this part of it is added for leases and locks
-inline constexpr size_t kKeyPlacesMax = 131'072;        // of 4 bytes, for keys that were looked up lately
-inline constexpr size_t kHistoryLeadersMax = 256;       // leader changes kept for cluster/history
-inline constexpr size_t kRowKeyBytesMax = 511;          // a row of the state has an LMDB key
-inline constexpr size_t kWindowsMax = 4 * kMembersMax;  // for deduplication; includes members that just left
+inline constexpr size_t kStateReserveShare = 64;   // this part of it is added for leases and locks
+inline constexpr size_t kKeyPlacesMax = 131'072;   // of 4 bytes, for keys that were looked up lately
+inline constexpr size_t kHistoryLeadersMax = 256;  // leader changes kept for cluster/history
+inline constexpr size_t kRowKeyBytesMax = 511;     // a row of the state has an LMDB key
+inline constexpr size_t kWindowsMax = 4 * kMembersMax + kReplicasMax;  // for deduplication
 
 // Histories of namespaces.
 inline constexpr size_t kChangeLogBytesMax = 32 * kMiB;    // shared by those without a budget of their own
@@ -134,6 +136,7 @@ inline constexpr size_t kTransfersInFlightMax = 16;        // transfer requests 
 inline constexpr Duration kTransferRetry = 200ms;          // until the leader is asked again
 inline constexpr uint64_t kTransferLagEntriesMax = 4'096;  // a voter that lacks more can't become leader
 inline constexpr uint8_t kLeaderPriorityMax = 100;
+inline constexpr uint8_t kLeaderZonePriority = kLeaderPriorityMax + 1;  // is added in the preferred zone
 inline constexpr int64_t kTransferPatienceTimeouts =
     4;  // election timeouts before a leader prefers another node
 inline constexpr int64_t kTransferBackOffFactorMax = 256;  // the pause doubles up to this many times that
@@ -141,7 +144,18 @@ inline constexpr Duration kSlowDiskMin = 20ms;  // a tenth of the election timeo
 inline constexpr Duration kSlowDiskMax = 100ms;
 
 // Reads.
-inline constexpr size_t kReadsInFlightMax = 16'384;  // reads one node waits for
+inline constexpr size_t kReadsInFlightMax = 16'384;   // reads one node waits for
+inline constexpr Duration kBoundedReadPatience = 1s;  // for the leader, if the state is older than asked for
+inline constexpr Duration kStalenessKeptMin = 100ms;  // a node keeps its state within bounds from this on,
+inline constexpr Duration kStalenessWishKept = 5min;  // for this long after a read has asked for one
+
+// What the whole cluster shares.
+inline constexpr size_t kSettingsMax = 64;
+inline constexpr size_t kSettingNameBytesMax = 64;
+inline constexpr size_t kSettingBytesMax = 16 * kKiB;
+inline constexpr size_t kSettingsHistoryMax = 100;
+inline constexpr size_t kRetiredSecretsKept = 16;
+inline constexpr size_t kKeptKeysMax = 64;
 
 // Consensus.
 inline constexpr size_t kEntryBytesMax = 2 * kMiB;         // an encoded command
@@ -155,6 +169,8 @@ inline constexpr size_t kInflightMessagesMax = 4;   // a small window lets entri
 inline constexpr size_t kInflightBytesMax = 8 * kMiB;
 inline constexpr Duration kNearRoundTrip = 1ms;  // a member that acknowledges an append this soon is near,
 inline constexpr Duration kNearMemory = 1s;      // for this long
+inline constexpr Duration kFarRoundTrip = 10ms;  // one that never does so soon within that time is far
+inline constexpr size_t kInflightMessagesFarMax = 256;  // to a far member
 inline constexpr size_t kProposalsUncommittedBytesMax = 64 * kMiB;
 inline constexpr size_t kLogBytesMax = 1024 * kMiB;  // that can't be compacted; then writes are refused
 inline constexpr uint64_t kCounterMax = uint64_t{1} << 62;  // terms and indexes; no correct node gets there

@@ -164,6 +164,11 @@ enum class Mutant {
   kForgetHistoryRow,          // checkpoints lack changes that were added to a row of a history
   kClearOnlyInSteps,          // the keys of a cleared namespace are visible until they are removed
   kAuditEachWrite,            // each write of a key by a person gets an audit record
+  kIgnoreStalenessBound,      // a read with max_staleness is answered from a state of any age
+  kSameOriginAgain,           // a replica that is admitted again continues with the origin of its old writes
+  kAcceptRetiredSecret,       // a node accepts what was made with a retired cluster secret
+  kForgetKeptKeys,            // tokens and probe keys change with the cluster secret
+  kFailKeyRequests,           // every request for keys is answered with 500
 };
 
 #ifdef PATRONUS_MUTANTS

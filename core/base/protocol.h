@@ -26,5 +26,7 @@ inline constexpr Version kLogReports = 2;         // nodes compare their logs
 inline constexpr Version kRefusals = 2;           // a node tells a copy or a revoked node why it is refused
 inline constexpr Version kNamespaces = 2;         // settings, grants and a history for each namespace; groups
 inline constexpr Version kWideKeys = 2;           // keys of any bytes, longer keys and larger values
+inline constexpr Version kReplicas = 2;           // nodes that follow the log without being members
+inline constexpr Version kClusterSettings = 2;    // settings, weights and secrets that the cluster shares
 
 }  // namespace patronus::protocol

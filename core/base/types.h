@@ -32,6 +32,8 @@ using Round = Counter<struct RoundTag>;              // a leader's round of hear
 
 // A node's id, from PATRONUS_NODE_ID: 1 to kNodeIdBytesMax characters of [A-Za-z0-9._-]. Never an address.
 using NodeId = std::string;
+// What a certificate that all replicas share names instead of an id. No node can have it.
+inline constexpr std::string_view kAnyReplica = "*";
 
 // Identifies a cluster forever. All zero if the node belongs to none yet.
 struct ClusterId {

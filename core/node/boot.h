@@ -30,6 +30,7 @@ struct Boot : RaftOptions {
   Duration leave_grace{};         // how long a node that is removed still serves, unready, before it leaves
   bool probes = false;            // the process runs an SD-WAN engine, which reports its health every second
   bool auto_join = true;          // admit empty nodes that connect, without asking an operator
+  bool is_replica = false;        // it follows the log and serves clients, but never becomes a member
   // This node's disk was damaged, and its data directory was quarantined. The node is empty, doesn't
   // bootstrap, and joins only `lost_cluster`, if that is known.
   bool rebuilds = false;

@@ -66,7 +66,14 @@ PeerIdentity NodeContext::identity() const {
           boot.protocol,
           {former.begin(), former.end()},
           epochs.durable().epoch,
-          epochs.durable().processes};
+          epochs.durable().processes,
+          boot.is_replica};
+}
+
+Incarnation NodeContext::origin() const {
+  if (!boot.is_replica) return boot.incarnation;
+  const Replica* own = store.replicas().find(boot.id, boot.incarnation);
+  return own == nullptr ? Incarnation{} : own->origin();
 }
 
 NodeId NodeContext::heard_leader(Now now) const {

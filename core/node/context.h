@@ -34,6 +34,12 @@ struct NodeContext {
 
   PeerIdentity identity() const;
   bool is_member() const { return raft.is_member(boot.id, boot.incarnation); }
+  // True if a member has this id, or a node that is to become one.
+  bool is_members_id(const NodeId& id) const {
+    return raft.log().configuration().find(id) != nullptr || store.members().wanted(id) != nullptr;
+  }
+  // What names this node in its writes (Origin); 0 for a replica that isn't admitted.
+  Incarnation origin() const;
   // The leader; empty if this node hasn't heard it for an election timeout.
   NodeId heard_leader(Now now) const;
   bool has_no_leader(Now now) const;

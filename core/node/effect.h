@@ -91,6 +91,7 @@ enum class NoticeKind : uint8_t {
   kAudit,               // what a user or an administrator did; every node that applies it logs it
   kFailed,              // a client's request could not be served
   kSlow,                // a client's write took long
+  kSettings,            // the node works by other settings
 };
 
 // A line for the log. Correctness never depends on it.

@@ -30,6 +30,7 @@ struct PeerIdentity {
   std::vector<ClusterId> former{};                 // lost clusters that its cluster continues
   uint64_t epoch = 0;                              // of its disk; 0: not told
   std::vector<uint64_t> processes{};               // that have started in this disk epoch
+  bool is_replica = false;                         // it never becomes a member (replica_feed.h)
 
   friend bool operator==(const PeerIdentity&, const PeerIdentity&) = default;
 };
@@ -54,6 +55,7 @@ struct PeerMessage {
   NodeId from;
   Incarnation incarnation;
   Message message;
+  bool is_from_replica = false;
 };
 // The write with this id, and all before it, are on disk.
 struct WriteDone {
@@ -121,6 +123,15 @@ struct PeersSought {
 struct Drain {
   bool on = true;
 };
+// Settings of the running node have changed.
+struct Retune {
+  Duration election_timeout{};
+  Duration heartbeat_interval{};
+  uint8_t leader_priority = 0;  // with kLeaderZonePriority in the preferred zone
+  bool is_canary = false;       // it leaves leadership to others
+
+  friend bool operator==(const Retune&, const Retune&) = default;
+};
 // A turn of the event loop has ended: send what waits for that (RaftOptions::waits_for_flush).
 struct Flush {};
 // Only time has passed.
@@ -154,6 +165,6 @@ using Report = std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted,
 using Event = std::variant<LinkUp, LinkLost, PeerGone, JoiningNodeCame, JoiningNodeLeft, PeersSought,
                            ClusterAbandoned, PeerMessage, WriteDone, CheckpointTaken, Projected,
                            DatabaseReport, SnapshotMade, CheckpointDamaged, PartWritten, ClientWrite,
-                           ClientRead, ClientTransfer, Drain, Report, Wake, Flush>;
+                           ClientRead, ClientTransfer, Drain, Report, Wake, Flush, Retune>;
 
 }  // namespace patronus

@@ -16,8 +16,15 @@ void Leadership::drain(Now now, bool on, Effects& out) {
   follow_ability(now, out);
 }
 
+void Leadership::retune(const Retune& settings) {
+  policy_.retune(settings.leader_priority, settings.election_timeout);
+  node_.reports.set_priority(settings.leader_priority);
+  is_canary_ = settings.is_canary;
+  raft_.set_steps_in(is_canary_);
+}
+
 void Leadership::follow_ability(Now now, Effects& out) {
-  const bool is_unable = draining_ || node_.is_unable();
+  const bool is_unable = draining_ || is_canary_ || node_.is_unable();
   if (std::exchange(is_unable_, is_unable) == is_unable) return;
   raft_.set_draining(now, is_unable, out);
   next_transfer_ = now.mono;
@@ -38,7 +45,7 @@ Instant Leadership::deadline() const { return must_transfer() ? next_transfer_ :
 
 void Leadership::review(Now now, Effects& out) {
   if (!raft_.is_leader() || raft_.is_transferring() || draining_ || now.mono < next_review_) return;
-  next_review_ = now.mono + boot_.heartbeat_interval;
+  next_review_ = now.mono + raft_.heartbeat_interval();
   // Writes wait during each attempt, so there is a pause after it.
   if (database_.transfer_leadership(now, out)) next_review_ = now.mono + 10 * limits::kTransferTimeout;
   if (raft_.is_transferring()) return;

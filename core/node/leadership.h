@@ -14,6 +14,7 @@ class Leadership : public Duty {
   Leadership(NodeContext& node, DatabaseCopy& database);
 
   void drain(Now now, bool on, Effects& out);
+  void retune(const Retune& settings);
   bool is_draining() const { return draining_; }
   // See Node::may_leave().
   bool may_leave(Now now) const;
@@ -36,6 +37,7 @@ class Leadership : public Duty {
   TransferPolicy policy_;
   Instant next_review_;
   bool draining_ = false;
+  bool is_canary_ = false;
   bool is_unable_ = false;
   Instant next_transfer_;
   Instant leave_by_ = Instant::never();

@@ -44,6 +44,7 @@ Index acknowledged_by_all(const Raft& raft) {
 // - Entries that some member hasn't acknowledged stay until the log reaches a limit. Without the limit, the
 //   log would fill up and all writes would fail. Members that are further behind receive a snapshot.
 //   Meanwhile the limit for the entries after that snapshot is higher, or these members might never catch up.
+// - Replicas hold nothing back, except the entries after a snapshot that is being fetched.
 bool compact_log(Raft& raft, const LogRetention& retention, Index checkpointed,
                  std::optional<Index> held_after) {
   const Log& log = raft.log();
@@ -57,6 +58,7 @@ bool compact_log(Raft& raft, const LogRetention& retention, Index checkpointed,
     if (first > until || is_of_the_tail) return false;
     if (!acknowledged) acknowledged = acknowledged_by_all(raft);
     const bool is_held = held_after && first > *held_after;
+    if (is_held && raft.has_observers() && log.bytes() <= retention.bytes_max) return false;
     return first <= *acknowledged || log.bytes() > (is_held ? limits::kLogHeldBytesMax : retention.bytes_max);
   };
   const size_t removed_max = BUGGIFY(kCompactOneEntry) ? 1 : limits::kEntriesCompactedPerStepMax;

@@ -50,7 +50,7 @@ struct FollowerReport {
 
   void serialize(auto& ar) {
     ar(priority);
-    ar.check(priority <= limits::kLeaderPriorityMax);
+    ar.check(priority <= limits::kLeaderPriorityMax + limits::kLeaderZonePriority);
     ar(write_us);
     ar(disk);
     ar(known);
@@ -88,6 +88,8 @@ class MemberReports final : public HeartbeatReports {
   // `priority`: how much the operator wants this node to lead.
   MemberReports(uint8_t priority, const EpochStore& epochs) : priority_(priority), epochs_(epochs) {}
 
+  uint8_t priority() const { return priority_; }
+  void set_priority(uint8_t priority) { priority_ = priority; }
   // How long a write to this node's log takes at present; 0 if unknown.
   void set_write_pace(Duration pace) { write_pace_ = pace; }
   // A node without links to a majority reports priority 0. If it were given leadership, it would lose the

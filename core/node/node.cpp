@@ -69,7 +69,7 @@ auto Node::duties(Self& node) {
                          ref(node.comparison_), ref(node.log_comparison_),
                          part<&Node::drain_if_leaving>(node), ref(node.departure_), ref(node.admission_),
                          ref(node.reconfiguration_), part<&Requests::retry_and_expire>(node.requests_),
-                         ref(node.transfer_requests_));
+                         ref(node.transfer_requests_), ref(node.replica_feed_), ref(node.timing_));
 }
 
 Node::Node(Boot boot, std::string version, Now now)
@@ -90,7 +90,9 @@ Node::Node(Boot boot, std::string version, Now now)
       upkeep_(context_, requests_),
       admission_(context_, requests_),
       comparison_(context_, requests_),
-      log_comparison_(context_, requests_) {
+      log_comparison_(context_, requests_),
+      replica_feed_(context_, requests_),
+      timing_(context_) {
   context_.store.set_response_limits(context_.boot.responses);
   for (const char* component : {"wal", "keys", "clients"}) health_.add(component, now);
   if (context_.boot.probes) health_.add("sdwan", now, limits::kEngineSilenceMax);
@@ -167,15 +169,21 @@ void Node::handle(Now now, Event&& event, Effects& out) {
       [&](LinkLost& e) {
         bootstrap_.link_lost(e.peer);
         context_.links.erase(e.peer);
+        replica_feed_.link_lost(e.peer);
       },
-      [&](PeerGone& e) { context_.raft.peer_gone(now, e.peer, e.on_purpose, out); },
+      [&](PeerGone& e) {
+        context_.raft.peer_gone(now, e.peer, e.on_purpose, out);
+        if (e.on_purpose) replica_feed_.stopped(now, e.peer, out);
+      },
       [&](JoiningNodeCame& e) {
+        if (e.joining_node.is_replica) return replica_feed_.came(e.joining_node);
         bootstrap_.came(e.joining_node.id);
         admission_.came(now, e.joining_node);
       },
       [&](JoiningNodeLeft& e) {
         bootstrap_.left(e.joining_node);
         admission_.left(e.joining_node);
+        replica_feed_.left(e.joining_node);
       },
       [&](PeersSought& e) {
         bootstrap_.searches(std::move(e.waits_for));
@@ -211,6 +219,10 @@ void Node::handle(Now now, Event&& event, Effects& out) {
         requests_.flush(now, out);
         context_.raft.flush(now, out);
       },
+      [&](Retune& e) {
+        timing_.change(now, e.election_timeout, e.heartbeat_interval);
+        leadership_.retune(e);
+      },
       [&](Drain& e) { drain(now, e.on, out); }, [](Report&) {}, [](Wake&) {}};
   std::visit(route, event);
 }
@@ -227,9 +239,11 @@ void Node::drain_if_leaving(Now now, Effects& out) {
 }
 
 void Node::on_link_up(Now now, PeerIdentity&& peer, Effects& out) {
+  if (peer.is_replica) return replica_feed_.linked(now, peer, out);
   const NodeId id = peer.id;
   const Incarnation incarnation = peer.incarnation;
-  rollback_guard_.met(peer, out);
+  // A replica follows whom the members elect, so it judges no disks.
+  if (!context_.boot.is_replica) rollback_guard_.met(peer, out);
   log_comparison_.linked(peer);
   bootstrap_.link_up(peer);
   context_.link_up(now, std::move(peer));
@@ -248,6 +262,7 @@ void Node::on_link_up(Now now, PeerIdentity&& peer, Effects& out) {
 
 void Node::on_message(Now now, PeerMessage& event, Effects& out) {
   if (is_from_outside(context_, event)) return;
+  if (event.is_from_replica) return on_replicas_message(now, event, out);
   MessageBody& body = event.message.body;
   // A contradiction counts before a rollback: then an operator chooses which data is given up.
   if (const auto* report = std::get_if<LogReport>(&body)) {
@@ -261,7 +276,7 @@ void Node::on_message(Now now, PeerMessage& event, Effects& out) {
   const bool is_heartbeat = std::holds_alternative<Heartbeat>(body);
   // The response must not overtake earlier writes, or they would count as lost (Requests::retry_lost).
   if (is_heartbeat) requests_.send_forwarded(out);
-  if (is_heartbeat && context_.boot.leader_priority > 0)
+  if (is_heartbeat && context_.reports.priority() > 0)
     context_.reports.set_reaches_majority(context_.reaches_majority());
   auto* append = std::get_if<AppendRequest>(&body);
   if (append != nullptr && event.message.term >= raft().term()) undecodable_.leave_out(*append);
@@ -272,7 +287,15 @@ void Node::on_message(Now now, PeerMessage& event, Effects& out) {
   const ClusterId& lost = context_.boot.lost_cluster;
   if (!lost || raft().hard_state().cluster_id || event.message.cluster_id == lost)
     context_.raft.receive(now, event.from, event.incarnation, to_raft(std::move(event.message)), out);
-  if (is_heartbeat) rollback_guard_.hear_leader(event, out);
+  if (is_heartbeat && !context_.boot.is_replica) rollback_guard_.hear_leader(event, out);
+}
+
+void Node::on_replicas_message(Now now, PeerMessage& event, Effects& out) {
+  if (!is_for_replicas_to_send(event.message.body) || context_.is_members_id(event.from) ||
+      store().replicas().find(event.from, event.incarnation) == nullptr)
+    return;
+  if (is_of_the_node(event.message.body)) return on_own_message(now, event, out);
+  context_.raft.receive(now, event.from, event.incarnation, to_raft(std::move(event.message)), out);
 }
 
 void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
@@ -290,7 +313,8 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
     return state_transfer_.on_part(now, event, std::move(*part), out);
   // A node whose log is behind may not know its leader as a member yet.
   const bool belongs = event.message.cluster_id == raft().hard_state().cluster_id &&
-                       (raft().is_member(event.from, event.incarnation) || event.from == raft().leader());
+                       (event.is_from_replica || raft().is_member(event.from, event.incarnation) ||
+                        event.from == raft().leader());
   if (!belongs) return;
   if (const auto* writes = std::get_if<ForwardWrites>(&body))
     requests_.on_forwarded(now, event, *writes, out);
@@ -311,7 +335,7 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
 }
 
 void Node::try_bootstrap(Now now, Effects& out) {
-  if (raft().hard_state().cluster_id) return;
+  if (raft().hard_state().cluster_id || context_.boot.is_replica) return;
   for (NodeId& peer : bootstrap_.begin_confirmation(context_.boot)) out.emplace_back(Redial{std::move(peer)});
   if (const std::optional<Configuration> first = bootstrap_.try_bootstrap(context_.boot, random_))
     context_.raft.bootstrap(now, *first, out);
@@ -406,11 +430,17 @@ Outcome Node::try_member_op(Now now, const MemberOp& op) const {
   return reconfiguration_.obstacle(now, op).value_or(Outcome::kOk);
 }
 
+std::vector<PeerTarget> Node::peer_targets() const {
+  std::vector<PeerTarget> targets = admission_.peer_targets();
+  replica_feed_.add_targets(targets);
+  return targets;
+}
+
 Node::TargetsVersion Node::targets_version() const {
   const Index index = raft().log().configuration_index();
   // If the term is unknown, the configuration was compacted, and so committed: its index is enough.
   return {index, raft().log().term_at(index).value_or(Term{}), store().members().version(),
-          admission_.version()};
+          admission_.version() + replica_feed_.version()};
 }
 
 }  // namespace patronus

@@ -22,8 +22,10 @@
 #include "core/node/health/health.h"
 #include "core/node/leadership.h"
 #include "core/node/reconfiguration.h"
+#include "core/node/replica_feed.h"
 #include "core/node/requests.h"
 #include "core/node/state_transfer.h"
+#include "core/node/timing.h"
 #include "core/node/transfer_requests.h"
 #include "core/node/undecodable.h"
 #include "core/node/upkeep.h"
@@ -55,8 +57,8 @@ class Node {
     return may_send(context_, peer, message);
   }
   // Nodes to dial besides the configured ones: members, admitted nodes, and nodes that must be told that they
-  // don't belong to the cluster. At most kPeerTargetsMax.
-  std::vector<PeerTarget> peer_targets() const { return admission_.peer_targets(); }
+  // don't belong to the cluster. At most kPeerTargetsMax, and replicas.
+  std::vector<PeerTarget> peer_targets() const;
   // Changes whenever peer_targets() may have changed.
   struct TargetsVersion {
     Index configuration;
@@ -111,6 +113,7 @@ class Node {
   const Undecodable& undecodable() const { return undecodable_; }
   const StateComparison& comparison() const { return comparison_; }
   const DatabaseCopy& database() const { return database_; }
+  const ReplicaFeed& replica_feed() const { return replica_feed_; }
   const TransferRequests& transfer_requests() const { return transfer_requests_; }
   // Another node with this node's id; the text is empty if there is none.
   struct Namesake {
@@ -123,6 +126,7 @@ class Node {
   void handle(Now now, Event&& event, Effects& out);
   void on_link_up(Now now, PeerIdentity&& peer, Effects& out);
   void on_message(Now now, PeerMessage& event, Effects& out);
+  void on_replicas_message(Now now, PeerMessage& event, Effects& out);
   // Handles messages that aren't Raft's.
   void on_own_message(Now now, PeerMessage& event, Effects& out);
   void drain(Now now, bool on, Effects& out);
@@ -167,6 +171,8 @@ class Node {
   Admission admission_;
   StateComparison comparison_;
   LogComparison log_comparison_;
+  ReplicaFeed replica_feed_;
+  Timing timing_;
 };
 
 }  // namespace patronus

@@ -12,10 +12,17 @@
 #include "core/state/audit/audit.h"
 
 namespace patronus {
+namespace {
+
+// The id of the node's own read for BoundedReads.
+const RequestId kRefresh{UINT64_MAX};
+
+}  // namespace
 
 void Requests::start() {
   writes_.emplace(raft_.hard_state().boot);
   reads_.set_boot(raft_.hard_state().boot);
+  origin_ = node_.origin();
 }
 
 void Requests::submit(Now now, WriteOp op, Duration patience, Effects& out) {
@@ -27,13 +34,13 @@ void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
   // A node that is stuck at a command that it can't decode, or whose state is wrong, could not answer, but
   // the others can.
   const bool lacks_leader =
-      node_.stops || node_.is_stuck || node_.refuses_clients(now) || node_.has_no_leader(now);
+      node_.stops || node_.is_stuck || node_.refuses_clients(now) || node_.has_no_leader(now) || !origin_;
   if (!writes_->has_room() || lacks_leader || BUGGIFY(kWritesFull))
     return refuse_write(event.request, lacks_leader ? Outcome::kNoLeader : Outcome::kBusy, false, out);
   const uint64_t sequence = writes_->next_sequence();
   // The client's request id is only needed for operations that all nodes log.
   const bool is_traced = may_be_audited(event.op);
-  const Command command{{raft_.incarnation(), sequence, writes_->resolved_below()},
+  const Command command{{origin_, sequence, writes_->resolved_below()},
                         std::move(event.idempotency),
                         std::move(event.op),
                         std::move(event.authority),
@@ -59,6 +66,15 @@ void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
 void Requests::on_read(Now now, ClientRead& event, Effects& out) {
   if (!reads_.has_room() || BUGGIFY(kReadsFull))
     return refuse_read(event.request, ReadFailure::kBusy, Index{}, out);
+  if (event.max_staleness) {
+    bounded_.wanted(now.mono, *event.max_staleness);
+    const std::optional<Instant> as_of = fresh_as_of();
+    if ((!as_of || now.mono - *as_of > *event.max_staleness) && !MUTANT(kIgnoreStalenessBound)) {
+      event.consistency = Consistency::kLinearizable;
+      event.deadline = std::min(event.deadline, now.mono + limits::kBoundedReadPatience);
+      if (node_.has_no_leader(now)) return refuse_read(event.request, ReadFailure::kTooStale, Index{}, out);
+    }
+  }
   // Until this node hears a leader, it doesn't know which of its entries are committed. Its state may not
   // just be old, but empty.
   const bool lacks_leader =
@@ -72,10 +88,13 @@ void Requests::on_read(Now now, ClientRead& event, Effects& out) {
 void Requests::on_forwarded(Now now, const PeerMessage& event, const ForwardWrites& writes, Effects& out) {
   if (!raft_.is_leader() || node_.is_stuck) return;  // the sender finds the new leader by itself
   std::map<Outcome, std::vector<uint64_t>> refused;
+  const Replica* replica =
+      event.is_from_replica ? store_.replicas().find(event.from, event.incarnation) : nullptr;
+  const Incarnation sender = replica != nullptr ? replica->origin() : event.incarnation;
   for (const Blob& command : writes.commands) {
     const std::optional<Origin> origin = decode_origin(command.view());
     // A node may only send writes of its own clients.
-    if (!origin || origin->incarnation != event.incarnation) continue;
+    if (!origin || origin->incarnation != sender) continue;
     if (!decode_command(command.view()) && !MUTANT(kAppendUndecodable)) {
       refused[Outcome::kTooOld].push_back(origin->sequence);
       continue;
@@ -119,8 +138,8 @@ void Requests::on_read_request(Now now, const NodeId& from, const ReadIndexReque
 }
 
 void Requests::applied(const Entry& entry, Applied&& applied, Effects& out) {
-  const bool is_own =
-      applied.origin && (applied.origin->incarnation == raft_.incarnation() || MUTANT(kAnswerForOthers));
+  if (boot_.is_replica) follow_origin(out);
+  const bool is_own = applied.origin && (applied.origin->incarnation == origin_ || MUTANT(kAnswerForOthers));
   if (!is_own) return;
   // A disk that was rolled back has forgotten which sequence numbers it has used. So an entry with the number
   // of a pending write may be an older write, whose result must not go to this client (scenario 49).
@@ -131,6 +150,13 @@ void Requests::applied(const Entry& entry, Applied&& applied, Effects& out) {
     applied.result.number = static_cast<uint64_t>(store_.response_wait_ms());
   out.emplace_back(Reply{waiting->request, std::move(applied.result), PersistId{}});
   writes_->resolve(applied.origin->sequence);
+}
+
+// Writes of the former admission that haven't been applied up to this entry never will be.
+void Requests::follow_origin(Effects& out) {
+  if (std::exchange(origin_, node_.origin()) == node_.origin()) return;
+  while (const std::optional<PendingWrite> write = writes_->take_expired(Instant::never()))
+    refuse_write(write->request, Outcome::kNoLeader, false, out);
 }
 
 void Requests::end_transfer(Now now, Effects& out) {
@@ -229,13 +255,33 @@ void Requests::ask_for_index(Now now, Effects& out) {
   }
 }
 
+std::optional<Instant> Requests::fresh_as_of() const {
+  const Freshness& freshness = raft_.freshness();
+  return std::max(bounded_.as_of(), freshness.ever() ? std::optional(freshness.as_of()) : std::nullopt);
+}
+
+Instant Requests::next_refresh() const {
+  return reads_.has_room() ? bounded_.next_refresh(fresh_as_of().value_or(Instant{})) : Instant::never();
+}
+
+void Requests::keep_fresh(Now now) {
+  if (now.mono < next_refresh()) return;
+  bounded_.refresh_begins(now.mono);
+  reads_.add(
+      {kRefresh, ReachedQuery{}, Consistency::kLinearizable, {}, now.mono + limits::kBoundedReadPatience});
+}
+
 void Requests::serve_reads(Now now, Effects& out) {
   while (std::optional<ClientRead> read = reads_.take_ready(store_.applied())) {
+    if (read->request == kRefresh) {
+      bounded_.refresh_ends(true);
+      continue;
+    }
     ReadResult result = answer(read->query);
     result.lease_ms = raft_.lease_ms(now);
-    const Freshness& freshness = raft_.freshness();
-    if (read->consistency == Consistency::kStale && freshness.ever())
-      result.staleness = now.mono - freshness.as_of();
+    if (read->consistency == Consistency::kStale) {
+      if (const std::optional<Instant> as_of = fresh_as_of()) result.staleness = now.mono - *as_of;
+    }
     out.emplace_back(Reply{read->request, std::move(result), PersistId{}});
   }
 }
@@ -290,8 +336,13 @@ void Requests::expire(Now now, Effects& out) {
   // reads.
   const Instant until = node_.stops ? Instant::never() : now.mono;
   while (std::optional<PendingReads::Expired> expired = reads_.take_expired(until)) {
+    if (expired->read.request == kRefresh) {
+      bounded_.refresh_ends(false);
+      continue;
+    }
     const bool revision_missing = expired->has_index && expired->read.min_revision > store_.applied();
     const ReadFailure failure = revision_missing                            ? ReadFailure::kRevisionNotReached
+                                : expired->read.max_staleness               ? ReadFailure::kTooStale
                                 : node_.known_leader.empty() || node_.stops ? ReadFailure::kNoLeader
                                                                             : ReadFailure::kTimeout;
     refuse_read(expired->read.request, failure, store_.applied(), out);

@@ -8,6 +8,7 @@
 
 #include "core/node/context.h"
 #include "core/node/reconfiguration.h"
+#include "core/node/requests/bounded_reads.h"
 #include "core/node/requests/pending_reads.h"
 #include "core/node/requests/pending_writes.h"
 
@@ -39,6 +40,7 @@ class Requests : public Duty {
   // Sends pending requests to a new leader, and asks the leader for read indexes.
   void step(Now now, Effects& out) {
     follow_leader(now, out);
+    keep_fresh(now);
     ask_for_indexes(now, out);
   }
   // Sends the leader the writes and the request for a read index that have waited for the event Flush.
@@ -51,7 +53,9 @@ class Requests : public Duty {
   // Repeats requests that may be lost, and answers those whose deadline has passed. Comes after everything
   // that could still serve them.
   void retry_and_expire(Now now, Effects& out);
-  Instant deadline() const { return std::min({writes_->deadline(), reads_.deadline(), next_retry_}); }
+  Instant deadline() const {
+    return std::min({writes_->deadline(), reads_.deadline(), next_retry_, next_refresh()});
+  }
 
   uint64_t next_sequence() const { return writes_->next_sequence(); }
   size_t unanswered() const { return writes_->size() + reads_.size(); }
@@ -61,6 +65,12 @@ class Requests : public Duty {
   // leadership, so the write is for the next one.
   std::optional<Outcome> propose(Now now, const Blob& command, Effects& out);
   void follow_leader(Now now, Effects& out);
+  // Everything that was committed before this is applied here; nullopt if that is unknown.
+  std::optional<Instant> fresh_as_of() const;
+  Instant next_refresh() const;
+  void keep_fresh(Now now);
+  // A replica has been admitted or forgotten.
+  void follow_origin(Effects& out);
   void ask_for_indexes(Now now, Effects& out);
   [[nodiscard]] std::optional<Outcome> send_write(Now now, PendingWrite& write, Effects& out);
   void forward(const Blob& command, Effects& out);
@@ -74,7 +84,9 @@ class Requests : public Duty {
 
   const Reconfiguration& changes_;
   std::optional<PendingWrites> writes_;
+  Incarnation origin_;  // of the pending writes
   PendingReads reads_;
+  BoundedReads bounded_;
   std::vector<Blob> to_forward_;  // to the known leader, in one message
   size_t to_forward_bytes_ = 0;
   Instant next_retry_ = Instant::never();

@@ -13,11 +13,18 @@ std::string said_in_ms(Duration duration) { return std::to_string(in_ms(duration
 
 }  // namespace
 
-TransferPolicy::TransferPolicy(uint8_t priority, Duration election_timeout)
-    : priority_(priority),
-      patience_(limits::kTransferPatienceTimeouts * election_timeout),
-      slow_above_(std::clamp<Duration>(election_timeout / 10, limits::kSlowDiskMin, limits::kSlowDiskMax)),
-      back_off_(patience_) {}
+TransferPolicy::TransferPolicy(uint8_t priority, Duration election_timeout) {
+  retune(priority, election_timeout);
+}
+
+// Transfers under the former settings are no reason to wait.
+void TransferPolicy::retune(uint8_t priority, Duration election_timeout) {
+  priority_ = priority;
+  patience_ = limits::kTransferPatienceTimeouts * election_timeout;
+  slow_above_ = std::clamp<Duration>(election_timeout / 10, limits::kSlowDiskMin, limits::kSlowDiskMax);
+  back_off_ = patience_;
+  not_before_ = Instant{};
+}
 
 void TransferPolicy::note_pace(Instant now, Duration pace) {
   if (pace > slow_above_) {
@@ -84,8 +91,11 @@ std::optional<TransferPolicy::Choice> TransferPolicy::preferred_one(
     if (best == nullptr || one.priority > best->priority) best = &one;
   }
   if (best == nullptr) return std::nullopt;
-  return Choice{best->id, "node " + best->id + " has priority " + std::to_string(best->priority) +
-                              ", this one " + std::to_string(priority_)};
+  constexpr int kZone = limits::kLeaderZonePriority;
+  if (best->priority >= kZone && priority_ < kZone)
+    return Choice{best->id, "node " + best->id + " is in the preferred zone"};
+  return Choice{best->id, "node " + best->id + " has priority " + std::to_string(best->priority % kZone) +
+                              ", this one " + std::to_string(priority_ % kZone)};
 }
 
 }  // namespace patronus

@@ -39,6 +39,7 @@ struct Contender {
 class TransferPolicy {
  public:
   TransferPolicy(uint8_t priority, Duration election_timeout);
+  void retune(uint8_t priority, Duration election_timeout);
 
   struct Choice {
     NodeId target;
@@ -59,13 +60,13 @@ class TransferPolicy {
   std::optional<Choice> faster_one(Duration pace, const std::vector<Contender>& contenders) const;
   std::optional<Choice> preferred_one(const std::vector<Contender>& contenders) const;
 
-  uint8_t priority_;
-  Duration patience_;  // how long this node must have led, or had a slow disk
-  Duration slow_above_;
+  uint8_t priority_ = 0;
+  Duration patience_{};  // how long this node must have led, or had a slow disk
+  Duration slow_above_{};
   std::optional<Instant> slow_since_;
   Instant not_before_;
   Instant next_for_room_;
-  Duration back_off_;
+  Duration back_off_{};
 };
 
 }  // namespace patronus

@@ -147,8 +147,9 @@ bool Raft::is_new_enough(Term last_term, Index last_index) const {
 void Raft::on(Now now, const NodeId& from, Incarnation, const PreVoteRequest& m, RaftOutput& out) {
   // The response carries this node's term, so that a candidate with an old term catches up even if it is
   // refused. A voter with an old term can still agree, because next_term counts.
-  const bool grant = m.next_term > hard_.term && !leader_is_near(now) && !is_abstaining() &&
-                     is_new_enough(m.last_term, m.last_index);
+  const bool is_due = m.next_term > hard_.term && !leader_is_near(now) && !is_abstaining();
+  const bool grant = is_due && is_new_enough(m.last_term, m.last_index);
+  if (is_due && !grant && steps_in_ && std::holds_alternative<Follower>(role_)) timer_.hurry(now.mono);
   if (!grant && MUTANT(kSilentPreVoteRefusal)) return;
   send(from, PreVoteResponse{m.next_term, grant}, PersistId{}, out);
 }

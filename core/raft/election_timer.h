@@ -17,6 +17,8 @@ class ElectionTimer {
 
   // A leader that is silent for so long is replaced.
   Duration timeout() const { return timeout_; }
+  // It counts from the next restart.
+  void set_timeout(Duration timeout) { timeout_ = timeout; }
   bool uses_pre_votes() const { return !paper_window_; }
   Instant deadline() const { return deadline_; }
 

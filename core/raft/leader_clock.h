@@ -44,6 +44,8 @@ class LeaderClock {
     return std::clamp(in_ms(lease(now)), last.lease_ms, limits::kStampMax);
   }
 
+  void set_step_max(Duration step_max) { step_max_ = step_max; }
+
   // Sets wall time back to `to_ms`.
   void correct(Instant now, int64_t to_ms) {
     lease_ = lease(now);

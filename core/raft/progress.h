@@ -34,7 +34,7 @@ class Progress {
   bool window_open() const {
     if (state_ == ProgressState::kSnapshot) return false;
     if (state_ == ProgressState::kProbe) return !probe_sent_;
-    return in_flight_.size() < limits::kInflightMessagesMax &&
+    return in_flight_.size() < (is_far_ ? limits::kInflightMessagesFarMax : limits::kInflightMessagesMax) &&
            in_flight_bytes_ < CEILING(kInflightBytes, limits::kInflightBytesMax);
   }
   // True if new entries should wait for the response to the append in flight, as in Nagle's algorithm (RFC
@@ -47,9 +47,9 @@ class Progress {
   }
   bool waits() const { return state_ == ProgressState::kReplicate ? !in_flight_.empty() : probe_sent_; }
   // True if the member must be told this commit index by a message of its own. While appends are in flight,
-  // it learns it after their acknowledgement.
+  // it learns it after their acknowledgement, unless it is far: its clients would wait a round trip longer.
   bool lacks_commit(Index commit) const {
-    return state_ == ProgressState::kReplicate && in_flight_.empty() && commit_sent_ < commit;
+    return state_ == ProgressState::kReplicate && (in_flight_.empty() || is_far_) && commit_sent_ < commit;
   }
   // True if a response is overdue. What was sent may be lost, or it waits in a slow link.
   bool overdue(Instant now, Duration after) const { return waits() && now - waiting_since_ >= after; }
@@ -136,6 +136,8 @@ class Progress {
   void note_round_trip(Instant now, Duration took) {
     if (took <= limits::kNearRoundTrip || BUGGIFY(kNearMember)) near_until_ = now + limits::kNearMemory;
     is_near_ = now < near_until_;
+    if (took < limits::kFarRoundTrip) far_from_ = now + limits::kNearMemory;
+    is_far_ = !is_near_ && now >= far_from_;
   }
 
   void become_probe(Index next) {
@@ -158,7 +160,9 @@ class Progress {
   Index commit_sent_;
   Instant waiting_since_;
   Instant near_until_;
+  Instant far_from_;
   bool is_near_ = false;  // at its last response
+  bool is_far_ = false;   // likewise
   Round doubted_in_;      // 0: no response is overdue
   bool distrusted_ = false;
 };

@@ -33,6 +33,16 @@ Raft::Raft(const RaftOptions& options, const Base& base, Now now, const Heartbea
     advance_commit(options.committed.index);
 }
 
+void Raft::set_timing(Now now, Duration election_timeout, Duration heartbeat_interval) {
+  PATRONUS_ASSERT(heartbeat_interval * 5 <= election_timeout, "the shell checks timing");
+  timer_.set_timeout(election_timeout);
+  heartbeat_interval_ = heartbeat_interval;
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    leader->next_tick = std::min(leader->next_tick, now.mono + heartbeat_interval);
+    leader->clock.set_step_max(election_timeout);
+  }
+}
+
 const NodeId& Raft::leader() const {
   static const NodeId kNone;
   if (is_leader()) return self_;
@@ -132,7 +142,8 @@ bool Raft::accepts(const NodeId& from, Incarnation incarnation, const RaftMessag
   if (is_request(message.body)) return true;
   // A response is a promise, and only members' promises count. A wiped disk under a known id has an unknown
   // incarnation, and has forgotten its promises.
-  if (is_member(from, incarnation) || is_departing(from, incarnation)) return true;
+  if (is_member(from, incarnation) || is_departing(from, incarnation) || is_observer(from, incarnation))
+    return true;
   return MUTANT(kIgnoreIncarnation) && log_.configuration().find(from) != nullptr;
 }
 
@@ -181,7 +192,8 @@ void Raft::handle_lower_term(const NodeId& from, const RaftMessage& message, Raf
 // A leader compares data directories: if a member's process has ended and another data directory appears
 // under its id, the member is still gone. Other nodes may not know the latest members, so they accept any.
 bool Raft::is_current_process(const NodeId& id, Incarnation incarnation) const {
-  return !is_leader() || is_member(id, incarnation) || is_departing(id, incarnation);
+  return !is_leader() || is_member(id, incarnation) || is_departing(id, incarnation) ||
+         is_observer(id, incarnation);
 }
 
 void Raft::link_up(Now now, const NodeId& peer, Incarnation incarnation, RaftOutput& out) {

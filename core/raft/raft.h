@@ -1,6 +1,6 @@
 // Consensus as in "In Search of an Understandable Consensus Algorithm (extended version)" (the paper) and
 // Ongaro's dissertation (the thesis). This class holds the state. Each concern has its own file:
-// election.cpp, replication.cpp, reads.cpp, transfer.cpp, reconfigure.cpp, bootstrap.cpp.
+// election.cpp, replication.cpp, reads.cpp, transfer.cpp, reconfigure.cpp, observers.cpp, bootstrap.cpp.
 // invariants.cpp checks the state after every step.
 #pragma once
 
@@ -52,8 +52,9 @@ struct Departing {
   Instant until;
 };
 struct Leader {
-  std::map<NodeId, Peer> peers;  // all other members, and the departing ones
+  std::map<NodeId, Peer> peers;  // all other members, the departing ones, and the observers
   std::map<NodeId, Departing> departing;
+  std::map<NodeId, Incarnation> observers;
   bool retires = false;  // this node was removed and has started to transfer leadership
   LeaderClock clock;
   Index first_index;  // of this term; earlier entries aren't committed by counting replicas (paper, 5.4.2)
@@ -133,6 +134,11 @@ class Raft {
   // A draining node tells the leader at once and in every heartbeat response, so that it isn't made leader.
   // It starts an election only if no other node has taken over for three election timeouts.
   void set_draining(Now now, bool draining, RaftOutput& out);
+  // While this node drains, it starts an election at once if it refuses a candidate only for a shorter log.
+  // For a node that avoids leadership for long, which must not prolong an outage.
+  void set_steps_in(bool on) { steps_in_ = on; }
+  // Five heartbeat intervals must fit into the timeout.
+  void set_timing(Now now, Duration election_timeout, Duration heartbeat_interval);
   // How many bytes this node's log can still take if its disk is full; nullopt if it isn't full.
   void set_log_space(std::optional<size_t> left) { space_.set(left); }
   LogSpace room() const { return space_.level(); }
@@ -170,6 +176,12 @@ class Raft {
   bool is_removed() const;
   // Leader only: true if the node was removed but still receives the log, so that its responses count.
   bool is_departing(const NodeId& id, Incarnation incarnation) const;
+
+  // Leader only: sends the log to these nodes too, until leadership ends (observers.cpp). Ids of members are
+  // left out.
+  void set_observers(Now now, const std::map<NodeId, Incarnation>& wanted, RaftOutput& out);
+  bool is_observer(const NodeId& id, Incarnation incarnation) const;
+  bool has_observers() const;
 
   // Leader only. The ticket comes back through take_ready_reads() with an index: the read is linearizable
   // once the state has applied that index. If leadership ends first or too many reads wait, it comes back
@@ -225,6 +237,7 @@ class Raft {
   bool may_campaign() const;
   bool is_member(const NodeId& id, Incarnation incarnation) const;
   Duration election_timeout() const { return timer_.timeout(); }
+  Duration heartbeat_interval() const { return heartbeat_interval_; }
   // When this node last heard a leader or led; at first, when it started.
   Instant last_leader_contact() const { return known_leader_.contact.last(); }
   bool had_leader_contact() const { return known_leader_.contact.ever(); }
@@ -291,7 +304,7 @@ class Raft {
   void send_append(Now now, const NodeId& id, Progress& progress, std::vector<Entry> entries,
                    RaftOutput& out);
   void lead(Now now, RaftOutput& out);
-  void send_heartbeats(Now now, RaftOutput& out);
+  void send_heartbeats(Now now, bool to_observers, RaftOutput& out);
   void send_heartbeat(Now now, const NodeId& id, const Peer& peer, const Blob& report, RaftOutput& out);
   void maybe_commit(Now now, RaftOutput& out);
   void advance_commit(Index to);
@@ -349,6 +362,7 @@ class Raft {
   bool abstains_ = false;
   bool holds_back_ = false;
   bool draining_ = false;
+  bool steps_in_ = false;
   FreeLogSpace space_;
   std::vector<Incarnation> rolled_back_disks_;
   FinishedReads finished_reads_;

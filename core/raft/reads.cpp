@@ -40,7 +40,7 @@ void Raft::start_read_round(Now now, RaftOutput& out) {
   // Until its first entry is committed, a leader doesn't know what is committed (paper, section 8).
   if (commit_ < leader.first_index && !MUTANT(kReadBeforeTermCommit)) return;
   leader.reads.start(MUTANT(kReadAtApplied) ? applied_ : commit_);
-  send_heartbeats(now, out);
+  send_heartbeats(now, false, out);
   finish_read_rounds(now, out);
 }
 

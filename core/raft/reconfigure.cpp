@@ -33,6 +33,7 @@ void Raft::follow_configuration(Now now, const Configuration& before) {
   for (const Member& member : next.members) {
     if (member.id == self_ || before.is_member(member.id, member.incarnation)) continue;
     leader.departing.erase(member.id);
+    leader.observers.erase(member.id);
     gone_.erase(member.id);
     leader.peers.insert_or_assign(member.id, Peer(log_.last_index().next(), now.mono));
   }

@@ -326,16 +326,17 @@ void Raft::lead(Now now, RaftOutput& out) {
     if (peer.progress.state() == ProgressState::kSnapshot) send_append(now, id, peer.progress, {}, out);
   }
   leader.reads.next_round();
-  send_heartbeats(now, out);
+  send_heartbeats(now, true, out);
   finish_read_rounds(now, out);
 }
 
-// Sends the heartbeats of the round that has just begun.
-void Raft::send_heartbeats(Now now, RaftOutput& out) {
+// Sends the heartbeats of the round that has just begun. Reads wait only for members.
+void Raft::send_heartbeats(Now now, bool to_observers, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
   leader.own_clock.heard(now.mono, leader.reads.round().prev());
   const Blob report = reports_.for_members(*this, now);
   for (auto& [id, peer] : leader.peers) {
+    if (!to_observers && leader.observers.contains(id)) continue;
     peer.rollback.begin(leader.reads.round(), peer.progress.match());
     send_heartbeat(now, id, peer, report, out);
   }

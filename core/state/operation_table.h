@@ -119,6 +119,10 @@ inline constexpr std::tuple kOperations = [] {
       Operation<EditOp>{kOperator},
 
       Operation<RaiseVersionOp>{kAdmin},
+
+      // Replicas come and go with the load, so they would push other records out of the audit log.
+      Operation<AdmitReplicaOp>{kAdmin},
+      Operation<ForgetReplicaOp>{kAdmin},
   };
 }();
 

@@ -13,6 +13,7 @@
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
 #include "core/state/members/member_ops.h"
+#include "core/state/members/replica_ops.h"
 #include "core/state/members/upgrade_ops.h"
 #include "core/state/restore/restore_ops.h"
 #include "core/state/result.h"
@@ -23,7 +24,7 @@ namespace patronus {
 // In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
 // follows.
 using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
-                             EditOp, RaiseVersionOp, ClearOp>;
+                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>
@@ -34,6 +35,8 @@ template <>
 inline constexpr uint8_t kTagOf<TableOp> = 6;
 template <>
 inline constexpr uint8_t kTagOf<LeaseOp> = 7;
+template <>
+inline constexpr uint8_t kTagOf<ReplicaOp> = 12;
 static_assert(has_own_tags(std::type_identity<WriteOp>{}, 9), "9 is retired");
 
 // The role that a user needs for it. Only administrators may write the system's own keys.

@@ -44,6 +44,7 @@ enum class RowKind : uint8_t {
   kChange = 23,         // of a key, by revision and number; only in version 1
   kLongKey = 24,        // by its namespace and a hash
   kHistory = 25,        // several changes of a namespace, by a number
+  kReplica = 26,        // by its id
 };
 
 // The kinds of rows that every node copies to the dashboard's database (core/node/database_copy.h). It also

@@ -51,11 +51,12 @@ Applied Store::apply(const Entry& entry) {
       break;
     case EntryKind::kConfiguration:
       if (base_.configuration_index != entry.index) break;  // it can't be decoded
-      of<Deduplication>().set_members(*base_.configuration);
       if (of<Members>().note(*base_.configuration, entry.index)) {
         Transaction keys(of<Keys>(), of<ChangeLog>(), terms(entry.stamp));
         skip_lost_tokens(keys);
+        of<Replicas>().forget_all();
       }
+      keep_windows();
       break;
     case EntryKind::kCommand: {
       std::optional<Command> command = command_in(entry.payload.view());
@@ -65,6 +66,7 @@ Applied Store::apply(const Entry& entry) {
       applied.origin = command->origin;
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
+      if (std::holds_alternative<ReplicaOp>(command->op)) keep_windows();
       // A stored response belongs to an earlier entry: this one did nothing.
       if (applied.result.revision == entry.index) {
         if (!applied.audit_record) applied.audit_record = audit_of(*command, applied.result, entry.stamp);
@@ -75,6 +77,12 @@ Applied Store::apply(const Entry& entry) {
     }
   }
   return applied;
+}
+
+void Store::keep_windows() {
+  std::vector<Incarnation> origins = replicas().origins();
+  for (const Member& member : members().configuration().members) origins.push_back(member.incarnation);
+  of<Deduplication>().set_origins(origins);
 }
 
 std::optional<Command> Store::command_in(std::string_view bytes) const {

@@ -25,6 +25,7 @@
 #include "core/state/kv/listing.h"
 #include "core/state/members/leader_history.h"
 #include "core/state/members/members.h"
+#include "core/state/members/replicas.h"
 #include "core/state/quota.h"
 #include "core/state/restore/staging.h"
 #include "core/state/rows.h"
@@ -106,6 +107,7 @@ class Store {
   // The earliest time at which anything expires; nullopt if nothing does.
   std::optional<NextExpiry> next_expiry() const;
   const Members& members() const { return of<Members>(); }
+  const Replicas& replicas() const { return of<Replicas>(); }
   // The rows staged for a restore. They have no effect before the restore is finished.
   const Staging& staging() const { return of<Staging>(); }
   // The dashboard's tables.
@@ -133,7 +135,7 @@ class Store {
   friend class StoreLoader;
   // Everything that concerns all components loops over them.
   using Components = std::tuple<KeyedWrites, Accounts, Deduplication, LeaderHistory, Keys, Members, Staging,
-                                Tables, ChangeLog>;
+                                Tables, ChangeLog, Replicas>;
 
   template <typename Component>
   Component& of() {
@@ -156,6 +158,8 @@ class Store {
 
   // nullopt if the bytes are no command that may be in the log at the cluster's version.
   std::optional<Command> command_in(std::string_view bytes) const;
+  // Gives each member and replica a deduplication window, and nobody else.
+  void keep_windows();
   // For a transaction of the last entry.
   Terms terms(const Stamp& stamp) const;
   // These write the audit record of a write of keys, if one is due, to `applied`.

@@ -74,6 +74,9 @@ void Departure::on_abandoned(Now now, const ClusterAbandoned& event, Effects& ou
 }
 
 void Departure::step(Now now, Effects& out) {
+  if (boot_.is_replica && !node_.contradictions.empty() && !std::exchange(node_.stops, true))
+    out.emplace_back(
+        Stop{"the leader's log contradicts this replica's; start it again, and it begins empty"});
   leave_if_removed(out);
   rebuild_if_told(now, out);
 }

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/base/mutant.h"
+#include "core/node/replica_feed.h"
 
 namespace patronus {
 
@@ -21,6 +22,10 @@ bool is_from_outside(const NodeContext& node, const PeerMessage& event) {
 bool may_send(const NodeContext& node, const PeerIdentity& peer, const Message& message) {
   const Raft& raft = node.raft;
   if (protocol_of(message.body) > peer.protocol) return false;
+  if (node.boot.is_replica)
+    return is_for_replicas_to_send(message.body) || std::holds_alternative<NodeReport>(message.body) ||
+           std::holds_alternative<LoginFailed>(message.body);
+  if (peer.is_replica) return node.store.replicas().find(peer.id, peer.incarnation) != nullptr;
   const bool belongs = raft.log().configuration().empty() || raft.is_member(peer.id, peer.incarnation) ||
                        raft.is_departing(peer.id, peer.incarnation);
   if (belongs) return true;

@@ -39,6 +39,7 @@ void StateComparison::on_report(Now now, const PeerMessage& event, StateReport&&
 }
 
 void StateComparison::step(Now now, Effects& out) {
+  if (boot_.is_replica) return;
   if (now.mono >= next_report_ && boot_.protocol >= protocol::kComparison && node_.vouches(now)) {
     judge(now, out);
     next_report_ = now.mono + boot_.comparison_interval;

@@ -24,7 +24,7 @@ struct HistoryQuery {};
 struct ReachedQuery {};
 using Query = std::variant<GetQuery, ListQuery, HistoryQuery, ReachedQuery>;
 
-enum class ReadFailure : uint8_t { kNoLeader, kTimeout, kBusy, kRevisionNotReached };
+enum class ReadFailure : uint8_t { kNoLeader, kTimeout, kBusy, kRevisionNotReached, kTooStale };
 
 struct ReadResult {
   std::optional<ReadFailure> failure;
@@ -65,6 +65,9 @@ struct ClientRead {
   Consistency consistency = Consistency::kLinearizable;
   Index min_revision;
   Instant deadline;
+  // Of a stale read: it must show everything that was committed longer ago. If this node's state may be
+  // older, the node asks the leader, and fails with kTooStale unless that helps soon.
+  std::optional<Duration> max_staleness = std::nullopt;
 };
 // A request for another leader: the target, or the most suitable node if it is empty.
 struct ClientTransfer {

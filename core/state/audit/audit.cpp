@@ -16,6 +16,10 @@ std::string listed(const std::vector<std::string>& words) {
   return text;
 }
 
+std::string shortened(const std::string& text, size_t bytes_max) {
+  return text.size() <= bytes_max ? text : text.substr(0, bytes_max - 3) + "...";
+}
+
 // As many grants as fit.
 std::string described(const NamespaceSettings& settings) {
   std::vector<std::string> parts{settings.is_private ? "private" : "not private"};
@@ -26,10 +30,34 @@ std::string described(const NamespaceSettings& settings) {
     parts.push_back(std::string(grantee_text(grant.kind)) + " " + grant.name +
                     (grant.access == Action::kWrite ? " writes" : " reads"));
   }
-  const std::string text = listed(parts);
-  return text.size() <= limits::kAuditDetailBytesMax
-             ? text
-             : text.substr(0, limits::kAuditDetailBytesMax - 3) + "...";
+  return shortened(listed(parts), limits::kAuditDetailBytesMax);
+}
+
+Audited audit_settings(const ClusterSettings& settings) {
+  if (settings.history.empty()) return audited("config.set", "");
+  const SettingsChange& change = settings.history.back();
+  std::vector<std::string> names;
+  std::vector<std::string> edits;
+  for (const SettingEdit& edit : change.edits) {
+    names.push_back(edit.name);
+    edits.push_back(edit.name + (edit.after ? "=" + *edit.after : " unset"));
+  }
+  return audited(change.rolled_back_to ? "config.rollback" : "config.set",
+                 shortened(listed(names), limits::kAuditObjectBytesMax),
+                 shortened(listed(edits), limits::kAuditDetailBytesMax));
+}
+
+Audited audit_config(std::string_view key, std::string_view value) {
+  if (key == kSecretKey) {
+    const SecretRecord record = deserialized<SecretRecord>(value).value_or(SecretRecord{});
+    if (record.previous.empty() && !record.retired.empty())
+      return audited("secret.retire", record.retired.back());
+    return audited("secret.switch", record.active, "from " + record.previous);
+  }
+  if (key.starts_with(kWeightKeyPrefix))
+    return audited("node.weight", std::string(key.substr(kWeightKeyPrefix.size(), limits::kNodeIdBytesMax)),
+                   value.empty() ? "100" : std::string(value.substr(0, 3)));
+  return audit_settings(deserialized<ClusterSettings>(value).value_or(ClusterSettings{}));
 }
 
 }  // namespace
@@ -73,9 +101,7 @@ Audited audit_batch(const BatchOp& op, const WriteResult&) {
   const BatchStep& step = op.then.front();
   const bool deletes = step.kind == StepKind::kDelete;
   const std::string_view value = step.value.view();
-  if (op.ns == kConfigNamespace)
-    return audited(deletes ? "config.unset" : "config.set", step.key,
-                   std::string(value.substr(0, limits::kAuditDetailBytesMax)));
+  if (op.ns == kConfigNamespace) return audit_config(step.key, value);
   if (op.ns == kSettingsNamespace)
     return audited("namespace.set", step.key,
                    described(deserialized<NamespaceSettings>(value).value_or(NamespaceSettings{})));

@@ -1,5 +1,6 @@
 #include "core/state/idempotency/deduplication.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -47,9 +48,9 @@ Deduplication::Verdict Deduplication::note(const Origin& origin) {
   return Verdict::kFirst;
 }
 
-void Deduplication::set_members(const Configuration& configuration) {
+void Deduplication::set_origins(const std::vector<Incarnation>& origins) {
   for (auto at = windows_.begin(); at != windows_.end();) {
-    if (configuration.has(at->first)) {
+    if (std::ranges::find(origins, at->first) != origins.end()) {
       ++at;
       continue;
     }
@@ -58,11 +59,11 @@ void Deduplication::set_members(const Configuration& configuration) {
     for (const uint64_t sequence : at->second.applied) hash_ -= fact('a', at->first, sequence);
     at = windows_.erase(at);
   }
-  for (const Member& member : configuration.members) {
-    if (windows_.contains(member.incarnation)) continue;
-    touch(member.incarnation);
-    windows_.emplace(member.incarnation, Window{});
-    hash_ += fact('f', member.incarnation, 1);
+  for (const Incarnation origin : origins) {
+    if (windows_.contains(origin)) continue;
+    touch(origin);
+    windows_.emplace(origin, Window{});
+    hash_ += fact('f', origin, 1);
   }
 }
 

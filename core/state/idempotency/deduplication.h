@@ -8,9 +8,9 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/types.h"
-#include "core/raft/configuration.h"
 #include "core/state/command.h"
 #include "core/state/component.h"
 
@@ -23,11 +23,11 @@ class Deduplication : public CustomComponent {
   enum class Verdict : uint8_t { kFirst, kRepeated, kRefused };
 
   // Records the write, and says whether it is new. It refuses writes outside their origin's window, and those
-  // of a data directory that is not a member's. The window limits how much must be remembered.
+  // of an origin that has none. The window limits how much must be remembered.
   Verdict note(const Origin& origin);
 
-  // Keeps the windows of members, and deletes all others.
-  void set_members(const Configuration& configuration);
+  // Keeps a window for each of these, and deletes all others.
+  void set_origins(const std::vector<Incarnation>& origins);
 
   uint64_t hash() const { return hash_; }
 

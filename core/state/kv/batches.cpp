@@ -115,9 +115,10 @@ WriteResult BatchRun::run() {
   result.outcome = obstacle().value_or(Outcome::kOk);
   if (result.outcome != Outcome::kOk) return result;
   for (size_t i = 0; i < steps_.size(); ++i) execute(*steps_[i], results_[i]);
-  const Share share = is_system_namespace(op_.ns) ? Share::kSystem
-                      : all_are_leased_           ? Share::kLeased
-                                                  : Share::kOrdinary;
+  const Share share = op_.ns == kConfigNamespace    ? Share::kUnlimited
+                      : is_system_namespace(op_.ns) ? Share::kSystem
+                      : all_are_leased_             ? Share::kLeased
+                                                    : Share::kOrdinary;
   if (std::optional<WriteResult> refusal = changes_.commit(op_.ns, share)) return *refusal;
   result.steps = std::move(results_);
   return result;

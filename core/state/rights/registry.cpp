@@ -37,8 +37,12 @@ void Registry::note(std::string_view ns, std::string_view key, std::optional<std
   if (ns == kApiTokenNamespace) follow(tokens_, key, value);
   if (ns == kGroupNamespace) follow(groups_, key, value);
   if (ns == kSettingsNamespace) follow(settings_, key, value);
-  if (ns != kConfigNamespace || key != kQuotaKey) return;
-  const auto bytes = static_cast<size_t>(exact_number(value.value_or("")).value_or(0));
+  if (ns != kConfigNamespace) return;
+  ++config_changes_;
+  if (key != kClusterSettingsKey) return;
+  cluster_settings_ = deserialized<ClusterSettings>(value.value_or("")).value_or(ClusterSettings{});
+  const std::string* text = cluster_settings_.find(kQuotaSetting);
+  const auto bytes = static_cast<size_t>(text == nullptr ? 0 : exact_number(*text).value_or(0));
   quota_ = bytes > 0 && bytes <= limits::kQuotaBytesMax ? std::optional(bytes) : std::nullopt;
 }
 

@@ -1,5 +1,5 @@
 // The keys of the system that most requests depend on, decoded: tokens, groups, the settings of namespaces,
-// and the cluster's quota. It follows these keys and has no rows of its own. It decides who may use a
+// and those of the cluster. It follows these keys and has no rows of its own. It decides who may use a
 // namespace, for the node that takes a request and again for apply().
 #pragma once
 
@@ -13,13 +13,11 @@
 
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/lease_ops.h"
+#include "core/state/rights/cluster_settings.h"
 #include "core/state/rights/namespace_settings.h"
 #include "core/state/rights/role.h"
 
 namespace patronus {
-
-// In kConfigNamespace; its value is a decimal number.
-inline constexpr std::string_view kQuotaKey = "quota_bytes";
 
 [[nodiscard]] inline bool is_in_registry(std::string_view ns) {
   return ns == kApiTokenNamespace || ns == kGroupNamespace || ns == kSettingsNamespace ||
@@ -60,7 +58,9 @@ class Registry {
   [[nodiscard]] const ByName<NamespaceSettings>& configured() const { return settings_; }
   // The cluster's quota.
   [[nodiscard]] size_t quota() const;
-  [[nodiscard]] bool is_quota_set() const { return quota_.has_value(); }
+  [[nodiscard]] const ClusterSettings& cluster_settings() const { return cluster_settings_; }
+  // Rises whenever a key of kConfigNamespace changes. It differs between processes.
+  [[nodiscard]] uint64_t config_changes() const { return config_changes_; }
   // What the namespace may use; nullopt: only the cluster's quota limits it.
   [[nodiscard]] std::optional<size_t> quota_of(const NamespaceSettings& settings) const;
 
@@ -84,7 +84,9 @@ class Registry {
   ByName<ApiToken> tokens_;
   ByName<Group> groups_;
   ByName<NamespaceSettings> settings_;
+  ClusterSettings cluster_settings_;
   std::optional<size_t> quota_;
+  uint64_t config_changes_ = 0;
 };
 
 }  // namespace patronus
