@@ -43,7 +43,7 @@ inline constexpr Duration kNameRest = 1min;  // until this node's own or a dupli
 inline constexpr Duration kBootstrapPatience = 3s;  // then a silent address doesn't block bootstrap
 
 // File descriptors. The reserved ones are for the node's own files and for links to other nodes.
-inline constexpr size_t kDescriptorsReserved = 256;
+inline constexpr size_t kDescriptorsReserved = 320;
 inline constexpr size_t kDescriptorsSpare = 16;      // with fewer left, /health/ready?verbose reports it
 inline constexpr size_t kClientSocketsMax = 12'288;  // in use, in a TLS handshake, or closing
 
@@ -142,7 +142,7 @@ static_assert(kRelayBacklogMax >= 2 * kRelayedBytesMax && kRelayBacklogMax <= kI
               "relayed requests hold a link up no longer than entries do");
 static_assert(kPeerOutputBytesMax >= kInflightBytesMax + kFrameBytesMax);
 static_assert(kNameAddressesMax >= 2 * kMembersMax);
-static_assert(kNameAddressesMax + kPeerTargetsMax + kMembersMax < kPeerConnectionsMax,
+static_assert(kNameAddressesMax + kPeerTargetsMax + kMembersMax + 2 * kReplicasMax < kPeerConnectionsMax,
               "however many are dialled, others can come");
 static_assert(kBootstrapPatience > kDialTimeout, "an address was dialled before it counts as nobody's");
 static_assert(kNameAddressKept > 2 * kNameIntervalIdle);
@@ -156,6 +156,6 @@ static_assert(2 * kStreamsMax <= kHttpConnectionsMax, "streams leave connections
 static_assert(kStreamsMax * kStreamUnwrittenMax <= kHttpUnwrittenBytesMax);
 static_assert(kWatchListBytesMax >= kWatchesPerStream * (kKeyBytesMax + kNamespaceBytesMax + 64));
 static_assert(kSocketSilenceMax > 3 * kSocketCheckInterval, "some pings were not answered");
-static_assert(kDescriptorsReserved >= 2 * kPeerConnectionsMax + 64, "links and files fit what is reserved");
+static_assert(kDescriptorsReserved >= kPeerConnectionsMax + 128, "links and files fit what is reserved");
 
 }  // namespace patronus::limits

@@ -11,6 +11,7 @@
 #include <cstring>
 #include <filesystem>
 #include <iostream>
+#include <vector>
 
 #include "core/base/assert.h"
 #include "io/backup/restore_at_start.h"
@@ -92,9 +93,17 @@ void warn_of_file_system(const std::string& directory) {
              "the data directory " + directory + " " + risk->text + "; " + risk->remedy);
 }
 
+// A replica begins empty, unless this process has started its program again to use a state that it has
+// received.
+constexpr const char* kContinuedProcess = "_PATRONUS_CONTINUED_PROCESS";
+bool continues_replica() {
+  const char* process = std::getenv(kContinuedProcess);
+  return process != nullptr && process == std::to_string(getpid());
+}
+
 // Opens the data and runs the node. `argv` is for starting the program again.
-int serve(uv::NodeSettings&& loaded, char** argv) {
-  set_up_log(loaded.config.node_id, loaded.config.log_level);
+int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) {
+  set_up_log(loaded.config.node_id, loaded.config.live.values.log_level);
   for (const std::string& warning : loaded.warnings) log_line(LogLevel::kWarn, "configuration", warning);
   warn_of_file_system(loaded.config.data_dir);
   uv::ServiceNotifier service;
@@ -107,6 +116,10 @@ int serve(uv::NodeSettings&& loaded, char** argv) {
   if (unrestored) return fail(*unrestored);
   if (const std::optional<std::string> fault = address_space_fault(checkpoint_map_bytes()))
     return fail(*fault);
+  if (loaded.config.is_replica && !continues_replica()) {
+    if (const std::optional<std::string> failed = empty_directory(loaded.config.data_dir))
+      return fail(*failed);
+  }
   OpenData how;
   how.path = loaded.config.data_dir;
   how.map_bytes = checkpoint_map_bytes();
@@ -137,6 +150,7 @@ int serve(uv::NodeSettings&& loaded, char** argv) {
                ", the checkpoint holds all up to entry " + std::to_string(data.state.store.applied().value));
   uv::Server server(loaded.config, std::move(loaded.certificates), std::move(data), std::move(database),
                     random_word(), PATRONUS_VERSION);
+  server.watch_settings(std::move(sources));
   const int exit_code = server.run();
   if (!server.begins_again()) return exit_code;
   if (server.quarantines()) {
@@ -148,7 +162,13 @@ int serve(uv::NodeSettings&& loaded, char** argv) {
   if (server.is_told_to_stop()) leave(exit_code);
   // Start the program again in the same process: the supervisor sees no exit, and all state is fresh.
   flush_log();
-  execv("/proc/self/exe", argv);
+  std::string marker = std::string(kContinuedProcess) + "=" + std::to_string(getpid());
+  std::vector<char*> environment{marker.data()};
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (*variable != marker) environment.push_back(*variable);
+  }
+  environment.push_back(nullptr);
+  execve("/proc/self/exe", argv, environment.data());
   leave(fail(std::string("can't start itself again: ") + std::strerror(errno)));
 }
 
@@ -193,7 +213,7 @@ int run(int argc, char** argv) {
   for (const std::string& error : loaded.errors) std::fprintf(stderr, "patronusd: %s\n", error.c_str());
   // systemd starts the node again unless it has wrong settings.
   if (!loaded.errors.empty()) return loaded.settings_are_valid ? kExitError : kExitUsage;
-  return serve(std::move(loaded), argv);
+  return serve(std::move(loaded), std::move(sources), argv);
 }
 
 }  // namespace

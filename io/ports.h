@@ -16,6 +16,7 @@
 #include "io/auth/password_job.h"
 #include "io/base/backup_requests.h"
 #include "io/config/address.h"
+#include "io/config/live_settings.h"
 #include "io/history/query.h"
 #include "io/snapshot/snapshot_file.h"
 
@@ -122,6 +123,9 @@ class Ports {
 
   // Calls Driver::wake() at this time at the latest. Replaces the time requested before.
   virtual void wake_at(Instant at) = 0;
+
+  // The settings by which the node works differ from the last ones, at first from its own.
+  virtual void settings_changed(const LiveSettings&) {}
 
   // Writes a log line for the operator.
   virtual void log(const Notice& notice) = 0;

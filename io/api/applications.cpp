@@ -23,13 +23,13 @@
 #include "io/json/writer.h"
 
 namespace patronus::api {
-std::string application_host(const ApplicationSettings& settings, const http::Request& request) {
+std::string application_host(const LiveSettings& settings, const http::Request& request) {
   const std::vector<std::string_view> given = request.all("x-forwarded-host");
   if (given.size() != 1) return {};
   std::string host(given.front());
   std::transform(host.begin(), host.end(), host.begin(), http::to_lower);
   if (host.ends_with(":443")) host.resize(host.size() - 4);
-  const auto& hosts = settings.hosts;
+  const auto& hosts = settings.application_hosts;
   return std::find(hosts.begin(), hosts.end(), host) == hosts.end() ? std::string() : host;
 }
 
@@ -83,7 +83,7 @@ bool is_ambiguous(std::string_view uri) {
 
 // Browsers also send the cookie with requests of pages of other applications in the same domain. Those that
 // only open a page have no Origin.
-bool is_from_another_host(const ApplicationSettings& settings, const http::Request& request) {
+bool is_from_another_host(const LiveSettings& settings, const http::Request& request) {
   const std::string* origin = request.header("origin");
   if (origin == nullptr || auth::has_own_token(request)) return false;
   if (const std::string* site = request.header("sec-fetch-site")) return *site != "same-origin";
@@ -140,7 +140,7 @@ Step refusal(const Services& node, const http::Request& request, const Problem& 
   http::Response response =
       page_of(problem.status,
               "<h1>" + std::string(title) + "</h1><p>The reason: " + detail + ".</p><p>At the <a href=\"" +
-                  node.applications.dashboard + "/\">dashboard</a> you can log in as another user.</p>",
+                  node.settings.values().public_url + "/\">dashboard</a> you can log in as another user.</p>",
               title);
   response.problem = problem.code;
   return response;
@@ -159,12 +159,13 @@ http::Response useless_code() {
 
 // Whether `url` is a page of a configured application, and short enough for exchange_code(). The slash after
 // the host matters: without it, "https://app.example.org@evil.example" would do.
-bool is_applications(const ApplicationSettings& settings, std::string_view url) {
+bool is_applications(const LiveSettings& settings, std::string_view url) {
   return is_printable_ascii(url) &&
-         std::any_of(settings.hosts.begin(), settings.hosts.end(), [&](const std::string& host) {
-           const std::string origin = std::string(kSecure) + host;
-           return url.starts_with(origin + "/") && is_short_enough(url.substr(origin.size()));
-         });
+         std::any_of(settings.application_hosts.begin(), settings.application_hosts.end(),
+                     [&](const std::string& host) {
+                       const std::string origin = std::string(kSecure) + host;
+                       return url.starts_with(origin + "/") && is_short_enough(url.substr(origin.size()));
+                     });
 }
 
 // Cookie and Authorization are what the application may see of the client's own headers. So load balancers
@@ -199,7 +200,7 @@ http::Response identity(const Store& store, const http::Request& request, const 
 // balancers that pass it on as it is.
 http::Response ask_to_log_in(const Services& node, const Call& call) {
   const http::Request& request = call.request;
-  const ApplicationSettings& settings = node.applications;
+  const LiveSettings& settings = node.settings.values();
   const std::string host = application_host(settings, request);
   if (host.empty() || !opens_page(request)) {
     Problem problem =
@@ -208,7 +209,7 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
     if (host.empty() && named != nullptr)
       problem.detail += "; for logins at '" + *named + "', add this host to PATRONUS_APP_HOSTS";
     http::Response response = problem_response(problem, call.origin);
-    response.headers.push_back({"Location", settings.dashboard + "/"});
+    response.headers.push_back({"Location", settings.public_url + "/"});
     return response;
   }
   // Tabs share an attempt, so that each can finish.
@@ -216,7 +217,7 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
   const std::string url = std::string(kSecure) + host + return_path(request);
   // A browser keeps the #fragment of its link only if the redirect has none.
   const bool is_browser = request.header("sec-fetch-site") != nullptr;
-  const std::string location = settings.dashboard + (is_browser ? "/?return=" : "/#/return/") +
+  const std::string location = settings.public_url + (is_browser ? "/?return=" : "/#/return/") +
                                auth::challenge_of(attempt, node.crypto) + "/" + in_query(url);
   http::Response response = page_of(401, "<meta http-equiv=\"refresh\" content=\"0; url=" + location +
                                              "\"><p><a href=\"" + location + "\">Log in</a></p>");
@@ -259,7 +260,7 @@ Step check(Services& node, Call& call, Now) {
   }
   if (group != nullptr && !node.node.store().registry().is_in_group(call.caller->user, *group))
     return refusal(node, request, Problem::forbidden("forbidden", "this is only for the group " + *group));
-  if (is_from_another_host(node.applications, request))
+  if (is_from_another_host(node.settings.values(), request))
     return refusal(node, request,
                    Problem::forbidden("cross_origin", "pages of other hosts can't use this login"));
   return identity(node.node.store(), request, *call.caller);
@@ -282,7 +283,7 @@ Step make_code(Services& node, Call& call, Now now) {
         body.url = in.required_string("url", {.bytes_max = limits::kAccountBodyBytesMax});
         if (in.has("challenge") && !auth::is_challenge(body.challenge))
           in.error("challenge", "was not made by GET /auth/check");
-        if (in.has("url") && !is_applications(node.applications, body.url))
+        if (in.has("url") && !is_applications(node.settings.values(), body.url))
           in.error("url", "is not a page of an application in PATRONUS_APP_HOSTS, such as https://HOST/");
       });
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
@@ -327,7 +328,7 @@ Step use_code(const Services& node, const std::string& code, const std::string& 
 // At the application's host: exchanges a code for the application's cookie.
 Step exchange_code(Services& node, Call& call, Now now) {
   const http::Request& request = call.request;
-  const std::string host = application_host(node.applications, request);
+  const std::string host = application_host(node.settings.values(), request);
   if (host.empty()) {
     return Problem::not_found(
         "no_application",
@@ -339,15 +340,18 @@ Step exchange_code(Services& node, Call& call, Now now) {
   if (text == nullptr || to == nullptr) return useless_code();
   // The code is for this page only, so nobody can make it lead elsewhere.
   const std::string url = std::string(kSecure) + host + *to;
-  const std::optional<auth::LoginCode> code =
-      is_applications(node.applications, url) ? auth::read_login_code(*text, url, node.crypto) : std::nullopt;
+  const std::optional<auth::LoginCode> code = is_applications(node.settings.values(), url)
+                                                  ? auth::read_login_code(*text, url, node.crypto)
+                                                  : std::nullopt;
   const std::optional<Session> session =
       code ? node.node.store().accounts().session(code->sid) : std::nullopt;
   const Stamp time = node.node.cluster_stamp(now);
   if (!session || is_over(*session, time) || code->expires_lease_ms <= time.lease_ms) return useless_code();
   // Another browser uses up the code too. Otherwise an attacker who began the login could find it in a log.
   const std::optional<std::string> attempt = auth::attempt_of(request);
-  const bool began_here = attempt && auth::challenge_of(*attempt, node.crypto) == code->challenge;
+  const bool began_here = attempt && auth::is_authentic(code->challenge, node.crypto, [&](auth::Crypto& one) {
+                            return auth::challenge_of(*attempt, one);
+                          });
   if (!attempt) return use_code(node, code->id, call.origin.request_id, false, useless_code());
   // Tabs that open at once get an attempt each, and the browser keeps the last one. The others go back to
   // their page without a cookie. There they are logged in by then, or begin again with that attempt.

@@ -3,19 +3,14 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
+#include "io/config/live_settings.h"
 #include "io/http/message.h"
 
 namespace patronus::api {
 
-struct ApplicationSettings {
-  std::string dashboard = {};           // Config::public_url
-  std::vector<std::string> hosts = {};  // Config::application_hosts
-};
-
 // The host of the application that the request is for, as its load balancer says. Empty if it is unknown or
 // not among the settings.
-[[nodiscard]] std::string application_host(const ApplicationSettings& settings, const http::Request& request);
+[[nodiscard]] std::string application_host(const LiveSettings& settings, const http::Request& request);
 
 }  // namespace patronus::api

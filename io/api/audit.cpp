@@ -55,6 +55,7 @@ const Operation kAuditOperations[] = {
      .need = Need::kAdmin,
      .query = {kConsistency,
                kMinRevision,
+               kMaxStaleness,
                kLimit,
                kCursor,
                {"user", kText, "Only changes by this user, by id."},

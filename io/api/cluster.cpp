@@ -8,6 +8,7 @@
 #include "io/api/namespace_survey.h"
 #include "io/api/operations.h"
 #include "io/api/parameters.h"
+#include "io/api/placement.h"
 #include "io/api/responses.h"
 #include "io/api/settings_keys.h"
 #include "io/base/time_text.h"
@@ -31,27 +32,20 @@ void put_node(json::Writer& out, const NodeView& node) {
     out.field("last", node.contradiction->last.value).field("own_last", node.own_last.value);
     out.field("recorded", node.is_recorded).end();
   }
+  json::text_or_null(out, "zone", node.zone);
+  out.field("weight", uint64_t{node.weight});
+  if (node.is_canary) out.field("canary", true);
   out.field("log_room", log_space_name(node.room)).field("if_lost", if_lost_name(node.if_lost));
-}
-
-std::string own_report(const Services& node, Now now) {
-  const ProcessFigures figures = node.control.process_figures();
-  OwnHealth health{components_of(node.node, now), {}, figures.revocations_end};
-  for (const auto& [name, end] : figures.certificates_end) health.certificate_ends.push_back(end);
-  if (figures.disk) {
-    health.disk = findings::DiskRoom{figures.disk->free_bytes, figures.disk->size_bytes};
-    health.file_system = figures.disk->file_system;
-  }
-  health.memory = {figures.memory_bytes, figures.is_address_space_limited};
-  health.has_backups = node.backup.report.has_value();
-  // A cluster without off-site copies may want none.
-  if (node.backup.report) health.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
-  return node_report(health);
 }
 
 namespace {
 
 const Object kNearQuota{"", {{"name", kText}, {"bytes", kInteger}, {"quota_bytes", kInteger}}};
+const Object kZone{"",
+                   {{"name", kText},
+                    {"voters", kInteger},
+                    {"if_lost", one_of("continues no_spare stops"),
+                     "As for a node. Voters without a zone count as lost too."}}};
 const Object kClusterStatus{
     "ClusterStatus",
     {{"cluster_id", or_null(kText)},
@@ -75,6 +69,12 @@ const Object kClusterStatus{
       "Removed nodes whose certificate is still valid. Missing if there are none."},
      {"quorum", optional(kInteger)},
      {"failure_tolerance", optional(kInteger), "How many more healthy voters can be lost now."},
+     {"zone_tolerance", optional(or_null(kInteger)),
+      "How many zones can be lost now, whichever they are. null: no voter has a zone."},
+     {"zones", optional(list_of(kZone)), "Of the voters. Missing if none has one."},
+     {"leader_zone", optional(kText), "Where the leader should be. Missing if that isn't set."},
+     {"previous_secret_accepted", optional(kBoolean),
+      "The cluster secret was switched, and the previous one isn't retired. Missing otherwise."},
      {"commit_index", optional(kInteger)},
      {"applied_index", optional(kInteger)},
      {"state_bytes", optional(kInteger)},
@@ -121,9 +121,22 @@ void put_namespace_survey(json::Writer& out, const Store& store) {
   }
 }
 
+void put_zones(json::Writer& out, const Status& status, const Store& store) {
+  number_or_null(out, "zone_tolerance", status.zone_tolerance);
+  if (const std::string* zone = store.registry().cluster_settings().find(kLeaderZoneSetting))
+    out.field("leader_zone", *zone);
+  if (status.zones.empty()) return;
+  out.begin_array("zones");
+  for (const ZoneView& zone : status.zones) {
+    out.begin_object().field("name", zone.name).field("voters", zone.voters);
+    out.field("if_lost", if_lost_name(zone.if_lost)).end();
+  }
+  out.end();
+}
+
 // Everybody may know the cluster's id, its leader, whether it accepts writes and whether all is well. The
 // list of nodes needs a viewer.
-std::string cluster_json(const Services& node, bool in_full) {
+std::string cluster_json(const Services& node, bool in_full, Now now) {
   const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
@@ -148,12 +161,14 @@ std::string cluster_json(const Services& node, bool in_full) {
   }
   out.field("quorum", status.quorum);
   out.field("failure_tolerance", status.failure_tolerance);
+  put_zones(out, status, node.gateway.store());
+  if (!node.crypto.record().previous.empty()) out.field("previous_secret_accepted", true);
   out.field("commit_index", status.commit.value).field("applied_index", status.applied.value);
   out.field("state_bytes", uint64_t{status.state_bytes}).field("state_quota_bytes", status.state_quota_bytes);
   if (!status.responses_refused_to.empty()) out.field("keyed_writes_refused_to", status.responses_refused_to);
   put_namespace_survey(out, node.gateway.store());
   out.begin_array("nodes");
-  for (const NodeView& view : status.nodes) {
+  for (const NodeView& view : all_nodes(node, status, now)) {
     put_node(out, view);
     out.end();
   }
@@ -161,11 +176,11 @@ std::string cluster_json(const Services& node, bool in_full) {
   return body;
 }
 
-Step get_status(Services& node, Call& call, Now) {
+Step get_status(Services& node, Call& call, Now now) {
   // If this node can't check the token now, return what is public.
   if (call.unknown && call.unknown->status != 503) return *call.unknown;
-  return json_response(200,
-                       cluster_json(node, call.caller && includes(call.caller->role, UserRole::kViewer)));
+  return json_response(
+      200, cluster_json(node, call.caller && includes(call.caller->role, UserRole::kViewer), now));
 }
 
 const Object kLeaderChange{
@@ -256,8 +271,8 @@ const Object kFinding{
 const Object kFindings{"", {{"findings", list_of(kFinding)}}};
 
 Step get_findings(Services& node, Call&, Now now) {
-  return findings_response(node.self, cluster_json(node, true),
-                           node.reports.valid(node.self, own_report(node, now), now.mono), now.wall.unix_ms);
+  return findings_response(node.self, cluster_json(node, true, now), all_reports(node, now),
+                           now.wall.unix_ms);
 }
 
 const Operation kClusterOperations[] = {
@@ -277,7 +292,7 @@ const Operation kClusterOperations[] = {
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .query = {kConsistency, kMinRevision},
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The changes.", object(kLeaderHistory), "application/json", {kStaleness}}},
      .handler = get_history},
     {.path = "/api/v1/cluster/findings",

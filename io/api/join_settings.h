@@ -20,10 +20,8 @@ struct NodeAuthority {
 };
 
 struct JoinSettings {
-  std::string cluster_secret;                // as text, sent to joining nodes; empty: no node can join
   std::optional<NodeAuthority> authority;    // nullopt if this node has no files of it
   std::shared_ptr<auth::NodeIssuer> issuer;  // null: no node can join with a token
-  std::string trusted_proxies = {};          // this node's setting, sent to joining nodes; empty: the default
 };
 
 }  // namespace patronus::api

@@ -11,6 +11,7 @@
 #include "io/api/limits.h"
 #include "io/api/operations.h"
 #include "io/api/parameters.h"
+#include "io/api/placement.h"
 #include "io/api/responses.h"
 #include "io/api/services.h"
 #include "io/auth/bearer.h"
@@ -142,7 +143,7 @@ Step create_join_token(Services& node, Call& call, Now now) {
                }};
 }
 
-const Object kMachine{"", {{"id", kText}, {"address", kText}}};
+const Object kMachine{"", {{"id", kText}, {"address", kText}, {"zone", optional(kText)}}};
 const Object kJoined{
     "",
     {{"node", optional(kText)},
@@ -162,8 +163,7 @@ std::variant<http::Response, Problem> issue(const Services& node, auth::NodeIssu
   const JoinSettings& settings = node.joins;
   const std::optional<StoredAuthority> authority = stored_authority(node.node.store());
   const Configuration& configuration = node.node.raft().log().configuration();
-  if (!authority || configuration.empty() || !settings.issuer || settings.cluster_secret.empty())
-    return no_node_authority();
+  if (!authority || configuration.empty() || !settings.issuer) return no_node_authority();
   std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kKeyPlace);
   if (!key) {
     return Problem::unavailable(
@@ -191,14 +191,19 @@ std::variant<http::Response, Problem> issue(const Services& node, auth::NodeIssu
   out.field("revocations", node.revocations_pem);
   // A renewing node has the secret already. Don't send it, since an observer of such a request could repeat
   // it.
-  if (joins && is_node) out.field("cluster_secret", settings.cluster_secret);
-  if (joins && is_node && !settings.trusted_proxies.empty())
-    out.field("trusted_proxies", settings.trusted_proxies);
+  if (joins && is_node) out.field("cluster_secret", node.crypto.text());
+  const SettingTexts& own = node.settings.own().texts;
+  if (const auto proxies = own.find("trusted_proxies");
+      joins && is_node && proxies != own.end() && !proxies->second.empty())
+    out.field("trusted_proxies", proxies->second);
   out.begin_array(is_node ? "peers" : "nodes");
   for (const Member& member : configuration.members) {
     if (member.id == asked.node) continue;
     const std::string& address = is_node ? member.peer_address : member.api_address;
-    out.begin_object().field("id", member.id).field("address", address).end();
+    out.begin_object().field("id", member.id).field("address", address);
+    if (const std::string zone = zone_of(node.node.store(), member.id); !zone.empty())
+      out.field("zone", zone);
+    out.end();
   }
   out.finish();
   return json_response(200, std::move(body));
@@ -210,7 +215,8 @@ Step issued_or_problem(std::variant<http::Response, Problem>&& issued) {
 
 // A node that renews its certificate proves with the cluster secret that it is a member.
 Step renew_node(const Services& node, const http::Request& request, std::string_view token, Now now) {
-  if (!auth::equal_secret(token, auth::renewal_token(request.body, node.crypto)))
+  if (!auth::is_authentic(token, node.crypto,
+                          [&](auth::Crypto& one) { return auth::renewal_token(request.body, one); }))
     return Problem::unauthenticated("invalid_renewal", "this was not made with the cluster's secret");
   std::variant<JoinBody, Problem> body = read_join(request);
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
@@ -376,6 +382,21 @@ std::optional<BatchOp> missing_authority(JoinSettings& settings, const Store& st
       put(std::string(kAuthorityKey), encode(StoredAuthority{own.certificate, crypto.wrap(own.key, kKeyPlace),
                                                              own.roots, own.pin, own.not_after})));
   return op;
+}
+
+std::optional<BatchOp> rewrapped_authority(const Store& store, auth::ClusterSecrets& secrets) {
+  std::optional<StoredAuthority> stored = stored_authority(store);
+  std::optional<std::string> key = stored ? secrets.unwrap(stored->wrapped_key, kKeyPlace) : std::nullopt;
+  if (!key) return std::nullopt;
+  std::optional<std::string> by_active = secrets.active().unwrap(stored->wrapped_key, kKeyPlace);
+  BatchOp op = batch();
+  op.compare.push_back(equals(std::string(kAuthorityKey), encode(*stored)));
+  stored->wrapped_key = secrets.wrap(*key, kKeyPlace);
+  op.then.push_back(put(std::string(kAuthorityKey), encode(*stored)));
+  auth::wipe(*key);
+  if (!by_active) return op;
+  auth::wipe(*by_active);
+  return std::nullopt;
 }
 
 std::span<const Operation> join_operations() { return kJoinOperations; }

@@ -9,7 +9,7 @@
 #include "core/node/node.h"
 #include "io/api/join_settings.h"
 #include "io/api/problem.h"
-#include "io/auth/crypto.h"
+#include "io/auth/cluster_secrets.h"
 
 namespace patronus::api {
 
@@ -17,6 +17,9 @@ namespace patronus::api {
 // expires earlier. Once the state has it, this node forgets the files' content.
 [[nodiscard]] std::optional<BatchOp> missing_authority(JoinSettings& settings, const Store& store,
                                                        auth::Crypto& crypto);
+
+// The authority with its key encrypted by the active secret, if the state has it under another one.
+[[nodiscard]] std::optional<BatchOp> rewrapped_authority(const Store& store, auth::ClusterSecrets& secrets);
 
 // The error if the state has no authority.
 [[nodiscard]] Problem no_node_authority();

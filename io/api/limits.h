@@ -19,6 +19,9 @@ inline constexpr size_t kOperatorBodyBytesMax = 4 * kKiB;
 inline constexpr size_t kAccountBodyBytesMax = 16 * kKiB;
 
 // Reports about nodes and copies.
+inline constexpr size_t kSettingsBytesKept = 256 * kKiB;  // the cluster's settings with their history
+inline constexpr size_t kSettingsBodyMembersMax = 1'024;
+inline constexpr size_t kReportedReasonBytesMax = kKiB;
 inline constexpr Duration kNodeReportInterval = 2s;  // between a node's reports about its own health
 inline constexpr Duration kNodeReportValid = 10s;    // how long such a report counts
 

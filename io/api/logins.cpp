@@ -32,11 +32,11 @@ Problem too_many_failures(Duration wait, bool is_busy) {
 
 }  // namespace
 
-Logins::Logins(const Node& node, auth::Crypto& crypto, AccountSettings settings)
-    : node_(node), crypto_(crypto), settings_(std::move(settings)), keys_(crypto) {}
+Logins::Logins(const Node& node, auth::Crypto& crypto, const LiveSettings& settings)
+    : node_(node), crypto_(crypto), settings_(settings), keys_(crypto) {}
 
 auth::Client Logins::client_of(const http::Request& request, const Remote& remote) const {
-  return auth::client_of(remote.ip, request.all("x-forwarded-for"), settings_.proxies);
+  return auth::client_of(remote.ip, request.all("x-forwarded-for"), settings_.trusted_proxies);
 }
 
 std::optional<AddSigningKeyOp> Logins::missing_key() {
@@ -194,7 +194,7 @@ Step password_checked(Services& node, const Login& login, bool matches, Now now)
         {NoticeKind::kLoginFailed, who + " from " + login.address + " failed: " + why, login.request_id});
     return failed;
   }
-  const AccountSettings& settings = node.logins.settings();
+  const LiveSettings& settings = node.logins.settings();
   OpenSessionOp op{auth::new_id(node.crypto),
                    login.user_id,
                    login.password_version,

@@ -11,18 +11,13 @@
 #include "io/auth/key_ring.h"
 #include "io/auth/login_guard.h"
 #include "io/auth/remote.h"
+#include "io/config/live_settings.h"
 #include "io/http/message.h"
 #include "io/ports.h"
 
 namespace patronus::api {
 
 class NodeControl;
-
-struct AccountSettings {
-  Duration session_idle = std::chrono::hours(2);
-  Duration session_life = std::chrono::hours(7 * 24);
-  auth::TrustedProxies proxies;
-};
 
 // A password or secret that a client tries. It counts as a wrong one until it proves right.
 struct Guess {
@@ -32,9 +27,9 @@ struct Guess {
 
 class Logins {
  public:
-  Logins(const Node& node, auth::Crypto& crypto, AccountSettings settings);
+  Logins(const Node& node, auth::Crypto& crypto, const LiveSettings& settings);
 
-  [[nodiscard]] const AccountSettings& settings() const { return settings_; }
+  [[nodiscard]] const LiveSettings& settings() const { return settings_; }
   // The client behind the load balancers.
   [[nodiscard]] auth::Client client_of(const http::Request& request, const Remote& remote) const;
 
@@ -43,6 +38,8 @@ class Logins {
   [[nodiscard]] AddSigningKeyOp next_key() { return keys_.make_key(accounts()); }
   // True if this node can't open the cluster's signing key, and so can't sign tokens.
   [[nodiscard]] bool keys_are_locked() { return keys_.is_locked(accounts()); }
+  // The node has other secrets.
+  void try_keys_again() { keys_.try_again(); }
   // Null if this node can't sign tokens.
   [[nodiscard]] const auth::KeyRing::Signer* signer() { return keys_.signer(accounts()); }
 
@@ -70,7 +67,7 @@ class Logins {
 
   const Node& node_;
   auth::Crypto& crypto_;
-  AccountSettings settings_;
+  const LiveSettings& settings_;
   auth::KeyRing keys_;
   auth::LoginGuard guard_;
 };

@@ -17,13 +17,13 @@ namespace {
 
 const Object kNodes{"", {{"leader", or_null(kText)}, {"term", kInteger}, {"nodes", list_of(kNode)}}};
 
-Step list_nodes(Services& node, Call&, Now) {
+Step list_nodes(Services& node, Call&, Now now) {
   const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
   json::text_or_null(out.begin_object(), "leader", status.leader);
   out.field("term", status.term.value).begin_array("nodes");
-  for (const NodeView& one : status.nodes) {
+  for (const NodeView& one : all_nodes(node, status, now)) {
     put_node(out, one);
     out.end();
   }
@@ -31,6 +31,13 @@ Step list_nodes(Services& node, Call&, Now) {
   return json_response(200, std::move(body));
 }
 
+const Object kTraffic{
+    "",
+    {{"requests", kInteger, "Since its process started, without health checks and metrics."},
+     {"errors", kInteger, "Of these, with a status from 500 on, except 507."},
+     {"latency", list_of(kInteger),
+      "How many successful ones fell into each bucket of the request histogram. Without those that wait by "
+      "design."}}};
 const Object kNodeReport{
     "",
     {{"components", list_of(kComponent)},
@@ -43,18 +50,30 @@ const Object kNodeReport{
      {"memory_bytes", optional(kInteger), "The machine's, or the control group's limit if that is lower."},
      {"addresses_limited", optional(kBoolean),
       "It may reserve too few addresses for more than the default quota. Missing otherwise."},
+     {"zone", optional(kText)},
+     {"draining", optional(kBoolean)},
+     {"applied_index", optional(kInteger)},
+     {"lag_entries", optional(kInteger)},
+     {"compared_index", optional(kInteger), "At which its state was last compared with a majority's."},
+     {"process", optional(kText), "Differs after each start."},
+     {"traffic", optional(object(kTraffic))},
+     {"secrets", optional(list_of(kText)), "The fingerprints of the cluster secrets in its settings."},
+     {"has_retired_secret", optional(kBoolean)},
+     {"own_settings", optional(kAnything), "The live settings that are set on the node, by name."},
+     {"differing_settings", optional(list_of(kText)), "Those of them that the cluster has set otherwise."},
+     {"ignored_settings", optional(kAnything), "Why it can't use these settings of the cluster, by name."},
+     {"needs_restart", optional(list_of(kText)), "Variables that had changed when it was reloaded."},
+     {"reload_error", optional(kText), "Why its last reload changed nothing."},
      {"has_backups", optional(kBoolean)},
      {"backup_problem", or_null(kText)}}};
 const Object kNodeWithReport{"", {{"report", or_null(object(kNodeReport))}}, &kNode};
 
 Step get_node(Services& node, Call& call, Now now) {
   const std::string& id = call.request.segments[4];
-  const Status status = node.control.node_status();
-  const auto at = std::find_if(status.nodes.begin(), status.nodes.end(),
-                               [&](const NodeView& view) { return view.id == id; });
-  if (at == status.nodes.end())
-    return Problem::not_found("unknown_node", "the cluster has no node '" + id + "'");
-  const auto reports = node.reports.valid(node.self, own_report(node, now), now.mono);
+  const std::vector<NodeView> nodes = all_nodes(node, node.control.node_status(), now);
+  const auto at = std::ranges::find(nodes, id, &NodeView::id);
+  if (at == nodes.end()) return Problem::not_found("unknown_node", "the cluster has no node '" + id + "'");
+  const auto reports = all_reports(node, now);
   const auto report = reports.find(id);
   std::string body;
   json::Writer out(body);

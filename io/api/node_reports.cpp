@@ -38,6 +38,7 @@ std::vector<double> number_in(const picojson::value& report, const std::string& 
 findings::Examined examined(const NodeId& id, const picojson::value& report, int64_t now_s) {
   findings::Examined one;
   one.node = id;
+  one.report = report;
   one.certificate_days =
       findings::days_until_first(numbers(json::array_of(report, "certificate_ends")), now_s);
   one.revocations_days = findings::days_until_first(number_in(report, "revocations_end"), now_s);
@@ -68,10 +69,7 @@ void write_components(json::Writer& out, const std::vector<ComponentView>& compo
   out.end();
 }
 
-std::string node_report(const OwnHealth& health) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object();
+void write_health(json::Writer& out, const OwnHealth& health) {
   write_components(out, health.components);
   out.begin_array("certificate_ends");
   for (const double end : health.certificate_ends) out.value(end);
@@ -84,8 +82,6 @@ std::string node_report(const OwnHealth& health) {
   if (!health.file_system.empty()) out.field("file_system", health.file_system);
   if (health.memory.bytes > 0) out.field("memory_bytes", health.memory.bytes);
   if (health.memory.is_address_space_limited) out.field("addresses_limited", true);
-  out.finish();
-  return text;
 }
 
 void NodeReports::heard(const NodeId& from, const std::string& report, Instant now) {

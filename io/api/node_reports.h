@@ -43,7 +43,8 @@ struct OwnHealth {
   std::string file_system{};      // of the data directory
   findings::NodeMemory memory{};  // 0 bytes: unknown
 };
-[[nodiscard]] std::string node_report(const OwnHealth& health);
+// Adds it to an object.
+void write_health(json::Writer& out, const OwnHealth& health);
 
 class NodeReports {
  public:

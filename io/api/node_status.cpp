@@ -7,6 +7,7 @@
 #include "core/raft/quorum.h"
 #include "io/api/join_records.h"
 #include "io/api/node_keys.h"
+#include "io/api/placement.h"
 
 namespace patronus {
 namespace {
@@ -28,7 +29,14 @@ std::string member_state_name(MemberState state) {
 ComponentView vote_component(const NodeContext& node, Now now) {
   ComponentView vote{"vote", false, "", now.wall};
   const Member* self = node.store.members().configuration().find(node.boot.id);
-  if (MUTANT(kReadyWithoutVote)) {
+  if (node.boot.is_replica) {
+    vote.name = "admission";
+    vote.ok = node.origin() != Incarnation{};
+    if (!vote.ok)
+      vote.reason = "the leader has not admitted this replica yet; all voters must speak version " +
+                    std::to_string(protocol::kReplicas) + " and reach it at " + node.boot.peer_address +
+                    ", and there are at most " + std::to_string(limits::kReplicasMax) + " replicas";
+  } else if (MUTANT(kReadyWithoutVote)) {
     vote.ok = true;
   } else if (!node.raft.hard_state().cluster_id) {
     vote.reason = "belongs to no cluster yet";
@@ -144,6 +152,9 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
     const uint64_t head =
         std::max({node.raft.leader_commit(), node.raft.commit(), node.store.applied()}).value;
     view.lag_entries = head - std::min(head, view.applied.value);
+    view.zone = api::zone_of(node.store, member.id);
+    view.weight = api::weight_of(node.store, member.id);
+    view.is_canary = api::is_canary(node, member.id);
     if (view.healthy) ++status.nodes_healthy;
     if (member.id == status.leader) status.leader_address = member.api_address;
     status.nodes.push_back(std::move(view));
@@ -154,6 +165,22 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
     const auto link = node.links.find(id);
     if (link != node.links.end()) view.version = link->second.version;
     status.nodes.push_back(std::move(view));
+  }
+}
+
+// A replica has no links to the others, and can only go by the state.
+void fill_replicas(const Node& node, Status& status) {
+  const IfLost outcome = status.writes != WriteService::kServed ? IfLost::kStops
+                         : status.failure_tolerance == 0        ? IfLost::kNoSpare
+                                                                : IfLost::kContinues;
+  for (const auto& [id, replica] : node.store().replicas().all()) {
+    const PeerIdentity* link = node.replica_feed().link(id);
+    NodeView view{id, replica.api_address, "replica", false, "replica", false, -1, Index{}, 0, ""};
+    view.healthy = link != nullptr || node.context().boot.is_replica;
+    if (link != nullptr) view.version = link->version;
+    if (id == status.id) view.version = node.context().version;
+    view.if_lost = outcome;
+    status.replicas.push_back(std::move(view));
   }
 }
 
@@ -178,6 +205,7 @@ void fill_outlook(const Configuration& configuration, Status& status) {
                   : !quorum::has_majority(configuration, is_heard)      ? WriteService::kNoQuorum
                   : !quorum::has_majority(configuration, takes_entries) ? WriteService::kDisksFull
                                                                         : WriteService::kServed;
+  api::fill_zones(configuration, takes_entries, status);
   if (status.writes != WriteService::kServed) return;
   status.failure_tolerance = MUTANT(kCountFullDisks) ? quorum::spare(configuration, is_heard)
                                                      : quorum::spare(configuration, takes_entries);
@@ -213,7 +241,9 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   ComponentView leader{"leader", true, "", WallTime{now.wall.unix_ms - in_ms(silence)}};
   if (!raft.hard_state().cluster_id) {
     leader.ok = false;
-    leader.reason = node.bootstrap().waits_for(node.context().boot);
+    leader.reason = node.context().boot.is_replica
+                        ? "no leader has sent this replica anything yet" + std::string(search())
+                        : node.bootstrap().waits_for(node.context().boot);
   } else if (!raft.had_leader_contact()) {
     leader.ok = false;
     leader.reason = "no leader heard of since this node started" + search();
@@ -255,7 +285,7 @@ Status status_of(const Node& node, Now now) {
   status.id = node.context().boot.id;
   status.cluster_id = raft.hard_state().cluster_id;
   status.leader = node.context().heard_leader(now);
-  status.role = role_name(raft);
+  status.role = node.context().boot.is_replica ? "replica" : role_name(raft);
   status.draining = node.is_draining();
   status.term = raft.term();
   status.commit = raft.commit();
@@ -271,14 +301,18 @@ Status status_of(const Node& node, Now now) {
       view.own_last = std::max(view.contradiction->first, raft.commit());
     }
     // It tells the leader that it drains, so that it isn't given leadership.
-    if (view.diverged && view.id != status.id) view.draining = false;
+    if ((view.diverged || view.is_canary) && view.id != status.id) view.draining = false;
   }
   fill_outlook(raft.log().configuration(), status);
+  fill_replicas(node, status);
+  status.settings_version = store.registry().cluster_settings().version();
   status.components = components_of(node, now);
   status.ready = !status.draining &&
                  std::all_of(status.components.begin(), status.components.end(),
                              [](const ComponentView& component) { return component.allows_ready(); });
-  if (!status.cluster_id) status.waits_for = node.bootstrap().waits_for(node.context().boot);
+  if (!status.cluster_id)
+    status.waits_for = node.context().boot.is_replica ? "the leader to admit this replica"
+                                                      : node.bootstrap().waits_for(node.context().boot);
   status.state_bytes = store.bytes();
   status.state_quota_bytes = store.quota();
   status.state_keys = store.keys();
@@ -322,7 +356,7 @@ RecoveryInfo recovery_info_of(const Node& node, Now now) {
   info.silence = raft.is_leader() ? Duration{0} : now.mono - raft.last_leader_contact();
   info.is_lost = info.voters > 0 && info.silence > 2 * raft.election_timeout();
   info.is_contradicted = node.context().is_contradicted(now);
-  info.is_lost = info.is_lost || info.is_contradicted;
+  info.is_lost = (info.is_lost || info.is_contradicted) && !node.context().boot.is_replica;
   return info;
 }
 

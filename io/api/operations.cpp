@@ -37,6 +37,7 @@ std::span<const Operation> password_operations();
 std::span<const Operation> path_operations();
 std::span<const Operation> policy_operations();
 std::span<const Operation> restore_operations();
+std::span<const Operation> secret_operations();
 std::span<const Operation> session_operations();
 std::span<const Operation> site_operations();
 std::span<const Operation> snapshot_operations();
@@ -45,6 +46,7 @@ std::span<const Operation> token_operations();
 std::span<const Operation> upgrade_operations();
 std::span<const Operation> user_operations();
 std::span<const Operation> watch_operations();
+std::span<const Operation> weight_operations();
 
 namespace {
 
@@ -69,7 +71,8 @@ constexpr Resource kResources[] = {
     {"sites", site_operations},         {"policies", policy_operations},
     {"paths", path_operations},         {"paths", history_operations},
     {"audit", audit_operations},        {"namespaces", namespace_operations},
-    {"users", group_operations},        {"cluster", config_operations}};
+    {"users", group_operations},        {"cluster", config_operations},
+    {"cluster", secret_operations},     {"cluster", weight_operations}};
 
 constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
 

@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/operations.h"
+#include "io/config/duration.h"
 #include "io/config/switch.h"
 #include "io/http/syntax.h"
 
@@ -15,7 +16,8 @@ namespace {
 
 Problem bad_parameter(std::string detail) { return Problem::bad_request("bad_parameter", std::move(detail)); }
 
-// Reads consistency and min_revision. Returns false and fills in `problem` if they are invalid.
+// Reads consistency, min_revision and max_staleness. Returns false and fills in `problem` if they are
+// invalid.
 bool read_conditions(const http::Request& request, ClientRead& read, Problem& problem) {
   if (const std::string* text = request.param("consistency")) {
     if (*text != "linearizable" && *text != "stale") {
@@ -31,6 +33,18 @@ bool read_conditions(const http::Request& request, ClientRead& read, Problem& pr
       return false;
     }
     read.min_revision = Index{*revision};
+  }
+  if (const std::string* text = request.param("max_staleness")) {
+    read.max_staleness = parse_duration(*text);
+    if (!read.max_staleness) {
+      problem = bad_parameter("max_staleness is a duration such as 2s or 500ms, not '" + *text + "'");
+      return false;
+    }
+    if (request.param("consistency") != nullptr && read.consistency == Consistency::kLinearizable) {
+      problem = bad_parameter("a linearizable read is never stale; leave out consistency or max_staleness");
+      return false;
+    }
+    read.consistency = Consistency::kStale;
   }
   return true;
 }

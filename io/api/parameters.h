@@ -23,6 +23,10 @@ inline constexpr Parameter kConsistency{
 inline constexpr Parameter kMinRevision{
     "min_revision", integer(0),
     "Waits until this node has applied this revision; 503 revision_not_reached if that takes too long."};
+inline constexpr Parameter kMaxStaleness{"max_staleness", kText,
+                                         "A duration such as 2s or 500ms. The read is stale, but includes "
+                                         "everything that was committed longer ago; "
+                                         "503 too_stale if this node can't know that."};
 inline constexpr Parameter kLimit{"limit", integer(1, limits::kListItemsMax, limits::kListItemsDefault),
                                   "The maximum number of items."};
 inline constexpr Parameter kCursor{"cursor", kText, "From the previous page."};
@@ -74,7 +78,7 @@ struct PageWanted {
 [[nodiscard]] Step write_for(const Call& call, WriteOp&& op,
                              std::function<Step(const WriteResult&, Now)>&& then);
 
-// A read as recent as the parameters consistency and min_revision say.
+// A read as recent as the parameters consistency, min_revision and max_staleness say.
 [[nodiscard]] Step read_for(const http::Request& request, Query&& query, Consistency standard,
                             std::function<Step(const ReadResult&, Now)>&& then);
 // Waits until this node's state is as recent as that, then answers from it. Takes the call's request.

@@ -124,8 +124,9 @@ Step recover_user(Services& node, Call& call, Now now) {
   auto& wanted = std::get<RecoverUserBody>(read);
   const std::optional<std::string> token = credentials(call.request, "recovery");
   const std::string cluster = node.node.raft().hard_state().cluster_id.hex();
-  const bool is_right =
-      token && auth::equal_secret(*token, auth::user_recovery_token(cluster, call.request.body, node.crypto));
+  const bool is_right = token && auth::is_authentic(*token, node.crypto, [&](auth::Crypto& one) {
+                          return auth::user_recovery_token(cluster, call.request.body, one);
+                        });
   if (!is_right && !MUTANT(kRecoverWithoutSecret)) {
     return refuse_token(node, call, normal_email(wanted.email), "recovery token",
                         "this needs a token for exactly this request, which patronusctl user recover derives "

@@ -18,10 +18,10 @@ struct RecoveryBody {
   int64_t last_index = 0;
 };
 
-bool shows(const http::Request& request, const std::string& token) {
+bool shows(const http::Request& request, auth::Crypto& crypto, const auto& make_token) {
   const std::string* header = request.header("authorization");
   const auto given = header == nullptr ? std::nullopt : auth::credentials_of(*header, "recovery");
-  return given && auth::equal_secret(*given, token);
+  return given && auth::is_authentic(*given, crypto, make_token);
 }
 
 std::optional<Problem> refuse_beginning(const http::Request& request, const RecoveryInfo& remains) {
@@ -55,10 +55,12 @@ std::optional<Problem> refuse_recovery(const http::Request& request, const NodeI
                              "this node belongs to no cluster, so there is nothing to go on from");
   const std::string cluster = remains.cluster_id.hex();
   const bool reads = is_read(request.method);
-  const std::string token =
-      reads ? auth::recovery_token(cluster, crypto)
-            : auth::founding_token(cluster, self, remains.last_term.value, remains.last_index.value, crypto);
-  if (!shows(request, token)) {
+  const auto token = [&](auth::Crypto& one) {
+    return reads
+               ? auth::recovery_token(cluster, one)
+               : auth::founding_token(cluster, self, remains.last_term.value, remains.last_index.value, one);
+  };
+  if (!shows(request, crypto, token)) {
     return Problem::unauthenticated(
         "unauthorized",
         "this needs the token that patronusctl node recover makes of the cluster secret, for just what this "

@@ -13,7 +13,8 @@
 #include "io/api/node_reports.h"
 #include "io/api/node_status.h"
 #include "io/api/restores.h"
-#include "io/auth/crypto.h"
+#include "io/api/settings_in_use.h"
+#include "io/auth/cluster_secrets.h"
 #include "io/gateway/gateway.h"
 #include "io/metrics/metrics.h"
 #include "io/ports.h"
@@ -47,15 +48,15 @@ class NodeControl {
 struct ServiceOptions {
   NodeId self;
   std::string version;
-  AccountSettings accounts = {};
+  OwnSettings settings = {};
   JoinSettings joins = {};
   std::string web_directory = {};  // Config::web_directory
-  ApplicationSettings applications = {};
+  std::string zone = {};
 };
 
 struct Services {
-  Services(ServiceOptions options, const Node& own_node, Gateway& own_gateway, auth::Crypto& own_crypto,
-           Ports& own_ports, NodeControl& driver, Metrics& own_metrics)
+  Services(ServiceOptions options, const Node& own_node, Gateway& own_gateway,
+           auth::ClusterSecrets& own_crypto, Ports& own_ports, NodeControl& driver, Metrics& own_metrics)
       : self(std::move(options.self)),
         version(std::move(options.version)),
         node(own_node),
@@ -64,22 +65,24 @@ struct Services {
         ports(own_ports),
         control(driver),
         metrics(own_metrics),
-        logins(node, crypto, std::move(options.accounts)),
+        settings(std::move(options.settings), node.store()),
+        logins(node, crypto, settings.values()),
         joins(std::move(options.joins)),
-        applications(std::move(options.applications)),
+        zone(std::move(options.zone)),
         pages(std::move(options.web_directory)) {}
 
   NodeId self;
   std::string version;
   const Node& node;  // not for keys, locks, leases and watches: they have the gateway
   Gateway& gateway;
-  auth::Crypto& crypto;
+  auth::ClusterSecrets& crypto;
   Ports& ports;
   NodeControl& control;
   Metrics& metrics;
+  SettingsInUse settings;
   Logins logins;
   JoinSettings joins;
-  ApplicationSettings applications;
+  std::string zone;  // this node's; empty if it has none
   web::Pages pages;
   RestoreHandler restore{node, crypto};
   NodeReports reports = {};

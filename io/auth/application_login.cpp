@@ -8,7 +8,6 @@
 #include "io/auth/jwt.h"
 #include "io/auth/limits.h"
 #include "io/auth/refresh_token.h"
-#include "io/auth/secret.h"
 #include "io/http/syntax.h"
 #include "io/json/base64.h"
 
@@ -45,7 +44,8 @@ std::vector<std::string> application_sessions_of(const http::Request& request, s
     for (const std::string_view value : cookie_values(header, kApplicationCookie)) {
       if (++checked > limits::kRefreshCookiesMax) return ids;
       std::string sid(value.substr(0, value.find('.')));
-      if (is_id(sid) && equal_secret(value, make_application_cookie(sid, host, crypto)))
+      if (is_id(sid) &&
+          is_authentic(value, crypto, [&](Crypto& one) { return make_application_cookie(sid, host, one); }))
         ids.push_back(std::move(sid));
     }
   }
@@ -87,7 +87,8 @@ std::optional<LoginCode> read_login_code(std::string_view text, std::string_view
     return std::nullopt;
   LoginCode code{std::string(sid), std::string(id), std::string(challenge), static_cast<int64_t>(*expires)};
   // Compares the whole text, so that another spelling of the same code is refused.
-  if (!equal_secret(text, make_login_code(code, url, crypto))) return std::nullopt;
+  if (!is_authentic(text, crypto, [&](Crypto& one) { return make_login_code(code, url, one); }))
+    return std::nullopt;
   return code;
 }
 

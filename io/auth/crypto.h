@@ -2,16 +2,21 @@
 // (openssl_crypto.h), the simulator a fast version that depends only on a seed (sim/world/sim_crypto.h).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+
+#include "io/auth/secret.h"
 
 namespace patronus::auth {
 
 inline constexpr size_t kSigningKeyBytes = 32;  // both public and private, RFC 8032 section 5.1.5
 inline constexpr size_t kSignatureBytes = 64;
 inline constexpr size_t kMacBytes = 32;
+inline constexpr std::string_view kProbeLabel = "probe";  // for the keys of sites
 
 struct KeyPair {
   std::string public_key;
@@ -49,9 +54,28 @@ class Crypto {
   [[nodiscard]] virtual std::optional<std::string> unwrap(std::string_view wrapped,
                                                           std::string_view associated) = 0;
 
-  // A message authentication code, kMacBytes long, with a key derived from the cluster secret and `label`. A
-  // code for one label is useless for another. Compare it with equal_secret().
-  [[nodiscard]] virtual std::string mac(std::string_view label, std::string_view bytes) = 0;
+  // The key that is derived from the cluster secret for this purpose. Valid until the next call with another
+  // label.
+  [[nodiscard]] virtual std::string_view mac_key(std::string_view label) = 0;
+  // A message authentication code, kMacBytes long.
+  [[nodiscard]] virtual std::string keyed_mac(std::string_view key, std::string_view bytes) = 0;
+  // The code with the key for `label`. A code for one label is useless for another. Check it with
+  // is_authentic().
+  [[nodiscard]] virtual std::string mac(std::string_view label, std::string_view bytes) {
+    return keyed_mac(mac_key(label), bytes);
+  }
+
+  // The secrets whose codes count. There are several while the cluster secret is being replaced.
+  [[nodiscard]] virtual std::span<Crypto* const> accepted() { return {&self_, 1}; }
+
+ private:
+  Crypto* self_ = this;
 };
+
+// True if `make(crypto)` gives exactly this text with one of the accepted secrets.
+template <typename Make>
+[[nodiscard]] bool is_authentic(std::string_view text, Crypto& crypto, const Make& make) {
+  return std::ranges::any_of(crypto.accepted(), [&](Crypto* one) { return equal_secret(text, make(*one)); });
+}
 
 }  // namespace patronus::auth

@@ -11,6 +11,14 @@ std::string place_of(const std::string& kid) { return "signing-key:" + kid; }
 
 }  // namespace
 
+bool opens_signing_key(Crypto& crypto, const Accounts& accounts) {
+  const SigningKey* active = accounts.active_key();
+  std::optional<std::string> key =
+      active == nullptr ? std::nullopt : crypto.unwrap(active->wrapped_private_key, place_of(active->id));
+  if (key) wipe(*key);
+  return key.has_value();
+}
+
 const KeyRing::Signer* KeyRing::signer(const Accounts& accounts) {
   const SigningKey* active = accounts.active_key();
   if (active == nullptr || active->id == locked_kid_) return nullptr;

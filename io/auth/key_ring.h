@@ -9,6 +9,9 @@
 
 namespace patronus::auth {
 
+// False also if there is no signing key.
+[[nodiscard]] bool opens_signing_key(Crypto& crypto, const Accounts& accounts);
+
 class KeyRing {
  public:
   explicit KeyRing(Crypto& crypto) : crypto_(crypto) {}
@@ -24,6 +27,9 @@ class KeyRing {
   [[nodiscard]] bool is_locked(const Accounts& accounts) {
     return accounts.active_key() != nullptr && signer(accounts) == nullptr;
   }
+
+  // The node has other secrets, which may open the key.
+  void try_again() { locked_kid_.clear(); }
 
   // Creates the key that will replace the active one, encrypted for replication.
   [[nodiscard]] AddSigningKeyOp make_key(const Accounts& accounts);

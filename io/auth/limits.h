@@ -12,6 +12,7 @@ namespace patronus::limits {
 // Keys.
 inline constexpr size_t kClusterSecretBytesMin = 32;
 inline constexpr size_t kClusterSecretBytesMax = 128;
+inline constexpr size_t kClusterSecretsMax = 3;            // in the settings of a node
 inline constexpr size_t kWrappedPlainBytesMax = 4 * kKiB;  // a signing key has 32 bytes
 inline constexpr size_t kMacLabelsMax = 32;                // derived keys that are cached
 

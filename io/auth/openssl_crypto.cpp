@@ -200,8 +200,7 @@ std::optional<std::string> OpensslCrypto::unwrap(std::string_view wrapped, std::
   return plain;
 }
 
-std::string OpensslCrypto::mac(std::string_view label, std::string_view bytes) {
-  const std::string& key = mac_key(label);
+std::string OpensslCrypto::keyed_mac(std::string_view key, std::string_view bytes) {
   const Owned<EVP_MAC_CTX> context(EVP_MAC_CTX_new(hmac_.get()));
   std::string digest = "SHA256";
   const std::array<OSSL_PARAM, 2> parameters = {
@@ -214,7 +213,7 @@ std::string OpensslCrypto::mac(std::string_view label, std::string_view bytes) {
   return code;
 }
 
-const std::string& OpensslCrypto::mac_key(std::string_view label) {
+std::string_view OpensslCrypto::mac_key(std::string_view label) {
   const auto known = mac_keys_.find(label);
   if (known != mac_keys_.end()) return known->second;
   if (mac_keys_.size() >= limits::kMacLabelsMax) {

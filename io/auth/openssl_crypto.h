@@ -32,7 +32,8 @@ class OpensslCrypto final : public Crypto {
   [[nodiscard]] std::string wrap(std::string_view plain, std::string_view associated) override;
   [[nodiscard]] std::optional<std::string> unwrap(std::string_view wrapped,
                                                   std::string_view associated) override;
-  [[nodiscard]] std::string mac(std::string_view label, std::string_view bytes) override;
+  [[nodiscard]] std::string_view mac_key(std::string_view label) override;
+  [[nodiscard]] std::string keyed_mac(std::string_view key, std::string_view bytes) override;
 
  private:
   struct FreeMac {
@@ -41,8 +42,6 @@ class OpensslCrypto final : public Crypto {
   struct FreeCipher {
     void operator()(EVP_CIPHER* cipher) const;
   };
-
-  [[nodiscard]] const std::string& mac_key(std::string_view label);
 
   std::unique_ptr<EVP_MAC, FreeMac> hmac_;
   std::unique_ptr<EVP_CIPHER, FreeCipher> cipher_;

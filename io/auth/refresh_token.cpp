@@ -2,7 +2,6 @@
 
 #include <charconv>
 
-#include "io/auth/secret.h"
 #include "io/json/base64.h"
 
 namespace patronus::auth {
@@ -38,7 +37,8 @@ std::optional<RefreshToken> read_refresh_token(std::string_view text, Crypto& cr
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), token.generation);
   if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
   // Compares the whole text, so that leading zeros or another spelling of the code are refused.
-  if (!equal_secret(text, make_refresh_token(token, crypto))) return std::nullopt;
+  if (!is_authentic(text, crypto, [&](Crypto& one) { return make_refresh_token(token, one); }))
+    return std::nullopt;
   return token;
 }
 

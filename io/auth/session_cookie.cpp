@@ -5,7 +5,6 @@
 #include "io/auth/cookies.h"
 #include "io/auth/limits.h"
 #include "io/auth/refresh_token.h"
-#include "io/auth/secret.h"
 #include "io/json/base64.h"
 
 namespace patronus::auth {
@@ -34,7 +33,8 @@ std::optional<std::string> read_session_cookie(std::string_view value, Crypto& c
   const size_t dot = value.find('.');
   if (dot == std::string_view::npos || !is_id(value.substr(0, dot))) return std::nullopt;
   std::string sid(value.substr(0, dot));
-  if (!equal_secret(value, make_session_cookie(sid, crypto))) return std::nullopt;
+  if (!is_authentic(value, crypto, [&](Crypto& one) { return make_session_cookie(sid, one); }))
+    return std::nullopt;
   return sid;
 }
 

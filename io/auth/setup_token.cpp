@@ -1,6 +1,5 @@
 #include "io/auth/setup_token.h"
 
-#include "io/auth/secret.h"
 #include "io/json/base64.h"
 
 namespace patronus::auth {
@@ -11,7 +10,7 @@ std::string setup_token(std::string_view cluster_id, Crypto& crypto) {
 }
 
 bool is_setup_token(std::string_view text, std::string_view cluster_id, Crypto& crypto) {
-  return equal_secret(text, setup_token(cluster_id, crypto));
+  return is_authentic(text, crypto, [&](Crypto& one) { return setup_token(cluster_id, one); });
 }
 
 }  // namespace patronus::auth

@@ -4,7 +4,6 @@
 
 #include "core/base/limits.h"
 #include "io/auth/refresh_token.h"
-#include "io/auth/secret.h"
 #include "io/http/syntax.h"
 #include "io/json/base64.h"
 
@@ -29,7 +28,8 @@ std::optional<SocketTicket> read_socket_ticket(std::string_view text, Crypto& cr
     return std::nullopt;
   ticket.expires_lease_ms = static_cast<int64_t>(*expires);
   // Compares the whole text, so that another spelling of the same ticket is refused.
-  if (!equal_secret(text, make_socket_ticket(ticket, crypto))) return std::nullopt;
+  if (!is_authentic(text, crypto, [&](Crypto& one) { return make_socket_ticket(ticket, one); }))
+    return std::nullopt;
   return ticket;
 }
 

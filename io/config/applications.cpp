@@ -38,13 +38,14 @@ std::optional<std::string> checked_url(std::string_view text) {
 
 }  // namespace
 
-void read_applications(Reading& in, Config& config) {
+void read_applications(Reading& in, LiveSettings& config) {
   const std::string url = in.text("PUBLIC_URL", "");
   const std::optional<std::string> checked = checked_url(url);
   if (!url.empty() && !checked)
     in.wrong("PUBLIC_URL", url, "is not the dashboard's URL; use for example https://dashboard.example.org");
   config.public_url = checked.value_or("");
   const std::string text = in.text("APP_HOSTS", "");
+  config.application_hosts.clear();
   if (text.empty()) return;
   const std::vector<std::string> items = list_items(text);
   for (const std::string& one : items) {

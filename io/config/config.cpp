@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
 
 #include "core/base/limits.h"
 #include "io/base/text.h"
@@ -27,13 +26,33 @@ void read_identity(Reading& in, const Sources& sources, Config& config) {
   }
   config.data_dir = in.path("DATA_DIR", "/data/raft");
   if (config.data_dir.empty()) in.wrong("DATA_DIR", "", "names no directory; use for example /data/raft");
-  config.log_level = ascii_lower(in.text("LOG_LEVEL", "info"));
-  if (config.log_level == "warning") config.log_level = "warn";
   config.web_directory = in.path("WEB_DIR", "");
-  static const std::set<std::string> kLevels{"debug", "info", "warn", "error"};
-  if (!kLevels.contains(config.log_level)) {
-    in.wrong("LOG_LEVEL", in.text("LOG_LEVEL", ""), "is not a level; use debug, info, warn or error");
+  config.zone = in.text("ZONE", "");
+  if (!config.zone.empty() && !is_node_id(config.zone)) {
+    in.wrong("ZONE", config.zone,
+             "is not the name of a zone; use 1 to " + std::to_string(limits::kNodeIdBytesMax) +
+                 " letters, digits, '.', '-' or '_', for example eu-west-1a");
   }
+}
+
+void read_role(Reading& in, Config& config) {
+  const std::string role = ascii_lower(in.text("ROLE", "voter"));
+  if (role != "voter" && role != "replica" && !role.empty())
+    in.wrong("ROLE", in.text("ROLE", ""), "is neither; use voter or replica");
+  config.is_replica = role == "replica";
+}
+
+// A replica deletes its data at each start. So it has a directory of its own, in case the setting names a
+// member's.
+void complete_replica(Reading& in, Config& config) {
+  config.data_dir += "/replica";
+  config.founding_nodes = 0;
+  config.may_be_listed = false;
+  if (config.peers.empty() && !config.peers_name)
+    in.wrong("PEERS", in.text("PEERS", ""), "names no other node, but a replica needs the cluster's voters");
+  if (config.restore) in.wrong("RESTORE", config.restore->at, "is not for a replica; leave it out there");
+  if (config.protocol_max < protocol::kReplicas)
+    in.wrong("PROTOCOL_MAX", in.text("PROTOCOL_MAX", ""), "knows no replicas; leave it out there");
 }
 
 void read_leader_priority(Reading& in, Config& config) {
@@ -72,46 +91,13 @@ void read_auto_join(Reading& in, Config& config) {
   config.auto_join = is_on.value_or(true);
 }
 
-std::optional<Duration> read_duration(Reading& in, std::string_view name, std::string_view otherwise) {
-  const std::string text = in.text(name, otherwise);
-  const std::optional<Duration> duration = parse_duration(text);
-  if (!duration) in.wrong(name, text, "is not a duration; use for example 5, 5s, 500ms, 1h30m or 7d");
-  return duration;
-}
-
-void read_heartbeat(Reading& in, Config& config) {
-  const Duration heartbeat_max = config.election_timeout / 5;
-  config.heartbeat_interval = std::min<Duration>(std::chrono::seconds(1), heartbeat_max);
-  const std::optional<std::string> text = in.given("HEARTBEAT_INTERVAL");
-  if (!text) return;
-  const std::optional<Duration> heartbeat = read_duration(in, "HEARTBEAT_INTERVAL", "");
-  if (!heartbeat) return;
-  if (*heartbeat > heartbeat_max || *heartbeat < std::chrono::milliseconds(1)) {
-    in.wrong("HEARTBEAT_INTERVAL", *text,
-             "is out of range; use 1ms to a fifth of PATRONUS_ELECTION_TIMEOUT, " +
-                 format_duration(heartbeat_max));
-    return;
-  }
-  config.heartbeat_interval = *heartbeat;
-}
-
 void read_timing(Reading& in, Config& config) {
-  const std::optional<Duration> election = read_duration(in, "ELECTION_TIMEOUT", "5");
-  // Heartbeats are compared with the default timeout if this one is invalid.
-  config.election_timeout = election.value_or(std::chrono::seconds(5));
-  if (election && (*election < limits::kElectionTimeoutMin || *election > limits::kElectionTimeoutMax)) {
-    in.wrong("ELECTION_TIMEOUT", in.text("ELECTION_TIMEOUT", "5"),
-             "is out of range; use " + format_duration(limits::kElectionTimeoutMin) + " to " +
-                 format_duration(limits::kElectionTimeoutMax));
-    config.election_timeout = std::chrono::seconds(5);
-  }
-  read_heartbeat(in, config);
-  const std::optional<Duration> grace = read_duration(in, "DRAIN_GRACE", "3");
+  const std::optional<Duration> grace = in.duration("DRAIN_GRACE", "3");
   config.drain_grace = grace.value_or(std::chrono::seconds(3));
   if (grace && *grace > std::chrono::minutes(5)) {
     in.wrong("DRAIN_GRACE", in.text("DRAIN_GRACE", "3"), "is out of range; use 0 to 5m");
   }
-  const std::optional<Duration> request = read_duration(in, "REQUEST_TIMEOUT", "10");
+  const std::optional<Duration> request = in.duration("REQUEST_TIMEOUT", "10");
   if (!request) return;
   config.request_timeout = *request;
   if (*request < std::chrono::milliseconds(10) || *request > std::chrono::minutes(5)) {
@@ -130,6 +116,9 @@ std::string Setting::flag() const {
 const std::vector<Setting>& settings() {
   static const std::vector<Setting> kSettings{
       {"NODE_ID", "host name", "this node's name; never its address"},
+      {"ROLE", "voter",
+       "replica: serves clients and forwards their writes, but never votes, and begins empty at each start"},
+      {"ZONE", "", "the region, data centre or rack that may fail as a whole, such as eu-west-1a"},
       {"NODE_ADDR", "0.0.0.0:8443", "where HTTPS is served, once there is a certificate"},
       {"TLS_CERT", "", "file of the certificate for HTTPS, which patronusctl tls issue makes"},
       {"TLS_KEY", "", "file of its key"},
@@ -170,7 +159,9 @@ const std::vector<Setting>& settings() {
       {"PROTOCOL_MAX", "the newest",
        "the cluster's version doesn't rise above this, so an upgrade can be undone; like patronusctl upgrade "
        "hold"},
-      {"CLUSTER_SECRET", "", "32 random bytes in hex or base64url; rather name their file in _FILE"},
+      {"CLUSTER_SECRET", "",
+       "32 random bytes in hex or base64url; rather name their file in _FILE. Two, while it is being "
+       "replaced"},
       {"DATA_DIR", "/data/raft", "where the log is kept"},
       {"DB_PATH", "/data/dashboard.db, or in PATRONUS_DATA_DIR if that is set",
        "the SQLite database that the dashboard's tables are copied to, for Litestream and other readers; "
@@ -212,33 +203,8 @@ const std::vector<Setting>& settings() {
   return kSettings;
 }
 
-void read_sessions(Reading& in, Config& config) {
-  const std::optional<Duration> idle = read_duration(in, "SESSION_IDLE", "2h");
-  const std::optional<Duration> life = read_duration(in, "SESSION_LIFE", "168h");
-  config.session_idle = idle.value_or(std::chrono::hours(2));
-  config.session_life = life.value_or(std::chrono::hours(168));
-  if (config.session_life > std::chrono::hours(24 * 366) || config.session_life < limits::kSessionIdleMin) {
-    in.wrong("SESSION_LIFE", in.text("SESSION_LIFE", "168h"), "is out of range; use 2m to 8784h");
-    // Compare the idle time with the default, so that one mistake gives one error.
-    config.session_life = std::chrono::hours(168);
-  }
-  if (config.session_idle < limits::kSessionIdleMin || config.session_idle > config.session_life) {
-    in.wrong("SESSION_IDLE", in.text("SESSION_IDLE", "2h"),
-             "is out of range; use 2m to PATRONUS_SESSION_LIFE");
-  }
-  const std::optional<std::string> proxies = in.given("TRUSTED_PROXIES");
-  if (!proxies) return;
-  std::variant<auth::TrustedProxies, std::string> parsed = auth::TrustedProxies::parse(*proxies);
-  if (const auto* fault = std::get_if<std::string>(&parsed)) {
-    in.wrong("TRUSTED_PROXIES", *proxies, *fault);
-  } else {
-    config.trusted_proxies = std::move(std::get<auth::TrustedProxies>(parsed));
-    config.trusted_proxies_text = *proxies;
-  }
-}
-
 void read_storage(Reading& in, Config& config) {
-  const std::optional<Duration> interval = read_duration(in, "CHECKPOINT_INTERVAL", "30");
+  const std::optional<Duration> interval = in.duration("CHECKPOINT_INTERVAL", "30");
   config.checkpoint_interval = interval.value_or(limits::kCheckpointInterval);
   if (interval &&
       (*interval < limits::kCheckpointIntervalMin || *interval > limits::kCheckpointIntervalMax)) {
@@ -257,19 +223,6 @@ void read_storage(Reading& in, Config& config) {
   } else {
     config.log_retained_bytes = *bytes;
   }
-}
-
-void read_probes(Reading& in, Config& config) {
-  const std::optional<Duration> interval = read_duration(in, "PROBE_INTERVAL", "1");
-  if (!interval) return;
-  if (*interval != Duration{0} &&
-      (*interval < limits::kProbeIntervalMin || *interval > limits::kProbeIntervalMax)) {
-    in.wrong("PROBE_INTERVAL", in.text("PROBE_INTERVAL", "1"),
-             "is out of range; use " + format_duration(limits::kProbeIntervalMin) + " to " +
-                 format_duration(limits::kProbeIntervalMax) + ", or 0 for none");
-    return;
-  }
-  config.probe_interval = *interval;
 }
 
 // If several nodes have the same settings, only one may restore, or each would bootstrap a cluster. The
@@ -307,7 +260,7 @@ void read_database(Reading& in, Config& config) {
   // If DATA_DIR is set, the database goes there too by default.
   const bool has_place = in.given("DATA_DIR").has_value();
   const std::string usual = has_place ? config.data_dir + "/dashboard.db" : "/data/dashboard.db";
-  std::string text = in.path("DB_PATH", usual);
+  std::string text = in.path("DB_PATH", config.is_replica ? "off" : usual);
   if (const std::optional<bool> is_on = parse_switch(text); is_on && text != "off" && holds_data(text)) {
     in.warn(
         "DB_PATH", text,
@@ -319,7 +272,7 @@ void read_database(Reading& in, Config& config) {
   if (!text.empty() && text.back() == '/')
     in.wrong("DB_PATH", text,
              "is a directory; name a file in it, such as " + text + "dashboard.db, or use off");
-  const std::optional<Duration> interval = read_duration(in, "DB_CHECK_INTERVAL", "60");
+  const std::optional<Duration> interval = in.duration("DB_CHECK_INTERVAL", "60");
   config.database_check_interval = interval.value_or(limits::kDatabaseCheckInterval);
   if (interval &&
       (*interval < limits::kDatabaseCheckIntervalMin || *interval > limits::kDatabaseCheckIntervalMax)) {
@@ -353,19 +306,19 @@ LoadedConfig make_config(const Sources& sources) {
   Reading in(sources, loaded);
   if (has_quoted_values(in)) return loaded;
   read_identity(in, sources, loaded.config);
+  read_role(in, loaded.config);
   read_listen_ports(in, loaded.config);
   read_peers(in, loaded.config);
   read_leader_priority(in, loaded.config);
   read_auto_join(in, loaded.config);
   read_protocol_max(in, loaded.config);
   read_cluster_secret(in, loaded.config);
-  read_sessions(in, loaded.config);
   read_storage(in, loaded.config);
   read_database(in, loaded.config);
   read_restore(in, loaded.config);
   read_timing(in, loaded.config);
-  read_probes(in, loaded.config);
-  read_applications(in, loaded.config);
+  read_live_settings(in, loaded.config.live);
+  if (loaded.config.is_replica) complete_replica(in, loaded.config);
   return loaded;
 }
 

@@ -12,9 +12,9 @@
 #include "core/base/protocol.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
-#include "io/auth/remote.h"
 #include "io/config/address.h"
 #include "io/config/limits.h"
+#include "io/config/live_settings.h"
 
 namespace patronus {
 
@@ -40,6 +40,8 @@ struct RestoreSetting {
 
 struct Config {
   NodeId node_id;
+  bool is_replica = false;
+  std::string zone;                     // empty if it isn't set
   std::optional<Address> listen_https;  // uses https_tls
   std::optional<TlsPaths> https_tls;
   std::optional<Address> listen_plain;
@@ -51,8 +53,9 @@ struct Config {
   std::optional<PathSetting> node_authority;  // signs certificates for nodes that join with a token
   // The host:port where clients reach this node; HTTPS if it is enabled.
   std::string advertised_api;
-  std::string advertised_peer;     // host:port where other nodes reach this node
-  std::string cluster_secret;      // decoded; empty if there is none
+  std::string advertised_peer;  // host:port where other nodes reach this node
+  // Decoded, the newest last. There are several while the secret is being replaced.
+  std::vector<std::string> cluster_secrets;
   std::vector<PeerAddress> peers;  // without this node
   // Instead of `peers`: every address of this name is a node's. One may be this node's own.
   std::optional<Address> peers_name;
@@ -71,20 +74,10 @@ struct Config {
   std::optional<RestoreSetting> restore;
   Duration checkpoint_interval = limits::kCheckpointInterval;
   size_t log_retained_bytes = limits::kLogRetainedBytesMax;
-  Duration election_timeout{};
-  Duration heartbeat_interval{};
   Duration request_timeout{};
   Duration drain_grace{};
-  Duration probe_interval = std::chrono::seconds(1);  // 0: no probes
-  Duration session_idle{};
-  Duration session_life{};
-  auth::TrustedProxies trusted_proxies;
-  std::string trusted_proxies_text;  // as configured; empty for the default
-  std::string log_level;
   std::string web_directory;  // the dashboard's files; empty for those in the program
-  std::string public_url;     // where browsers find the dashboard: https://host, without a slash at the end
-  // Other applications that users log in to, as in a URL: in lower case, with the port unless it is 443.
-  std::vector<std::string> application_hosts;
+  OwnSettings live;
 };
 
 // One setting: PATRONUS_<name> in the environment and the file, --<name in lower case with dashes> as a flag.
@@ -117,7 +110,10 @@ struct LoadedConfig {
 };
 [[nodiscard]] LoadedConfig make_config(const Sources& sources);
 
-// Decodes a cluster secret from hex or base64url. Nullopt if it is invalid.
+// Decodes cluster secrets from hex or base64url, separated by white space or commas. Empty if one is invalid,
+// or if there are too many.
+[[nodiscard]] std::vector<std::string> parse_cluster_secrets(std::string_view text);
+// The last of them, which is the newest if it was appended. Nullopt if the text is invalid.
 [[nodiscard]] std::optional<std::string> parse_cluster_secret(std::string_view text);
 // Encodes a cluster secret in hex.
 [[nodiscard]] std::string format_cluster_secret(std::string_view bytes);

@@ -88,6 +88,17 @@ std::optional<std::string> only_address(const std::vector<std::string>& all) {
   return preferred.size() == 1 ? std::optional(preferred.front()) : std::nullopt;
 }
 
+void advertise_own_address(const Reading& in, Config& config) {
+  const std::optional<std::string> own = only_address(in.own_addresses());
+  if (!own) return;
+  if (is_wildcard(config.peer_address.host))
+    config.advertised_peer = Address{*own, config.peer_address.port}.text();
+  // A replica has no lasting name.
+  if (config.is_replica && !in.given("ADVERTISE_ADDR") && config.listen_https &&
+      is_wildcard(config.listen_https->host))
+    config.advertised_api = Address{*own, config.listen_https->port}.text();
+}
+
 // Parses dns:name:port. No other entries are allowed beside it, since they could be the same nodes.
 void read_peers_name(Reading& in, Config& config, const std::string& text) {
   const std::vector<std::string> items = list_items(text);
@@ -103,10 +114,8 @@ void read_peers_name(Reading& in, Config& config, const std::string& text) {
              "dns:patronus.example.org:7443");
   } else {
     config.peers_name = name;
-    if (const std::optional<std::string> own = only_address(in.own_addresses());
-        own && is_wildcard(config.peer_address.host))
-      config.advertised_peer = Address{*own, config.peer_address.port}.text();
-    read_founding_nodes_of_name(in, config, text);
+    advertise_own_address(in, config);
+    if (!config.is_replica) read_founding_nodes_of_name(in, config, text);
   }
 }
 
@@ -204,6 +213,10 @@ void read_peers(Reading& in, Config& config) {
     if (!self.empty() && i == self[0]) continue;
     config.may_be_listed = config.may_be_listed || (*listed)[i].peer.id.empty();
     config.peers.push_back(std::move((*listed)[i].peer));
+  }
+  if (config.is_replica) {
+    if (self.empty()) advertise_own_address(in, config);
+    return;
   }
   config.may_be_listed = config.may_be_listed && self.empty();
   config.founding_nodes = config.peers.size() + 1;

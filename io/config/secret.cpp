@@ -38,10 +38,7 @@ std::optional<std::string> from_base64url(std::string_view text) {
   return json::base64url_decode(text);
 }
 
-}  // namespace
-
-std::optional<std::string> parse_cluster_secret(std::string_view text) {
-  text = trimmed(text);
+std::optional<std::string> parse_one_secret(std::string_view text) {
   std::optional<std::string> bytes = from_hex(text);
   // Hex text is valid base64url too, so try hex first.
   if (!bytes) bytes = from_base64url(text);
@@ -49,6 +46,27 @@ std::optional<std::string> parse_cluster_secret(std::string_view text) {
                     bytes->size() <= limits::kClusterSecretBytesMax &&
                     std::set<char>(bytes->begin(), bytes->end()).size() >= kDifferentBytesMin;
   return good ? bytes : std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string> parse_cluster_secrets(std::string_view text) {
+  std::string line(text);
+  std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+  std::vector<std::string> secrets;
+  for (const std::string& item : list_items(trimmed(line))) {
+    std::optional<std::string> secret = parse_one_secret(item);
+    if (!secret) return {};
+    std::erase(secrets, *secret);
+    secrets.push_back(std::move(*secret));
+  }
+  if (secrets.size() > limits::kClusterSecretsMax) return {};
+  return secrets;
+}
+
+std::optional<std::string> parse_cluster_secret(std::string_view text) {
+  std::vector<std::string> secrets = parse_cluster_secrets(text);
+  return secrets.empty() ? std::nullopt : std::optional(std::move(secrets.back()));
 }
 
 std::string format_cluster_secret(std::string_view bytes) {
@@ -69,15 +87,14 @@ void read_cluster_secret(Reading& in, Config& config) {
                     "PATRONUS_CLUSTER_SECRET_FILE");
     return;
   }
-  std::optional<std::string> bytes = parse_cluster_secret(*text);
-  if (!bytes) {
+  config.cluster_secrets = parse_cluster_secrets(*text);
+  if (config.cluster_secrets.empty()) {
     in.wrong_secret("CLUSTER_SECRET",
                     "is not a secret; use " + std::to_string(limits::kClusterSecretBytesMin) + " to " +
                         std::to_string(limits::kClusterSecretBytesMax) +
-                        " random bytes in hex or base64url, as patronusctl tls init makes them");
-    return;
+                        " random bytes in hex or base64url, as patronusctl tls init makes them; at most " +
+                        std::to_string(limits::kClusterSecretsMax) + " secrets, each on a line of its own");
   }
-  config.cluster_secret = std::move(*bytes);
 }
 
 }  // namespace patronus

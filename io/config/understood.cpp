@@ -30,6 +30,13 @@ std::string other_nodes(const Config& config) {
   return with_commas(items);
 }
 
+std::string secret_sizes(const Config& config) {
+  std::string sizes;
+  for (const std::string& secret : config.cluster_secrets)
+    sizes += (sizes.empty() ? "" : " and ") + std::to_string(secret.size());
+  return "(" + sizes + " bytes, not shown)";
+}
+
 }  // namespace
 
 std::vector<std::pair<std::string, std::string>> understood_settings(const Config& config) {
@@ -37,8 +44,11 @@ std::vector<std::pair<std::string, std::string>> understood_settings(const Confi
   const TlsPaths peer = config.peer_tls.value_or(TlsPaths{});
   const RestoreSetting restore = config.restore.value_or(RestoreSetting{});
   const std::optional<int64_t> restore_ms = parse_time(restore.at);
+  const SettingTexts live = texts_of(config.live.values);
   const std::map<std::string_view, std::string> values{
       {"NODE_ID", config.node_id},
+      {"ROLE", config.is_replica ? "replica" : "voter"},
+      {"ZONE", config.zone},
       {"NODE_ADDR", config.listen_https ? config.listen_https->text() : ""},
       {"TLS_CERT", https.certificate.path},
       {"TLS_KEY", https.key.path},
@@ -57,7 +67,7 @@ std::vector<std::pair<std::string, std::string>> understood_settings(const Confi
       {"LEADER_PRIORITY", std::to_string(config.leader_priority)},
       {"AUTO_JOIN", config.auto_join ? "on" : "off"},
       {"PROTOCOL_MAX", std::to_string(config.protocol_max)},
-      {"CLUSTER_SECRET", "(" + std::to_string(config.cluster_secret.size()) + " bytes, not shown)"},
+      {"CLUSTER_SECRET", secret_sizes(config)},
       {"DATA_DIR", config.data_dir},
       {"DB_PATH", config.database_path.empty() ? "off" : config.database_path},
       {"DB_CHECK_INTERVAL", spell_duration(config.database_check_interval)},
@@ -66,22 +76,15 @@ std::vector<std::pair<std::string, std::string>> understood_settings(const Confi
       {"RESTORE_NODE", restore.node},
       {"CHECKPOINT_INTERVAL", spell_duration(config.checkpoint_interval)},
       {"LOG_RETENTION", format_size(config.log_retained_bytes)},
-      {"ELECTION_TIMEOUT", spell_duration(config.election_timeout)},
-      {"HEARTBEAT_INTERVAL", spell_duration(config.heartbeat_interval)},
       {"REQUEST_TIMEOUT", spell_duration(config.request_timeout)},
       {"DRAIN_GRACE", spell_duration(config.drain_grace)},
-      {"PROBE_INTERVAL", spell_duration(config.probe_interval)},
-      {"SESSION_IDLE", spell_duration(config.session_idle)},
-      {"SESSION_LIFE", spell_duration(config.session_life)},
-      {"TRUSTED_PROXIES",
-       config.trusted_proxies_text.empty() ? "127.0.0.1, ::1" : config.trusted_proxies_text},
-      {"PUBLIC_URL", config.public_url},
-      {"APP_HOSTS", with_commas(config.application_hosts)},
-      {"LOG_LEVEL", config.log_level},
       {"WEB_DIR", config.web_directory}};
   std::vector<std::pair<std::string, std::string>> all;
   all.reserve(values.size());
-  for (const Setting& setting : settings()) all.emplace_back(setting.variable(), values.at(setting.name));
+  for (const Setting& setting : settings()) {
+    const auto is_live = live.find(setting_name(setting.name));
+    all.emplace_back(setting.variable(), is_live != live.end() ? is_live->second : values.at(setting.name));
+  }
   return all;
 }
 

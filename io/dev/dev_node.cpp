@@ -146,7 +146,7 @@ int supervise(backup::Child& node, const Signals& signals, const Config& config,
     if (signals.wait(&kBetweenChecks)) return 0;
     if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);
   }
-  const auto set_up = set_up_administrator(address, config.cluster_secret, directory.stored_token());
+  const auto set_up = set_up_administrator(address, config.cluster_secrets.back(), directory.stored_token());
   if (const auto* failed = std::get_if<std::string>(&set_up))
     return signals.wait(&kBetweenChecks) ? 0 : report(*failed);
   const auto& credentials = std::get<Credentials>(set_up);

@@ -30,19 +30,29 @@ void Driver::set_process_figures(const ProcessFigures& figures) {
   follow_shortage();
 }
 
+bool Driver::takes_part(const PeerIdentity& peer) const {
+  return peer.is_replica ? node_.store().replicas().find(peer.id, peer.incarnation) != nullptr
+                         : node_.raft().is_member(peer.id, peer.incarnation);
+}
+
 void Driver::on_peer_message(const PeerIdentity& from, Message&& message) {
-  const bool is_member = node_.raft().is_member(from.id, from.incarnation);
   if (const auto* failure = std::get_if<LoginFailed>(&message.body)) {
-    if (is_member) services_.logins.failed_elsewhere(*failure, now_);
+    if (!takes_part(from)) return;
+    services_.logins.failed_elsewhere(*failure, now_);
+    // Replicas have no links to each other, and a guesser must not get more attempts with each of them.
+    if (!from.is_replica || !node_.raft().is_leader()) return;
+    for (const auto& [id, replica] : node_.store().replicas().all()) {
+      if (id != from.id) links_.send(id, message);
+    }
   } else if (const auto* report = std::get_if<NodeReport>(&message.body)) {
-    if (is_member) services_.reports.heard(from.id, report->json, now_.mono);
+    if (takes_part(from)) services_.reports.heard(from.id, report->json, now_.mono);
   } else {
-    step(PeerMessage{from.id, from.incarnation, std::move(message)});
+    step(PeerMessage{from.id, from.incarnation, std::move(message), from.is_replica});
   }
 }
 
 void Driver::on_relayed(const PeerIdentity& from, std::string_view bytes) {
-  if (node_.raft().is_member(from.id, from.incarnation)) http_.relayed(from.id, bytes, now_);
+  if (takes_part(from)) http_.relayed(from.id, bytes, now_);
 }
 
 // Without a deadline of its own: a node that has peers wakes for heartbeats anyway.
@@ -52,18 +62,17 @@ void Driver::share_report() {
   next_report_ = now_.mono + limits::kNodeReportInterval;
   std::string report = api::own_report(services_, now_);
   if (report.size() > limits::kNodeReportBytesMax) return;
-  send_to_members(configuration, NodeReport{std::move(report)});
+  send_to_all(NodeReport{std::move(report)});
 }
 
-void Driver::send_to_members(const Configuration& configuration, MessageBody&& body) {
+void Driver::send_to_all(MessageBody&& body) {
   const Message message{node_.raft().hard_state().cluster_id, node_.raft().term(), std::move(body)};
-  for (const Member& member : configuration.members) {
-    if (member.id != node_.identity().id) links_.send(member.id, message);
+  for (const Member& member : node_.raft().log().configuration().members) {
+    if (member.id != services_.self) links_.send(member.id, message);
   }
+  for (const auto& [id, replica] : node_.store().replicas().all()) links_.send(id, message);
 }
 
-void Driver::share_login_failure(LoginFailed&& failure) {
-  send_to_members(node_.raft().log().configuration(), std::move(failure));
-}
+void Driver::share_login_failure(LoginFailed&& failure) { send_to_all(std::move(failure)); }
 
 }  // namespace patronus

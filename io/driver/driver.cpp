@@ -26,19 +26,26 @@ Boot with_flushes(Boot&& boot) {
   return std::move(boot);
 }
 
+OwnSettings with_timing(OwnSettings&& own, const Boot& boot) {
+  own.values.election_timeout = boot.election_timeout;
+  own.values.heartbeat_interval = boot.heartbeat_interval;
+  return std::move(own);
+}
+
 }  // namespace
 
 Driver::Driver(DriverOptions options, Ports& ports)
     : ports_(ports),
-      crypto_(std::move(options.crypto)),
+      secrets_(std::move(options.secrets)),
       now_(ports.now()),
       leave_grace_(options.boot.leave_grace),
       node_(with_flushes(std::move(options.boot)), options.version, now_),
       links_(std::move(options.peers), ports, *this, std::move(options.peers_name)),
-      gateway_({options.request_timeout, options.clients.write_bytes}, node_, *crypto_, *this),
-      services_({node_.identity().id, options.version, std::move(options.accounts), std::move(options.joins),
-                 std::move(options.web_directory), std::move(options.applications)},
-                node_, gateway_, *crypto_, ports, *this, metrics_),
+      gateway_({options.request_timeout, options.clients.write_bytes}, node_, secrets_, *this),
+      services_({node_.identity().id, options.version,
+                 with_timing(std::move(options.settings), node_.context().boot), std::move(options.joins),
+                 std::move(options.web_directory), std::move(options.zone)},
+                node_, gateway_, secrets_, ports, *this, metrics_),
       http_(options.clients, services_, *this),
       redis_(std::move(options.redis), gateway_, ports, metrics_),
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
@@ -47,7 +54,11 @@ Driver::Driver(DriverOptions options, Ports& ports)
       segment_bytes_(options.segment_bytes),
       batch_bytes_max_(
           std::min(limits::kWalBatchBytesMax, options.segment_bytes - limits::kWalSegmentHeaderBytes)),
-      may_be_listed_(options.may_be_listed) {
+      may_be_listed_(options.may_be_listed),
+      settings_told_(texts_of(services_.settings.own().values)) {
+  const Boot& boot = node_.context().boot;
+  tuned_ = {boot.election_timeout, boot.heartbeat_interval, boot.leader_priority, false};
+  redis_.trust(services_.settings.own().values.trusted_proxies);
   if (options.advertises_https) services_.redirect_scheme = "https://";
 }
 
@@ -57,6 +68,7 @@ void Driver::start() {
   ports_.before_event(now_, nullptr);
   node_.start(now_, effects);
   ports_.after_event(effects);
+  follow_config();
   performing_ = true;
   perform(effects);
   process_events();
@@ -179,6 +191,7 @@ void Driver::process(Event&& event) {
   Effects effects = std::move(effects_);
   report(LogRoom{log_space()});
   step_node(std::move(event), effects);
+  follow_config();
   perform(effects);
   effects.clear();
   if (effects.capacity() <= kEffectsKept) effects_ = std::move(effects);
@@ -314,7 +327,7 @@ void Driver::note_commit() {
 }
 
 void Driver::force_new_cluster() {
-  const std::string bytes = crypto_->random(16);
+  const std::string bytes = secrets_.random(16);
   Reader words(bytes);
   const uint64_t first = words.u64();
   forces_new_cluster_ = ClusterId{{first | 1, words.u64()}};
@@ -364,6 +377,7 @@ void Driver::flush() {
   // First, so that a node which is about to say goodbye has sent everything.
   flush_node();
   recorder_.follow_leader(!node_.raft().leader().empty(), now_.mono);
+  retune();
   keep_signing_key();
   follow_shortage();
   drain_if_leaving();

@@ -39,12 +39,12 @@ struct DriverOptions {
   size_t segment_bytes = limits::kWalSegmentBytes;
   Duration request_timeout{};
   bool advertises_https = false;  // boot.api_address speaks HTTPS
-  api::AccountSettings accounts;
+  OwnSettings settings;           // its election timeout and heartbeat interval are taken from `boot`
+  std::string zone;
   api::JoinSettings joins;
-  std::unique_ptr<auth::Crypto> crypto;
+  std::vector<auth::ClusterSecret> secrets;
   ClientLimits clients;
   std::string web_directory;  // Config::web_directory
-  api::ApplicationSettings applications;
   redis::Options redis;
 };
 
@@ -102,6 +102,11 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   // Drains the node without stopping it, or ends that (`on` is false). Returns false if the node is already
   // shutting down or leaving the cluster.
   bool drain_for_operator(bool on, const std::string& by) override;
+
+  // The node's settings were read again: what they say, and what has come of it.
+  void reload(OwnSettings own, std::vector<auth::ClusterSecret> secrets);
+  void note_reload(api::ReloadOutcome outcome);
+  auth::ClusterSecrets& secrets() { return secrets_; }
 
   // `list` is the list of revoked certificates in DER form, served at /pki/ca.crl (404 if it is empty). `pem`
   // has all lists in PEM form, for joining nodes.
@@ -180,6 +185,7 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   void on_peer_message(const PeerIdentity& from, Message&& message) override;
   void on_relayed(const PeerIdentity& from, std::string_view bytes) override;
   bool is_revoked(const NodeId& id, const std::string& key) const override;
+  bool is_members_id(const NodeId& id) const override { return node_.context().is_members_id(id); }
   void on_refused(peer::Refusal why, const std::string& text) override;
   // Gateway::Core
   void on_request(CoreRequest&& request) override;
@@ -227,18 +233,26 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   void continue_drain();
   void leave_as_removed(std::string reason);
   // keys.cpp: adds what the state lacks.
+  void write_own(WriteOp&& op);
   void keep_signing_key();
   void keep_node_authority();
   void keep_node_key();
+  void keep_placement();
   void follow_deny_list();
+  // settings.cpp
+  void follow_config();
+  void use_settings();
+  void retune();
   // clients.cpp
   // Tells the node whether clients use up a limit.
   void follow_shortage();
   void share_report();
-  void send_to_members(const Configuration& configuration, MessageBody&& body);
+  // True for a member, or an admitted replica.
+  bool takes_part(const PeerIdentity& peer) const;
+  void send_to_all(MessageBody&& body);
 
   Ports& ports_;
-  std::unique_ptr<auth::Crypto> crypto_;
+  auth::ClusterSecrets secrets_;
   Now now_;
   Duration leave_grace_;
   Node node_;
@@ -291,6 +305,11 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   std::vector<NodeId> to_redial_;
   Instant next_key_check_;
   Instant next_report_;
+  // As follow_config() last saw them.
+  std::optional<uint64_t> config_changes_;
+  std::string signing_key_;
+  SettingTexts settings_told_;  // to the ports
+  Retune tuned_;
   history::Recorder recorder_;
   bool told_setup_token_ = false;
   std::string shortage_;  // as last reported to the node

@@ -1,10 +1,11 @@
 // Records that a node writes into the state by itself: the key that signs tokens, the authority that
-// signs certificates of joining nodes, and the key of its own certificate.
+// signs certificates of joining nodes, the key of its own certificate, and its zone.
 #include <utility>
 
 #include "core/base/limits.h"
 #include "core/state/kv/access_keys.h"
 #include "io/api/node_keys.h"
+#include "io/api/placement.h"
 #include "io/driver/driver.h"
 #include "io/limits.h"
 
@@ -14,7 +15,7 @@ namespace patronus {
 void Driver::keep_signing_key() {
   if (now_.mono < next_key_check_ || !node_.vouches(now_)) return;
   next_key_check_ = now_.mono + limits::kKeyCheckInterval;
-  const bool opens = !services_.logins.keys_are_locked();
+  const bool opens = !services_.logins.keys_are_locked() && !secrets_.lacks_active();
   report(ComponentReport{
       "keys", opens,
       opens ? ""
@@ -28,20 +29,28 @@ void Driver::keep_signing_key() {
   }
   keep_node_authority();
   keep_node_key();
+  keep_placement();
   deny_list_version_ = {};
   if (!node_.raft().is_leader()) return;
-  if (std::optional<AddSigningKeyOp> key = services_.logins.missing_key()) {
-    step(ClientWrite{RequestId{}, AccountOp{std::move(*key)}, std::nullopt, now_.mono + limits::kExpiryRetry,
-                     std::nullopt});
-  }
+  if (std::optional<AddSigningKeyOp> key = services_.logins.missing_key())
+    write_own(AccountOp{std::move(*key)});
+  if (!opens || secrets_.record().previous.empty() || !node_.knows_as_leader()) return;
+  // Whoever has the previous secret and a backup knows the signing key, so that is replaced.
+  if (!auth::opens_signing_key(secrets_.active(), node_.store().accounts()))
+    write_own(AccountOp{services_.logins.next_key()});
+  if (std::optional<BatchOp> authority = api::rewrapped_authority(node_.store(), secrets_))
+    write_own(std::move(*authority));
+}
+
+void Driver::write_own(WriteOp&& op) {
+  step(ClientWrite{RequestId{}, std::move(op), std::nullopt, now_.mono + limits::kExpiryRetry, std::nullopt});
 }
 
 // Every node checks this, because the one that has the authority in a file may never become the leader.
 void Driver::keep_node_authority() {
   if (std::optional<BatchOp> authority =
           api::missing_authority(services_.joins, node_.store(), services_.crypto)) {
-    step(ClientWrite{RequestId{}, std::move(*authority), std::nullopt, now_.mono + limits::kExpiryRetry,
-                     std::nullopt});
+    write_own(std::move(*authority));
   }
 }
 
@@ -50,9 +59,17 @@ void Driver::keep_node_key() {
   if (std::optional<BatchOp> record =
           api::missing_node_key(node_.store(), node_.context().boot.id, process_.peer_key->name,
                                 process_.peer_key->not_after, node_.cluster_stamp(now_).wall_ms / 1000)) {
-    step(ClientWrite{RequestId{}, std::move(*record), std::nullopt, now_.mono + limits::kExpiryRetry,
-                     std::nullopt});
+    write_own(std::move(*record));
   }
+}
+
+void Driver::keep_placement() {
+  const Store& store = node_.store();
+  const NodeId& self = services_.self;
+  if (!store.members().is_wanted(self, node_.context().boot.incarnation)) return;
+  std::optional<BatchOp> change = api::missing_zone(store, self, services_.zone);
+  if (!change && node_.knows_as_leader()) change = api::outdated_placement(store);
+  if (change) write_own(std::move(*change));
 }
 
 bool Driver::is_revoked(const NodeId& id, const std::string& key) const {

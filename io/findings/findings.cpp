@@ -11,7 +11,9 @@
 #include "io/findings/help.h"
 #include "io/findings/quotas.h"
 #include "io/findings/resources.h"
+#include "io/findings/settings.h"
 #include "io/findings/versions.h"
+#include "io/findings/zones.h"
 #include "io/json/members.h"
 
 namespace patronus::findings {
@@ -34,7 +36,9 @@ std::string component_remedy(const std::string& component, const std::string& no
       {"replication", "wait until it has caught up; if it doesn't, its disk or network is too slow"},
       {"wal", "its disk is slow or broken: check it, and replace the machine if necessary"},
       {"database", "the node creates the database again by itself; if that fails, its log says why"},
-      {"keys", "give it the PATRONUS_CLUSTER_SECRET of the other nodes, and restart it"},
+      {"keys", "give it the PATRONUS_CLUSTER_SECRET of the other nodes, and reload or restart it"},
+      {"admission",
+       "check that the voters reach its peer address, and that the cluster's upgrade is finished"},
       {"clients", "close connections that aren't needed, or let the process open more files (LimitNOFILE)"}};
   const auto at = kRemedies.find(component);
   return at != kRemedies.end() ? at->second : "restart node " + node + "; its log says more";
@@ -55,6 +59,7 @@ class Diagnosis {
       if (one.certificate_expired || one.certificate_days.value_or(0) < 0)
         expired_.insert(one.node.empty() ? one.member : one.node);
       look_at_components(one);
+      look_at_settings(one, findings_);
       look_at_certificates(one, status_, findings_);
       const picojson::value* member = listed(one.node);
       look_at_disk(one, member != nullptr && has_full_disk(*member), findings_);
@@ -67,6 +72,9 @@ class Diagnosis {
       look_at_memory(examined_, *status_, findings_);
       look_at_namespaces(*status_, findings_);
       look_at_removed_nodes(*status_, findings_);
+      look_at_zones(*status_, findings_);
+      look_at_weights(*status_, findings_);
+      look_at_secrets(examined_, *status_, findings_);
     }
     if (status_ == nullptr && has_leader_) look_at_public_status();
     look_at_backups(examined_, findings_);
@@ -275,6 +283,12 @@ class Diagnosis {
       add(Severity::kOk, "expected", id, "node " + id + " was added, but has not joined yet",
           {"start it with an empty data directory; or, if it isn't needed any more",
            "patronusctl node remove " + id});
+      return;
+    }
+    if (state == "replica") {
+      if (!is_true(node, "healthy"))
+        add(Severity::kOk, "replica_silent", id, "replica " + id + " is not reached",
+            {"nothing is needed: the cluster forgets it, and admits it again if it comes back"});
       return;
     }
     if (node.contains("contradicts")) return;

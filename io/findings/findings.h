@@ -32,6 +32,7 @@ struct Examined {
   bool certificate_expired = false;  // whether that is why it didn't answer
   picojson::value status;            // /api/v1/cluster/status; null if unknown
   picojson::value ready;             // /health/ready?verbose
+  picojson::value report;            // what it says about itself to the other nodes; null if unknown
   // Days until its first certificate expires; nullopt if unknown.
   std::optional<int64_t> certificate_days;
   // Days until its list of revoked certificates expires; nullopt if it has none.

@@ -100,6 +100,7 @@ void Gateway::answered(RequestId request, const Answer& answer, Now now) {
 }
 
 bool Gateway::is_member(const NodeId& id) const {
+  if (store().replicas().all().contains(id)) return true;
   return node_.raft().log().configuration().find(id) != nullptr;
 }
 

@@ -96,6 +96,7 @@ class Gateway {
   [[nodiscard]] Term term() const { return node_.raft().term(); }
   [[nodiscard]] Index commit() const { return node_.raft().commit(); }
   [[nodiscard]] Duration election_timeout() const { return node_.raft().election_timeout(); }
+  // Or a replica.
   [[nodiscard]] bool is_member(const NodeId& id) const;
   [[nodiscard]] bool is_silent(const NodeId& member, Now now) const;
 

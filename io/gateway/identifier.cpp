@@ -12,7 +12,6 @@
 #include "io/auth/jwt.h"
 #include "io/auth/recovery_token.h"
 #include "io/auth/refresh_token.h"
-#include "io/auth/secret.h"
 
 namespace patronus {
 namespace {
@@ -163,7 +162,8 @@ Identification Identifier::identify(const shown::RefreshToken& refresh, Now now,
 Identification Identifier::identify(const shown::RecoveryToken& recovery, Now, bool) const {
   const ClusterId& cluster = node_.raft().hard_state().cluster_id;
   if (!cluster) return CannotVouch{};
-  if (!auth::equal_secret(recovery.text, auth::recovery_token(cluster.hex(), crypto_)))
+  if (!auth::is_authentic(recovery.text, crypto_,
+                          [&](auth::Crypto& one) { return auth::recovery_token(cluster.hex(), one); }))
     return WrongCredentials{"this was not made with the cluster's secret"};
   return Caller{"cluster-secret", "", UserRole::kViewer};
 }

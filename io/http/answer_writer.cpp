@@ -62,6 +62,7 @@ std::string_view DateText::at(WallTime wall) {
 }
 
 void append_answer(std::string& out, const Response& answer, const AnswerFrame& frame) {
+  if (answer.is_bare) return void(out.append(answer.body));
   const bool upgrades = answer.status == 101 && answer.streams;
   const int status = upgrades || (answer.status >= 200 && answer.status <= 999) ? answer.status : 500;
   const bool is_bodiless = status == 204 || status == 205 || status == 304;

@@ -54,6 +54,7 @@ struct Response {
   // More of the body follows through Connection::append(). With status 101 the connection then speaks another
   // protocol, which the header Upgrade names (RFC 9110 section 7.8).
   bool streams = false;
+  bool is_bare = false;           // only the body is sent, for a client that reads no HTTP; set `close` too
   std::string_view problem = {};  // an error's code, in static storage; for logs
   bool is_retryable = false;      // the error will pass
 };

@@ -83,6 +83,17 @@ void service_families(Families& all, const Status& status) {
         status.writes == WriteService::kServed ? 1 : 0);
   gauge(all, "patronus_failure_tolerance", "Healthy voters that can still be lost before writes stop",
         static_cast<double>(status.failure_tolerance));
+  if (status.zone_tolerance)
+    gauge(all, "patronus_zone_tolerance", "Zones that can still be lost before writes stop",
+          static_cast<double>(*status.zone_tolerance));
+  gauge(all, "patronus_replicas", "Replicas that the cluster has admitted",
+        static_cast<double>(status.replicas.size()));
+  gauge(all, "patronus_is_replica", "1 if this node is a replica", status.role == "replica" ? 1 : 0);
+  const auto own = std::ranges::find(status.nodes, status.id, &NodeView::id);
+  gauge(all, "patronus_node_weight", "This node's share of the clients, 0 to 100",
+        own == status.nodes.end() ? kFullWeight : own->weight);
+  gauge(all, "patronus_settings_version", "Changes of the cluster's settings that this node has applied",
+        static_cast<double>(status.settings_version));
 }
 
 // The first release had other names for these.

@@ -86,9 +86,7 @@ std::string newest_revocations(const picojson::value& answer) {
 // What the cluster sent. The certificate comes last, so that an interrupted renewal is repeated.
 std::vector<Content> contents_of(const picojson::value& answer, const std::string& key,
                                  bool with_certificate) {
-  NodeAddresses nodes;
-  for (const picojson::value& node : array_of(answer, "nodes"))
-    nodes.emplace_back(text_of(node, "id"), text_of(node, "address"));
+  const NodeAddresses nodes = members_in(answer);
   std::vector<Content> all{
       {kAuthorities, text_of(answer, "authorities"), kPublic, "authority of the nodes' certificates"},
       {kRevocations, newest_revocations(answer), kPublic, "revoked certificates"},

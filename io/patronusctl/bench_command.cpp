@@ -30,7 +30,7 @@ std::string ms_text(Duration time) {
 int64_t in_us(Duration time) { return time.count() / 1'000; }
 
 // The node's own default, and how long its disk may take then before other nodes are preferred as the leader.
-Duration default_election_timeout() { return make_config({}).config.election_timeout; }
+Duration default_election_timeout() { return LiveSettings().election_timeout; }
 Duration slow_append() { return TransferPolicy(0, default_election_timeout()).slow_above(); }
 
 int bench_disk(const std::string& directory, Format format) {

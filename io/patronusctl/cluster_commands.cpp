@@ -11,6 +11,7 @@
 
 #include "io/base/percent.h"
 #include "io/findings/findings.h"
+#include "io/findings/zones.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/leader_history.h"
@@ -39,6 +40,8 @@ std::string if_lost(const picojson::value& node) {
 
 void print_nodes(const picojson::value& status) {
   Table rows;
+  const bool has_zones = std::ranges::any_of(
+      array_of(status, "nodes"), [](const picojson::value& node) { return text_of(node, "zone") != "-"; });
   for (const picojson::value& node : array_of(status, "nodes")) {
     const bool is_expected = text_of(node, "standing") == "expected";
     const std::string state = is_expected                            ? "to join"
@@ -49,11 +52,18 @@ void print_nodes(const picojson::value& status) {
                               : has_full_disk(node)                  ? "disk full"
                               : awaits_vote(node)                    ? "catching up"
                                                                      : "healthy";
-    rows.push_back({text_of(node, "id"), text_of(node, "role"), text_of(node, "standing"), state,
+    const std::string weight = text_of(node, "weight");
+    const std::string remarks = std::string(is_true(node, "canary") ? ", canary" : "") +
+                                (weight == "-" || weight == "100" ? "" : ", weight " + weight);
+    rows.push_back({text_of(node, "id"), text_of(node, "role"), text_of(node, "standing"), state + remarks,
                     text_of(node, "lag_entries"), is_expected ? "-" : if_lost(node), text_of(node, "address"),
                     text_of(node, "version")});
+    if (has_zones) rows.back().push_back(text_of(node, "zone"));
   }
-  print_table({"NODE", "ROLE", "MEMBERSHIP", "STATE", "LAG", "IF IT FAILS", "ADDRESS", "VERSION"}, rows);
+  std::vector<std::string> names{"NODE", "ROLE",        "MEMBERSHIP", "STATE",
+                                 "LAG",  "IF IT FAILS", "ADDRESS",    "VERSION"};
+  if (has_zones) names.emplace_back("ZONE");
+  print_table(names, rows);
 }
 
 size_t count_voters(const picojson::value& status) {
@@ -130,6 +140,7 @@ int show_status(Cluster& cluster) {
   print_nodes(status);
   print_line("");
   print_line(verdict(status, code));
+  if (const std::string zones = findings::zone_sentence(status); !zones.empty()) print_line(zones);
   return code;
 }
 

@@ -77,6 +77,7 @@ Cluster::Outlook Cluster::look_around() {
       const picojson::value status = json_of(reply);
       for (const picojson::value& node : array_of(status, "nodes")) {
         std::string endpoint = scheme + text_of(node, "address");
+        if (text_of(node, "role") == "replica") continue;
         if (endpoint_fault(endpoint)) continue;  // for example, plain HTTP would expose the token
         const auto has = [&](const auto& list) {
           return std::find(list.begin(), list.end(), endpoint) != list.end();

@@ -13,9 +13,11 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/number_text.h"
 #include "io/base/percent.h"
 #include "io/findings/findings.h"
 #include "io/findings/quotas.h"
+#include "io/findings/zones.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
@@ -81,6 +83,7 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   add_figures(ask("/metrics").body, one);
   const picojson::value own = json_of(ask("/api/v1/cluster/nodes/" + percent_encoded(one.node)));
   if (own.contains("report") && own.get("report").is<picojson::object>()) {
+    one.report = own.get("report");
     one.file_system = text_of(own.get("report"), "file_system");
     one.memory = findings::memory_in(own.get("report"));
   }
@@ -225,6 +228,12 @@ int doctor(Cluster& cluster, const Connection& connection) {
         print_line("    " + finding.command);
       }
     }
+    // A zone that the cluster can't lose is a finding.
+    const auto safe = std::ranges::find_if(examined, [](const Examined& one) {
+      return text_of(one.status, "leader") == one.node &&
+             exact_number(text_of(one.status, "zone_tolerance")) > 0;
+    });
+    if (safe != examined.end()) print_line(findings::zone_sentence(safe->status));
     if (!in_full && answers)
       print_line("not logged in, so the nodes tell little: " + how_to_see_more(worst != Severity::kCritical));
     else if (worst == Severity::kOk)

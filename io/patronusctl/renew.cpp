@@ -54,7 +54,7 @@ std::string body_of(const NodeId& node, const tls::CertificateInfo& before, cons
 }
 
 HttpRequest renewal_at(const Config& config, const std::string& url, const std::string& body) {
-  auth::OpensslCrypto crypto(config.cluster_secret);
+  auth::OpensslCrypto crypto(config.cluster_secrets.back());
   HttpRequest request;
   request.method = "POST";
   request.url = url;

@@ -37,6 +37,7 @@ struct KeyGiven {
   std::string ttl;
   bool is_new = false;
   bool stale = false;
+  std::string max_staleness;
   bool dry_run = false;
 };
 
@@ -44,6 +45,11 @@ std::string path_of(const KeyGiven& g) {
   // Spelt out, this word is the path of the namespace's watch.
   const std::string key = g.key == "watch" ? "%77atch" : percent_encoded(g.key);
   return "/api/v1/state/" + percent_encoded(g.ns) + "/" + key;
+}
+
+std::string consistency_parameter(const KeyGiven& g) {
+  if (!g.max_staleness.empty()) return "max_staleness=" + percent_encoded(g.max_staleness);
+  return g.stale ? "consistency=stale" : "consistency=linearizable";
 }
 
 std::string revision_parameter(const KeyGiven& g) {
@@ -63,9 +69,8 @@ void add_conditions(const KeyGiven& g, Question& question) {
 
 int get_key(Cluster& cluster, const KeyGiven& g) {
   const bool as_json = cluster.format() == Format::kJson;
-  const HttpReply reply =
-      cluster.ask(get(path_of(g) + (g.stale ? "?consistency=stale" : "?consistency=linearizable") +
-                      (as_json ? "&meta=1" : "") + revision_parameter(g)));
+  const HttpReply reply = cluster.ask(
+      get(path_of(g) + "?" + consistency_parameter(g) + (as_json ? "&meta=1" : "") + revision_parameter(g)));
   if (reply.status != 200) return explain(reply);
   if (as_json) {
     print_json(reply);
@@ -148,8 +153,8 @@ int delete_key(Cluster& cluster, const KeyGiven& g) {
 
 int list_keys(Cluster& cluster, const KeyGiven& g) {
   const std::string path = "/api/v1/state/" + percent_encoded(g.ns) +
-                           "?keys_only=1&limit=1000&prefix=" + percent_encoded(g.prefix) +
-                           (g.stale ? "&consistency=stale" : "") + revision_parameter(g);
+                           "?keys_only=1&limit=1000&prefix=" + percent_encoded(g.prefix) + "&" +
+                           consistency_parameter(g) + revision_parameter(g);
   return list_pages(cluster, path, {"KEY", "REVISION", "VERSION", "TYPE"},
                     [](const picojson::value& item) -> std::vector<std::string> {
                       return {shown_key(item), text_of(item, "mod_revision"), text_of(item, "version"),
@@ -251,6 +256,7 @@ void add_state_commands(CLI::App& app, const Connection& connection, std::functi
   };
   CLI::App* verb = verb_on_key("get", "Prints a value as it is; with -o json its revisions too.");
   verb->add_flag("--stale", given->stale, "what the node that is asked has, without a quorum");
+  verb->add_option("--max-staleness", given->max_staleness, "the same, but not older than this: 2s, 500ms");
   verb->add_option("--revision", given->revision, "the value as it was at this revision");
   does(verb, get_key);
   verb = verb_on_key("put", "Writes a value.");
@@ -282,6 +288,7 @@ void add_state_commands(CLI::App& app, const Connection& connection, std::functi
   verb->add_option("NAMESPACE", given->ns)->required();
   verb->add_option("--prefix", given->prefix, "only keys that begin so");
   verb->add_flag("--stale", given->stale, "what the node that is asked has, without a quorum");
+  verb->add_option("--max-staleness", given->max_staleness, "the same, but not older than this: 2s, 500ms");
   verb->add_option("--revision", given->revision, "the keys as they were at this revision");
   does(verb, list_keys);
   verb = state->add_subcommand("watch", "Prints each change of a namespace's keys until it is interrupted.");

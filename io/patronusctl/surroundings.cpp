@@ -17,7 +17,7 @@ std::string host_of(const std::string& address) { return address.substr(0, addre
 std::string targets(const NodeAddresses& nodes,
                     const std::function<std::string(const std::string&)>& target_of) {
   std::string text;
-  for (const auto& [id, address] : nodes)
+  for (const auto& [id, address, zone] : nodes)
     text += (text.empty() ? "" : ", ") + ("'" + target_of(address) + "'");
   return "      - targets: [" + text + "]\n";
 }
@@ -25,15 +25,22 @@ std::string targets(const NodeAddresses& nodes,
 int render(Cluster& cluster, const std::function<std::string(const NodeAddresses&)>& text_for) {
   const HttpReply reply = cluster.ask(get("/api/v1/cluster/nodes"));
   if (reply.status != 200) return explain(reply);
-  NodeAddresses nodes;
-  const picojson::value body = json_of(reply);
-  for (const picojson::value& node : array_of(body, "nodes"))
-    nodes.emplace_back(text_of(node, "id"), text_of(node, "address"));
-  print_bytes(text_for(nodes));
+  print_bytes(text_for(members_in(json_of(reply))));
   return kOk;
 }
 
 }  // namespace
+
+NodeAddresses members_in(const picojson::value& response) {
+  NodeAddresses nodes;
+  for (const picojson::value& node : array_of(response, "nodes")) {
+    const std::string zone = text_of(node, "zone");
+    if (text_of(node, "role") != "replica")
+      nodes.push_back(
+          {text_of(node, "id"), text_of(node, "address"), is_node_id(zone) && zone != "-" ? zone : ""});
+  }
+  return nodes;
+}
 
 std::string haproxy_nodes(const NodeAddresses& nodes) {
   std::string text =
@@ -42,10 +49,15 @@ std::string haproxy_nodes(const NodeAddresses& nodes) {
       "# when nodes were added or removed.\n"
       "global\n";
   size_t number = 0;
-  for (const auto& [id, address] : nodes) {
-    const std::string suffix = std::to_string(++number);
-    text +=
-        std::string(kAddress) + suffix + " " + address + "\n    setenv FRONT_ID" + suffix + " " + id + "\n";
+  for (const auto& [id, address, zone] : nodes) {
+    const std::string suffix = std::to_string(++number) + " ";
+    text.append(kAddress).append(suffix).append(address).append("\n");
+    text.append("    setenv FRONT_ID").append(suffix).append(id).append("\n");
+    text.append("    setenv FRONT_PORT")
+        .append(suffix)
+        .append(address.substr(address.rfind(':') + 1))
+        .append("\n");
+    text.append("    setenv FRONT_ZONE").append(suffix).append(zone.empty() ? "\"\"" : zone).append("\n");
   }
   // HAProxy keeps variables when it reloads. For the first three nodes, haproxy.cfg has defaults.
   while (++number <= limits::kMembersMax) {

@@ -2,15 +2,21 @@
 #pragma once
 
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "io/json/value.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {
 
-// Id and HTTPS address of each node.
-using NodeAddresses = std::vector<std::pair<std::string, std::string>>;
+struct ListedNode {
+  std::string id;
+  std::string address;  // for HTTPS
+  std::string zone{};   // empty if it has none
+};
+using NodeAddresses = std::vector<ListedNode>;
+// The `nodes` of a response, without replicas.
+[[nodiscard]] NodeAddresses members_in(const picojson::value& response);
 
 // A file for HAProxy that tells deploy/haproxy/haproxy.cfg where the nodes are. HAProxy reads both.
 [[nodiscard]] std::string haproxy_nodes(const NodeAddresses& nodes);

@@ -74,6 +74,10 @@ void add_issue_options(CLI::App* verb, IssueOptions& options) {
           "--host", options.host,
           "the host name of what is no node, such as HAProxy: makes NAME.pem with certificate and key")
       ->excludes(node);
+  verb->add_flag_callback(
+          "--replicas", [&options] { options.node = kAnyReplica; },
+          "for all replicas: makes replicas.key and replicas.crt, with which no node can vote")
+      ->excludes(node);
   verb->add_option("--name", options.names,
                    "a host name or IP address under which clients reach it; may be repeated. Loopback names "
                    "(localhost, 127.0.0.1) are in it only if they are given")
@@ -133,6 +137,9 @@ void add_tls_commands(CLI::App& app, const Format& format, std::function<int()>&
       "where nodes find their files, instead of --dir; the authority's keys are not copied there");
   verb->add_option("--node", provided->nodes, "ids of nodes, with commas")->delimiter(',');
   verb->add_option("--host", provided->hosts, "host names of what is no node, with commas")->delimiter(',');
+  verb->add_option("--replicas", provided->replica_names,
+                   "names under which replicas are found, with commas: makes their certificate")
+      ->delimiter(',');
   verb->add_option("--name", provided->names, "names or addresses for each certificate, with commas")
       ->delimiter(',');
   verb->callback(

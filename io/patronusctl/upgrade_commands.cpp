@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/canary_commands.h"
 #include "io/patronusctl/commands.h"
 #include "io/patronusctl/verbs.h"
 
@@ -110,6 +111,7 @@ void add_upgrade_commands(CLI::App& app, const Connection& connection, Run& run)
          connection, run, hold_upgrade);
   let_do(upgrade->add_subcommand("finish", "Ends the hold and raises the version; that can't be undone."),
          connection, run, finish_upgrade);
+  add_canary_commands(app, connection, run);
 }
 
 }  // namespace patronus::ctl

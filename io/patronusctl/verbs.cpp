@@ -78,12 +78,15 @@ void print_stake(Cluster& cluster, const char* when) {
   const picojson::value status = json_of(reply);
   if (reply.status != 200 || !status.contains("nodes")) return;
   size_t well = 0;
+  size_t members = 0;
   for (const picojson::value& node : array_of(status, "nodes")) {
+    if (text_of(node, "role") == "replica") continue;
+    ++members;
     if (text_of(node, "healthy") == "true" && text_of(node, "draining") != "true") ++well;
   }
   print_line(std::string(when) + ": leader " + text_of(status, "leader") + ", " + std::to_string(well) +
-             " of " + std::to_string(array_of(status, "nodes").size()) + " nodes take part, quorum " +
-             text_of(status, "quorum") + ", failure tolerance " + text_of(status, "failure_tolerance"));
+             " of " + std::to_string(members) + " nodes take part, quorum " + text_of(status, "quorum") +
+             ", failure tolerance " + text_of(status, "failure_tolerance"));
 }
 
 bool person_agrees(const std::string& step) {

@@ -167,8 +167,9 @@ void PeerLinks::dialled(ConnId conn, Instant now) {
   const auto at = streams_.find(conn);
   if (at == streams_.end() || at->second.slot == kAccepted) return;
   Slot& slot = slots_.at(at->second.slot);
-  const std::optional<NodeId> proven = ports_.proven_identity(conn);
+  std::optional<NodeId> proven = ports_.proven_identity(conn);
   if (proven) proves_ = true;
+  if (proven == kAnyReplica) proven.reset();
   if (proven && is_met(*proven, slot)) {
     rest(slot, *proven, now);
     return;
@@ -200,7 +201,8 @@ void PeerLinks::received(ConnId conn, std::string_view bytes, Instant now) {
     }
   }
   if (!failure.empty()) {
-    if (slot != kAccepted && session.successor() && proves(conn, session.successor()->id))
+    if (slot != kAccepted && session.successor() && proves(conn, *session.successor()) &&
+        !session.successor()->is_replica)
       listener_.on_successor(*session.successor());
     // If the session refuses the other end, it may have an answer that explains why.
     if (!session.failure().empty() && session.output_bytes() > 0) write_out(conn, at->second);
@@ -237,18 +239,23 @@ void PeerLinks::refuse(ConnId conn, const Stream& stream, const std::string& fai
   drop(conn, LinkEnd::kProtocol, now);
 }
 
-bool PeerLinks::proves(ConnId conn, const NodeId& said) const {
+bool PeerLinks::proves(ConnId conn, const PeerIdentity& said) const {
   const std::optional<NodeId> proven = ports_.proven_identity(conn);
-  return !proven || *proven == said;
+  return !proven || *proven == said.id || (*proven == kAnyReplica && said.is_replica);
 }
 
 // Why the stream must be closed; empty if it is fine. A node's id must match its certificate, or any node
 // could pretend to be another.
 std::string PeerLinks::failure_of(ConnId conn, Stream& stream) const {
   if (!stream.session.established() || stream.identified) return stream.session.failure();
-  const NodeId& said = stream.session.peer().id;
-  if (!proves(conn, said))
-    return "shows a certificate of node " + *ports_.proven_identity(conn) + " and says it is " + said;
+  const PeerIdentity& said = stream.session.peer();
+  if (!proves(conn, said)) {
+    const NodeId proven = *ports_.proven_identity(conn);
+    return proven == kAnyReplica ? "shows a certificate for replicas and says it is the voter " + said.id
+                                 : "shows a certificate of node " + proven + " and says it is " + said.id;
+  }
+  if (said.is_replica && listener_.is_members_id(said.id))
+    return "is a replica with the id of the voter " + said.id + "; give it a PATRONUS_NODE_ID of its own";
   stream.identified = true;
   return "";
 }

@@ -43,6 +43,8 @@ class PeerLinks {
     virtual void on_relayed(const PeerIdentity&, std::string_view) {}
     // True if this key of the node's certificate (Ports::proven_key) is on the deny list.
     virtual bool is_revoked(const NodeId&, const std::string&) const { return false; }
+    // True if a member has this id, so that no replica may.
+    virtual bool is_members_id(const NodeId&) const { return false; }
     // A node that this node has dialled refuses it. The text says who and why.
     virtual void on_refused(peer::Refusal, const std::string&) {}
   };
@@ -182,7 +184,7 @@ class PeerLinks {
   // Null if there is no link to that node.
   const Slot* open_slot(const NodeId& to) const;
   void write_out(ConnId conn, Stream& stream);
-  bool proves(ConnId conn, const NodeId& said) const;
+  bool proves(ConnId conn, const PeerIdentity& said) const;
   std::string failure_of(ConnId conn, Stream& stream) const;
 
   std::map<size_t, Slot> slots_;  // by creation order

@@ -61,6 +61,7 @@ void Session::queue_hello() {
     out.u64(self_.epoch);
     out.u32(static_cast<uint32_t>(self_.processes.size()));
     for (const uint64_t process : self_.processes) out.u64(process);
+    if (self_.protocol >= protocol::kReplicas) out.boolean(self_.is_replica);
     // A later version adds its fields here. This one skips them.
   });
 }
@@ -169,6 +170,7 @@ void Session::on_hello(std::string_view payload) {
     peer.former.push_back(decode<ClusterId>(in));
   peer.epoch = in.u64();
   for (size_t n = in.count(limits::kEpochProcessesMax, 8); n > 0; --n) peer.processes.push_back(in.u64());
+  if (peer.protocol >= protocol::kReplicas) peer.is_replica = in.boolean();
   // Later versions may say more.
   const bool is_readable = peer.protocol > protocol::kNewest ? in.ok() : in.done();
   if (!is_readable || !is_node_id(peer.id) || !peer.incarnation) {
@@ -177,6 +179,9 @@ void Session::on_hello(std::string_view payload) {
     fail("looks for node " + wanted + ", this is " + self_.id);
   } else if (!expected_.empty() && peer.id != expected_) {
     fail("is node " + peer.id + ", expected " + expected_);
+  } else if (self_.is_replica && peer.protocol < protocol::kReplicas) {
+    // It would take this node for an empty one, and make it a voter.
+    fail("knows no replicas; finish the upgrade of the voters first");
   } else if (peer.id == self_.id) {
     meet_namesake(peer);
   } else if (peer.cluster_id && self_.cluster_id && peer.cluster_id != self_.cluster_id) {

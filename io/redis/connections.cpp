@@ -21,8 +21,7 @@ Server::Server(Options options, Gateway& gateway, Ports& ports, Metrics& metrics
 void Server::accept(ConnId conn, const Remote& remote) {
   if (conns_.size() >= options_.connections) admit_another(ports_.now());
   const std::optional<auth::IpAddress> ip = auth::parse_ip(remote.ip);
-  room_.add(conn, auth::client_of(remote.ip, {}, options_.proxies).limit_key,
-            ip && options_.proxies.contains(*ip));
+  room_.add(conn, auth::client_of(remote.ip, {}, proxies_).limit_key, ip && proxies_.contains(*ip));
   auto one = std::make_unique<Conn>(kRequestLimits);
   one->session.id = conn;
   if (is_draining_) touch(conn, *one);  // it came before the listener was closed

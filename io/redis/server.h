@@ -33,7 +33,6 @@ namespace patronus::redis {
 struct Options {
   std::string version = {};
   bool reads_are_stale = false;  // answer reads from this node's state, without asking the leader
-  auth::TrustedProxies proxies = {};
   // For all clients together.
   size_t connections = limits::kRedisConnectionsMax;
   size_t input_bytes = limits::kRedisInputBytesMax;
@@ -44,6 +43,8 @@ class Server final : private Gateway::Codec {
  public:
   Server(Options options, Gateway& gateway, Ports& ports, Metrics& metrics);
 
+  // For the clients that connect from then on.
+  void trust(const auth::TrustedProxies& proxies) { proxies_ = proxies; }
   // A client connected. If there is no room, another client is disconnected.
   void accept(ConnId conn, const Remote& remote);
   bool owns(ConnId conn) const { return conns_.contains(conn); }
@@ -119,6 +120,7 @@ class Server final : private Gateway::Codec {
   void disconnect(ConnId conn, std::string_view why, Now now);
 
   const Options options_;
+  auth::TrustedProxies proxies_;
   Gateway& gateway_;
   Ports& ports_;
   Metrics& metrics_;

@@ -38,6 +38,14 @@ Engine::Engine(EngineOptions options, auth::Crypto& crypto, World& world)
              [this](size_t slot, const Address& name) { world_.look_up(slot, name); }),
       targets_(crypto) {}
 
+// Silence at the former pace says nothing about this node's lines.
+void Engine::set_options(EngineOptions options) {
+  options_ = options;
+  names_.set_families(options.v4, options.v6);
+  next_probe_ = world_.now().mono;
+  last_heard_ = next_probe_;
+}
+
 void Engine::start() {
   const Instant now = world_.now().mono;
   next_probe_ = now;

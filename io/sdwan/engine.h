@@ -59,6 +59,10 @@ class Engine final : public Samples {
   Engine(EngineOptions options, auth::Crypto& crypto, World& world);
 
   void start();
+  const EngineOptions& options() const { return options_; }
+  // It takes effect with the next wake-up, within a second.
+  void set_options(EngineOptions options);
+  void derive_keys_again() { targets_.forget_keys(); }
   void wake();
   void received(std::string_view datagram);
   void looked_up(size_t slot, const NameAnswer& answer);

@@ -25,6 +25,11 @@ class Names {
   // of others are skipped.
   Names(size_t names_max, bool v4, bool v6, Ask ask);
 
+  void set_families(bool v4, bool v6) {
+    v4_ = v4;
+    v6_ = v6;
+  }
+
   struct Found {
     std::optional<UdpAddress> address;
     bool failed = false;  // no address; if false and `address` is empty, the look-up is running

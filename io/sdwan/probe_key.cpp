@@ -17,12 +17,16 @@ std::optional<std::string> key_of(std::string_view text) {
 
 }  // namespace
 
-std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& crypto) {
+std::string probe_key_input(std::string_view site, uint32_t generation) {
   std::string of;
   Writer out(of);
   out.bytes(site);
   out.u32(generation);
-  return crypto.mac("probe", of).substr(0, probe::kKeyBytes);
+  return of;
+}
+
+std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& crypto) {
+  return crypto.mac(auth::kProbeLabel, probe_key_input(site, generation)).substr(0, probe::kKeyBytes);
 }
 
 std::string probe_key_answer(const Site& site, auth::Crypto& crypto) {

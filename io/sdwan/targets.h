@@ -23,6 +23,12 @@ class Targets {
   // Does nothing if the tables have not changed.
   void follow(const Tables& tables);
 
+  // The next follow() derives the keys of all sites again.
+  void forget_keys() {
+    keys_.clear();
+    version_.reset();
+  }
+
   size_t size() const { return order_.size(); }
   size_t endpoints() const { return endpoints_.size(); }
   // In the order of probing.

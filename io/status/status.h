@@ -26,6 +26,8 @@ std::string_view write_service_name(WriteService service);
 enum class IfLost : uint8_t { kContinues, kNoSpare, kStops };
 std::string_view if_lost_name(IfLost outcome);
 
+inline constexpr uint8_t kFullWeight = 100;
+
 struct NodeView {
   NodeId id;
   std::string address;
@@ -45,6 +47,15 @@ struct NodeView {
   std::optional<Contradiction> contradiction{};  // of its log and this node's
   bool is_recorded = false;  // the contradiction, in this node's state: a majority has this node's log
   Index own_last{};          // with a contradiction: this node's commit index, and at least its first index
+  std::string zone{};        // empty if it has none
+  uint8_t weight = kFullWeight;
+  bool is_canary = false;
+};
+
+struct ZoneView {
+  std::string name;
+  size_t voters = 0;
+  IfLost if_lost = IfLost::kStops;
 };
 
 // Everything in it is of the same moment.
@@ -63,6 +74,11 @@ struct Status {
   size_t failure_tolerance = 0;  // how many healthy voters can still be lost, whichever they are
   std::vector<NodeView> nodes;
   size_t nodes_healthy = 0;
+  std::vector<NodeView> replicas;  // their role and state are "replica"
+  std::vector<ZoneView> zones;     // of the voters
+  // How many zones can be lost, whichever they are; nullopt if no voter has a zone.
+  std::optional<size_t> zone_tolerance;
+  uint64_t settings_version = 0;
   bool ready = false;
   bool draining = false;
   std::vector<ComponentView> components;

@@ -92,6 +92,18 @@ std::variant<LogDirectory, std::string> lock_directory(const std::string& path) 
   return directory;
 }
 
+std::optional<std::string> empty_directory(const std::string& path) {
+  std::variant<LogDirectory, std::string> locked = lock_directory(path);
+  if (auto* failed = std::get_if<std::string>(&locked)) return std::move(*failed);
+  std::error_code error;
+  for (fs::directory_iterator at(path, error), end; !error && at != end;) {
+    if (at->path().filename() != "LOCK") fs::remove_all(at->path(), error);
+    if (!error) at.increment(error);
+  }
+  if (!error) return std::nullopt;
+  return "a replica begins empty, but " + path + " can't be emptied: " + error.message();
+}
+
 std::optional<std::string> read_log(LogDirectory& directory, Incarnation fresh) {
   std::vector<LoadedSegment> loaded;
   if (auto failed = load_segments(directory.path, loaded)) return failed;

@@ -21,6 +21,8 @@ struct LogDirectory {
 // Creates the directory if there is none, and takes its lock. The error is one line for the operator with the
 // reason and a remedy.
 [[nodiscard]] std::variant<LogDirectory, std::string> lock_directory(const std::string& path);
+// Deletes everything in the directory, unless a process uses it. For a replica's own directory only.
+[[nodiscard]] std::optional<std::string> empty_directory(const std::string& path);
 // Reads the log into `directory.recovered`. If the verdict is kCorrupt, the files are unchanged. A new log
 // gets the incarnation `fresh`. A torn last batch is truncated: overwritten with zeros. Returns disk errors
 // only, as one line for the operator.

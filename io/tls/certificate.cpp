@@ -79,7 +79,7 @@ std::optional<NodeId> node_of(const X509* certificate) {
     if (node) return std::nullopt;
     node = uri.substr(kNodeUriPrefix.size());
   }
-  if (node && !is_node_id(*node)) return std::nullopt;
+  if (node && !is_node_id(*node) && *node != kAnyReplica) return std::nullopt;
   return node;
 }
 

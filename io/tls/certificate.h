@@ -16,6 +16,10 @@ namespace patronus::tls {
 // A node's certificate contains the URI "patronus:node:<id>" among its subject alternative names. It isn't a
 // DNS name, since a node id may contain characters that those may not.
 inline constexpr std::string_view kNodeUriPrefix = "patronus:node:";
+// For messages. The certificate that all replicas share has kAnyReplica in place of an id.
+[[nodiscard]] inline std::string owner_of(const NodeId& node) {
+  return node == kAnyReplica ? "all replicas" : "node " + node;
+}
 
 struct CertificateInfo {
   std::string subject;

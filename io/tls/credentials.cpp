@@ -29,7 +29,15 @@ std::string read_key(const NamedFile& file, const X509* certificate, PrivateKey&
 std::string check_node(const CredentialFiles& files, const X509* certificate) {
   if (files.node.empty()) return "";
   const std::optional<NodeId> node = node_of(certificate);
-  if (node == files.node) return "";
+  if (node == files.node || (files.is_replica && node == kAnyReplica)) return "";
+  if (files.is_replica)
+    return files.certificate.text() +
+           " is not for replicas; use the one that patronusctl tls issue --replicas makes";
+  if (node == kAnyReplica)
+    return files.certificate.text() +
+           " is for replicas, which never vote; set PATRONUS_ROLE=replica, or use the one that patronusctl "
+           "tls issue --node " +
+           files.node + " makes";
   const std::string whose = node ? "is the certificate of node " + *node : "names no node";
   return files.certificate.text() + " " + whose + ", this is " + files.node +
          "; use the one that patronusctl tls issue --node " + files.node + " makes";

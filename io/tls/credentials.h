@@ -16,7 +16,8 @@ struct CredentialFiles {
   NamedFile key;
   // Signs the other end's certificate. An empty path if the other end needs none.
   NamedFile authority;
-  NodeId node;  // the certificate must be this node's; empty: don't check
+  NodeId node;              // the certificate must be this node's; empty: don't check
+  bool is_replica = false;  // then the one for all replicas will do too
 };
 
 struct Credentials {

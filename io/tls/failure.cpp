@@ -112,7 +112,7 @@ std::string explain_refusal(int verify_error, const X509* certificate) {
 std::string explain_revocation(const X509* certificate, int64_t at) {
   const CertificateInfo info = describe(certificate);
   const std::string whose = info.node.empty() ? "a certificate (" + clipped(info.subject) + ")"
-                                              : "the certificate of node " + info.node;
+                                              : "the certificate of " + owner_of(info.node);
   return "shows " + whose + " that was revoked on " + rfc3339_seconds(at) + " (serial " +
          clipped(info.serial) + ")";
 }

@@ -9,10 +9,11 @@ namespace {
 
 tls::NamedFile named(const PathSetting& setting) { return {setting.variable, setting.path}; }
 
-std::optional<LoadedCertificate> load(tls::Role role, const TlsPaths& paths, const NodeId& node,
+std::optional<LoadedCertificate> load(tls::Role role, const TlsPaths& paths, const Config& config,
                                       std::vector<std::string>& errors) {
   tls::CertificateWatch watch(role,
-                              {named(paths.certificate), named(paths.key), named(paths.authority), node});
+                              {named(paths.certificate), named(paths.key), named(paths.authority),
+                               role == tls::Role::kPeer ? config.node_id : NodeId{}, config.is_replica});
   auto context = watch.load();
   if (auto* error = std::get_if<std::string>(&context)) {
     errors.push_back(std::move(*error));
@@ -37,10 +38,10 @@ std::optional<LoadedRevocations> load_revocations(const Config& config, std::vec
 
 Certificates load_certificates(const Config& config, std::vector<std::string>& errors) {
   Certificates certificates;
-  if (config.https_tls) certificates.https = load(tls::Role::kHttps, *config.https_tls, NodeId{}, errors);
+  if (config.https_tls) certificates.https = load(tls::Role::kHttps, *config.https_tls, config, errors);
   // Both may use the same files; report an error in them only once.
   if (config.peer_tls && errors.empty()) {
-    certificates.peers = load(tls::Role::kPeer, *config.peer_tls, config.node_id, errors);
+    certificates.peers = load(tls::Role::kPeer, *config.peer_tls, config, errors);
   }
   if (config.revocations && config.peer_tls && errors.empty()) {
     certificates.revocations = load_revocations(config, errors);

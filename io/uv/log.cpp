@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <atomic>
+
 #include "io/base/time_text.h"
 #include "io/base/unicode.h"
 #include "io/json/writer.h"
@@ -34,7 +36,7 @@ LogLevel level_of(std::string_view name) {
 class LogOutput {
  public:
   std::string node;
-  LogLevel least = LogLevel::kInfo;
+  std::atomic<LogLevel> least = LogLevel::kInfo;
   uv::LineWriter writer{
       STDERR_FILENO, limits::kLogQueueBytesMax, [this](uint64_t lines) {
         return line(
@@ -64,8 +66,10 @@ LogOutput& the_log() {
 
 void set_up_log(const std::string& node, const std::string& level) {
   the_log().node = node;
-  the_log().least = level_of(level);
+  set_log_level(level);
 }
+
+void set_log_level(const std::string& level) { the_log().least = level_of(level); }
 
 void log_line(LogLevel level, std::string_view event, std::string_view text, std::string_view request_id) {
   LogOutput& log = the_log();

@@ -12,6 +12,8 @@ enum class LogLevel { kDebug, kInfo, kWarn, kError };
 
 // Call this once, before other threads log. `level` is debug, info, warn or error.
 void set_up_log(const std::string& node, const std::string& level);
+// Any thread may call it.
+void set_log_level(const std::string& level);
 // `event` is a fixed word for programs, `text` a sentence for people. `request_id` is the X-Request-Id of the
 // request, if there is one.
 void log_line(LogLevel level, std::string_view event, std::string_view text,

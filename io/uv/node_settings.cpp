@@ -7,7 +7,7 @@
 
 namespace patronus::uv {
 
-NodeSettings read_node_settings(const SettingSources& from) {
+NodeSettings read_node_settings(const SettingSources& from, WithCertificates certificates) {
   NodeSettings read;
   Sources sources;
   sources.flags = from.flags;
@@ -28,6 +28,7 @@ NodeSettings read_node_settings(const SettingSources& from) {
   if (!read.errors.empty()) return read;
   read.settings_are_valid = true;
   read.warnings = std::move(loaded.warnings);
+  if (certificates == WithCertificates::kNo) return read;
   read.certificates = load_certificates(read.config, read.errors);
   for (const std::string& name : unknown) read.warnings.push_back(name + " is not used by this version");
   if (lacks_node_authority(read.config)) {

@@ -1,6 +1,7 @@
 // Reads all settings and certificates of a node, for its start and for a check before that.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -27,6 +28,9 @@ struct NodeSettings {
   std::vector<std::string> warnings;
 };
 
-[[nodiscard]] NodeSettings read_node_settings(const SettingSources& from);
+// A running node watches its certificates by itself.
+enum class WithCertificates : uint8_t { kYes, kNo };
+[[nodiscard]] NodeSettings read_node_settings(const SettingSources& from,
+                                              WithCertificates certificates = WithCertificates::kYes);
 
 }  // namespace patronus::uv

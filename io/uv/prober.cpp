@@ -7,21 +7,9 @@
 
 namespace patronus::uv {
 
-Prober::Prober(uv_loop_t* loop, Duration interval, std::string_view cluster_secret,
-               std::function<Now()> clock, Driver& driver, std::function<void()> on_work)
-    : clock_(std::move(clock)), driver_(driver), on_work_(std::move(on_work)), crypto_(cluster_secret) {
-  const auto received = [this](const sdwan::UdpAddress&, std::string_view datagram) {
-    engine_->received(datagram);
-  };
-  for (auto& [slot, host] : {std::pair(&v4_, "0.0.0.0"), std::pair(&v6_, "::")}) {
-    if (interval == Duration{0}) break;  // a node that doesn't probe has no port open for it
-    auto socket = std::make_unique<UdpSocket>(loop, received);
-    if (const std::optional<std::string> failed = socket->open({host, 0})) {
-      log_line(LogLevel::kInfo, "probes", "no probes are sent from " + *failed);
-    } else {
-      *slot = std::move(socket);
-    }
-  }
+Prober::Prober(uv_loop_t* loop, Duration interval, std::function<Now()> clock, Driver& driver,
+               std::function<void()> on_work)
+    : loop_(loop), clock_(std::move(clock)), driver_(driver), on_work_(std::move(on_work)) {
   for (size_t slot = 0; slot < names_.size(); ++slot) {
     names_[slot] = std::make_unique<NameLookUp>(
         loop, [this, slot](NameAnswer&& answer) { engine_->looked_up(slot, answer); });
@@ -30,9 +18,29 @@ Prober::Prober(uv_loop_t* loop, Duration interval, std::string_view cluster_secr
   uv_timer_init(loop, timer_->get());
   timer_->on([this] { engine_->wake(); });
   sdwan::World& world = *this;
-  engine_ = std::make_unique<sdwan::Engine>(sdwan::EngineOptions{interval, v4_ != nullptr, v6_ != nullptr},
-                                            crypto_, world);
+  engine_ = std::make_unique<sdwan::Engine>(open_sockets(interval), driver_.secrets(), world);
   driver_.use_samples(*engine_);
+}
+
+// A node that has never probed has no port open for it.
+sdwan::EngineOptions Prober::open_sockets(Duration interval) {
+  const auto received = [this](const sdwan::UdpAddress&, std::string_view datagram) {
+    engine_->received(datagram);
+  };
+  for (auto& [slot, host] : {std::pair(&v4_, "0.0.0.0"), std::pair(&v6_, "::")}) {
+    if (interval == Duration{0} || *slot) continue;
+    auto socket = std::make_unique<UdpSocket>(loop_, received);
+    if (const std::optional<std::string> failed = socket->open({host, 0})) {
+      log_line(LogLevel::kInfo, "probes", "no probes are sent from " + *failed);
+    } else {
+      *slot = std::move(socket);
+    }
+  }
+  return {interval, v4_ != nullptr, v6_ != nullptr};
+}
+
+void Prober::set_interval(Duration interval) {
+  if (interval != engine_->options().interval) engine_->set_options(open_sockets(interval));
 }
 
 void Prober::start() { engine_->start(); }

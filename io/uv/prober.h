@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "io/auth/openssl_crypto.h"
 #include "io/driver/driver.h"
 #include "io/sdwan/engine.h"
 #include "io/sdwan/limits.h"
@@ -21,12 +20,15 @@ class Prober final : private sdwan::World {
  public:
   // `clock` is the driver's clock. `on_work` is called when the driver has new work and must be flushed. The
   // driver must outlive this object.
-  Prober(uv_loop_t* loop, Duration interval, std::string_view cluster_secret, std::function<Now()> clock,
-         Driver& driver, std::function<void()> on_work);
+  Prober(uv_loop_t* loop, Duration interval, std::function<Now()> clock, Driver& driver,
+         std::function<void()> on_work);
   ~Prober() override = default;
 
   // Call this after the driver has started.
   void start();
+  void set_interval(Duration interval);
+  // The node has other secrets.
+  void derive_keys_again() { engine_->derive_keys_again(); }
 
  private:
   // The cluster's time, since the dashboard shows these times and a single wrong clock doesn't change it.
@@ -42,10 +44,12 @@ class Prober final : private sdwan::World {
   void propose(VerdictsOp&& verdicts) override;
   void turned(const std::string& remark) override;
 
+  sdwan::EngineOptions open_sockets(Duration interval);
+
+  uv_loop_t* loop_;
   std::function<Now()> clock_;
   Driver& driver_;
   std::function<void()> on_work_;
-  auth::OpensslCrypto crypto_;
   std::unique_ptr<UdpSocket> v4_;  // null if the machine doesn't support this address family
   std::unique_ptr<UdpSocket> v6_;
   std::array<std::unique_ptr<NameLookUp>, limits::kProbeLookUpsMax> names_;

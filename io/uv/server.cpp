@@ -5,7 +5,6 @@
 #include <ctime>
 
 #include "core/base/limits.h"
-#include "io/auth/openssl_crypto.h"
 #include "io/base/short_slice.h"
 #include "io/exit_codes.h"
 #include "io/limits.h"
@@ -46,12 +45,13 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.boot.incarnation = recovered.incarnation;
   options.boot.peer_address = config.advertised_peer;
   options.boot.api_address = config.advertised_api;
-  options.boot.election_timeout = config.election_timeout;
-  options.boot.heartbeat_interval = config.heartbeat_interval;
+  options.boot.election_timeout = config.live.values.election_timeout;
+  options.boot.heartbeat_interval = config.live.values.heartbeat_interval;
   options.boot.leader_priority = config.leader_priority;
   options.boot.founding_nodes = config.founding_nodes;
   options.boot.founding_by_name = config.peers_name.has_value();
   options.boot.leave_grace = config.drain_grace;
+  options.boot.is_replica = config.is_replica;
   options.boot.auto_join = config.auto_join;
   options.boot.protocol = version_to_speak(config, recovered, state);
   options.boot.probes = true;
@@ -71,12 +71,11 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.request_timeout = config.request_timeout;
   options.web_directory = config.web_directory;
   options.advertises_https = config.listen_https.has_value();
-  options.accounts = {config.session_idle, config.session_life, config.trusted_proxies};
-  options.applications = {config.public_url, config.application_hosts};
+  options.settings = config.live;
+  options.zone = config.zone;
   options.redis.version = options.version;
   options.redis.reads_are_stale = config.redis_reads_stale;
-  options.redis.proxies = config.trusted_proxies;
-  options.crypto = std::make_unique<auth::OpensslCrypto>(config.cluster_secret);
+  options.secrets = cluster_secrets_of(config);
   return options;
 }
 
@@ -145,7 +144,7 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   options.redis.connections = descriptors.redis;
   driver_ = std::make_unique<Driver>(std::move(options), ports);
   prober_ = std::make_unique<Prober>(
-      loop_.get(), config_.probe_interval, config_.cluster_secret, [this] { return now(); }, *driver_,
+      loop_.get(), config_.live.values.probe_interval, [this] { return now(); }, *driver_,
       [this] { needs_flush_ = true; });
   use_certificates(std::move(certificates));
   if (!database_) return;

@@ -21,12 +21,15 @@
 #include "io/uv/certificates.h"
 #include "io/uv/commit_writer.h"
 #include "io/uv/loop.h"
+#include "io/uv/node_settings.h"
 #include "io/uv/prober.h"
 #include "io/uv/service_notifier.h"
 #include "io/uv/tls_streams.h"
 #include "io/uv/watchdog.h"
 
 namespace patronus::uv {
+
+[[nodiscard]] std::vector<auth::ClusterSecret> cluster_secrets_of(const Config& config);
 
 class Server final : private Ports, private TlsStreams::Listener {
  public:
@@ -35,6 +38,8 @@ class Server final : private Ports, private TlsStreams::Listener {
          std::optional<DatabaseLock>&& database, uint64_t seed, std::string version);
   ~Server() override = default;
 
+  // SIGHUP reads the settings from there again. Call it before run().
+  void watch_settings(SettingSources sources);
   // Runs until a signal or an error. Returns the process's exit code.
   int run();
   // After run(): whether the process must start again, with a received state or an empty data directory.
@@ -84,6 +89,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   void quarantine(const std::string& reason, const ClusterId& cluster) override;
   void force_new_cluster(const ClusterId& cluster) override;
   void wake_at(Instant at) override;
+  void settings_changed(const LiveSettings& settings) override;
   void log(const Notice& notice) override;
   void drained() override;
   void stop(const std::string& reason) override;
@@ -131,6 +137,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   void end_service();
   void refresh_service();
   void on_hang_up();
+  // In server_reload.cpp.
+  void take_settings(const NodeSettings& read);
   void flush_if_needed();
 
   Config config_;

@@ -49,6 +49,8 @@ std::pair<LogLevel, std::string_view> event_of(NoticeKind kind) {
       return {LogLevel::kInfo, "audit"};
     case NoticeKind::kFailed:
       return {LogLevel::kWarn, "request_failed"};
+    case NoticeKind::kSettings:
+      return {LogLevel::kInfo, "settings"};
     case NoticeKind::kSlow:
       return {LogLevel::kWarn, "request_slow"};
   }

@@ -53,8 +53,8 @@ void Server::on_hang_up() {
   // A stopping node needs no new certificates, and must not report READY=1.
   if (draining_) return;
   log_line(LogLevel::kInfo, "reload",
-           "SIGHUP received; reads certificates and revoked ones again if their files have changed; other "
-           "settings take a restart");
+           "SIGHUP received; reads the settings again, and certificates and revoked ones if their files have "
+           "changed");
   service_.reloading();
   reloader_->look_for_operator([this] {
     if (!draining_) service_.ready();

@@ -21,9 +21,10 @@ void Server::start_signals() {
     handle(one.number, [this, one] { on_signal(one.name); });
   for (const NamedSignal one : kStraySignals) {
     handle(one.number, [one] {
-      log_line(LogLevel::kWarn, "signal",
-               std::string(one.name) +
-                   " received and ignored; SIGHUP reads certificates again, SIGTERM stops the node");
+      log_line(
+          LogLevel::kWarn, "signal",
+          std::string(one.name) +
+              " received and ignored; SIGHUP reads settings and certificates again, SIGTERM stops the node");
     });
   }
 }

@@ -148,9 +148,7 @@ bool lacks_node_authority(const Config& config) {
 
 api::JoinSettings load_join_settings(const Config& config, std::vector<std::string>& errors) {
   api::JoinSettings settings;
-  settings.cluster_secret = format_cluster_secret(config.cluster_secret);
   settings.issuer = std::make_shared<TlsNodeIssuer>();
-  settings.trusted_proxies = config.trusted_proxies_text;
   if (config.node_authority && config.peer_tls && errors.empty() && !lacks_node_authority(config))
     settings.authority = load_authority(config, errors);
   return settings;

@@ -38,8 +38,8 @@ void HttpServer::accept(ConnId conn, const Remote& remote, Now now) {
   one->http.set_refusal_writer([this](const http::Refusal& refusal) { return refuse(refusal); });
   one->http.set_body_judge([this, conn](const http::Request& head) { return judge_body(conn, head); });
   const std::optional<auth::IpAddress> ip = auth::parse_ip(remote.ip);
-  one->is_proxys = ip && services_.logins.settings().proxies.contains(*ip);
-  room_.add(conn, auth::client_of(remote.ip, {}, services_.logins.settings().proxies).limit_key,
+  one->is_proxys = ip && services_.settings.values().trusted_proxies.contains(*ip);
+  room_.add(conn, auth::client_of(remote.ip, {}, services_.settings.values().trusted_proxies).limit_key,
             one->is_proxys);
   conns_.emplace(conn, std::move(one));
   services_.metrics.http_connections = conns_.size();

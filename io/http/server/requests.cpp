@@ -84,6 +84,8 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
     waiting.body_bytes = call.request.body.size();
     if (!call.caller) waiting.user = services_.logins.client_of(call.request, call.remote).limit_key;
   }
+  if (MUTANT(kFailKeyRequests) && operation.path.starts_with("/api/v1/state/"))
+    return answer(waiting, http::Response{.status = 500, .headers = {}, .body = {}}, now);
   api::Step step = operation.handler(services_, call, now);
   take_step(id, std::move(waiting), std::move(step), now);
 }
@@ -99,7 +101,7 @@ api::Who HttpServer::identify(const api::Operation& operation, const api::Call& 
   }
   if (operation.need != api::Need::kApplication)
     return api::identify(gateway_, services_.crypto, call.request, call.remote.secure, now, stale_will_do);
-  const std::string host = api::application_host(services_.applications, call.request);
+  const std::string host = api::application_host(services_.settings.values(), call.request);
   return api::identify_at_application(gateway_, services_.crypto, call.request, host, now, stale_will_do);
 }
 

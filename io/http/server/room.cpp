@@ -88,8 +88,8 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
 // While a proxy sends a client's request body, its connection counts as that client's.
 void HttpServer::count_for_client(ConnId conn, const http::Request& head) {
   Conn& one = *conns_.at(conn);
-  const auth::Client client =
-      auth::client_of(one.remote.ip, head.all("x-forwarded-for"), services_.logins.settings().proxies);
+  const auth::Client client = auth::client_of(one.remote.ip, head.all("x-forwarded-for"),
+                                              services_.settings.values().trusted_proxies);
   if (client.limit_key == room_.address_of(conn)) return;
   one.lent = true;
   room_.move(conn, client.limit_key, false);
@@ -111,7 +111,8 @@ void HttpServer::note_balancer_certificate(const std::string& balancer, const ht
 
 void HttpServer::count_for_proxy(ConnId conn, Conn& one) {
   one.lent = false;
-  room_.move(conn, auth::client_of(one.remote.ip, {}, services_.logins.settings().proxies).limit_key, true);
+  room_.move(conn, auth::client_of(one.remote.ip, {}, services_.settings.values().trusted_proxies).limit_key,
+             true);
 }
 
 void HttpServer::admit_another(Now now) {

@@ -23,6 +23,9 @@ api::Problem read_problem(ReadFailure failure) {
     case ReadFailure::kRevisionNotReached:
       return api::Problem::unavailable("revision_not_reached",
                                        "this node has not applied min_revision in time");
+    case ReadFailure::kTooStale:
+      return api::Problem::unavailable(
+          "too_stale", "this node's state may be older than max_staleness, and no leader has confirmed it");
   }
   return api::Problem::unavailable("unavailable", "the read could not be served");
 }

@@ -41,8 +41,9 @@ std::string random_hex(size_t bytes) {
 
 // The error in the options; empty if they are valid.
 std::string check(const IssueOptions& options) {
-  if (options.node.empty() == options.host.empty()) return "say for whom: either --node ID or --host NAME";
-  if (!options.node.empty() && !is_node_id(options.node)) {
+  if (options.node.empty() == options.host.empty())
+    return "say for whom: either --node ID, --host NAME or --replicas";
+  if (!options.node.empty() && !is_node_id(options.node) && options.node != kAnyReplica) {
     return "--node '" + options.node + "' is not a node id; use 1 to " +
            std::to_string(limits::kNodeIdBytesMax) + " letters, digits, '.', '-' or '_'";
   }
@@ -58,6 +59,11 @@ std::string check(const IssueOptions& options) {
   std::string error;
   (void)validity_of(options.lifetime, now(), error);
   return error;
+}
+
+// Of the names of a node's files.
+std::string stem_of(const IssueOptions& options) {
+  return options.node == kAnyReplica ? "replicas" : options.node;
 }
 
 struct Made {
@@ -88,7 +94,7 @@ std::variant<Made, std::string> make(const IssueOptions& options) {
   }
   tls::Request request;
   request.node = options.node;
-  request.common_name = options.node.empty() ? options.host : options.node;
+  request.common_name = options.node.empty() ? options.host : stem_of(options);
   request.names = options.names;
   const bool listed =
       std::find(options.names.begin(), options.names.end(), options.host) != options.names.end();
@@ -142,7 +148,7 @@ std::string output_directory(const IssueOptions& options) {
 std::string certificate_path(const IssueOptions& options) {
   const std::string directory = output_directory(options);
   return options.node.empty() ? below(directory, options.host + ".pem")
-                              : below(directory, options.node + ".crt");
+                              : below(directory, stem_of(options) + ".crt");
 }
 
 std::variant<MadeFiles, AuthorityFault> issue_files(const IssueOptions& options, IfThere if_there) {
@@ -161,7 +167,7 @@ std::variant<MadeFiles, AuthorityFault> issue_files(const IssueOptions& options,
     if (error) return Fault{*error, kError};
     return MadeFiles{{certificate, "certificate and key of " + options.host + until}};
   }
-  const std::string key = below(directory, options.node + ".key");
+  const std::string key = below(directory, stem_of(options) + ".key");
   if (if_there == IfThere::kRefuse && is_there(certificate)) {
     return Fault{"'" + certificate + "' exists and is not overwritten; use patronusctl tls renew", kError};
   }
@@ -176,8 +182,8 @@ std::variant<MadeFiles, AuthorityFault> issue_files(const IssueOptions& options,
     if (if_there == IfThere::kRefuse) ::unlink(key.c_str());
     return Fault{*error, kError};
   }
-  return MadeFiles{{key, "key of node " + options.node},
-                   {certificate, "certificate of node " + options.node + until}};
+  return MadeFiles{{key, "key of " + tls::owner_of(options.node)},
+                   {certificate, "certificate of " + tls::owner_of(options.node) + until}};
 }
 
 struct MadeFile {
@@ -286,7 +292,7 @@ int provision(const ProvisionOptions& options, Format format) {
   const auto provide = [&](IssueOptions one) -> std::optional<int> {
     one.directory = options.directory;
     one.out = options.out;
-    one.names = options.names;
+    one.names.insert(one.names.end(), options.names.begin(), options.names.end());
     one.lifetime.days = kLeafDays;
     if (const std::string error = check(one); !error.empty()) return fail(error, kUsage);
     if (lasts(certificate_path(one))) return std::nullopt;
@@ -295,6 +301,12 @@ int provision(const ProvisionOptions& options, Format format) {
   for (const std::string& node : options.nodes) {
     IssueOptions one;
     one.node = node;
+    if (const auto code = provide(one)) return *code;
+  }
+  if (!options.replica_names.empty()) {
+    IssueOptions one;
+    one.node = kAnyReplica;
+    one.names = options.replica_names;
     if (const auto code = provide(one)) return *code;
   }
   for (const std::string& host : options.hosts) {
@@ -321,8 +333,9 @@ int renew_certificate(IssueOptions options, Format format) {
   const tls::CertificateInfo before =
       tls::describe(std::get<std::vector<tls::Certificate>>(parsed).front().get());
   if (before.node != options.node) {
-    return fail("'" + path + "' is " +
-                (before.node.empty() ? "no node's certificate" : "the certificate of node " + before.node));
+    return fail(
+        "'" + path + "' is " +
+        (before.node.empty() ? "no node's certificate" : "the certificate of " + tls::owner_of(before.node)));
   }
   for (const std::string& name : before.names) {
     const bool listed = std::find(options.names.begin(), options.names.end(), name) != options.names.end();

@@ -31,7 +31,7 @@ struct InitOptions {
 struct IssueOptions {
   std::string directory;
   std::string out;   // empty: the authority's directory
-  std::string node;  // set this for a node's certificate: its id
+  std::string node;  // set this for a node's certificate: its id, or kAnyReplica
   std::string host;  // or this for another server, such as a load balancer
   std::vector<std::string> names;
   std::string list_url;  // empty: see list_url.h
@@ -46,6 +46,8 @@ struct ProvisionOptions {
   std::vector<std::string> nodes;
   std::vector<std::string> hosts;
   std::vector<std::string> names;  // additional names in every certificate
+  std::vector<std::string>
+      replica_names;  // with any, there is a certificate for replicas, which has these too
 };
 
 inline constexpr int64_t kAuthorityDays = 3650;

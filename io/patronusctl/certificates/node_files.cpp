@@ -62,7 +62,7 @@ std::string configuration_of(const NodePlace& place, const NodeSpot& spot, const
   for (const auto& [id, address] : peers) all += "," + id + "=" + address;
   std::string text =
       "# Written by patronusctl setup. patronusd --help explains these settings and lists all others.\n"
-      "# After a change: systemctl restart patronusd\n";
+      "# After a change: systemctl reload patronusd. Its log names the settings that need a restart.\n";
   text += line("NODE_ID", spot.id);
   const std::vector<std::string> own = uv::own_addresses();
   const bool has_ipv4 = own.empty() || std::any_of(own.begin(), own.end(), [](const std::string& address) {

@@ -87,7 +87,7 @@ std::variant<Target, ListFault> target_in(const std::string& path, const Authori
                      "' is the authority itself, which can't revoke itself; make a new one with " +
                      "patronusctl tls init and give all nodes certificates of it"};
   }
-  return Target{info.serial, (info.node.empty() ? info.subject : "node " + info.node) + ", valid from " +
+  return Target{info.serial, (info.node.empty() ? info.subject : tls::owner_of(info.node)) + ", valid from " +
                                  rfc3339_seconds(info.not_before) + " to " + rfc3339_seconds(info.not_after)};
 }
 

@@ -130,7 +130,7 @@ export const about = (node, path) => `${path}${path.includes("?") ? "&" : "?"}no
 const NODE_TIMEOUT_MS = 2000;
 // The nodes that can be asked now. A page includes them in the path of its data, to ask again when they change.
 export const who_answers = () =>
-  (app.data.status?.value?.nodes ?? []).filter(node => node.healthy).map(node => node.id);
+  (app.data.status?.value?.nodes ?? []).filter(node => node.healthy && node.role !== "replica").map(node => node.id);
 // What each node answers about itself, by its id. A node that doesn't answer in time is missing; if none does, that is an
 // error.
 export async function ask_nodes(path) {

@@ -151,7 +151,7 @@ export const backups = {
     const known = app.data.backups?.value;
     if (!known?.size) return [title("Backups"), pending("backups")];
     const has_copies = [...known.values()].some(backup => backup.targets.length > 0);
-    const nodes = app.data.status.value.nodes.filter(node => node.standing !== "expected");
+    const nodes = app.data.status.value.nodes.filter(node => !["expected", "replica"].includes(node.standing));
     return [
       title(
         "Backups",

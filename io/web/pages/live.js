@@ -48,7 +48,7 @@ function heard_measurement({ type, path_id, metrics }) {
     value?.leader === metrics.leader &&
     value.term === metrics.term &&
     value.failure_tolerance === metrics.failure_tolerance &&
-    value.nodes?.filter(node => node.healthy).length === metrics.nodes_healthy;
+    value.nodes?.filter(node => node.healthy && node.role !== "replica").length === metrics.nodes_healthy;
   if (!is_same) expire("status");
   update();
 }

@@ -17,6 +17,7 @@ import { policies } from "./policies.js";
 import { keys } from "./keys.js";
 import { backups } from "./backups.js";
 import { access } from "./access.js";
+import { settings } from "./settings.js";
 import { is_member, member } from "./member.js";
 import { application } from "./return.js";
 
@@ -31,6 +32,7 @@ const PAGES = [
   ["k", "state", "State", keys],
   ["b", "backups", "Backups", backups],
   ["a", "access", "Access", access],
+  ["c", "settings", "Settings", settings],
 ];
 const page_of = name =>
   name === "return" ? application : is_member() ? member : (PAGES.find(([, id]) => id === name) ?? PAGES[0])[3];

@@ -4,7 +4,7 @@ import { app } from "./state.js";
 import { request, write } from "./api.js";
 import { chart, charts, past, range_buttons } from "./past.js";
 import { ask } from "./dialog.js";
-import { behind, condition, disks, node_table, outcome, verdict } from "./status.js";
+import { behind, condition, disks, node_table, outcome, verdict, zone_outlook } from "./status.js";
 import { button, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
 
 // Actions on nodes and leadership.
@@ -98,6 +98,16 @@ const drain = node =>
     },
   });
 
+const weigh = node =>
+  ask({
+    title: `Change the weight of ${node.id}`,
+    text: "Load balancers share new clients by the nodes' weights. With 0, they also take its present clients away. It still votes.",
+    fields: [{ name: "weight", label: "Weight, 0 to 100", type: "number", value: node.weight, required: true }],
+    command: `patronusctl node weight ${node.id} WEIGHT`,
+    label: "Save",
+    run: async body => void (await write("PUT", `cluster/nodes/${encodeURIComponent(node.id)}/weight`, body)),
+  });
+
 const add_node = () =>
   ask({
     title: "Add a node",
@@ -146,7 +156,7 @@ export const nodes = {
         h(
           "div",
           { class: "head" },
-          h("p", { class: "grow" }, state(verdict(status).kind, verdict(status).text)),
+          h("p", { class: "grow" }, state(verdict(status).kind, verdict(status).text), " ", zone_outlook(status)),
           search("nodes", "nodes"),
         ),
         node_table(status),
@@ -158,7 +168,8 @@ export const nodes = {
 function node_view(status, node) {
   if (!node)
     return empty(`There is no node ${app.id}`, "It may have been removed.", h("a", { href: "#/nodes" }, "All nodes"));
-  if (!node.healthy) return down_view(status, node);
+  const is_replica = node.role === "replica";
+  if (!node.healthy && !is_replica) return down_view(status, node);
   const others = node.id !== status.leader && node.voter && !node.draining;
   return [
     h("p", { key: "up" }, h("a", { href: "#/nodes" }, "Nodes")),
@@ -166,8 +177,9 @@ function node_view(status, node) {
       [node.id, " ", node.id === status.leader && h("span", { class: "badge leader" }, "leader")],
       others && button("Make it leader", () => transfer(node.id), { key: "transfer" }),
       button(node.draining ? "End drain" : "Drain", () => drain(node), { key: "drain" }),
-      node.id !== status.leader && button("Rebuild", () => rebuild(node), { role: "admin", key: "rebuild" }),
-      button("Remove", () => remove(node), { role: "admin", key: "remove" }),
+      node.voter && button("Weight", () => weigh(node), { role: "admin", key: "weight" }),
+      !is_replica && node.id !== status.leader && button("Rebuild", () => rebuild(node), { role: "admin", key: "rebuild" }),
+      !is_replica && button("Remove", () => remove(node), { role: "admin", key: "remove" }),
     ),
     h(
       "div",
@@ -191,6 +203,7 @@ function node_view(status, node) {
               }[node.log_room],
             ],
             ["Address", h("code", {}, node.address || "unknown")],
+            ["Zone", node.zone],
             ["Version", node.version || "unknown"],
             ["Certificate", certificate(app.data.node?.value?.report)],
           ]),
@@ -251,6 +264,7 @@ const COMPONENTS = {
   leader: "hears a leader",
   replication: "keeps up with the leader",
   vote: "has a vote",
+  admission: "is admitted as a replica",
   clock: "has the right time",
 };
 

@@ -49,7 +49,14 @@ export function verdict(status) {
       otherwise: [`If ${down.length === 1 ? "this machine" : "a machine"} is lost for good`, `patronusctl node remove ${down.length === 1 ? down[0] : "NAME"}`],
       covers: ["silent", "no_spare"],
     };
-  return { kind: spare === 0 ? "warning" : "ok", text };
+  return { kind: spare === 0 ? "warning" : "ok", text, more: zone_outlook(status) };
+}
+
+// Undefined if no voter has a zone.
+export function zone_outlook(status) {
+  if (!status.zones || !status.healthy) return undefined;
+  const fatal = status.zones.filter(zone => zone.if_lost === "stops").map(zone => zone.name);
+  return fatal.length ? `If zone ${fatal.join(" or ")} fails, nobody can write.` : "The cluster survives the loss of any zone.";
 }
 
 // Each node reports these while there is no leader.
@@ -148,12 +155,16 @@ function down_for(status, node) {
 
 export function condition(status, node) {
   if (node.standing === "expected") return ["unknown", "expected, has not joined yet"];
+  if (node.role === "replica")
+    return !node.healthy ? ["unknown", "replica, not reached"] : node.draining ? ["unknown", "replica, stops"] : ["ok", "replica"];
   if (!node.healthy) return ["critical", `down${down_for(status, node)}`];
   if (node.role === "nonmember") return ["critical", "has another disk than the cluster knows"];
   if (node.diverged) return ["warning", "state differs"];
   if (node.draining) return ["warning", "draining"];
   if (node.log_room === "none" || node.log_room === "low") return ["warning", "disk full"];
   if (!node.voter) return ["warning", node.standing === "leaving" ? "leaving" : "catching up, no vote yet"];
+  if (node.weight === 0) return ["warning", "weight 0, gets no clients"];
+  if (status.leader && (node.canary || node.weight < 100)) return ["ok", `${node.canary ? "canary" : "ready"}, weight ${node.weight}`];
   return status.leader ? ["ok", "ready"] : ["unknown", "has no leader"];
 }
 
@@ -190,6 +201,7 @@ const columns = status => [
     ],
     width: "20%",
   },
+  ...(status.zones ? [{ name: "Zone", class: "middle", width: "12%", value: node => node.zone ?? "–" }] : []),
   { name: "State", value: node => condition(status, node)[1], view: node => state(...condition(status, node)) },
   {
     name: "If it fails now",

@@ -1,0 +1,41 @@
+// What the state says about each member besides its membership: its zone, and its share of the clients. And
+// what follows for leadership, and for the loss of a zone.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/node/context.h"
+#include "core/state/store.h"
+#include "io/status/status.h"
+
+namespace patronus::api {
+
+// Each member keeps its zone here under its id, so that it is known while the member is down.
+inline constexpr std::string_view kZoneNamespace = "_zones";
+// A setting of the cluster. No node can override it, or nodes would pass leadership back and forth.
+inline constexpr std::string_view kLeaderZoneSetting = "leader_zone";
+
+// Empty if it has none.
+[[nodiscard]] std::string zone_of(const Store& store, const NodeId& id);
+// A write that records this zone of the member; nullopt if it is recorded.
+[[nodiscard]] std::optional<BatchOp> missing_zone(const Store& store, const NodeId& id,
+                                                  const std::string& zone);
+// A write that deletes the zone or the weight of a node that was removed; nullopt if there is none.
+[[nodiscard]] std::optional<BatchOp> outdated_placement(const Store& store);
+
+[[nodiscard]] uint8_t weight_of(const Store& store, const NodeId& id);
+
+// While an upgrade is held, a voter with a reduced weight or another program than most is a canary, and
+// leaves leadership to the others. Unless those are no majority.
+[[nodiscard]] bool is_canary(const NodeContext& node, const NodeId& id);
+
+// Sets Status::zones and zone_tolerance. `status.nodes` begins with the members, in their order. `can_write`:
+// whether a member would take an entry now.
+void fill_zones(const Configuration& configuration, const std::function<bool(const Member&)>& can_write,
+                Status& status);
+
+}  // namespace patronus::api

@@ -1,0 +1,134 @@
+// The settings that the whole cluster shares, and their history.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { may, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { expire } from "./poll.js";
+import { ago, button, bytes, card, pending, table, title, under } from "./ui.js";
+
+/**
+ * @typedef {string | number | null} Value
+ * @typedef {{ node: string, name: string, value: string }} Override
+ * @typedef {{ defaults: Record<string, Value>, overrides: Override[], mod_revision: number } & Record<string, Value>} Config
+ * @typedef {{ name: string, before: Value, after: Value }} Edit
+ * @typedef {{ version: number, time: string, user: string, user_name: string | null, edits: Edit[] }} Change
+ */
+
+/** @type {Record<string, string>} */
+const MEANINGS = {
+  app_hosts: "Hosts of applications that use this login, with commas",
+  election_timeout: "A leader that is silent for longer is replaced",
+  heartbeat_interval: "At most a fifth of the election timeout",
+  leader_zone: "Leadership moves to a voter in this zone",
+  log_level: "debug, info, warn or error",
+  probe_interval: "How often sites are probed; 0: never",
+  public_url: "Where browsers find this dashboard",
+  quota_bytes: "For all keys, users and tables, such as 2GiB",
+  session_idle: "A session that is unused for so long ends",
+  session_life: "Every session ends after this time",
+  trusted_proxies: "Load balancers whose X-Forwarded-For counts",
+};
+
+/** @type {(name: string, value: Value) => string} */
+const shown = (name, value) => (name === "quota_bytes" && value ? bytes(Number(value)) : String(value || "none"));
+
+/** @type {(config: Config, method: string, path: string, body: object) => Promise<void>} */
+async function save(config, method, path, body) {
+  try {
+    await write(method, path, body, { headers: { "If-Match": `"${config.mod_revision}"` } });
+  } finally {
+    expire("config", "changes");
+  }
+}
+
+/** @type {(config: Config, name: string) => void} */
+const edit = (config, name) =>
+  ask({
+    title: `Change ${name}`,
+    text: "All nodes use the new value at once, except those that have one of their own.",
+    fields: [{ name, label: MEANINGS[name], value: config[name], hint: `Empty: the default, ${shown(name, config.defaults[name])}` }],
+    command: `patronusctl config set ${name} VALUE`,
+    label: "Save",
+    run: (/** @type {Record<string, string>} */ values) =>
+      save(config, "PATCH", "cluster/config", { [name]: values[name].trim() || null }),
+  });
+
+/** @type {(config: Config, version: number) => void} */
+const roll_back = (config, version) =>
+  ask({
+    title: "Undo changes",
+    text: "This undoes the change and all later ones. It is recorded as a new change.",
+    command: `patronusctl config rollback ${version}`,
+    label: "Undo",
+    run: () => save(config, "POST", "cluster/config/rollback", { version }),
+  });
+
+/** @type {(config: Config, name: string) => unknown[]} */
+const value_view = (config, name) => [
+  shown(name, config[name] ?? config.defaults[name]),
+  config[name] === null && h("span", { class: "soft" }, " (default)"),
+  config.overrides
+    .filter(one => one.name === name && one.value !== (config[name] ?? config.defaults[name]))
+    .map(one => h("span", { class: "soft" }, ` · ${one.node} has ${one.value || "none"}`)),
+];
+
+/** @type {(change: Change) => string} */
+const edits_of = change =>
+  change.edits.map(({ name, after }) => `${name}: ${after === null ? "default" : shown(name, after)}`).join("; ");
+
+/** @type {(config: Config) => unknown} */
+const values_table = config =>
+  table(
+    "settings",
+    Object.keys(MEANINGS).map(id => ({ id })),
+    /** @type {{ name: string, class?: string, width?: string, value: (row: { id: string }) => unknown, view?: (row: { id: string }) => unknown }[]} */ ([
+      { name: "Setting", value: ({ id }) => id },
+      { name: "Value", value: ({ id }) => config[id], view: ({ id }) => value_view(config, id) },
+      { name: "Meaning", class: "wide", width: "38%", value: ({ id }) => MEANINGS[id] },
+      {
+        name: "Actions",
+        class: "end",
+        value: () => "",
+        view: ({ id }) => button("Change", () => edit(config, id), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Change ${id}` })),
+      },
+    ]),
+  );
+
+/** @type {(config: Config, changes: Change[]) => unknown} */
+const changes_table = (config, changes) =>
+  table(
+    "changes",
+    changes,
+    /** @type {{ name: string, class?: string, width?: string, value: (row: Change) => unknown, view?: (row: Change) => unknown }[]} */ ([
+      { name: "Change", width: "45%", value: edits_of, view: one => [edits_of(one), under(one.user_name ?? one.user)] },
+      { name: "By", class: "middle", value: one => one.user_name ?? one.user },
+      { name: "When", value: one => one.time, view: one => ago(one.time) },
+      {
+        name: "Actions",
+        class: "end",
+        value: () => "",
+        view: one =>
+          button("Undo", () => roll_back(config, one.version - 1), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Undo ${edits_of(one)}` })),
+      },
+    ]),
+    (/** @type {Change} */ one) => one.version,
+  );
+
+export const settings = {
+  title: () => "Settings",
+  needs: () => [
+    { name: "config", path: "cluster/config", every: 5 },
+    ...(may("admin") ? [{ name: "changes", path: "cluster/config/history", every: 5 }] : []),
+  ],
+  view() {
+    const data = /** @type {{ config?: { value?: Config }, changes?: { value?: { changes: Change[] } } }} */ (app.data);
+    const config = data.config?.value;
+    const changes = data.changes?.value?.changes ?? [];
+    if (!config) return pending("config");
+    return [
+      title("Settings"),
+      card("For all nodes", values_table(config)),
+      changes.length > 0 && card("Latest changes", changes_table(config, changes)),
+    ];
+  },
+};
