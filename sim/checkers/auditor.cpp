@@ -43,7 +43,7 @@ void Auditor::before_write(const Node& node, const ClientWrite& write) {
   const std::string label = edit == nullptr
                                 ? write.x_request_id
                                 : redis_label(write.authority->user, edit->ns, edit->edits.at(0).key);
-  numbered_.insert_or_assign({node.raft().incarnation(), node.next_sequence()}, Numbered{label, write.op});
+  numbered_.insert_or_assign({node.context().origin(), node.next_sequence()}, Numbered{label, write.op});
 }
 
 void Auditor::describe_command(const Command& command, const WriteResult& result, model::LogEntry& to) const {
@@ -58,9 +58,10 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
                       return edit.outcome == EditOutcome::kQuotaFull;
                     });
   if (!to.lacked_quota) to.chosen_id = result.id;
-  if (const auto* batch = std::get_if<BatchOp>(&command.op);
-      batch != nullptr && batch->ns == kApiTokenNamespace)
-    to.chosen_id = batch->then.at(0).key;
+  const auto* batch = std::get_if<BatchOp>(&command.op);
+  if (batch != nullptr && batch->ns == kApiTokenNamespace) to.chosen_id = batch->then.at(0).key;
+  if (batch != nullptr && batch->ns == kConfigNamespace)
+    to.chosen_number = result.outcome == patronus::Outcome::kCompareFailed ? 1 : 0;
   const auto* account = std::get_if<AccountOp>(&command.op);
   const auto* user = account == nullptr ? nullptr : std::get_if<CreateUserOp>(account);
   if (user != nullptr && user->first && result.outcome == patronus::Outcome::kOk)

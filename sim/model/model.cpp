@@ -19,8 +19,9 @@ constexpr int64_t kOverheadMaxBytes = 4'096;
 const std::map<std::string_view, Operation>& all_operations() {
   static const auto kAll = [] {
     std::map<std::string_view, Operation> all;
-    for (const auto operations : {key_operations(), lease_operations(), etcd_operations(),
-                                  account_operations(), table_operations(), namespace_operations()}) {
+    for (const auto operations :
+         {key_operations(), lease_operations(), etcd_operations(), account_operations(), table_operations(),
+          namespace_operations(), cluster_operations()}) {
       for (const Operation& operation : operations) all.emplace(operation.action, operation);
     }
     return all;
@@ -50,8 +51,9 @@ Rights valid_rights(const State& state, const Call& call, int64_t wall_ms) {
 // A write that protocol version 1 doesn't know.
 bool needs_upgrade(const Request& request) {
   const std::string& action = request.action;
-  const bool is_new_route =
-      action.find("/namespaces") != std::string::npos || action.find("/groups") != std::string::npos;
+  const bool is_new_route = action.find("/namespaces") != std::string::npos ||
+                            action.find("/groups") != std::string::npos ||
+                            action.find("/cluster/config") != std::string::npos;
   return (is_new_route && !action.starts_with("GET")) || text_of(request.body, "role") == "member" ||
          has(request.body, "redis_namespace");
 }
@@ -299,6 +301,17 @@ int64_t Model::oldest_known(const Call& call) const {
   return oldest;
 }
 
+// A node's clock may be a twentieth too slow.
+int64_t Model::oldest_in_bound(const Call& call) const {
+  const std::string bound = arg_of(call.request, "max_staleness");
+  if (bound.empty()) return 0;
+  const int64_t since_ms =
+      call.began_ms - whole_number(bound.substr(0, bound.find("ms"))).value() * 11 / 10 - 1;
+  int64_t oldest = call.began;
+  while (oldest > 0 && at(oldest).committed_ms >= since_ms) --oldest;
+  return oldest;
+}
+
 std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
   std::set<int> statuses{
       refusal_of(valid_rights(state(), call, wall_ms(now_ms) + kWallErrorMs), call.request)};
@@ -384,10 +397,11 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
       mismatch(call, got + ", and not the stored response of revision " + std::to_string(first.revision));
   }
   const std::string consistency = arg_of(call.request, "consistency");
-  const bool is_stale = consistency == "stale" || flag_of(call.request.body, "serializable") ||
+  const bool is_stale = consistency == "stale" || call.request.args.contains("max_staleness") ||
+                        flag_of(call.request.body, "serializable") ||
                         (consistency.empty() && operation_of(call.request).is_stale);
   const int64_t wanted = whole_number(arg_of(call.request, "min_revision")).value_or(0);
-  const int64_t first = is_stale ? std::max(oldest_known(call), wanted) : call.began;
+  const int64_t first = is_stale ? std::max({oldest_known(call), wanted, oldest_in_bound(call)}) : call.began;
   for (int64_t candidate = revision(); candidate >= first; --candidate) {
     const std::optional<Response> expected = read_at(candidate, call, now_ms);
     if (expected && fits(*expected, response)) return;

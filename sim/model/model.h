@@ -111,6 +111,8 @@ class Model {
   void restore(const LogEntry& entry, Execution& run) const;
   // The oldest revision by which a node may judge the call's credential.
   int64_t oldest_known(const Call& call) const;
+  // The oldest revision that the call's max_staleness allows.
+  int64_t oldest_in_bound(const Call& call) const;
   // The statuses with which a node may refuse the caller; 0: it may admit the caller.
   std::set<int> admissions(const Call& call, int64_t now_ms) const;
   bool fits_since(int64_t first, const Response& expected, const Response& response) const;

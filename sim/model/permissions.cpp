@@ -34,7 +34,7 @@ struct Row {
 // clang-format off
 constexpr Row kRows[] = {
     {kNobody,   kAll,       "GET",    "/ /assets/{version}/{file} /api/v1/openapi.json /metrics"},
-    {kNobody,   kAll,       "GET",    "/health /health/live /health/ready /health/leader"},
+    {kNobody,   kAll,       "GET",    "/health /health/live /health/ready /health/leader /health/weight"},
     {kNobody,   kAll,       "GET",    "/pki/ca.crl /pki/ca.crt /.well-known/jwks.json"},
 
     // Logins. The routes of the first three rows check a password, cookie or code instead of a role.
@@ -56,7 +56,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit"},
 
-    // Namespaces, groups and the cluster's quota.
+    // Namespaces, groups and the cluster's settings.
     {kMember,   kAll,       "GET",    "/api/v1/namespaces"},
     {kViewer,   kOfSpace,   "GET",    "/api/v1/namespaces/{namespace}"},
     {kOperator, kOfSpace,   "POST",   "/api/v1/namespaces/{namespace}/clear"},
@@ -65,6 +65,10 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET PUT DELETE", "/api/v1/groups/{name}"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/config"},
     {kAdmin,    kUnlimited, "PATCH",  "/api/v1/cluster/config"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/config/history /api/v1/cluster/secret"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/config/rollback"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/secret/switch /api/v1/cluster/secret/retire"},
+    {kAdmin,    kUnlimited, "PUT",    "/api/v1/cluster/nodes/{id}/weight"},
 
     // Keys, locks and leases.
     {kViewer,   kUnlimited, "GET",    "/api/v1/state"},

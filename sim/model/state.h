@@ -85,6 +85,8 @@ struct State {
   Usages usage;
   Rows settings;
   Rows groups;
+  List cluster_settings{object()};  // those that are set, by version
+  int64_t cluster_settings_modified = 0;
   std::map<int64_t, Lease> leases;
   std::map<std::string, Lock> locks;  // by "namespace/name"
   int64_t last_fencing_token = 0;
@@ -148,7 +150,8 @@ struct Execution {
   bool sees_grants = false;    // of a read: its caller began as an administrator
   int64_t lag_ms = 0;          // of a read: how much later than `lease_ms` it may happen
   int64_t latest_wall_ms = 0;  // at which a node may have refused the request by itself
-  // What a node chooses for a new object: its id, and a lock's fencing token.
+  // What a node chooses for a new object: its id, and a lock's fencing token. For the cluster's
+  // settings the number is 1 if the node has checked the request against an earlier version.
   std::string chosen_id = {};
   int64_t chosen_number = 0;
   History done = {};
@@ -192,6 +195,7 @@ std::span<const Operation> etcd_operations();
 std::span<const Operation> account_operations();
 std::span<const Operation> table_operations();
 std::span<const Operation> namespace_operations();
+std::span<const Operation> cluster_operations();
 Response run_redis(Execution& run);
 
 // rights.cpp: what a user or token may do, whether or not its session or time has ended.

@@ -21,6 +21,9 @@ model::Request Draw::paged(model::Request request) const {
 
 model::Request Draw::with_consistency(model::Request request) const {
   if (chance(400)) request.args["consistency"] = pick({"linearizable", "stale"});
+  // For longer bounds a node would go on reading by itself, when the cluster must be calm.
+  if (!request.args.contains("consistency") && chance(250))
+    request.args["max_staleness"] = std::to_string(number(100)) + "ms";
   if (chance(200)) request.args["min_revision"] = std::to_string(model.revision());
   return request;
 }

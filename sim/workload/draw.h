@@ -79,6 +79,7 @@ std::span<const Choice> redis_choices();
 std::span<const Choice> account_choices();
 std::span<const Choice> table_choices();
 std::span<const Choice> namespace_choices();
+std::span<const Choice> cluster_choices();
 
 model::Request draw_founder_login();
 model::Request draw_token(Draw& draw);

@@ -42,6 +42,7 @@ Generator::Generator(const Profile& profile, Events& events, Tape& tape, Network
   for (const auto family : {account_choices(), key_choices(), lease_choices(), etcd_choices(),
                             redis_choices(), namespace_choices()})
     families_.insert(families_.end(), tape.track("generator").choose(3), family);
+  if (tape.track("generator").chance(400)) families_.push_back(cluster_choices());
   if (profile.tables) families_.insert(families_.end(), 3, table_choices());
   if (profile.small_quotas)
     families_.insert(families_.end(), {namespace_choices(), key_choices(), key_choices()});
@@ -82,6 +83,9 @@ const model::Credential* Generator::founder_session() const {
 // Settings, and keys that expire or fill the quota, would disturb the checks of a calm cluster.
 std::optional<model::Request> Generator::closing_request() const {
   if (!last_reads_.empty()) return last_reads_.front();
+  if (model::has(model_.state().cluster_settings.back(), "leader_zone"))
+    return model::Request{
+        "PATCH /api/v1/cluster/config", {}, model::object({{"leader_zone", model::Json()}})};
   for (const auto& [space, keys] : model_.state().spaces) {
     if (model_.state().settings.contains(space))
       return model::Request{"DELETE /api/v1/namespaces/{namespace}", {{"namespace", space}}};

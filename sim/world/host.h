@@ -103,6 +103,10 @@ class Host final : private Ports {
   void submit(WriteOp op);
   // Stops the node in an orderly way, as SIGTERM does. Calls `after` when the process has ended.
   void drain(Duration grace, std::function<void()> after);
+  // As SIGHUP does.
+  void reload();
+  // Empty if this world has no zones.
+  std::string zone() const;
   // Ends an operator's drain. A draining node can't get a vote.
   void take_in_again();
   void freeze();
@@ -230,6 +234,7 @@ class Host final : private Ports {
   // The node that the peer's certificate names; nullopt if this world has no certificates.
   std::optional<NodeId> proven_identity(ConnId conn) const override {
     const std::optional<HostId> peer = profile_.certificates ? network_.other_end(id_, conn) : std::nullopt;
+    if (peer && profile_.has_replicas && *peer >= profile_.nodes) return NodeId(kAnyReplica);
     return peer ? std::optional(name_of_host(*peer)) : std::nullopt;
   }
   void close(ConnId conn) override { network_.close(id_, conn); }
@@ -281,6 +286,7 @@ class Host final : private Ports {
   [[nodiscard]] bool restart_log_if_needed(wal::Recovered& recovered);
   [[nodiscard]] bool is_struck();
   void start_again();
+  OwnSettings own_settings() const;
   DriverOptions options_of(const wal::Recovered& recovered, Store&& state);
   void start_replay(DriverOptions& options, const wal::Recovered& recovered);
   // The state in the checkpoint store; an error if the checkpoint store is corrupt or does not match the log.

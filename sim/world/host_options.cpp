@@ -18,6 +18,28 @@ std::string address_of(HostId id) { return machine_name(id) + ":7443"; }
 
 }  // namespace
 
+OwnSettings Host::own_settings() const {
+  OwnSettings own;
+  own.values.election_timeout = profile_.election_timeout;
+  own.values.heartbeat_interval = profile_.heartbeat_interval;
+  own.values.session_idle = profile_.session_idle;
+  own.values.public_url = "https://dashboard.sim.example";
+  own.values.application_hosts = {std::string(kSimApplication)};
+  if (!special_.trusted_proxies.empty()) own.texts.emplace("trusted_proxies", special_.trusted_proxies);
+  return own;
+}
+
+std::string Host::zone() const {
+  return profile_.zones == 0 ? "" : "z" + std::to_string(original_of(id_) % profile_.zones + 1);
+}
+
+void Host::reload() {
+  run(process_, [this](Driver& driver) {
+    driver.reload(own_settings(), sim_secrets(special_.secrets, fresh_word()));
+    driver.note_reload({});
+  });
+}
+
 DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   DriverOptions options;
   options.boot.id = name_;
@@ -28,9 +50,9 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.boot.heartbeat_interval = profile_.heartbeat_interval;
   options.boot.paper_elections = profile_.paper_elections;
   options.boot.leader_priority = profile_.leader_priorities.at(original_of(id_));
-  const uint32_t configured = founded_() ? profile_.nodes + profile_.extras : profile_.nodes;
+  const uint32_t configured = profile_.nodes + (founded_() && !profile_.has_replicas ? profile_.extras : 0);
   options.boot.leave_grace = profile_.leave_grace;
-  options.boot.founding_nodes = configured;
+  options.boot.founding_nodes = special_.is_replica ? 0 : configured;
   options.boot.rebuilds = disk_.note().has_value();
   options.boot.lost_cluster = disk_.note().value_or(ClusterId{});
   if (recovered.hard.cluster_id && forces_new_cluster_ == recovered.hard.cluster_id)
@@ -65,12 +87,12 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.log_segments = recovered.segments;
   options.segment_bytes = profile_.segment_bytes;
   options.request_timeout = profile_.request_timeout;
-  options.accounts.session_idle = profile_.session_idle;
-  options.crypto = std::make_unique<SimCrypto>(kClusterSecret, fresh_word());
-  options.applications = {"https://dashboard.sim.example", {std::string(kSimApplication)}};
+  options.settings = own_settings();
+  options.secrets = sim_secrets(special_.secrets, fresh_word());
+  options.zone = zone();
+  options.boot.is_replica = special_.is_replica;
   options.boot.auto_join = special_.auto_join;
-  options.joins = {std::string(kClusterSecret), special_.authority, std::make_shared<SimIssuer>(),
-                   special_.trusted_proxies};
+  options.joins = {special_.authority, std::make_shared<SimIssuer>()};
   if (profile_.joins && id_ == 0 && !special_.authority)
     options.joins.authority =
         api::NodeAuthority{"authority", "its key", "roots", std::string(auth::kPinBytes, 'p'), 1LL << 40};

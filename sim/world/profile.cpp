@@ -157,6 +157,7 @@ void draw_features(Track& tape, Profile& p) {
   p.files = tape.chance(100) && p.ceilings == Ceilings{} && p.segment_bytes <= 256 * limits::kKiB;
   if (p.files) p.ceilings[static_cast<size_t>(Ceiling::kSegmentBytes)] = p.segment_bytes;
   p.small_quotas = tape.chance(400);
+  if (tape.chance(400)) p.zones = 1 + tape.choose(3);
 }
 
 // A clone must not take part while the usual checkers run, so all nodes must know each other's addresses.
@@ -298,6 +299,7 @@ std::string Profile::describe() const {
   name(probes, "probes");
   name(few_responses, short_responses ? "short-responses" : "few-responses");
   name(has_wishes(*this), "priorities");
+  name(zones > 0, "zones");
   name(churn, "churn");
   name(strike_leaders, "strike-leaders");
   name(strike_elections, "strike-elections");

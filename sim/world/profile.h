@@ -19,7 +19,9 @@ namespace patronus::sim {
 
 struct Profile {
   uint32_t nodes = 3;
-  uint32_t extras = 0;  // nodes that are not there at the bootstrap
+  uint32_t extras = 0;        // nodes that are not there at the bootstrap
+  bool has_replicas = false;  // the extras are replicas
+  uint32_t zones = 0;         // nodes are in z1, z2 and so on, in turn
   uint32_t clients = 4;
   uint32_t users = 2;    // with sessions that are checked
   uint32_t lockers = 0;  // clients that compete for locks

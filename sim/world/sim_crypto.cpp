@@ -94,8 +94,22 @@ std::optional<std::string> SimCrypto::unwrap(std::string_view wrapped, std::stri
   return masked(secret_, sealed.substr(1, kNonceBytes), sealed.substr(1 + kNonceBytes));
 }
 
-std::string SimCrypto::mac(std::string_view label, std::string_view bytes) {
-  return expand(hash64(label, secret_ + 3), bytes, auth::kMacBytes);
+std::string_view SimCrypto::mac_key(std::string_view label) {
+  mac_key_.clear();
+  Writer(mac_key_).u64(hash64(label, secret_ + 3));
+  return mac_key_;
+}
+
+std::string SimCrypto::keyed_mac(std::string_view key, std::string_view bytes) {
+  return expand(Reader(key).u64(), bytes, auth::kMacBytes);
+}
+
+std::vector<auth::ClusterSecret> sim_secrets(const std::vector<std::string_view>& texts, uint64_t seed) {
+  std::vector<auth::ClusterSecret> secrets;
+  secrets.reserve(texts.size());
+  for (const std::string_view text : texts)
+    secrets.push_back({std::string(text), std::make_unique<SimCrypto>(text, seed + secrets.size())});
+  return secrets;
 }
 
 }  // namespace patronus::sim

@@ -2,7 +2,12 @@
 // It detects another key, another label and any changed byte, but protects against no attacker.
 #pragma once
 
+#include <string>
+#include <string_view>
+#include <vector>
+
 #include "core/base/random.h"
+#include "io/auth/cluster_secrets.h"
 #include "io/auth/crypto.h"
 
 namespace patronus::sim {
@@ -20,11 +25,17 @@ class SimCrypto : public auth::Crypto {
   [[nodiscard]] std::string wrap(std::string_view plain, std::string_view associated) override;
   [[nodiscard]] std::optional<std::string> unwrap(std::string_view wrapped,
                                                   std::string_view associated) override;
-  [[nodiscard]] std::string mac(std::string_view label, std::string_view bytes) override;
+  [[nodiscard]] std::string_view mac_key(std::string_view label) override;
+  [[nodiscard]] std::string keyed_mac(std::string_view key, std::string_view bytes) override;
 
  private:
   uint64_t secret_;
   Random random_;
+  std::string mac_key_;  // the last one that was asked for
 };
+
+// A node's secrets, by their texts.
+[[nodiscard]] std::vector<auth::ClusterSecret> sim_secrets(const std::vector<std::string_view>& texts,
+                                                           uint64_t seed);
 
 }  // namespace patronus::sim

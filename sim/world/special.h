@@ -5,8 +5,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "io/api/joins.h"
+#include "sim/world/sim_issuer.h"
 
 namespace patronus::sim {
 
@@ -16,7 +19,10 @@ struct Special {
   std::optional<api::NodeAuthority> authority{};  // PATRONUS_NODE_CA
   std::string trusted_proxies{};                  // PATRONUS_TRUSTED_PROXIES, for machines that join
   bool lists_revocations = true;                  // PATRONUS_TLS_CRL
-  std::set<uint32_t> cloned_peers{};              // whose clones it dials instead
+  bool is_replica = false;                        // PATRONUS_ROLE
+  std::vector<std::string_view> secrets{
+      kClusterSecret};                // PATRONUS_CLUSTER_SECRET; also after Host::reload()
+  std::set<uint32_t> cloned_peers{};  // whose clones it dials instead
   // At once.
   bool speaks_https = true;
   bool may_be_given_up = false;    // its cluster may be abandoned; then it stops

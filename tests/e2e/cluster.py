@@ -69,6 +69,7 @@ class Node(Client):
         self.database = directory / name / "dashboard.db"
         self.log = directory / name / "log"
         self.environment: dict[str, str] = {}
+        self.arguments: list[str] = []
         self.program: Optional[Path] = None  # another than the one under test
         self.files_max: Optional[int] = None  # that its process may have open
         self.process: Optional[subprocess.Popen[bytes]] = None
@@ -86,7 +87,8 @@ class Node(Client):
     def start(self) -> None:
         assert not self.alive(), f"{self.name} runs already"
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen([str(self.program or binary())], env=clean_environment(self.environment), stdout=log,
+            self.process = subprocess.Popen([str(self.program or binary()), *self.arguments],
+                                            env=clean_environment(self.environment), stdout=log,
                                             stderr=log, stdin=subprocess.DEVNULL, cwd=self.log.parent,
                                             start_new_session=True, preexec_fn=self._before_it_runs)
 

@@ -84,6 +84,7 @@ class HAProxy:
             "FRONT_CERT": str(authority.issue_host("localhost")), "FRONT_CA": str(authority.certificate),
             "FRONT_CRL": str(authority.revoked),
             "FRONT_LOG": "notice",
+            **{f"FRONT_PORT{number}": address.rpartition(":")[2] for number, address in enumerate(nodes, 1)},
             **{f"FRONT_NODE{number}": address for number, address in enumerate(nodes, 1)}, **(settings or {})}
         # One name for all nodes gives HAProxy's own names to its servers.
         prefix = "node" if self.environment.get("FRONT_NODES_DNS") else "dashboard"

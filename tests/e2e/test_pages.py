@@ -26,7 +26,7 @@ from waiting import wait_for
 
 SCREENSHOTS = ROOT / "build" / "screenshots"
 ADDRESSES = ["overview", "nodes", "nodes/dashboard1", "history", "sites", "paths", "policies", "state", "state/demo",
-             "state/demo/binary", "backups", "access"]
+             "state/demo/binary", "backups", "access", "settings"]
 REVERSED = "evil\u202egnp.exe"  # looks like evilexe.png in a browser that is not careful
 MARKUP = "<img src=x onerror=document.title='broken'>"
 LONG = "Regional distribution centre of the north-east, building 4, second floor, rack 17"

@@ -131,6 +131,10 @@ CAUGHT = [
     ("forget-history-row", "a restarted node has another history"),
     ("clear-only-in-steps", "keys are still there after their namespace was cleared"),
     ("audit-each-write", "one user's writes of keys flood the audit log"),
+    ("ignore-staleness-bound", "a read with max_staleness gets an older state"),
+    ("accept-retired-secret", "who has stolen a retired cluster secret still makes sessions"),
+    ("forget-kept-keys", "programs and sites are locked out when the cluster secret is replaced"),
+    ("fail-key-requests", "a node answers every request for keys with 500"),
 ]
 
 

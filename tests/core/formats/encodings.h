@@ -117,7 +117,7 @@ class Story {
     const auto store_as = [&](const char* ns, const char* key, std::string value) {
       write(BatchOp{ns, {}, {{StepKind::kPut, key, Blob(std::move(value)), ""}}, {}});
     };
-    store_as("_config", "quota_bytes", "1000000");
+    store_as("_config", "settings", serialized(cluster_settings()));
     store_as("_groups", "team", serialized(Group{{"u2"}}));
     store_as("_namespaces", "cache", serialized(namespace_settings()));
     write(AccountOp{CreateUserOp{"u3", "three@example.org", "Three", UserRole::kMember, "password4", false}});
@@ -175,6 +175,8 @@ inline void add_records(int version, Lines& lines) {
   if (version >= 2) {
     add("Divergence", Divergence{"node", Incarnation{5}, Index{6}, 7, true});
     add("NamespaceSettings", namespace_settings());
+    add("ClusterSettings", cluster_settings());
+    add("SecretRecord", SecretRecord{"active", "previous", {"retired"}, {{"label", "wrapped", {144}}}});
     add("Group", Group{{"one", "two"}});
     add("LeaseScope", LeaseScope{"creator", true, {"ns"}, "owner"});
     add("RedisToken", ApiToken{"name", UserRole::kMember, {}, 10, 11, "maker", "shop"});

@@ -30,6 +30,9 @@ inline Configuration configuration() {
 }
 inline ApiToken api_token() { return {"name", UserRole::kOperator, {"ns1", "ns2"}, 21, 22, "maker"}; }
 #ifdef HAS_VERSION_2
+inline ClusterSettings cluster_settings() {
+  return {{{"quota_bytes", "1000000"}}, {{141, 142, "user", 143, {{"quota_bytes", "before", "1000000"}}}}};
+}
 inline NamespaceSettings namespace_settings() {
   return {2'000,
           9'000,
@@ -93,6 +96,8 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
     all.emplace_back("ReinitNodeOp", MemberOp{ReinitNodeOp{"id", Incarnation{71}}});
     all.emplace_back("RaiseVersionOp", RaiseVersionOp{2});
     all.emplace_back("ClearOp", ClearOp{"ns", true, Index{138}});
+    all.emplace_back("AdmitReplicaOp", ReplicaOp{AdmitReplicaOp{"id", Incarnation{139}, "api"}});
+    all.emplace_back("ForgetReplicaOp", ReplicaOp{ForgetReplicaOp{"id", Index{140}}});
   }
 #endif
   return all;

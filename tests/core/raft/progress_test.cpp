@@ -24,6 +24,18 @@ class ProgressTest : public ::testing::Test {
   Progress progress_{Index{11}, at(0)};
 };
 
+TEST_F(ProgressTest, AFarMemberLearnsOfACommitWhileAppendsAreOnTheirWay) {
+  replicate_from(10);
+  send(11);
+  ASSERT_TRUE(progress_.acknowledged(at(5), Index{11}));
+  send(12, 10, 2'000);
+  EXPECT_FALSE(progress_.lacks_commit(Index{11}));
+  ASSERT_TRUE(progress_.acknowledged(at(2'080), Index{12}));
+  for (uint64_t i = 0; i < limits::kInflightMessagesMax; ++i) send(13 + i, 10, 2'080);
+  EXPECT_TRUE(progress_.window_open());
+  EXPECT_TRUE(progress_.lacks_commit(Index{12}));
+}
+
 TEST_F(ProgressTest, BeginsByProbingOnceAtATime) {
   EXPECT_EQ(progress_.state(), ProgressState::kProbe);
   EXPECT_EQ(progress_.match(), Index{});

@@ -17,18 +17,9 @@ using Verdict = Deduplication::Verdict;
 constexpr Incarnation kA{11};
 constexpr Incarnation kB{22};
 
-Configuration members(std::vector<Incarnation> incarnations) {
-  Configuration configuration{{{1, 2}}, {}};
-  for (const Incarnation incarnation : incarnations) {
-    configuration.members.push_back(
-        {"n" + std::to_string(incarnation.value), incarnation, "", "", MemberState::kVoter});
-  }
-  return configuration;
-}
-
 class DeduplicationTest : public ::testing::Test {
  protected:
-  DeduplicationTest() { deduplication_.set_members(members({kA, kB})); }
+  DeduplicationTest() { deduplication_.set_origins({kA, kB}); }
 #ifdef PATRONUS_MUTANTS
   // The active mutant is global, so every test resets it.
   void TearDown() override { active_mutant = Mutant::kNone; }
@@ -97,14 +88,14 @@ TEST_F(DeduplicationTest, ANewBootMovesTheWindow) {
 
 TEST_F(DeduplicationTest, OnlyMembersMayWrite) {
   EXPECT_EQ(note(Incarnation{33}, 1), Verdict::kRefused);
-  deduplication_.set_members(members({kA, Incarnation{33}}));
+  deduplication_.set_origins({kA, Incarnation{33}});
   EXPECT_EQ(note(Incarnation{33}, 1), Verdict::kFirst);
   EXPECT_EQ(note(kB, 1), Verdict::kRefused);
 }
 
 TEST_F(DeduplicationTest, ARemainingMemberKeepsItsWindow) {
   EXPECT_EQ(note(kA, 1), Verdict::kFirst);
-  deduplication_.set_members(members({kA, Incarnation{33}}));
+  deduplication_.set_origins({kA, Incarnation{33}});
   EXPECT_EQ(note(kA, 1), Verdict::kRepeated);
 }
 
@@ -133,7 +124,7 @@ Verdict expected_verdict(const std::set<uint64_t>& noted, uint64_t floor, uint64
 // Compared with a model that forgets nothing.
 RC_GTEST_PROP(DeduplicationModel, AgreesWithOneThatForgetsNothing, ()) {
   Deduplication deduplication;
-  deduplication.set_members(members({kA}));
+  deduplication.set_origins({kA});
   std::set<uint64_t> noted;
   uint64_t floor = 1;
   const int steps = *rc::gen::inRange(1, 80);
@@ -154,7 +145,7 @@ RC_GTEST_PROP(DeduplicationModel, TheHashIsOfWhatIsRemembered, ()) {
   const auto sequences = *rc::gen::unique<std::vector<uint64_t>>(rc::gen::inRange<uint64_t>(1, 1000));
   Deduplication forwards;
   Deduplication backwards;
-  for (Deduplication* one : {&forwards, &backwards}) one->set_members(members({kA}));
+  for (Deduplication* one : {&forwards, &backwards}) one->set_origins({kA});
   for (auto at = sequences.begin(); at != sequences.end(); ++at) (void)forwards.note({kA, *at, 1});
   for (auto at = sequences.rbegin(); at != sequences.rend(); ++at) (void)backwards.note({kA, *at, 1});
   RC_ASSERT(forwards.hash() == backwards.hash());
@@ -166,9 +157,9 @@ RC_GTEST_PROP(DeduplicationModel, TheHashIsOfWhatIsRemembered, ()) {
 TEST(DeduplicationModel, TheHashForgetsRemovedWindows) {
   Deduplication deduplication;
   const uint64_t nothing = deduplication.hash();
-  deduplication.set_members(members({kA, kB}));
+  deduplication.set_origins({kA, kB});
   for (uint64_t i = 1; i < 50; ++i) (void)deduplication.note({i % 2 == 0 ? kA : kB, i, i / 2});
-  deduplication.set_members(members({}));
+  deduplication.set_origins({});
   EXPECT_EQ(deduplication.hash(), nothing);
 }
 

@@ -99,9 +99,11 @@ TEST_P(NamespaceLimits, ALargeLeaseDelaysNoOtherOne) {
 }
 
 TEST_P(NamespaceLimits, TheClustersQuotaIsASetting) {
-  put_system(kConfigNamespace, std::string(kQuotaKey), "10000");
+  put_system(kConfigNamespace, std::string(kClusterSettingsKey),
+             serialized(ClusterSettings{{{"quota_bytes", "10000"}}, {}}));
   EXPECT_EQ(put("n", "a", 10'000), Outcome::kQuotaExceeded);
-  put_system(kConfigNamespace, std::string(kQuotaKey), "20000");
+  put_system(kConfigNamespace, std::string(kClusterSettingsKey),
+             serialized(ClusterSettings{{{"quota_bytes", "20000"}}, {}}));
   EXPECT_EQ(put("n", "a", 10'000), Outcome::kOk);
 }
 
@@ -131,7 +133,8 @@ TEST_P(NamespaceLimits, ALowerQuotaEvictsInSteps) {
 }
 
 TEST_P(NamespaceLimits, EvictionWithoutAQuotaLeavesHalfToOthers) {
-  put_system(kConfigNamespace, std::string(kQuotaKey), "10000");
+  put_system(kConfigNamespace, std::string(kClusterSettingsKey),
+             serialized(ClusterSettings{{{"quota_bytes", "10000"}}, {}}));
   set("n", {.eviction = Eviction::kExpiring});
   for (char key = 'a'; key <= 'z'; ++key) ASSERT_EQ(put("n", {key}, kValue, 5'000), Outcome::kOk);
   EXPECT_EQ(used("n"), 4 * 1'064U);

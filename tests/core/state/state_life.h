@@ -91,7 +91,9 @@ class Life {
     return command;
   }
   WriteOp op() {
-    switch (pick(14)) {
+    switch (pick(15)) {
+      case 14:
+        return ReplicaOp{AdmitReplicaOp{name("r", 3), Incarnation{100 + pick(2)}, "r:8443"}};
       case 12:
         return pick(4) == 0 ? WriteOp(RaiseVersionOp{2}) : ClearOp{name("ns", 3), pick(4) == 0};
       case 13:

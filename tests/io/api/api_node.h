@@ -150,7 +150,7 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   std::vector<Notice> take_notices() { return std::exchange(ports_.notices, {}); }
 
   mutable LoneNode node;
-  sim::SimCrypto crypto{"secret", 1};
+  auth::ClusterSecrets crypto{sim::sim_secrets({"secret"}, 1)};
   std::string token;                  // sent with each request, unless it is empty
   Remote remote{"192.0.2.7", true};   // where requests come from
   std::optional<Status> status;       // instead of the node's own
@@ -196,6 +196,12 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
       const std::optional<Answer> result =
           is_given ? fixed_result
                    : std::visit([&](const auto& request) { return node.ask(request); }, wanted);
+      // As the driver does.
+      if (const uint64_t changes = (*node).store().registry().config_changes();
+          std::exchange(config_changes_, changes) != changes) {
+        crypto.follow((*node).store());
+        services_.settings.follow((*node).store());
+      }
       if (result && id.value != 0) gateway_.answered(id, *result, node.now());
     });
   }
@@ -245,6 +251,7 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   Wire ports_;
   Metrics metrics_;
   ConnId conn_ = 0;
+  uint64_t config_changes_ = 0;
   Gateway gateway_{{std::chrono::seconds(1)}, *node, crypto, *this};
   api::Services services_;
   HttpServer server_{{}, services_, *this};

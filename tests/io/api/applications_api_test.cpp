@@ -25,7 +25,8 @@ constexpr const char* kUrl = "https://app.example.org/a?b=c";
 
 api::ServiceOptions options() {
   api::ServiceOptions options;
-  options.applications = {"https://dashboard.example.org", {kHost, "wiki.example.org:8443"}};
+  options.settings.values.public_url = "https://dashboard.example.org";
+  options.settings.values.application_hosts = {kHost, "wiki.example.org:8443"};
   return options;
 }
 

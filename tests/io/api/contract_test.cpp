@@ -27,7 +27,8 @@ constexpr size_t kMostColumns = history::kNodeColumns.size();
 api::ServiceOptions options() {
   api::ServiceOptions options;
   options.joins = test::join_settings();
-  options.applications = {"https://dashboard.example.org", {"app.example.org"}};
+  options.settings.values.public_url = "https://dashboard.example.org";
+  options.settings.values.application_hosts = {"app.example.org"};
   return options;
 }
 
@@ -273,6 +274,13 @@ void Contract::check_namespaces() {
   check("node", "GET /api/v1/cluster/nodes/a", 200);
   check("clusterConfig", "GET /api/v1/cluster/config", 200);
   check("changeClusterConfig", "PATCH /api/v1/cluster/config", 200, R"({"quota_bytes":1073741824})");
+  check("clusterConfigHistory", "GET /api/v1/cluster/config/history", 200);
+  check("rollBackClusterConfig", "POST /api/v1/cluster/config/rollback", 200, R"({"version":0})");
+  check("setNodeWeight", "PUT /api/v1/cluster/nodes/a/weight", 200, R"({"weight":5})");
+  check("weight", "GET /health/weight", 200);
+  check("secretStatus", "GET /api/v1/cluster/secret", 200);
+  check("switchSecret", "POST /api/v1/cluster/secret/switch", 409, R"({"to":"0123456789ab"})");
+  check("retireSecret", "POST /api/v1/cluster/secret/retire", 200);
 }
 
 void Contract::check_etcd() {

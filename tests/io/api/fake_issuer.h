@@ -29,7 +29,7 @@ inline api::NodeAuthority authority(int64_t not_after) {
 }
 
 inline api::JoinSettings join_settings() {
-  return {"0123", authority(5'000'000'000), std::make_shared<FakeIssuer>()};
+  return {authority(5'000'000'000), std::make_shared<FakeIssuer>()};
 }
 
 }  // namespace patronus::test

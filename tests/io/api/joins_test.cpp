@@ -82,7 +82,7 @@ TEST_F(JoinsTest, AMachineGetsEverythingThatItsNodeNeeds) {
   ASSERT_EQ(joined.status, 200) << joined.body;
   const picojson::value body = joined.json();
   EXPECT_EQ(body.get("certificate").get<std::string>(), "certificate of b by its key\nauthority\n");
-  EXPECT_EQ(body.get("cluster_secret").get<std::string>(), "0123");
+  EXPECT_EQ(body.get("cluster_secret").get<std::string>(), "secret");
   EXPECT_EQ(body.get("revocations").get<std::string>(), "lists");
   EXPECT_EQ(body.get("peers").get<picojson::array>().size(), 1U);
 }
@@ -206,9 +206,9 @@ TEST_F(JoinsTest, ALoadBalancerRenewsItsCertificateWithIt) {
 
 TEST_F(JoinsTest, AnAuthorityThatLastsLongerReplacesTheOneBefore) {
   install();
-  JoinSettings shorter{"0123", authority(4'000'000'000), nullptr};
+  JoinSettings shorter{authority(4'000'000'000), nullptr};
   EXPECT_FALSE(missing(shorter));
-  JoinSettings longer{"0123", authority(6'000'000'000), nullptr};
+  JoinSettings longer{authority(6'000'000'000), nullptr};
   std::optional<BatchOp> op = missing(longer);
   ASSERT_TRUE(op);
   EXPECT_EQ(node_.write(*op)->outcome, Outcome::kOk);

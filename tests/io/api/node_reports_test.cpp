@@ -41,6 +41,14 @@ constexpr double kGib = 1 << 30;
 
 double in_days(double days) { return kNowSeconds + days * 86'400; }
 
+std::string node_report(const OwnHealth& health) {
+  std::string text;
+  json::Writer out(text);
+  write_health(out.begin_object(), health);
+  out.finish();
+  return text;
+}
+
 // What `self` finds if node b has this health: the code and node of each finding, and a part of its text.
 using Found = std::map<std::string, std::string>;
 void expect_found(const NodeId& self, OwnHealth health, const Found& wanted, bool is_b_silent = false) {

@@ -84,6 +84,9 @@ const std::map<std::string, Details>& details() {
       {"POST /api/v1/groups", {R"({"name":"g"})"}},
       {"PUT /api/v1/groups/{name}", {R"({"users":[]})"}},
       {"PATCH /api/v1/cluster/config", {R"({"quota_bytes":null})"}},
+      {"POST /api/v1/cluster/config/rollback", {R"({"version":0})"}},
+      {"POST /api/v1/cluster/secret/switch", {R"({"to":"0123456789ab"})"}},
+      {"PUT /api/v1/cluster/nodes/{id}/weight", {R"({"weight":5})"}},
       {"POST /api/v1/tokens", {R"({"name":"t","role":"viewer"})"}},
       {"PUT /api/v1/state/{namespace}/{key}", {"1"}},
       {"POST /api/v1/state/{namespace}/batch", {R"({"then":[{"op":"get","key":"k"}]})"}},
@@ -140,7 +143,8 @@ Request request_for(const std::string& route, const std::string& space = "app") 
 api::ServiceOptions options() {
   api::ServiceOptions options;
   options.joins = test::join_settings();
-  options.applications = {"https://dashboard.example.org", {"app.example.org"}};
+  options.settings.values.public_url = "https://dashboard.example.org";
+  options.settings.values.application_hosts = {"app.example.org"};
   return options;
 }
 

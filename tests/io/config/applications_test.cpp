@@ -23,8 +23,8 @@ TEST(Applications, HostsAreAsInUrls) {
   const LoadedConfig loaded = load("https://Dashboard.example.org:443/patronus/",
                                    "App.example.org, wiki.example.org:8443,git.example.org:443");
   ASSERT_TRUE(loaded.errors.empty()) << loaded.errors[0];
-  EXPECT_EQ(loaded.config.public_url, "https://dashboard.example.org/patronus");
-  EXPECT_EQ(loaded.config.application_hosts,
+  EXPECT_EQ(loaded.config.live.values.public_url, "https://dashboard.example.org/patronus");
+  EXPECT_EQ(loaded.config.live.values.application_hosts,
             (std::vector<std::string>{"app.example.org", "wiki.example.org:8443", "git.example.org"}));
   EXPECT_TRUE(load("", "").errors.empty());
   EXPECT_TRUE(load("https://dashboard.example.org", "").errors.empty());

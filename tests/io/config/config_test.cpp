@@ -55,10 +55,10 @@ TEST(Config, HasTheDocumentedDefaults) {
   EXPECT_EQ(config.founding_nodes, 1U);
   EXPECT_TRUE(config.auto_join);
   EXPECT_EQ(config.data_dir, "/data/raft");
-  EXPECT_EQ(config.election_timeout, 5s);
-  EXPECT_EQ(config.heartbeat_interval, 1s);
+  EXPECT_EQ(config.live.values.election_timeout, 5s);
+  EXPECT_EQ(config.live.values.heartbeat_interval, 1s);
   EXPECT_EQ(config.request_timeout, 10s);
-  EXPECT_EQ(config.log_level, "info");
+  EXPECT_EQ(config.live.values.log_level, "info");
   EXPECT_EQ(config.leader_priority, 0);
   EXPECT_EQ(config_of(with("LEADER_PRIORITY", "100")).leader_priority, 100);
 }

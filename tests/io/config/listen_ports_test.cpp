@@ -172,10 +172,10 @@ const std::string kHex = "000102030405060708090a0b0c0d0e0f101112131415161718191a
 TEST(ClusterSecretSetting, IsReadFromHexAndBase64url) {
   std::string bytes;
   for (char c = 0; c < 32; ++c) bytes += c;
-  EXPECT_EQ(good(with(kTls, "CLUSTER_SECRET", kHex)).cluster_secret, bytes);
+  EXPECT_EQ(good(with(kTls, "CLUSTER_SECRET", kHex)).cluster_secrets, std::vector{bytes});
   const std::string base64 = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8";
-  EXPECT_EQ(good(with(kTls, "CLUSTER_SECRET", base64)).cluster_secret, bytes);
-  EXPECT_EQ(good(with(kTls, "CLUSTER_SECRET", base64 + "=")).cluster_secret, bytes);
+  EXPECT_EQ(good(with(kTls, "CLUSTER_SECRET", base64)).cluster_secrets, std::vector{bytes});
+  EXPECT_EQ(good(with(kTls, "CLUSTER_SECRET", base64 + "=")).cluster_secrets, std::vector{bytes});
   Sources none;
   none.flags = {{"NODE_ID", "a"}, {"LISTEN_PLAIN", "127.0.0.1:8081"}};
   const LoadedConfig loaded = make_config(none);

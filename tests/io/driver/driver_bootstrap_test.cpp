@@ -37,7 +37,8 @@ class Founder : private test::IdlePorts {
     options.boot.seed = 1;
     options.peers_name = Address{"nodes.test", 7443};
     options.request_timeout = 1s;
-    options.crypto = std::make_unique<auth::OpensslCrypto>("a cluster secret of enough bytes");
+    options.secrets.push_back(
+        {"", std::make_unique<auth::OpensslCrypto>("a cluster secret of enough bytes")});
     driver_ = std::make_unique<Driver>(std::move(options), static_cast<Ports&>(*this));
     driver_->start();
     keep_up();

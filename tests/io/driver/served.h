@@ -33,7 +33,7 @@ class Served : private IdlePorts {
     options.boot.founding_nodes = 1;
     options.boot.seed = 1;
     options.request_timeout = std::chrono::seconds(1);
-    options.crypto = std::make_unique<auth::OpensslCrypto>(kSecret);
+    options.secrets.push_back({"", std::make_unique<auth::OpensslCrypto>(kSecret)});
     options.boot.pace = {.interval = std::chrono::minutes(1)};
     options.clients = clients;
     driver_ = std::make_unique<Driver>(std::move(options), static_cast<Ports&>(*this));

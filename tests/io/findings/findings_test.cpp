@@ -67,6 +67,19 @@ TEST(Findings, NameTheNodeThatHasLostWritesFromEitherSide) {
   EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "nobody can write", "node recover"));
 }
 
+TEST(Findings, SayWhatHelpsAgainstTheLossOfAZone) {
+  const auto with = [](const std::string& third, const std::string& zones) {
+    const std::string nodes =
+        member("n1", R"(,"zone":"a")") + "," + member("n2", R"(,"zone":"a")") + "," + member("n3", third);
+    return find(
+        {node("n1", nodes,
+              R"(,"zone_tolerance":0,"zones":[{"name":"a","voters":2,"if_lost":"stops"})" + zones + "]")});
+  };
+  EXPECT_TRUE(finds(with("", ""), Severity::kOk, "if zone a fails", "set PATRONUS_ZONE on n3"));
+  EXPECT_TRUE(finds(with(R"(,"zone":"b")", R"(,{"name":"b","voters":1,"if_lost":"no_spare"})"), Severity::kOk,
+                    "if zone a fails, nobody can write", "so that there are three zones"));
+}
+
 TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
   const auto with = [](const std::string& code, const std::string& tolerated = "false") {
     Examined one = node("n2", kThree);

@@ -8,14 +8,16 @@
 namespace patronus::ctl::surroundings_test {
 namespace {
 
-const NodeAddresses kTwo{{"a", "10.0.0.1:8443"}, {"b", "[fd00::2]:8443"}};
+const NodeAddresses kTwo{{"a", "10.0.0.1:8443", "east"}, {"b", "[fd00::2]:8443"}};
 
 TEST(Surroundings, HaproxyIsToldOfAllNodesAndOfNoOthers) {
   const std::string text = haproxy_nodes(kTwo);
   EXPECT_EQ(text.substr(text.find("global")),
             "global\n"
             "    setenv FRONT_NODE1 10.0.0.1:8443\n    setenv FRONT_ID1 a\n"
+            "    setenv FRONT_PORT1 8443\n    setenv FRONT_ZONE1 east\n"
             "    setenv FRONT_NODE2 [fd00::2]:8443\n    setenv FRONT_ID2 b\n"
+            "    setenv FRONT_PORT2 8443\n    setenv FRONT_ZONE2 \"\"\n"
             "    setenv FRONT_NODE3 none\n"
             "    unsetenv FRONT_NODE4\n    unsetenv FRONT_NODE5\n    unsetenv FRONT_NODE6\n"
             "    unsetenv FRONT_NODE7\n");

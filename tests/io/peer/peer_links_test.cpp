@@ -74,6 +74,21 @@ TEST(PeerLinks, RefuseANodeWithAnothersId) {
             std::vector<std::string>{"a node that dialled shows a certificate of node c and says it is a"});
 }
 
+TEST(PeerLinks, TakeTheCertificateOfReplicasOnlyFromAReplica) {
+  for (const bool is_replica : {false, true}) {
+    Links b("b");
+    dial_a(b);
+    b.proven[kAccepted] = kAnyReplica;
+    PeerIdentity caller = identity("r");
+    caller.is_replica = is_replica;
+    ASSERT_TRUE(b->accept(kAccepted, Instant{0}));
+    b->received(kAccepted, peer::Session(peer::Side::kDialler, caller, "b", Instant{0}).take_output(),
+                Instant{0});
+    EXPECT_EQ(b.visits, is_replica ? std::vector<std::string>{"+r"} : std::vector<std::string>{});
+    EXPECT_EQ(b.closed.empty(), is_replica);
+  }
+}
+
 // The machine lost power or has another address now, so nothing ends the stream to the old process.
 TEST(PeerLinks, DialAgainANodeThatWasReplaced) {
   Links a("a", {{"b", "b:7443"}});

@@ -101,7 +101,7 @@ class HttpServerTest : public ::testing::Test, private HttpServer::Listener, pri
  protected:
   static constexpr ConnId kConn{1};
   LoneNode node_;
-  sim::SimCrypto crypto_{"secret", 1};
+  auth::ClusterSecrets crypto_{sim::sim_secrets({"secret"}, 1)};
   Metrics metrics_;
   Wire wire_;
   Gateway gateway_{{std::chrono::seconds(1)}, *node_, crypto_, *this};
