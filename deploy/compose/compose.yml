@@ -5,6 +5,7 @@
 #   docker cp patronus-dashboard-1:/etc/patronus/tls/ca.crt .       for clients: curl --cacert ca.crt https://localhost/health
 #   docker compose --profile monitoring up -d                with Prometheus and Grafana
 #   docker compose -f compose.yml -f fourth-node.yml up -d   with a fourth node
+#   docker compose -f compose.yml -f replicas.yml up -d --scale replica=4      with four replicas
 #
 # Settings, from the environment or from a file .env beside this one:
 #
@@ -162,6 +163,7 @@ services:
       FRONT_NODE5: dashboard5:8443
       FRONT_NODE6: dashboard6:8443
       FRONT_NODE7: dashboard7:8443
+      FRONT_REPLICAS_DNS: replica
     volumes:
       - certificates:/etc/patronus/tls:ro
       - ../haproxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro

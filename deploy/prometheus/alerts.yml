@@ -103,6 +103,7 @@ groups:
       - alert: BalancerHasNoNode
         expr: |
           max by (instance) (haproxy_backend_active_servers{proxy="patronus"} or 0 * up{job="patronus-haproxy"}) == 0
+            unless on (instance) haproxy_backend_backup_servers{proxy="patronus"} > 0
             and on () max(patronus_ready) == 1
         for: 1m
         labels:
