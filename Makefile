@@ -54,7 +54,7 @@ build-quick: deps
 # The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
 # fetches that code again. patronusctl is the usual one.
 NODE_TRAINING := build-node-training
-build-optimised: build-nodes ## build a patronusd that is a fifth faster, in 12 minutes more; OPTIMISED=1 uses it
+build-optimised: build-nodes ## build a patronusd that is optimised by a profile, in 12 minutes more; OPTIMISED=1 uses it
 	@deploy/deps.sh asan swarm bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
 	@$(BUILD) node-training patronusd
