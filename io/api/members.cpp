@@ -51,6 +51,7 @@ const Object kNodeReport{
      {"addresses_limited", optional(kBoolean),
       "It may reserve too few addresses for more than the default quota. Missing otherwise."},
      {"zone", optional(kText)},
+     {"replica", optional(kBoolean)},
      {"draining", optional(kBoolean)},
      {"applied_index", optional(kInteger)},
      {"lag_entries", optional(kInteger)},

@@ -67,6 +67,7 @@ std::string own_report(const Services& node, Now now) {
   json::Writer out(text);
   write_health(out.begin_object(), own_health(node, now));
   if (!node.zone.empty()) out.field("zone", node.zone);
+  if (node.node.context().boot.is_replica) out.field("replica", true);
   if (node.node.is_draining()) out.field("draining", true);
   out.field("applied_index", applied.value);
   out.field("lag_entries", std::max(node.node.raft().leader_commit(), applied).value - applied.value);
@@ -85,8 +86,10 @@ std::string own_report(const Services& node, Now now) {
 std::map<NodeId, picojson::value> all_reports(const Services& node, Now now) {
   std::map<NodeId, picojson::value> reports = node.reports.valid(node.self, own_report(node, now), now.mono);
   // A replica that has left is of no interest.
-  std::erase_if(
-      reports, [&](const auto& one) { return one.first != node.self && !node.gateway.is_member(one.first); });
+  std::erase_if(reports, [&](const auto& one) {
+    return one.first != node.self && json::is_true(one.second, "replica") &&
+           !node.gateway.is_member(one.first);
+  });
   return reports;
 }
 

@@ -20,7 +20,7 @@ constexpr size_t kBucketsMargin = 1;
 constexpr double kLatencyIgnoredSeconds = 0.01;
 
 std::optional<Traffic> traffic_in(const picojson::value& report) {
-  if (!report.contains("traffic")) return std::nullopt;
+  if (!report.is<picojson::object>() || !report.contains("traffic")) return std::nullopt;
   const picojson::value& traffic = report.get("traffic");
   const auto count = [](const std::string& text) {
     return static_cast<uint64_t>(exact_number(text).value_or(0));

@@ -27,6 +27,7 @@ std::string with_commas(const picojson::array& items) {
 }  // namespace
 
 void look_at_settings(const Examined& one, std::vector<Finding>& findings) {
+  if (!one.report.is<picojson::object>()) return;
   const std::string node = "node " + one.node;
   for (const picojson::value& name : json::array_of(one.report, "differing_settings")) {
     const std::string variable = setting_variable(name.to_str());

@@ -129,7 +129,8 @@ class CanaryTrial {
     const picojson::value last = look_at(canary_).get("report");
     const std::optional<findings::Traffic> own = findings::traffic_between(first_.at(canary_), last);
     if (!own) {
-      const bool has_restarted = first_.at(canary_).contains("traffic") && last.contains("traffic");
+      const bool has_restarted =
+          text_of(first_.at(canary_), "process") != "-" && text_of(last, "process") != "-";
       return {{"errors", has_restarted ? Comparison::kWorse : Comparison::kUnknown,
                has_restarted ? "the node has restarted" : "the node has not reported its requests"},
               std::move(state)};

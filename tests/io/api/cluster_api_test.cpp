@@ -50,16 +50,16 @@ TEST_F(ClusterApi, TheStatusShowsNodesAndFiguresOnlyAfterALogin) {
   const std::string nodes =
       R"("nodes":[{"id":"a","address":"a:7443","role":"follower","voter":true,"standing":"voter","healthy":true,
       "last_contact_ms":0,"applied_index":10,"lag_entries":20,"version":"v1","draining":false,
-      "log_room":"unknown","if_lost":"no_spare"},
+      "zone":null,"weight":100,"log_room":"unknown","if_lost":"no_spare"},
       {"id":"b","address":"b:7443","role":"leader","voter":true,"standing":"voter","healthy":true,
       "last_contact_ms":7,"applied_index":11,"lag_entries":21,"version":"v2","draining":false,
-      "log_room":"plenty","if_lost":"continues"}]})";
+      "zone":null,"weight":100,"log_room":"plenty","if_lost":"continues"}]})";
   const std::string open = R"({"cluster_id":")" + status_.cluster_id.hex() +
                            R"(","leader":"b","healthy":true,"degraded":false,"writes":"served","term":5)";
   EXPECT_EQ(
       api_.ask(kStatus).json(),
       parsed_json(open + R"(,"protocol":2,"cluster_version":1,"state_bytes":8000,"state_quota_bytes":9000,
-                        "memory_needed_bytes":872415232,
+                        "memory_needed_bytes":872415232,"zone_tolerance":null,
                         "quorum":4,"failure_tolerance":3,"commit_index":200,"applied_index":190,)" +
                   nodes));
   EXPECT_EQ(api_.ask("GET /api/v1/cluster/nodes").json(), parsed_json(R"({"leader":"b","term":5,)" + nodes));
@@ -82,7 +82,7 @@ TEST_F(ClusterApi, TheStatusShowsWhatIsUnusual) {
   EXPECT_EQ(full.json().get("nodes").get(0),
             parsed_json(R"({"id":"c","address":"c:1","role":"expected","voter":false,"standing":"joining",
                         "healthy":false,"last_contact_ms":null,"applied_index":0,"lag_entries":0,"version":"",
-                        "draining":true,"log_room":"low","if_lost":"stops"})"));
+                        "draining":true,"zone":null,"weight":100,"log_room":"low","if_lost":"stops"})"));
   status_.nodes[0].room = LogSpace::kNone;
   EXPECT_EQ(api_.ask("GET /api/v1/cluster/nodes/c").text("log_room"), "none");
   api_.token.clear();

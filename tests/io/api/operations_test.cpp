@@ -112,8 +112,9 @@ TEST(Operations, UnknownParametersAreRefused) {
   list.query.push_back({"limit", "2"});
   EXPECT_EQ(parameter_fault(operation, list)->detail, "parameter 'limit' is given twice");
   list.query = {{"nmae", "x"}};
-  EXPECT_EQ(parameter_fault(operation, list)->detail,
-            "unknown parameter 'nmae'; known here: consistency, min_revision, limit, cursor, name");
+  EXPECT_EQ(
+      parameter_fault(operation, list)->detail,
+      "unknown parameter 'nmae'; known here: consistency, min_revision, max_staleness, limit, cursor, name");
 }
 
 }  // namespace

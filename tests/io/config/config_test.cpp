@@ -65,13 +65,13 @@ TEST(Config, HasTheDocumentedDefaults) {
 
 TEST(Config, FlagBeforeEnvironmentBeforeFileBeforeDefault) {
   Sources sources = good();
-  EXPECT_EQ(config_of(sources).log_level, "info");
+  EXPECT_EQ(config_of(sources).live.values.log_level, "info");
   sources.file["LOG_LEVEL"] = "debug";
-  EXPECT_EQ(config_of(sources).log_level, "debug");
+  EXPECT_EQ(config_of(sources).live.values.log_level, "debug");
   sources.environment["LOG_LEVEL"] = "warn";
-  EXPECT_EQ(config_of(sources).log_level, "warn");
+  EXPECT_EQ(config_of(sources).live.values.log_level, "warn");
   sources.flags["LOG_LEVEL"] = "error";
-  EXPECT_EQ(config_of(sources).log_level, "error");
+  EXPECT_EQ(config_of(sources).live.values.log_level, "error");
 }
 
 TEST(Config, TheHostNameIsTheLastResortForTheNodesName) {
@@ -169,14 +169,14 @@ TEST(Config, ANameThatLooksLikeLoopbackIsNone) {
 
 TEST(Config, AHeartbeatIsAtMostAFifthOfTheElectionTimeout) {
   Sources sources = with("ELECTION_TIMEOUT", "500ms");
-  EXPECT_EQ(config_of(sources).heartbeat_interval, 100ms);
+  EXPECT_EQ(config_of(sources).live.values.heartbeat_interval, 100ms);
   sources.flags["HEARTBEAT_INTERVAL"] = "100ms";
-  EXPECT_EQ(config_of(sources).heartbeat_interval, 100ms);
+  EXPECT_EQ(config_of(sources).live.values.heartbeat_interval, 100ms);
   sources.flags["HEARTBEAT_INTERVAL"] = "101ms";
   const LoadedConfig loaded = make_config(sources);
   ASSERT_EQ(loaded.errors.size(), 1U);
   EXPECT_NE(loaded.errors[0].find("100ms"), std::string::npos) << loaded.errors[0];
-  EXPECT_EQ(config_of(with("ELECTION_TIMEOUT", "60")).heartbeat_interval, 1s);
+  EXPECT_EQ(config_of(with("ELECTION_TIMEOUT", "60")).live.values.heartbeat_interval, 1s);
 }
 
 TEST(Config, ThePeersAreAllButThisNode) {

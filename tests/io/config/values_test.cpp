@@ -74,12 +74,13 @@ TEST(Values, Paths) {
 
 TEST(Values, InSettings) {
   EXPECT_EQ(with("DB_PATH", "OFF").database_path, "");
-  EXPECT_EQ(with("LOG_LEVEL", "warning").log_level, with("LOG_LEVEL", "warn").log_level);
-  EXPECT_EQ(with("LOG_LEVEL", "INFO").log_level, "info");
+  EXPECT_EQ(with("LOG_LEVEL", "warning").live.values.log_level,
+            with("LOG_LEVEL", "warn").live.values.log_level);
+  EXPECT_EQ(with("LOG_LEVEL", "INFO").live.values.log_level, "info");
   EXPECT_FALSE(with("AUTO_JOIN", "false").auto_join);
   EXPECT_EQ(with("PEERS", "a=127.0.0.1:7443, b=127.0.0.1:2, c=127.0.0.1:3,").peers.size(), 2U);
   EXPECT_TRUE(with("TRUSTED_PROXIES", "10.0.0.1 10.0.0.2,")
-                  .trusted_proxies.contains(auth::parse_ip("10.0.0.2").value()));
+                  .live.values.trusted_proxies.contains(auth::parse_ip("10.0.0.2").value()));
 }
 
 }  // namespace

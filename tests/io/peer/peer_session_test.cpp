@@ -94,6 +94,7 @@ struct Hello {
     out.u32(0);  // former clusters
     out.u64(0);  // disk epoch
     out.u32(0);  // processes
+    if (newest >= protocol::kReplicas) out.boolean(self.is_replica);
     out.raw(added);
     return bytes;
   }
