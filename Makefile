@@ -28,10 +28,10 @@ provide = if [ -e build/CMakeCache.txt ]; then \
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
 OTHER_NODE := $(FASTEST)/patronusd
-package test test-full bench bench-peers bench-scaling bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
+package test test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-failover bench-profile bench-tokens bench-probes bench-image bench-memory bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
+.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-zones bench-failover bench-profile bench-tokens bench-probes bench-image bench-memory bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -193,6 +193,11 @@ bench-scaling: ## writes with many keys, more nodes, a slow network; SCALING=--h
 	@deploy/deps.sh build bench scaling
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk patronus-delay
 	@bench/scaling.py $(SCALING)
+
+bench-zones: ## latencies in three zones beside etcd, and the loss of each zone; ZONES=--help
+	@deploy/deps.sh build bench scaling
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-delay
+	@bench/zones.py $(ZONES)
 
 # One write step by step, then where the CPU time of a write and a read goes; options of the latter in PROFILE, such as
 # PROFILE='--clients 1'.
