@@ -13,8 +13,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const std::string kOld(64, 'a');
-const std::string kNew(64, 'b');
+const std::string kOld = "00112233445566778899aabbccddeeff0123456789abcdef0123456789abcdef";
+const std::string kNew = "ffeeddccbbaa998877665544332211000123456789abcdef0123456789abcdef";
 
 LoadedConfig node_with(const std::map<std::string, std::string>& flags) {
   Sources sources;
