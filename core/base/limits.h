@@ -72,7 +72,7 @@ inline constexpr size_t kStateReserveShare = 64;   // this part of it is added f
 inline constexpr size_t kKeyPlacesMax = 131'072;   // of 4 bytes, for keys that were looked up lately
 inline constexpr size_t kHistoryLeadersMax = 256;  // leader changes kept for cluster/history
 inline constexpr size_t kRowKeyBytesMax = 511;     // a row of the state has an LMDB key
-inline constexpr size_t kWindowsMax = 4 * kMembersMax + kReplicasMax;  // for deduplication
+inline constexpr size_t kWindowsMax = 4 * kMembersMax;  // of members, for deduplication; some have just left
 
 // Histories of namespaces.
 inline constexpr size_t kChangeLogBytesMax = 32 * kMiB;    // shared by those without a budget of their own

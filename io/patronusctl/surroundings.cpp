@@ -57,7 +57,8 @@ std::string haproxy_nodes(const NodeAddresses& nodes) {
         .append(suffix)
         .append(address.substr(address.rfind(':') + 1))
         .append("\n");
-    text.append("    setenv FRONT_ZONE").append(suffix).append(zone.empty() ? "\"\"" : zone).append("\n");
+    text.append(zone.empty() ? "    unsetenv" : "    setenv").append(" FRONT_ZONE" + std::to_string(number));
+    text.append(zone.empty() ? "" : " ").append(zone).append("\n");
   }
   // HAProxy keeps variables when it reloads. For the first three nodes, haproxy.cfg has defaults.
   while (++number <= limits::kMembersMax) {

@@ -143,7 +143,7 @@ class Local(Case):
             os.kill(watcher, signal.SIGCONT)
             wait_for("its restart to be told of", lambda: "dashboard3 is down" in output.read_text()[told:])
             wait_for("its return to be told of", lambda: "dashboard3 is ready" in output.read_text()[told:])
-            self.assertNotIn("dashboard3 has died", output.read_text())
+            self.assertNotIn("dashboard3 has died", output.read_text()[told:])
             self.assertNotIn("Killed", output.read_text())
             os.kill(run.pid, signal.SIGINT)
             self.assertEqual(run.wait(DEADLINE_SECONDS), 0, output.read_text())

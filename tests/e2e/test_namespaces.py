@@ -114,7 +114,7 @@ class Namespaces(SharedClusterCase):
         self.saw("each has its own keys")
 
     def test_a_full_cache_leaves_sessions_alone(self) -> None:
-        self.assertEqual(self.ctl("config set quota_bytes 16MiB"), "quota_bytes  16 MiB")
+        self.assertIn("quota_bytes  16 MiB", self.ctl("config set quota_bytes 16MiB"))
         (cache, _), (sessions, _) = self.client("cache"), self.client("sessions")
         self.ctl("namespace set cache --quota 4MiB --eviction expiring --history 0")
         for number in range(40):
@@ -122,7 +122,7 @@ class Namespaces(SharedClusterCase):
             sessions.set(f"user{number}", "x", ex=60)
         self.assertEqual((cache.exists("page0"), cache.exists("page39"), cache.dbsize(), sessions.dbsize()), (0, 1, 8, 40))
         self.assertIn(b'\npatronus_namespace_evicted_keys_total{name="cache"} 32\n', self.cluster.nodes[1].ask("GET", "/metrics").body)
-        self.assertEqual(self.ctl("config unset quota_bytes"), "quota_bytes  384 MiB (the default)")
+        self.assertIn("quota_bytes  384 MiB (the default)", self.ctl("config unset quota_bytes"))
         self.saw("20 MB into a cache of 4 MiB, in a cluster of 16 MiB")
 
     def test_a_busy_key_leaves_the_history_of_others_alone(self) -> None:

@@ -103,7 +103,8 @@ std::optional<std::string> Deduplication::load_row(std::string_view key, std::st
   }
   if (!incarnation || *incarnation == 0 || !in.done() || window.floor == 0)
     return "a deduplication window makes no sense";
-  if (windows_.size() >= limits::kWindowsMax) return "there are too many deduplication windows";
+  if (windows_.size() >= limits::kWindowsMax + limits::kReplicasMax)
+    return "there are too many deduplication windows";
   hash_ += fact('f', Incarnation{*incarnation}, window.floor);
   for (const uint64_t sequence : window.applied) hash_ += fact('a', Incarnation{*incarnation}, sequence);
   windows_.emplace(Incarnation{*incarnation}, std::move(window));

@@ -17,7 +17,7 @@ TEST(Surroundings, HaproxyIsToldOfAllNodesAndOfNoOthers) {
             "    setenv FRONT_NODE1 10.0.0.1:8443\n    setenv FRONT_ID1 a\n"
             "    setenv FRONT_PORT1 8443\n    setenv FRONT_ZONE1 east\n"
             "    setenv FRONT_NODE2 [fd00::2]:8443\n    setenv FRONT_ID2 b\n"
-            "    setenv FRONT_PORT2 8443\n    setenv FRONT_ZONE2 \"\"\n"
+            "    setenv FRONT_PORT2 8443\n    unsetenv FRONT_ZONE2\n"
             "    setenv FRONT_NODE3 none\n"
             "    unsetenv FRONT_NODE4\n    unsetenv FRONT_NODE5\n    unsetenv FRONT_NODE6\n"
             "    unsetenv FRONT_NODE7\n");
