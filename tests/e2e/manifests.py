@@ -33,18 +33,18 @@ Manifest = dict[str, Any]
 class Kustomization:
     """A copy of deploy/kubernetes with certificates, as an operator has it."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, source: Path = SOURCE) -> None:
         self.directory = directory / "kubernetes"
-        shutil.copytree(SOURCE, self.directory, ignore=shutil.ignore_patterns("tls"))
+        shutil.copytree(source, self.directory, ignore=shutil.ignore_patterns("tls"))
         self.tls = self.directory / "tls"
         done = run_ctl("tls", "provision", "--dir", str(directory / "authority"), "--out", str(self.tls), "--node", ",".join(NODES),
                        "--name", NAMES)
         assert done.returncode == 0, done.stderr
 
-    def edit(self, before: str, after: str) -> None:
-        file = self.directory / "kustomization.yaml"
+    def edit(self, before: str, after: str, name: str = "kustomization.yaml") -> None:
+        file = self.directory / name
         text = file.read_text()
-        assert before in text, f"kustomization.yaml has no {before!r}"
+        assert before in text, f"{name} has no {before!r}"
         file.write_text(text.replace(before, after))
 
     def use(self, components: Sequence[str]) -> None:

@@ -20,7 +20,7 @@ import threading
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
 from cluster import end_with_parent
 
@@ -47,11 +47,11 @@ class Machine:
     """What pods find outside of themselves."""
 
     directory: Path
-    programs: Path  # is /usr/local/bin of every image
+    programs_of: Callable[[str], Path]  # /usr/local/bin of an image
     bridge: str
     nameserver: str
-    secrets: dict[str, dict[str, str]]
-    claims: Path  # persistent volumes
+    secret: Callable[[str], dict[str, str]]  # a Secret's data, in base64
+    claimed_directory: Callable[[str], Path]  # the volume of a PersistentVolumeClaim
 
 
 @dataclass
@@ -96,18 +96,20 @@ class Container:
 class Pod:
     """Its thread is in the pod's namespaces, and so is what that starts; they go when it ends."""
 
-    def __init__(self, name: str, namespace: str, template: Spec, address: str, machine: Machine) -> None:
-        self.name = name
-        self.spec: Spec = template["spec"]
-        self.labels: dict[str, str] = template["metadata"]["labels"]
-        self.template = template
-        self.namespace = namespace
+    def __init__(self, manifest: Spec, address: str, machine: Machine) -> None:
+        """The manifest is the API server's, with its defaults."""
+        self.manifest = manifest
+        self.name = name = manifest["metadata"]["name"]
+        self.spec: Spec = manifest["spec"]
+        self.namespace = manifest["metadata"]["namespace"]
         self.address = address
         self.machine = machine
         self.directory = machine.directory / f"{name}-{address}"
         self.log = machine.directory / f"{name}.log"
-        self.deleted_at = float("inf")
-        self.ready_since = float("inf")
+        self._kill_at = float("inf")
+        self._ready = False
+        self._volumes: dict[str, Path] = {}
+        self._environments: dict[str, dict[str, str]] = {}
         self.faults: list[str] = []
         sidecars = [one for one in self.spec.get("initContainers", []) if one.get("restartPolicy") == "Always"]
         self.sidecars = [Container(one) for one in sidecars]
@@ -117,8 +119,8 @@ class Pod:
 
     # What others see and ask for.
 
-    def delete(self) -> None:
-        self.deleted_at = min(self.deleted_at, time.monotonic())
+    def delete(self, grace_seconds: float) -> None:
+        self._kill_at = min(self._kill_at, time.monotonic() + grace_seconds)
 
     def has_ended(self) -> bool:
         return not self._thread.is_alive()
@@ -127,28 +129,29 @@ class Pod:
         self._thread.join(60)
 
     def is_terminating(self) -> bool:
-        return self.deleted_at != float("inf")
+        return self._kill_at != float("inf")
 
     def is_ready(self) -> bool:
-        return self.ready_since != float("inf")
+        return self._ready
 
-    def is_available(self, seconds: float) -> bool:
-        return self.is_ready() and not self.is_terminating() and time.monotonic() >= self.ready_since + seconds
-
-    def execute(self, name: str, *command: str, **settings: str) -> subprocess.CompletedProcess[str]:
+    def execute(self, name: str, *command: str) -> subprocess.CompletedProcess[str]:
         """As `kubectl exec` does, in the container of that name."""
         container = next(one for one in self.containers + self.sidecars if one.spec["name"] == name)
-        assert container.process is not None and container.alive(), f"{name} of {self.name} does not run"
+        if container.process is None or not container.alive():
+            raise LookupError(f"{name} of {self.name} does not run")
         inside = ["nsenter", f"--target={container.process.pid}", "--mount", "--net", "--uts", "--root", "--wd"]
-        return subprocess.run([*inside, *self._confined(container.spec, list(command), settings)], capture_output=True, text=True,
+        return subprocess.run([*inside, *self._confined(container.spec, list(command))], capture_output=True, text=True,
                               timeout=60, stdin=subprocess.DEVNULL)
 
     # The pod's life.
 
     def _live(self) -> None:
         try:
-            self._join_network()
+            # These two ask the API server, which the pod's network doesn't reach.
             self._prepare_volumes()
+            self._environments = {one["name"]: self._environment(one)
+                                  for one in self.spec.get("initContainers", []) + self.spec["containers"]}
+            self._join_network()
             for spec in self.spec.get("initContainers", []):
                 sidecar = next((one for one in self.sidecars if one.spec is spec), None)
                 if sidecar is not None:
@@ -188,17 +191,19 @@ class Pod:
                                          "cluster.local svc.cluster.local cluster.local\n")
         (etc / "hosts").write_text(f"127.0.0.1 localhost\n{self.address} {self.name}\n")
         (etc / "nsswitch.conf").write_text("hosts: files dns\n")
-        for volume in self.spec["volumes"]:
-            place = self.directory / "volumes" / volume["name"]
-            place.mkdir(parents=True)
+        for volume in self.spec.get("volumes", []):
+            claim = volume.get("persistentVolumeClaim")
+            place = self.machine.claimed_directory(claim["claimName"]) if claim else self.directory / "volumes" / volume["name"]
+            place.mkdir(parents=True, exist_ok=True)
+            self._volumes[volume["name"]] = place
             if "secret" in volume:
-                for name, content in self.machine.secrets[volume["secret"]["secretName"]].items():
+                for name, content in self.machine.secret(volume["secret"]["secretName"]).items():
                     (place / name).write_bytes(base64.b64decode(content))
                     (place / name).chmod(volume["secret"].get("defaultMode", 0o644))
                     os.chown(place / name, 0, group)
-            else:
-                assert "emptyDir" in volume, f"volumes such as {volume} are not known here"
-                place.chmod(0o2777)
+            elif not volume["name"].startswith("kube-api-access-"):  # stays empty: pods don't reach the API server here
+                assert claim or "emptyDir" in volume, f"volumes such as {volume} are not known here"
+                place.chmod(0o2775 if claim else 0o2777)
                 os.chown(place, 0, group)
 
     def _make_root(self, name: str) -> Path:
@@ -213,43 +218,42 @@ class Pod:
         return root
 
     def _source(self, mount: Spec, known: dict[str, str]) -> Path:
-        place: Path = self.directory / "volumes" / mount["name"]
-        if not place.exists():  # claimed
-            place = self.machine.claims / f"{mount['name']}-{self.name}"
-            if not place.exists():
-                place.mkdir()
-                os.chown(place, 0, self.spec["securityContext"]["fsGroup"])
-                place.chmod(0o2775)
-        return place / expand(mount.get("subPathExpr", ""), known) / str(mount.get("subPath", ""))
+        return self._volumes[mount["name"]] / expand(mount.get("subPathExpr", ""), known) / str(mount.get("subPath", ""))
+
+    def _field(self, path: str) -> str:
+        """The downward API. A label or annotation that is missing is empty."""
+        if entry := re.fullmatch(r"metadata\.(labels|annotations)\['(.+)'\]", path):
+            return str(self.manifest["metadata"].get(entry[1], {}).get(entry[2], ""))
+        part, name = path.split(".")
+        return self.address if path == "status.podIP" else str(self.manifest[part][name])
 
     def _environment(self, spec: Spec) -> dict[str, str]:
-        fields = {"metadata.name": self.name, "metadata.namespace": self.namespace, "status.podIP": self.address}
         found = {"PATH": "/usr/local/bin:/usr/bin:/bin"}
         for source in spec.get("envFrom", []):
-            secret = self.machine.secrets[source["secretRef"]["name"]]
+            secret = self.machine.secret(source["secretRef"]["name"])
             found |= {name: base64.b64decode(value).decode() for name, value in secret.items()}
         for one in spec.get("env", []):
-            found[one["name"]] = (fields[one["valueFrom"]["fieldRef"]["fieldPath"]] if "valueFrom" in one
-                                  else expand(one["value"], found))
+            found[one["name"]] = (self._field(one["valueFrom"]["fieldRef"]["fieldPath"]) if "valueFrom" in one
+                                  else expand(one.get("value", ""), found))
         return found
 
-    def _confined(self, spec: Spec, command: list[str], settings: dict[str, str]) -> list[str]:
+    def _confined(self, spec: Spec, command: list[str]) -> list[str]:
         """The command under the user and with the rights that the pod asks for."""
         user = self.spec["securityContext"]
         own = spec["securityContext"]
         assert own["capabilities"] == {"drop": ["ALL"]} and not own["allowPrivilegeEscalation"], own
-        environment = [f"{name}={value}" for name, value in {**self._environment(spec), **settings}.items()]
+        environment = [f"{name}={value}" for name, value in self._environments[spec["name"]].items()]
         return ["setpriv", f"--reuid={user['runAsUser']}", f"--regid={user['runAsGroup']}", f"--groups={user['fsGroup']}",
                 "--bounding-set=-all", "--inh-caps=-all", "--no-new-privs", "--pdeathsig=KILL", "env", "-i", *environment, *command]
 
     def _start(self, container: Container) -> subprocess.Popen[bytes]:
         spec = container.spec
-        environment = self._environment(spec)
+        environment = self._environments[spec["name"]]
         root = self._make_root(spec["name"])
         steps = ["set -e", f"mount --bind {root} {root}", f"cd {root}", "mount --rbind /proc proc", "mount --rbind /dev dev",
                  "mount -o bind,ro /usr usr", f"mount -o bind,ro {self.directory / 'etc'} etc",
-                 f"mount -o bind,ro {self.machine.programs} usr/local/bin"]
-        for mount in spec["volumeMounts"]:
+                 f"mount -o bind,ro {self.machine.programs_of(spec['image'])} usr/local/bin"]
+        for mount in spec.get("volumeMounts", []):
             source, target = self._source(mount, environment), root / mount["mountPath"].lstrip("/")
             assert source.exists(), f"{self.name}: {source} is to be mounted and is not there"
             (target if source.is_dir() else target.parent).mkdir(parents=True, exist_ok=True)
@@ -258,7 +262,8 @@ class Pod:
             steps.append(f"mount -o bind,{'ro' if mount.get('readOnly') else 'rw'} {source} {target}")
         if spec["securityContext"].get("readOnlyRootFilesystem"):
             steps.append(f"mount -o remount,bind,ro {root}")
-        steps.append("exec chroot . " + shlex.join(self._confined(spec, spec["command"], {})))
+        command = [expand(word, environment) for word in spec["command"] + spec.get("args", [])]
+        steps.append("exec chroot . " + shlex.join(self._confined(spec, command)))
         with self.log.open("ab") as log:
             container.process = subprocess.Popen(["unshare", "--mount", "sh", "-c", "\n".join(steps)], stdin=subprocess.DEVNULL,
                                                  stdout=log, stderr=log, start_new_session=True)
@@ -283,8 +288,7 @@ class Pod:
                 container.restarts += 1
                 container.restart_at = 0.0
                 self._start(container)
-        ready = all(one.ready for one in self.containers + self.sidecars)
-        self.ready_since = min(self.ready_since, time.monotonic()) if ready else float("inf")
+        self._ready = all(one.ready for one in self.containers + self.sidecars)
 
     def _probe(self, container: Container) -> None:
         for kind, probe in container.probes.items():
@@ -318,12 +322,11 @@ class Pod:
 
     def _terminate(self) -> None:
         """Sidecars go last, in reverse; all of them together have the grace period."""
-        deadline = self.deleted_at + self.spec["terminationGracePeriodSeconds"]
         for group in [self.containers, *([sidecar] for sidecar in reversed(self.sidecars))]:
-            codes = self._stop(group, deadline)
+            codes = self._stop(group, self._kill_at)
             if any(codes):
                 self.faults.append(f"{self.name}: {[one.spec['name'] for one in group]} answered SIGTERM with exit codes {codes}")
-        self.ready_since = float("inf")
+        self._ready = False
 
     @staticmethod
     def _stop(containers: list[Container], deadline: float) -> list[int]:

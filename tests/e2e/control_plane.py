@@ -1,0 +1,121 @@
+"""Kubernetes' real control plane on loopback: etcd, and conda-forge's API server, controller manager and scheduler."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import secrets
+import ssl
+import subprocess
+from pathlib import Path
+from typing import Any, Optional
+
+from client import Answer, Client
+from cluster import clean_environment
+from etcd_server import EtcdCluster
+from offsite import Program, from_conda
+from ports import Ports
+from waiting import wait_for
+
+VERSION = "1.34.3"
+NAMESPACE = "patronus"
+START_SECONDS = 180.0
+FEATURE_GATES = [
+    "PodTopologyLabelsAdmission=true",  # on by default from 1.35
+    "TranslateStreamCloseWebsocketRequests=false",  # `kubectl exec` then reaches the kubelet as a WebSocket, not as SPDY
+]
+
+
+def kubernetes_programs() -> Path:
+    """Installs them if they are missing, so call it before leaving the machine's network."""
+    return from_conda(f"kubernetes-server={VERSION}", f"kubernetes-client={VERSION}")
+
+
+class ControlPlane:
+    """Start it from the main thread: its processes end with the thread that started them."""
+
+    def __init__(self, directory: Path, programs: Path) -> None:
+        self.directory = directory / "control-plane"
+        self.directory.mkdir(mode=0o700)
+        self.certificate = self.directory / "apiserver.crt"
+        self.key = self.directory / "apiserver.key"
+        self.ports = Ports()
+        self._programs = programs
+        self._kubeconfig = self.directory / "kubeconfig"
+        self._api = Client(self.ports.take())
+        self._api.token = secrets.token_hex(16)
+        self._running = contextlib.ExitStack()
+        # For everything that runs kubectl: it must never reach a cluster of the developer's.
+        self.environment = clean_environment({"KUBECONFIG": str(self._kubeconfig), "KUBECACHEDIR": str(self.directory / "cache"),
+                                              "PATH": f"{programs}:{os.environ['PATH']}"})
+
+    def start(self) -> None:
+        self._running.callback(self.ports.release)
+        etcd = self._running.enter_context(EtcdCluster())
+        account_key = self.directory / "accounts.key"
+        subprocess.run(["openssl", "genrsa", "-out", str(account_key), "2048"], check=True, capture_output=True)
+        tokens = self.directory / "tokens.csv"
+        tokens.write_text(f"{self._api.token},admin,admin,system:masters\n")
+        self._write_kubeconfig()
+        server = self._run(
+            "kube-apiserver", f"--etcd-servers=http://127.0.0.1:{etcd.members[0].port}", f"--cert-dir={self.directory}",
+            "--bind-address=127.0.0.1", f"--secure-port={self._api.port}", "--advertise-address=127.0.0.1",
+            "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24", f"--token-auth-file={tokens}",
+            "--authorization-mode=RBAC", "--service-account-issuer=https://kubernetes.default.svc",
+            f"--service-account-key-file={account_key}", f"--service-account-signing-key-file={account_key}",
+            f"--feature-gates={','.join(FEATURE_GATES)}", "--disable-admission-plugins=TaintNodesByCondition")
+        wait_for("the API server to be ready", lambda: self._is_ready(server), START_SECONDS)
+        common = (f"--kubeconfig={self._kubeconfig}", "--secure-port=0", "--leader-elect=false")
+        # The machines send no heartbeats, so the controller that expects them is off, like the taint that it would remove.
+        self._run("kube-controller-manager", *common, f"--service-account-private-key-file={account_key}",
+                  f"--root-ca-file={self.certificate}", "--controllers=*,-node-lifecycle-controller")
+        self._run("kube-scheduler", *common)
+        self.kubectl("create", "namespace", NAMESPACE)
+        account = f"/api/v1/namespaces/{NAMESPACE}/serviceaccounts/default"
+        wait_for("the controllers to work", lambda: self.request("GET", account).status == 200, START_SECONDS)
+
+    def close(self) -> None:
+        self._running.close()
+
+    def kubectl(self, *arguments: str) -> str:
+        done = self.try_kubectl(*arguments)
+        assert done.returncode == 0, f"kubectl {' '.join(arguments)}: {done.stdout}{done.stderr}"
+        return done.stdout
+
+    def try_kubectl(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([str(self._programs / "kubectl"), *arguments], env=self.environment, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=300)
+
+    def request(self, method: str, path: str, body: Optional[dict[str, Any]] = None) -> Answer:
+        kind = "application/strategic-merge-patch+json" if method == "PATCH" else "application/json"
+        return self._api.ask(method, path, None if body is None else json.dumps(body).encode(), {"Content-Type": kind}, timeout=60)
+
+    def get(self, path: str) -> Any:
+        response = self.request("GET", path)
+        assert response.status == 200, f"GET {path}: {response}"
+        return response.json()
+
+    def create(self, path: str, body: dict[str, Any]) -> None:
+        response = self.request("POST", path, body)
+        assert response.status == 201, f"POST {path}: {response}"
+
+    def _run(self, name: str, *arguments: str) -> Program:
+        program = Program([str(self._programs / name), *arguments], {}, self.directory / f"{name}.log")
+        self._running.callback(program.kill)
+        return program
+
+    def _is_ready(self, server: Program) -> bool:
+        assert server.alive(), server.tail()
+        if not self.key.exists():  # The server writes its certificate, then its key.
+            return False
+        self._api.context = ssl.create_default_context(cafile=str(self.certificate))
+        return self.request("GET", "/readyz").status == 200
+
+    def _write_kubeconfig(self) -> None:
+        cluster = {"server": f"https://127.0.0.1:{self._api.port}", "certificate-authority": str(self.certificate)}
+        self._kubeconfig.write_text(json.dumps({
+            "apiVersion": "v1", "kind": "Config", "current-context": "test",
+            "clusters": [{"name": "test", "cluster": cluster}],
+            "users": [{"name": "admin", "user": {"token": self._api.token}}],
+            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin", "namespace": NAMESPACE}}]}))
