@@ -8,7 +8,7 @@ images:
     newName: registry.example.org/patronus/dashboard # where you have pushed what `make image` built
     newTag: 0.2.0
 
-replicas: # 3 at first, then 5 or 7 if you like. Before it goes down, remove the nodes from the cluster: see README.md
+replicas: # 3 at first, then 5 or 7, on as many machines. Before it goes down, remove the nodes from the cluster: see README.md
   - name: dashboard
     count: 3
 
@@ -23,7 +23,7 @@ resources:
 
 # From the files that `patronusctl tls provision` makes. The authority's own key is not among them.
 secretGenerator:
-  # Its name has a hash of the content, so a change restarts the pods one by one.
+  # Its name has a hash of the content, so after a change update.sh replaces the pods.
   - name: dashboard-keys
     options:
       immutable: true

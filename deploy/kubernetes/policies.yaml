@@ -1,4 +1,4 @@
-# Machines are drained one at a time, each when the pod of the last one is ready again.
+# Machines are drained one at a time, each when the pod of the last one is ready again. update.sh obeys this too.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -10,8 +10,9 @@ spec:
   replicas: 3
   # A pod is ready only in a cluster, and a cluster needs all three pods: one after the other would wait for ever.
   podManagementPolicy: Parallel
+  # update.sh replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
   updateStrategy:
-    type: RollingUpdate
+    type: OnDelete
   # Load balancers send clients to the new pod before the next one stops.
   minReadySeconds: 5
   # A node that leaves by mistake finds its data again.

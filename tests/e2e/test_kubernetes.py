@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""deploy/kubernetes without a cluster: whether an API server would take it, and whether its parts belong together."""
+"""deploy/kubernetes without a cluster: whether an API server would take it, and whether its parts belong together.
+full_kubernetes.py runs it."""
 
 from __future__ import annotations
 
@@ -44,6 +45,7 @@ class Manifests(Case):
         stateful = find(manifests, "StatefulSet")["spec"]
         labels = stateful["template"]["metadata"]["labels"]
         self.assertEqual(stateful["serviceName"], "dashboard-nodes")
+        self.assertEqual(stateful["updateStrategy"], {"type": "OnDelete"})
         ports = {port["name"] for port in stateful["template"]["spec"]["containers"][0]["ports"]}
         for name in ("dashboard", "dashboard-nodes"):
             service = find(manifests, "Service", name)["spec"]
@@ -63,6 +65,22 @@ class Manifests(Case):
                               timeout=60)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.saw("promtool finds no fault")
+
+    def test_the_update_script_explains_its_usage(self) -> None:
+        """Its PATH has no kubectl, so it reaches no cluster."""
+        programs = self.directory / "programs"
+        programs.mkdir()
+        for name in ("bash", "cat"):
+            (programs / name).symlink_to(require_program(name))
+        cases = [(["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["--timeout"], 2, "number of seconds"),
+                 (["--timeout=5m"], 2, "number of seconds"), (["--namespace", "--canary"], 2, "--namespace needs a name"),
+                 (["--canary", "--timeout=5", "-n", "patronus"], 1, "kubectl is missing")]
+        for arguments, code, message in cases:
+            done = subprocess.run([str(SOURCE / "update.sh"), *arguments], env={"PATH": str(programs)}, capture_output=True, text=True,
+                                  timeout=60)
+            self.assertEqual(done.returncode, code, f"{arguments}: {done.stderr}")
+            self.assertIn(message, done.stderr if code else done.stdout)
+        self.saw(f"{len(cases)} calls")
 
 
 if __name__ == "__main__":
