@@ -68,6 +68,11 @@ spec:
               value: $(POD_NAME)
             - name: PATRONUS_ADVERTISE_ADDR
               value: $(POD_NAME).dashboard-nodes.$(POD_NAMESPACE).svc:8443
+            # Kubernetes copies this label from the pod's machine, by default from 1.35 on. Without it the node has no zone.
+            - name: PATRONUS_ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: PATRONUS_PEERS
               value: dns:dashboard-nodes:7443
             # Stays 3 when the cluster grows: it counts only while there is no cluster.

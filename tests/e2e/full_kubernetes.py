@@ -12,6 +12,7 @@ import threading
 
 from case import main
 from cluster import ADMIN, PASSWORD
+from kubelets import ZONE_LABEL
 from kubernetes_case import KubernetesCase
 from manifests import SOURCE
 from releases import programs_of, source_of
@@ -50,11 +51,12 @@ class Updates(KubernetesCase):
         self.saw(f"a canary, interrupted and continued, then two more pods: {len(writing.written)} writes, all at the first attempt")
 
     def _look_inside(self) -> None:
-        """A pod has its own key alone, and can write to nothing but its volumes."""
+        """A pod has its own key alone, and can write to nothing but its volumes. These machines have no zones."""
         self.assertEqual(self.exec("dashboard-1", "ls", "/tls").split(), ["cluster-secret", "node.crt", "node.key"])
         self.assertEqual(self.exec("dashboard-1", "cat", "/tls/node.key"), (self.kustomization.tls / "dashboard-1.key").read_text())
         for place in ("/tls/other", "/authority/other", "/etc/other", "/other"):
             self.assertIn("Read-only", self.plane.try_kubectl("exec", "dashboard-1", "--", "touch", place).stderr)
+        self.assertEqual(self.exec("dashboard-1", "printenv", "PATRONUS_ZONE"), "\n")
         self.exec("dashboard-0", "patronusctl", "backup", "now")
 
     def test_an_update_during_a_drain_keeps_a_majority(self) -> None:
@@ -204,6 +206,18 @@ class Placement(KubernetesCase):
         self.wait_for("its pod to be unready", lambda: not pod.is_ready())
         self.wait_for("its container to be restarted", lambda: pod.containers[0].exit_codes == [-signal.SIGKILL])
         self.wait_for("its pod to be ready again", pod.is_ready)
+
+    def test_pods_spread_over_zones_and_know_their_own(self) -> None:
+        """Without the spread constraint, the scheduler would prefer the large machines of one zone."""
+        zones = {"large-1": "zone-a", "large-2": "zone-a", "large-3": "zone-a", "small-1": "zone-b", "small-2": "zone-c"}
+        for machine, zone in zones.items():
+            self.kubelets.add_machine(machine, zone, cpus=64 if machine.startswith("large") else 2)
+        with self.installation():
+            self.deploy()
+            told = {pod: self.exec(pod, "printenv", "PATRONUS_ZONE").strip() for pod in PODS}
+            self.assertEqual(told, {pod: zones[self.pod(pod)["spec"]["nodeName"]] for pod in PODS})
+            self.assertCountEqual(told.values(), ["zone-a", "zone-b", "zone-c"])
+        self.saw(f"PATRONUS_ZONE is the machine's {ZONE_LABEL}: {told}")
 
 
 if __name__ == "__main__":
