@@ -134,8 +134,9 @@ target_link_libraries(patronus_dev PRIVATE patronus_options patronus_node_settin
 # patronusctl without its main(), so that tests can use it.
 file(GLOB CTL_SOURCES CONFIGURE_DEPENDS patronusctl/*.cpp patronusctl/base/*.cpp patronusctl/certificates/*.cpp)
 list(FILTER CTL_SOURCES EXCLUDE REGEX "patronusctl/main\\.cpp$")
-add_library(patronus_ctl STATIC ${CTL_SOURCES})
-target_link_libraries(patronus_ctl PRIVATE patronus_options patronus_process lib::curl
+file(GLOB CTL_POSTGRES_SOURCES CONFIGURE_DEPENDS patronusctl/postgres/*.cpp)
+add_library(patronus_ctl STATIC ${CTL_SOURCES} ${CTL_POSTGRES_SOURCES})
+target_link_libraries(patronus_ctl PRIVATE patronus_options patronus_process lib::curl lib::libpq ${CMAKE_DL_LIBS}
   PUBLIC lib::cli11 patronus_tls patronus_json patronus_findings patronus_config patronus_secrets patronus_storage patronus_loop patronus_node_settings
   patronus_sdwan patronus_backup patronus_dev)
 

@@ -3,11 +3,11 @@
 # Only headers and library files are searched, so a library may come from the system or from any prefix in CMAKE_PREFIX_PATH.
 set(MISSING_LIBRARIES "")
 
-# patronus_library(name HEADER file [LIBRARY name] [ARCHIVES names...] PACKAGE debian-package)
+# patronus_library(name HEADER file [FOLDER where-it-may-be] [LIBRARY name] [ARCHIVES names...] PACKAGE debian-package)
 # A program with the property PATRONUS_STATIC links the archives instead of the shared library.
 function(patronus_library NAME)
-  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "HEADER;LIBRARY;PACKAGE" "ARCHIVES")
-  find_path(${NAME}_INCLUDE_DIR ${ARG_HEADER})
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "HEADER;FOLDER;LIBRARY;PACKAGE" "ARCHIVES")
+  find_path(${NAME}_INCLUDE_DIR ${ARG_HEADER} PATH_SUFFIXES ${ARG_FOLDER})
   if(ARG_LIBRARY)
     find_library(${NAME}_LIBRARY ${ARG_LIBRARY})
   endif()
@@ -45,6 +45,8 @@ patronus_library(prometheus-cpp HEADER prometheus/text_serializer.h LIBRARY prom
 patronus_library(utf8proc HEADER utf8proc.h LIBRARY utf8proc ARCHIVES libutf8proc.a PACKAGE libutf8proc-dev)
 patronus_library(picojson HEADER picojson.h PACKAGE picojson-dev)
 patronus_library(cli11 HEADER CLI/CLI.hpp PACKAGE libcli11-dev)
+# Only its header: patronusctl loads the library when it exports to PostgreSQL.
+patronus_library(libpq HEADER libpq-fe.h FOLDER postgresql PACKAGE libpq-dev)
 
 # Debian 12 has llhttp only as C sources.
 find_library(llhttp_LIBRARY llhttp)

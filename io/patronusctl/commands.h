@@ -22,6 +22,8 @@ void add_cluster_commands(CLI::App& app, const Connection& connection, Run& run)
 void add_completion_command(CLI::App& app, Run& run);
 void add_config_commands(CLI::App& app, const Format& format, Run& run);
 void add_doctor_command(CLI::App& app, const Connection& connection, Run& run);
+// export postgres
+void add_export_commands(CLI::App& app, const Connection& connection, Run& run);
 // init-admin
 void add_first_admin_command(CLI::App& app, const Connection& connection, Run& run);
 void add_group_commands(CLI::App& app, const Connection& connection, Run& run);

@@ -64,6 +64,17 @@ std::string typed_flags(const std::vector<std::string>& arguments) {
   return flags;
 }
 
+// The parser's messages repeat arguments, and the address of a database may contain a password.
+std::string without_passwords(std::string message, const std::vector<std::string>& arguments) {
+  for (const std::string& argument : arguments) {
+    const bool has_login = argument.find('@', argument.find("://")) != std::string::npos;
+    if (!has_login && argument.find("password=") == std::string::npos) continue;
+    for (size_t at = message.find(argument); at != std::string::npos; at = message.find(argument))
+      message.replace(at, argument.size(), "URL");
+  }
+  return message;
+}
+
 // Makes sure that all output was written; a full disk, for example, is an error.
 int finish_output(int code) {
   std::cout.flush();
@@ -95,6 +106,7 @@ void add_commands(CLI::App& app, Connection& connection, Format& format, std::fu
   add_table_commands(app, connection, chosen);
   add_api_command(app, connection, chosen);
   add_backup_commands(app, connection, chosen);
+  add_export_commands(app, connection, chosen);
   add_render_command(app, chosen);
   add_render_cluster_commands(app, connection, chosen);
   add_tls_commands(app, format, chosen);
@@ -140,7 +152,7 @@ int run(int argc, char** argv) {
     app.parse(for_parser(arguments));
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return finish_output(app.exit(error));
-    print_error(usage_fault(app, error));
+    print_error(without_passwords(usage_fault(app, error), arguments));
     return kUsage;
   }
   if (output != "table" && output != "json") {
