@@ -17,7 +17,7 @@ install(FILES ${MANUALS}/patronusctl.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zs
 install(FILES ${MANUALS}/patronusctl.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 
 set(SHARED ${CMAKE_INSTALL_DATADIR}/patronus)
-install(FILES haproxy/haproxy.cfg haproxy/login.lua DESTINATION ${SHARED}/haproxy)
+install(FILES haproxy/haproxy.cfg haproxy/login.lua haproxy/postgres.cfg DESTINATION ${SHARED}/haproxy)
 install(FILES prometheus/alerts.yml prometheus/recording.yml DESTINATION ${SHARED}/prometheus)
 install(DIRECTORY grafana DESTINATION ${SHARED})
 
@@ -25,7 +25,7 @@ install(DIRECTORY grafana DESTINATION ${SHARED})
 install(FILES README.md TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
 install(FILES kubernetes/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/kubernetes)
-install(FILES package/patronusd.conf package/backup.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(FILES package/patronusd.conf package/backup.conf package/export.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY nginx caddy traefik DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 # The units name the programs by their paths, and `cmake --install --prefix` decides those.

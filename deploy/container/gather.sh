@@ -7,8 +7,10 @@ user=10001
 programs=(build/patronusd build/patronusctl /usr/bin/tini)
 
 install -D -t "$image/usr/bin" "${programs[@]}"
-# Their libraries and the loader, where the loader looks for them.
-ldd "${programs[@]}" | grep -o '/[^ ]*\.so[^ ]*' | sort -u | xargs cp --dereference --parents -t "$image"
+# patronusctl loads it for an export to PostgreSQL, so ldd doesn't name it.
+libpq=$(/sbin/ldconfig -p | sed -n 's/^\slibpq\.so\.5 .* => //p')
+# Their libraries and the loader, where the loader looks for them. With several files, ldd also prints each one's own name.
+ldd "${programs[@]}" "$libpq" | grep -o '/[^ ]*\.so[^ :]*' | sort -u | xargs cp --dereference --parents -t "$image"
 # For targets of backups, which have certificates of public authorities.
 install -D -m 644 -t "$image/etc/ssl/certs" /etc/ssl/certs/ca-certificates.crt
 

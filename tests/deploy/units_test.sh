@@ -8,7 +8,7 @@ exposure_max=2.0
 programs=${1:-build}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-for unit in patronusd patronus-backup patronus-renew patronus-balancer; do
+for unit in patronusd patronus-backup patronus-export patronus-renew patronus-balancer; do
   # The programs must exist where the unit says.
   sed "s|=/usr/bin/patronus|=$(realpath "$programs")/patronus|" "deploy/systemd/$unit.service" >"$work/$unit.service"
 done
@@ -17,7 +17,7 @@ if [ -n "$complaints" ]; then
   echo "$complaints"
   exit 1
 fi
-for unit in patronusd patronus-backup patronus-renew patronus-balancer; do
+for unit in patronusd patronus-backup patronus-export patronus-renew patronus-balancer; do
   systemd-analyze security --offline=true --no-pager "deploy/systemd/$unit.service" >"$work/report"
   exposure=$(sed -n 's/.*exposure level for.*: \([0-9.]*\) .*/\1/p' "$work/report")
   echo "  $unit: exposure $exposure"

@@ -37,7 +37,7 @@ class Package(Case):
     def test_everything_is_there(self) -> None:
         for unit in (path for path in (DEPLOY / "systemd").iterdir() if path.suffix in (".service", ".timer")):
             self.assert_same(unit, f"lib/systemd/system/{unit.name}")
-        for file in ("haproxy.cfg", "login.lua"):
+        for file in ("haproxy.cfg", "login.lua", "postgres.cfg"):
             self.assert_same(DEPLOY / "haproxy" / file, f"{SHARED}/haproxy/{file}")
         for rules in ("alerts.yml", "recording.yml"):
             self.assert_same(DEPLOY / "prometheus" / rules, f"{SHARED}/prometheus/{rules}")
@@ -63,6 +63,7 @@ class Package(Case):
         for script in ("postinst", "prerm", "postrm"):
             subprocess.run(["sh", "-n", str(self.control / script)], check=True)
         self.assertIn("libc6", dpkg_deb("-f", self.package, "Depends"))
+        self.assertIn("libpq5", dpkg_deb("-f", self.package, "Recommends"))
         started = (self.control / "postinst").read_text()
         self.assertIn("patronus-renew.timer", started)
         self.assertIn("patronus-balancer.timer", started)
