@@ -1,0 +1,21 @@
+# Replicas, which serve clients and never vote, as many as the load needs. They need the Secret dashboard-replica-keys: see ../../README.md
+#
+# Their label app.kubernetes.io/component is `replica`. So all that selects `dashboard` leaves them out: the service dashboard-nodes, the
+# disruption budget, the voters' anti-affinity and update.sh.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - deployment.yaml
+  - autoscaler.yaml
+  - service.yaml
+  - policies.yaml
+# These two select voters and replicas alike. A new label for both would leave the service without pods until update.sh had run.
+patches:
+  - target: {kind: Service, name: dashboard}
+    patch: |
+      - op: remove
+        path: /spec/selector/app.kubernetes.io~1component
+  - target: {kind: NetworkPolicy, name: dashboard}
+    patch: |
+      - op: remove
+        path: /spec/podSelector/matchLabels/app.kubernetes.io~1component
