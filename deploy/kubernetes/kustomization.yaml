@@ -14,6 +14,7 @@ replicas: # 3 at first, then 5 or 7, on as many machines. Before it goes down, r
 
 # components:
 #   - components/backup
+#   - components/replicas # before ingress, which changes its pods too
 #   - components/ingress
 
 resources:
@@ -43,6 +44,8 @@ secretGenerator:
       - tls/dashboard-5.key
       - tls/dashboard-6.crt
       - tls/dashboard-6.key
+  # For components/replicas. A Secret of their own, so that their machines get no voter's key.
+  # - {name: dashboard-replica-keys, options: {immutable: true}, files: [tls/cluster-secret, tls/replicas.crt, tls/replicas.key]}
   # Its name stays, so running nodes take up a new ca.crl without a restart.
   - name: dashboard-authority
     options:

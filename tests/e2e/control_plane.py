@@ -22,6 +22,7 @@ VERSION = "1.34.3"
 NAMESPACE = "patronus"
 START_SECONDS = 180.0
 FEATURE_GATES = [
+    "HPAScaleToZero=true",
     "PodTopologyLabelsAdmission=true",  # on by default from 1.35
     "TranslateStreamCloseWebsocketRequests=false",  # `kubectl exec` then reaches the kubelet as a WebSocket, not as SPDY
 ]
@@ -69,7 +70,8 @@ class ControlPlane:
         common = (f"--kubeconfig={self._kubeconfig}", "--secure-port=0", "--leader-elect=false")
         # The machines send no heartbeats, so the controller that expects them is off, like the taint that it would remove.
         self._run("kube-controller-manager", *common, f"--service-account-private-key-file={account_key}",
-                  f"--root-ca-file={self.certificate}", "--controllers=*,-node-lifecycle-controller")
+                  f"--root-ca-file={self.certificate}", "--controllers=*,-node-lifecycle-controller",
+                  "--horizontal-pod-autoscaler-sync-period=2s", "--horizontal-pod-autoscaler-downscale-stabilization=5s")
         self._run("kube-scheduler", *common)
         self.kubectl("create", "namespace", NAMESPACE)
         account = f"/api/v1/namespaces/{NAMESPACE}/serviceaccounts/default"

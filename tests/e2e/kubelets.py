@@ -125,6 +125,8 @@ class Kubelets:
         if report == previous or any(one.process is None for one in pod.containers):
             return
         status = {"phase": "Running", "podIP": pod.address, "podIPs": [{"ip": pod.address}], "containerStatuses": report["containers"]}
+        if not previous:  # The autoscaler ignores the CPU time of a pod without it.
+            status["startTime"] = metadata["creationTimestamp"]
         if report["ready"] != previous.get("ready"):
             status["conditions"] = [{"type": "Ready", "status": str(report["ready"]),
                                      "lastTransitionTime": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}]

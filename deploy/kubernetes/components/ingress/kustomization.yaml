@@ -7,4 +7,5 @@ resources:
 patches:
   - path: service.yaml
   - path: trust.yaml
+    target: {kind: StatefulSet|Deployment, name: dashboard|dashboard-replicas}
   - path: policy.yaml
