@@ -4,6 +4,7 @@
 #   docker compose exec dashboard1 patronusctl init-admin --email me@example.org
 #   docker cp patronus-dashboard-1:/etc/patronus/tls/ca.crt .       for clients: curl --cacert ca.crt https://localhost/health
 #   docker compose --profile monitoring up -d                with Prometheus and Grafana
+#   docker compose --profile postgres up -d                  with PostgreSQL under Patroni; it needs secrets, see README.md
 #   docker compose -f compose.yml -f fourth-node.yml up -d   with a fourth node
 #   docker compose -f compose.yml -f replicas.yml up -d --scale replica=4      with four replicas
 #
@@ -14,6 +15,9 @@
 #   PATRONUS_STATISTICS       127.0.0.1:8404   the same for HAProxy's statistics, which need no login
 #   PATRONUS_PROMETHEUS       127.0.0.1:9090   and for Prometheus
 #   PATRONUS_GRAFANA          127.0.0.1:3000   and for Grafana, where everybody may look and nobody can change anything
+#   PATRONUS_POSTGRES         127.0.0.1:5432   and for PostgreSQL's primary
+#   PATRONUS_EXPORT_NAMESPACES                 namespaces that are copied to PostgreSQL, separated by commas
+#   PATRONUS_EXPORT_REPLACE                    after a restore: the id of the former cluster, whose rows are overwritten
 #   PATRONUS_BACKUP_TARGETS   file:///backup   where copies go. That is a volume of this machine; another place is safer
 #
 # Each up renews certificates that end within 90 days. Nodes notice, and HAProxy is told: docker compose kill -s SIGUSR2 haproxy
@@ -66,6 +70,30 @@ x-litestream: &litestream
     LITESTREAM_ACCESS_KEY_ID:
     LITESTREAM_SECRET_ACCESS_KEY:
     LITESTREAM_AZURE_ACCOUNT_KEY:
+
+x-patroni: &patroni
+  image: localhost/patronus/postgres
+  profiles: [postgres]
+  restart: unless-stopped
+  # PostgreSQL writes a checkpoint when it stops.
+  stop_grace_period: 60s
+  logging: *logging
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  tmpfs: ["/tmp:mode=1777"]
+  environment:
+    # Patroni takes the login from the environment only if the hosts are there too.
+    PATRONI_ETCD3_HOSTS: dashboard1:8443,dashboard2:8443,dashboard3:8443
+    PATRONI_ETCD3_USERNAME: patroni
+    PATRONI_ETCD3_PASSWORD: ${PATRONUS_PATRONI_TOKEN:-}
+    PATRONI_SUPERUSER_USERNAME: postgres
+    PATRONI_SUPERUSER_PASSWORD: ${PATRONUS_POSTGRES_PASSWORD:-}
+    PATRONI_REPLICATION_USERNAME: replicator
+    PATRONI_REPLICATION_PASSWORD: ${PATRONUS_POSTGRES_PASSWORD:-}
+    PATRONI_RESTAPI_USERNAME: patroni
+    PATRONI_RESTAPI_PASSWORD: ${PATRONUS_POSTGRES_PASSWORD:-}
+    EXPORT_PASSWORD: ${PATRONUS_EXPORT_PASSWORD:-}
 
 services:
   # Makes what is missing, and ends. The authority's keys are in a volume that no other service has.
@@ -211,6 +239,56 @@ services:
       - ../grafana/provisioning:/etc/grafana/provisioning:ro
       - grafana:/var/lib/grafana
 
+  postgres1:
+    <<: *patroni
+    build: {context: postgres, dockerfile: Containerfile}
+    depends_on: *certificates
+    hostname: postgres1
+    volumes: ["postgres1:/data", "certificates:/etc/patronus/tls:ro"]
+
+  postgres2:
+    <<: *patroni
+    depends_on: [postgres1]
+    hostname: postgres2
+    volumes: ["postgres2:/data", "certificates:/etc/patronus/tls:ro"]
+
+  # Applications connect to postgres:5432, and reach the primary.
+  postgres:
+    image: haproxy:2.6
+    profiles: [postgres]
+    command: [haproxy, -W, -f, /usr/local/etc/haproxy/postgres.cfg]
+    user: "10001:10001"
+    restart: unless-stopped
+    # With the image's own signal, HAProxy would wait for all connections to end.
+    stop_signal: SIGTERM
+    logging: *logging
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    ports: ["${PATRONUS_POSTGRES:-127.0.0.1:5432}:5432"]
+    environment:
+      FRONT_POSTGRES: ":5432"
+    volumes: ["../haproxy/postgres.cfg:/usr/local/etc/haproxy/postgres.cfg:ro"]
+
+  export:
+    image: localhost/patronus/dashboard
+    profiles: [postgres]
+    command: [patronusctl, export, postgres, "postgres://patronus@postgres/patronus", --follow]
+    depends_on: *certificates
+    restart: unless-stopped
+    logging: *logging
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    environment:
+      PATRONUS_ENDPOINTS: dashboard1:8443,dashboard2:8443,dashboard3:8443
+      PATRONUS_TOKEN: ${PATRONUS_EXPORT_TOKEN:-}
+      PATRONUS_EXPORT_NAMESPACES: ${PATRONUS_EXPORT_NAMESPACES:-}
+      PATRONUS_EXPORT_REPLACE: ${PATRONUS_EXPORT_REPLACE:-}
+      PATRONUS_EXPORT_METRICS_ADDR: 0.0.0.0:9191
+      PGPASSWORD: ${PATRONUS_EXPORT_PASSWORD:-}
+    volumes: ["certificates:/etc/patronus/tls:ro"]
+
 volumes:
   authority:
   certificates:
@@ -220,3 +298,5 @@ volumes:
   backup:
   prometheus:
   grafana:
+  postgres1:
+  postgres2:

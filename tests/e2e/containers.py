@@ -19,6 +19,7 @@ PLACE = ROOT / "build" / "containers"
 BASE = "docker.io/library/debian:12"
 IMAGE = "localhost/patronus/dashboard"
 LITESTREAM = "localhost/patronus/litestream"
+POSTGRES = "localhost/patronus/postgres"
 COMPOSE = ROOT / "deploy" / "compose"
 # Where tests run, processes may not be allowed more open files, and systemd may not be there for cgroups and events.
 CONFIGURATION = """
@@ -115,6 +116,10 @@ class Podman:
         stage = text.split("FROM patronus AS litestream\n")[1].split("\n\n")[0]
         self.run("rmi", "--force", "--ignore", LITESTREAM)
         self.build(LITESTREAM, f"FROM {IMAGE}\n{stage}\n", ROOT / "deploy" / "container")
+
+    def make_image_with_postgres(self) -> None:
+        """As Compose would, but with the options that a build needs here."""
+        self.run("build", *self.build_options, "-t", POSTGRES, str(COMPOSE / "postgres"))
 
     def make_others(self) -> None:
         program = litestream()

@@ -30,7 +30,7 @@ shift
 files=()
 while [ "$1" = -f ]; do files+=("$1" "$2"); shift 2; done
 case "$1" in
-  exec) shift; set -- exec -T --env PATRONUS_PASSWORD="$PATRONUS_PASSWORD" "$@" ;;
+  exec) shift; [ "$1" != -T ] || shift; set -- exec -T --env PATRONUS_PASSWORD="$PATRONUS_PASSWORD" "$@" ;;
   run) shift; set -- run -T "$@" ;;
 esac
 exec docker-compose "${files[@]}" "$@"
@@ -104,15 +104,16 @@ class Composed(Case):
         if not self.podman.has(IMAGE):
             self.podman.make_image()
         self.podman.make_image_with_litestream()
+        self.podman.make_image_with_postgres()
         self.ports = Ports()
         self.addCleanup(self.ports.release)
         self.port, statistics, prometheus = self.ports.take(), self.ports.take(), self.ports.take()
         # The name that Compose takes from the directory, which is in the names of the volumes.
         self.compose = Compose(self.podman, "compose", {
             "PATRONUS_HTTPS": f"127.0.0.1:{self.port}", "PATRONUS_STATISTICS": f"127.0.0.1:{statistics}",
-            "PATRONUS_PROMETHEUS": f"127.0.0.1:{prometheus}"})
+            "PATRONUS_PROMETHEUS": f"127.0.0.1:{prometheus}", "PATRONUS_POSTGRES": f"127.0.0.1:{self.ports.take()}"})
         self.addCleanup(self.compose.close)
-        self.addCleanup(self.compose.run, "--profile", "monitoring", "down", "--volumes", "--remove-orphans")
+        self.addCleanup(self.compose.run, "--profile", "monitoring", "--profile", "postgres", "down", "--volumes", "--remove-orphans")
         self.statistics, self.prometheus = Client(statistics), Client(prometheus)
 
     def client(self) -> FrontClient:
@@ -207,7 +208,8 @@ class Composed(Case):
             docker.write_text(DOCKER)
             docker.chmod(0o755)
             environment = {**self.compose.environment, "PATH": f"{programs}:{os.environ['PATH']}", "PATRONUS_PASSWORD": PASSWORD}
-            for file in ("ca.crt", "state.snapshot"):
+            self.assertFalse((COMPOSE / ".env").exists(), "the page writes deploy/compose/.env; move yours away")
+            for file in ("ca.crt", "state.snapshot", ".env"):
                 self.addCleanup((COMPOSE / file).unlink, missing_ok=True)
             for block in blocks:
                 done = subprocess.run(["bash", "-euxo", "pipefail", "-c", block], cwd=COMPOSE, env=environment, capture_output=True,

@@ -29,9 +29,10 @@ class ComposeFiles(Case):
         self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_files_that_are_mounted_exist(self) -> None:
-        mounted = [volume.split(":")[0] for one in self.services("--profile", "monitoring").values()
+        mounted = [volume.split(":")[0] for one in self.services("--profile", "monitoring", "--profile", "postgres").values()
                    for volume in one.get("volumes", ()) if volume.startswith("/")]
         self.assertIn(str(ROOT / "deploy/haproxy/haproxy.cfg"), mounted)
+        self.assertIn(str(ROOT / "deploy/haproxy/postgres.cfg"), mounted)
         self.assertEqual([path for path in mounted if not (ROOT / path).exists()], [])
 
     def test_a_fourth_node_is_as_the_others(self) -> None:
@@ -49,7 +50,7 @@ class ComposeFiles(Case):
             self.assertEqual(fourth, expected)
 
     def test_settings(self) -> None:
-        services = self.services(PATRONUS_HOST="www.example.org", PATRONUS_HTTPS="8443")
+        services = self.services("--profile", "postgres", PATRONUS_HOST="www.example.org", PATRONUS_HTTPS="8443")
         self.assertIn("--host=www.example.org", services["certificates"]["command"])
         self.assertEqual(services["haproxy"]["environment"]["FRONT_CERT"], "/etc/patronus/tls/www.example.org.pem")
         # Clients come in by HAProxy; all else is for this machine alone.
