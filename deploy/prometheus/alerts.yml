@@ -300,3 +300,17 @@ groups:
           description: >-
             If all nodes were lost now, recent writes would be missing. `patronusctl backup status` names the target and the cause;
             `patronusctl backup verify` checks the copies after it is fixed.
+
+      # Every exporter of a schema reports its lag, also one that waits. Give each schema a job whose name begins like this.
+      - alert: ExportLags
+        expr: >-
+          min by (job) (patronus_export_lag_seconds) > 30
+          or max by (job) (up{job=~"patronus-export.*"}) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The copy in PostgreSQL of {{ $labels.job }} is not kept up to date
+          description: >-
+            Queries there return old rows. `patronusctl export postgres` doesn't run, or it can't reach the cluster or the database.
+            `journalctl -u patronus-export` on its machine names the cause. It catches up by itself once that is fixed.

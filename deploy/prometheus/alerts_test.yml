@@ -343,3 +343,20 @@ tests:
         expr: ALERTS{alertname="BackupFails"}
         exp_samples:
           - {labels: 'ALERTS{alertname="BackupFails",alertstate="firing",severity="warning",instance="a"}', value: 1}
+
+  - name: exports of which one exporter is well, of which all lag, and of which none runs
+    interval: 1m
+    input_series:
+      - {series: 'patronus_export_lag_seconds{job="patronus-export",instance="a"}', values: 1x20}
+      - {series: 'patronus_export_lag_seconds{job="patronus-export",instance="b"}', values: 0+60x20}
+      - {series: 'up{job="patronus-export",instance="a"}', values: 1x20}
+      - {series: 'up{job="patronus-export",instance="c"}', values: 0x20}
+      - {series: 'patronus_export_lag_seconds{job="patronus-export-slow",instance="a"}', values: 1x4 60+60x15}
+      - {series: 'up{job="patronus-export-gone",instance="a"}', values: 1x4 0x15}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertname="ExportLags",alertstate="firing"}'}
+      - eval_time: 15m
+        expr: ALERTS{alertname="ExportLags"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ExportLags",alertstate="firing",severity="warning",job="patronus-export-slow"}', value: 1}
+          - {labels: 'ALERTS{alertname="ExportLags",alertstate="firing",severity="warning",job="patronus-export-gone"}', value: 1}

@@ -39,3 +39,8 @@ scrape_configs:
   - job_name: patronus-litestream
     static_configs:
       - targets: [dashboard1:9190, dashboard2:9190, dashboard3:9190]
+
+  # Exporters to PostgreSQL, at their PATRONUS_EXPORT_METRICS_ADDR.
+  # - job_name: patronus-export
+  #   static_configs:
+  #     - targets: [dashboard1:9191, dashboard2:9191]
