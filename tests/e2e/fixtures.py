@@ -20,8 +20,8 @@ def items_of(node: Node, path: str) -> list[Any]:
     answer = node.ask("GET", path)
     assert answer.status == 200, f"{path}: {answer}"
     body = answer.json()
-    return list(body["items"]) if "items" in body else [{name: value for name, value in body.items()
-                                                          if name not in ("revision", "overrides")}]
+    fields = {name: value for name, value in body.items() if name not in ("revision", "overrides")}
+    return list(body["items"]) if "items" in body else [fields]
 
 
 def contains(now: Any, then: Any) -> bool:
