@@ -30,7 +30,11 @@ bool may_still_verify(const SigningKey& key, int64_t wall_ms) {
 }
 
 Identification Identifier::too_old(Now now) const {
-  if (!node_.expects_leader(now)) return CannotVouch{};
+  // A load balancer sends clients to a new address before it has checked it, and a replica is soon admitted.
+  const NodeContext& node = node_.context();
+  const bool is_new_replica =
+      node.boot.is_replica && !node.raft.had_leader_contact() && !node.has_no_leader(now);
+  if (!node_.expects_leader(now) && !is_new_replica) return CannotVouch{};
   return NotYet{};
 }
 

@@ -118,14 +118,18 @@ void ReplicaTrials::replicas_come_and_go() {
   become_program();
   const Configuration voters = leader()->node().raft().log().configuration();
   const std::vector<Host*> replicas{&world().host(kReplicasVoters), &world().host(kReplicasVoters + 1)};
-  calm_down();
+  const Term term = leader()->node().raft().term();
+  nodes_.insert(nodes_.end(), replicas.begin(), replicas.end());
   for (Host* one : replicas) {
     one->special().is_replica = true;
     start_empty(*one);
+    // Load balancers send it clients before it is ready. It may start again, with a snapshot.
+    begin(1, put(one->id(), "early", "v"));
+    if (const std::optional<HttpAnswer> early = answer_of(1); early && one->boots() == 1)
+      expect_written(*early, "a write through a replica that has just started");
     wait_for(*one);
   }
-  expect_that(!is_upset(), "replicas cause an election");
-  nodes_.insert(nodes_.end(), replicas.begin(), replicas.end());
+  expect_that(leader()->node().raft().term() == term, "replicas cause an election");
   for (uint32_t round = 0; round < 4; ++round) {
     write_during_fault(*replicas[tape_.choose(2)]);
     const std::string value = std::to_string(round);
