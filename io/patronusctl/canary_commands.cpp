@@ -31,6 +31,8 @@ using Reports = std::map<std::string, picojson::value>;
 constexpr auto kLookInterval = std::chrono::milliseconds(100);
 // States are compared once in each interval, and the result is reported a moment later.
 constexpr Duration kComparisonPatience = 3 * limits::kComparisonInterval;
+// For this long after a start, the others may still show the report of a node's former process.
+constexpr auto kFormerReportTime = std::chrono::seconds(3);
 // A load balancer may send a request to the very node that fails.
 constexpr int kAttemptsPastCanary = 7;
 
@@ -85,11 +87,13 @@ class CanaryTrial {
   }
 
   std::vector<CanaryCheck> run(Duration duration) {
-    const Clock::time_point end = Clock::now() + duration;
+    const Clock::time_point settles = Clock::now() + kFormerReportTime;
+    const Clock::time_point end = std::max(Clock::now() + duration, settles);
     for (const auto& [id, address] : addresses_) first_[id] = look_at(id).get("report");
     CanaryCheck state = check_state();
     while (state.result != Comparison::kWorse &&
            Clock::now() < (state.result == Comparison::kGood ? end : end + kComparisonPatience)) {
+      if (Clock::now() < settles) follow_new_process();
       send_requests();
       std::this_thread::sleep_for(kLookInterval);
       state = check_state();
@@ -101,6 +105,11 @@ class CanaryTrial {
   picojson::value look_at(const std::string& id) {
     const HttpReply reply = ask_past_canary(cluster_, get(path_of_node(id)));
     return reply.status == 200 ? json_of(reply) : picojson::value(picojson::object());
+  }
+
+  void follow_new_process() {
+    const picojson::value report = look_at(canary_).get("report");
+    if (text_of(report, "process") != text_of(first_.at(canary_), "process")) first_[canary_] = report;
   }
 
   // So that a cluster without clients can be judged too. Behind a load balancer, the nodes may be out of

@@ -50,7 +50,7 @@ class Canary(Ctl):
             self.saw(f"{keyed.written + bare.written} writes, none lost; {faults} failed at the canary\n{rejected}{accepted}")
 
     def test_it_answers_500(self) -> None:
-        self.trial("fail-key-requests", r"errors +worse")
+        self.trial("fail-key-requests", r"errors +worse +[1-9]\d* of \d+ requests failed")
 
     def test_it_applies_entries_wrongly(self) -> None:
         self.trial("misapply-puts", r"state +worse")
