@@ -235,9 +235,11 @@ void HttpServer::finish(RequestId request, const Answer& core_answer, Now now) {
     const auto& [caller, ns] = *waiting->reader;
     if (const std::optional<api::Problem> lost =
             api::namespace_problem(gateway_, caller, Action::kRead, ns)) {
-      const bool has_ended = !gateway_.store().principal(caller.user, caller.is_program());
-      return answer(*waiting, has_ended ? api::unauthorized("the user or token no longer exists") : *lost,
-                    now);
+      const Store& store = gateway_.store();
+      // One entry may take the right and end the session, and then the client must log in again.
+      const bool has_ended = !store.principal(caller.user, caller.is_program()) ||
+                             (!caller.is_program() && !store.accounts().session_view(caller.session));
+      return answer(*waiting, has_ended ? api::unauthorized("the session or token has ended") : *lost, now);
     }
   }
   api::Step step = std::visit(
