@@ -85,6 +85,20 @@ TEST(NamespaceRights, ANodeAtTheFirstVersionCatchesUpBeforeItRefuses) {
   EXPECT_EQ(api.answer(conn).outcome(), "404 key_not_found");
 }
 
+TEST(NamespaceRights, AReaderWhoLosesRoleAndSessionAtOnceMustLogIn) {
+  test::ApiNode api;
+  api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "password", false});
+  api.write(OpenSessionOp{"of-v", "v", 1, test::ApiNode::kHourMs, test::ApiNode::kHourMs, "", ""});
+  api.token = api.token_of("v", "of-v", "viewer");
+  const ConnId conn = api.send("GET /api/v1/state/app/k");
+  UpdateUserOp reset;
+  reset.id = "v";
+  reset.role = UserRole::kMember;
+  reset.password = "another";
+  api.write(reset);
+  EXPECT_EQ(api.answer(conn).status, 401);
+}
+
 TEST_F(NamespaceKeys, AWatchSendsNothingOnceItsGrantIsGone) {
   grant(Action::kRead);
   const ConnId conn = api_.send("GET /api/v1/state/app/watch", "", member_);
