@@ -109,7 +109,7 @@ void ReplicaTrials::write_during_fault(Host& replica) {
   const bool is_done = answer && answer->status == 201;
   const bool may_be_done = !answer || answer->body.find(R"("maybe_applied":true)") != std::string::npos;
   if (answer && !is_done && answer->status != 504) expect(*answer, 503, "a write through a replica");
-  if (times > 1 || (!may_be_done && times != (is_done ? 1 : 0)))
+  if (times > 1 || (!may_be_done && times != (is_done ? 1U : 0U)))
     fail("a write through " + replica.name() + " is done " + std::to_string(times) + " times, and answered " +
          (answer ? answer->body : "never"));
 }
