@@ -61,7 +61,8 @@ void check_message(std::string_view bytes) {
 }
 
 void check_command(std::string_view bytes) {
-  const std::optional<Command> command = check_round_trip(bytes, decode_command, encode_command);
+  const std::optional<Command> command =
+      check_round_trip(bytes, decode_command, [](const Command& one) { return encode_command(one); });
   const std::optional<Origin> origin = decode_origin(bytes);
   if (!command) return;
   // A node that forwards a command reads only its origin. That must be the origin of the applied command.
