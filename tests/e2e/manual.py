@@ -1,0 +1,106 @@
+"""Runs the manual's command blocks, word for word, on the machines that they name."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from dataclasses import dataclass
+from typing import Iterator
+
+from cluster import PASSWORD, ROOT
+from machines import Machines
+from waiting import wait_for
+
+PAGES = ROOT / "deploy" / "docs"
+BLOCK = re.compile(r"^```sh (\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+HEADING = re.compile(r"^##+ (.*)$", re.MULTILINE)
+TOKEN = re.compile(r"--join (\S+)")
+BLANK = "'…'"  # where the reader puts the join token
+LOG_CHARACTERS = 1500
+
+
+@dataclass(frozen=True)
+class Block:
+    page: str
+    heading: str
+    offset: int
+    machine: str
+    commands: str
+
+
+def read_blocks() -> Iterator[Block]:
+    for page in sorted(PAGES.glob("*.md")):
+        text = page.read_text()
+        for match in BLOCK.finditer(text):
+            yield Block(page.name, HEADING.findall(text[:match.start()])[-1], match.start(), match[1], match[2])
+
+
+class Manual:
+    """An operator who follows the manual. `machine` runs a block on another machine than the example's."""
+
+    def __init__(self, machines: Machines) -> None:
+        self.machines = machines
+        self.password = PASSWORD  # what the operator types when a command asks
+        self.commands_run = 0
+        self._blocks = list(read_blocks())
+        self._used: set[Block] = set()
+        self._token = ""
+
+    def section(self, page: str, heading: str) -> list[Block]:
+        found = [block for block in self._blocks if (block.page, block.heading) == (page, heading)]
+        assert found, f"{page} has no commands under '{heading}'"
+        return found
+
+    def runbook(self, heading: str) -> list[Block]:
+        return self.section("troubleshooting.md", heading)
+
+    def unused(self) -> list[Block]:
+        return [block for block in self._blocks if block not in self._used]
+
+    def follow(self, page: str, heading: str) -> str:
+        """Runs all blocks of a section, and returns the output of the last."""
+        return [self.run(block) for block in self.section(page, heading)][-1]
+
+    def run(self, block: Block, machine: str = "") -> str:
+        """Runs a block once. Each of its commands must succeed."""
+        assert self._token or BLANK not in block.commands, f"no token was printed before {block}"
+        self._used.add(block)
+        self.commands_run += len(block.commands.splitlines())
+        output = self.sh(machine or block.machine, block.commands.replace(BLANK, f"'{self._token}'"))
+        if found := TOKEN.findall(output):
+            self._token = found[-1].strip("'")
+        return output
+
+    def check(self, block: Block, *patterns: str, codes: tuple[int, ...] = (0,)) -> None:
+        """Repeats a runbook's check until its output has all patterns, and its commands have these exit codes."""
+        self._used.add(block)
+        commands = block.commands.splitlines()
+        assert len(commands) == len(codes), f"{block} needs an exit code for each command"
+        last: list[subprocess.CompletedProcess[str]] = []
+
+        def shows_the_failure() -> bool:
+            last[:] = [self._attempt(block.machine, command) for command in commands]
+            output = "".join(done.stdout + done.stderr for done in last)
+            return tuple(done.returncode for done in last) == codes and all(re.search(pattern, output) for pattern in patterns)
+
+        try:
+            wait_for(f"the check of '{block.heading}' to show {patterns} with {codes}", shows_the_failure)
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{self._report(*last)}") from None
+
+    def sh(self, machine: str, script: str) -> str:
+        done = self._attempt(machine, script)
+        assert done.returncode == 0, f"on {machine}: {self._report(done)}"
+        return done.stdout
+
+    def wait(self, machine: str, command: str) -> str:
+        """Repeats one of the test's own commands until it succeeds, and returns its output."""
+        return self.sh(machine, f'until output=$({command}); do sleep 0.1; done; printf %s "$output"')
+
+    def _attempt(self, machine: str, script: str) -> subprocess.CompletedProcess[str]:
+        return self.machines[machine].sh(script, {"PATRONUS_PASSWORD": self.password})
+
+    def _report(self, *runs: subprocess.CompletedProcess[str]) -> str:
+        outputs = [f"{done.args[-1]}\nexit code {done.returncode}\n{done.stdout}{done.stderr}" for done in runs]
+        logs = [machine.log()[-LOG_CHARACTERS:] for machine in self.machines.all.values()]
+        return "\n".join([*outputs, *logs, self.machines["balancer"].log("haproxy")[-LOG_CHARACTERS:]])
