@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Checks the project's pages: links, headings and paths exist, README.md and ARCHITECTURE.md are short, every setting and HTTP
-route is described, and the real patronusctl knows every command. Files that comments in the code name must exist too."""
+route is described, and the real patronusctl knows every command. Files that comments in the code name must exist too.
+The manual's index lists every page, and no command in the manual causes a failure."""
 
 from __future__ import annotations
 
@@ -35,6 +36,8 @@ COMMENTS = {".h": C_COMMENT, ".cpp": C_COMMENT, ".py": PYTHON_COMMENT, ".sh": HA
 NAMED_FILE = re.compile(rf"(?<![\w./*<>{{}}$-])(?:(?:{'|'.join(FOLDERS)})/[\w./*-]*[\w*/]|[\w-]+\.(?:h|cpp|py|md)\b(?![\w/(-]))")
 # Commands are in fenced or indented blocks. A line may continue on the next one.
 COMMANDS = re.compile(r"^```sh[^\n]*\n(.*?)^```$|^((?: {4}[^\n]*\n)+)", re.MULTILINE | re.DOTALL)
+# Steps that cause a failure belong in tests/e2e/test_procedures.py: an operator may paste any command of the manual.
+CAUSES_FAILURE = re.compile(r"(?<![\w/.-])(?:dd|kill|pkill|killall|blackhole|iptables|nft|truncate|fallocate)(?![\w/.-])")
 PATRONUSCTL = Path(os.environ.get("PATRONUSCTL") or ROOT / "build" / "patronusctl")
 
 
@@ -146,9 +149,21 @@ def missing_descriptions() -> Iterator[str]:
         yield from (f"deploy/docs/{page} does not describe {name}" for name in names if name not in described)
 
 
+def manual_faults() -> Iterator[str]:
+    index = ROOT / "deploy/README.md"
+    listed = LINK.findall(index.read_text())
+    for page in sorted((ROOT / "deploy/docs").glob("*.md")):
+        if f"docs/{page.name}" not in listed:
+            yield f"deploy/README.md does not list docs/{page.name}"
+    for page in (ROOT / "README.md", ROOT / "bench/README.md", *sorted((ROOT / "deploy").rglob("*.md"))):
+        for found in COMMANDS.finditer(page.read_text()):
+            for command in CAUSES_FAILURE.findall(HASH_COMMENT.sub("", found[1] or found[2] or "")):
+                yield f"{page.relative_to(ROOT)} has the command {command}, which causes a failure"
+
+
 def main() -> int:
     pages = [*ROOT.glob("*.md"), *(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))]
-    faults = [*size_faults(), *missing_descriptions(), *comment_faults()]
+    faults = [*size_faults(), *missing_descriptions(), *comment_faults(), *manual_faults()]
     for page in sorted(pages):
         text = FENCE.sub("", page.read_text())
         faults += [f"{page.relative_to(ROOT)} {fault}" for fault in (*link_faults(page, text), *name_faults(page, text))]
