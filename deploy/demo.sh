@@ -8,14 +8,14 @@ demo_seconds=30      # how long a new cluster may take until it takes sites
 demo_admin=demo@example.org
 
 # A line for each endpoint: site, interface, cost per GB, and the line's delay, jitter, loss in percent, length of outages,
-# and how often they are. All other sites are reached from the first one, and each has a policy for that.
+# and how often they are.
 demo_lines() {
   cat <<'EOT'
 Zurich|fiber|0.02|2ms|1ms|0|0s|60s
 Zurich|lte|4|45ms|15ms|1|0s|60s
 Frankfurt|fiber|0.01|4ms|1ms|0|0s|60s
 Oslo|fiber|0.05|14ms|2ms|0|0s|60s
-Lisbon|dsl|0.1|28ms|8ms|1|0s|60s
+Lisbon|dsl|0.1|28ms|8ms|1|60s|600s
 Lisbon|lte|5|60ms|25ms|2|0s|60s
 Athens|dsl|0.2|35ms|12ms|12|0s|60s
 Denver|fiber|0.05|55ms|3ms|0|0s|60s
@@ -26,6 +26,45 @@ Nairobi|lte|3|90ms|40ms|4|0s|60s
 Quito|lte|4|95ms|45ms|25|0s|60s
 Research vessel|satellite|12|320ms|60ms|3|40s|150s
 Pop-up store|lte|5|50ms|20ms|1|25s|90s
+Denver|lte|4|80ms|15ms|1|0s|60s
+EOT
+}
+
+# A line for each site: name, tags, latitude, longitude.
+demo_sites() {
+  cat <<'EOT'
+Zurich|hub, europe|47.377|8.542
+Denver|hub, americas|39.739|-104.99
+Frankfurt|europe|50.11|8.682
+Oslo|europe|59.914|10.752
+Lisbon|europe|38.722|-9.139
+Athens|europe|37.984|23.728
+Pop-up store|europe|45.464|9.19
+Nairobi|africa|-1.292|36.822
+Research vessel|africa|-20.5|2.5
+Quito|americas|-0.181|-78.468
+Kyoto|pacific|35.012|135.768
+Sydney|pacific|-33.869|151.209
+EOT
+}
+
+# Each site is reached from one of two hubs, and a few also directly: source, destination, the latency's limit in ms.
+demo_policies() {
+  cat <<'EOT'
+Zurich|Denver|250
+Zurich|Frankfurt|250
+Zurich|Oslo|250
+Zurich|Lisbon|250
+Zurich|Athens|250
+Zurich|Pop-up store|250
+Zurich|Nairobi|250
+Zurich|Research vessel|600
+Denver|Quito|250
+Denver|Kyoto|250
+Denver|Sydney|250
+Frankfurt|Oslo|50
+Frankfurt|Lisbon|150
+Kyoto|Sydney|300
 EOT
 }
 
@@ -90,30 +129,25 @@ get_demo_token() {
   [ -n "$demo_token" ]
 }
 
-# The id in the second line of a table of patronusctl; nothing if it has only names.
-demo_id() { awk 'NR == 2 { print $1 }'; }
-
-# Prints the site's id. Its endpoints are on standard input, as address|interface|cost.
-make_demo_site() {
-  local name=$1 id address interface cost endpoints='' deadline=$((SECONDS + demo_seconds))
-  while IFS='|' read -r address interface cost; do
-    endpoints+="${endpoints:+,}{\"address\":\"$address\",\"interface_type\":\"$interface\",\"cost_per_gb\":$cost}"
-  done
-  # A new cluster takes sites only once all nodes know of each other.
-  while :; do
-    id=$(demo_ctl site list --name "$name" | demo_id)
-    if [ -n "$id" ]; then echo "$id"; return 0; fi
+# demo_import KIND: imports the rows on standard input whose names don't exist yet, so a user's changes stay.
+demo_import() {
+  local deadline=$((SECONDS + demo_seconds))
+  demo_ctl "$1" export .run/demo/present.csv >/dev/null || return 1
+  awk -F'[,|]' 'NR == FNR { present[$1]; next } FNR == 1 || !($1 in present)' .run/demo/present.csv - >.run/demo/wanted.csv
+  # A new cluster takes an import only once all nodes know of each other.
+  until demo_ctl "$1" import .run/demo/wanted.csv >/dev/null 2>.run/demo/refusal; do
     if [ "$SECONDS" -gt "$deadline" ]; then cat .run/demo/refusal >&2; return 1; fi
-    demo_ctl api POST /api/v1/sites --body "{\"name\":\"$name\",\"endpoints\":[$endpoints]}" >/dev/null 2>.run/demo/refusal ||
-      sleep 0.2
+    sleep 0.2
   done
 }
 
-make_demo_policy() {
-  local name=$1 source=$2 destination=$3
-  if grep -qF "$name" .run/demo/policies; then return 0; fi
-  demo_ctl api POST /api/v1/policies --body "{\"name\":\"$name\",\"source_site\":\"$source\",\"destination_site\":\"$destination\",\
-\"max_latency_ms\":250,\"max_packet_loss_pct\":10}" >/dev/null
+# The addresses follow from the order of the lines, so they are the same in each run.
+make_demo_tables() {
+  awk -F'|' -v OFS='|' -v port="$demo_port" 'BEGIN { print "name|address|interface_type|cost_per_gb|tags|latitude|longitude" }
+    NR == FNR { details[$1] = $2 OFS $3 OFS $4; next } { print $1, "127.0.0.1:" (port + FNR), $2, $3, details[$1] }' \
+    <(demo_sites) <(demo_lines) | demo_import site || return 1
+  demo_policies | awk -F'|' -v OFS='|' 'BEGIN { print "name|source_site|destination_site|max_latency_ms|max_packet_loss_pct" }
+    { print $1 " to " $2, $1, $2, $3, 10 }' | demo_import policy
 }
 
 # A responder whose port is taken ends at once.
@@ -128,24 +162,18 @@ wait_responders() {
 }
 
 start_demo() {
-  local lines site port=$demo_port number first='' id name delay jitter loss outage every
+  local site number=0 id name line
   mkdir -p .run/demo
   get_demo_token || return 1
   stop_demo
-  lines=$(demo_lines)
+  make_demo_tables || return 1
   : >.run/demo/new
-  demo_ctl policy list >.run/demo/policies || return 1
-  while read -r site; do
-    # The addresses follow from the order of the lines, so they are the same in each run.
-    id=$(awk -F'|' -v site="$site" -v port="$port" '$1 == site { print "127.0.0.1:" (port + NR) "|" $2 "|" $3 }' <<<"$lines" |
-      make_demo_site "$site") || return 1
+  while IFS='|' read -r site _ _ line; do
+    number=$((number + 1))
+    id=$(demo_ctl site show "$site" | awk '$1 == "id" { print $2 }')
     demo_ctl site probe-key "$id" --out ".run/demo/$id.key" >/dev/null || return 1
-    while IFS='|' read -r number _ _ _ delay jitter loss outage every; do
-      name="demo-$number"
-      echo "$name|$id|$((port + number))|$delay|$jitter|$loss|$outage|$every" >>.run/demo/new
-    done < <(awk -F'|' -v site="$site" '$1 == site { print NR "|" $0 }' <<<"$lines")
-    if [ -z "$first" ]; then first=$id; else make_demo_policy "Zurich to $site" "$first" "$id" || return 1; fi
-  done < <(cut -d'|' -f1 <<<"$lines" | uniq)
+    echo "demo-$number|$id|$((demo_port + number))|$line" >>.run/demo/new
+  done < <(demo_lines)
   mv .run/demo/new .run/demo/responders
   for name in $(demo_responders); do start_one "$name"; done
   wait_responders || return 1

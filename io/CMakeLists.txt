@@ -48,6 +48,11 @@ file(GLOB SDWAN_SOURCES CONFIGURE_DEPENDS sdwan/*.cpp)
 add_library(patronus_sdwan STATIC ${SDWAN_SOURCES})
 target_link_libraries(patronus_sdwan PRIVATE patronus_options PUBLIC patronus_core patronus_auth patronus_json patronus_config)
 
+# CSV as spreadsheets save it.
+file(GLOB SHEETS_SOURCES CONFIGURE_DEPENDS sheets/*.cpp)
+add_library(patronus_sheets STATIC ${SHEETS_SOURCES})
+target_link_libraries(patronus_sheets PRIVATE patronus_options PUBLIC patronus_io_base patronus_json)
+
 # A node's history: which measurements it has, and how they are thinned. No files.
 file(GLOB HISTORY_SOURCES CONFIGURE_DEPENDS history/*.cpp)
 add_library(patronus_history STATIC ${HISTORY_SOURCES})
@@ -89,7 +94,7 @@ add_library(patronus_driver STATIC ${DRIVER_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}
 target_include_directories(patronus_driver PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(patronus_driver PRIVATE patronus_options lib::prometheus-cpp
   PUBLIC patronus_core patronus_peer patronus_http patronus_redis patronus_websocket patronus_json patronus_auth patronus_config patronus_sdwan patronus_findings
-  patronus_offsite patronus_snapshot patronus_history)
+  patronus_offsite patronus_snapshot patronus_history patronus_sheets)
 
 file(GLOB CONFIG_SOURCES CONFIGURE_DEPENDS config/*.cpp)
 add_library(patronus_config STATIC ${CONFIG_SOURCES})
@@ -137,7 +142,7 @@ list(FILTER CTL_SOURCES EXCLUDE REGEX "patronusctl/main\\.cpp$")
 file(GLOB CTL_POSTGRES_SOURCES CONFIGURE_DEPENDS patronusctl/postgres/*.cpp)
 add_library(patronus_ctl STATIC ${CTL_SOURCES} ${CTL_POSTGRES_SOURCES})
 target_link_libraries(patronus_ctl PRIVATE patronus_options patronus_process lib::curl lib::libpq ${CMAKE_DL_LIBS}
-  PUBLIC lib::cli11 patronus_tls patronus_json patronus_findings patronus_config patronus_secrets patronus_storage patronus_loop patronus_node_settings
+  PUBLIC lib::cli11 patronus_sheets patronus_tls patronus_json patronus_findings patronus_config patronus_secrets patronus_storage patronus_loop patronus_node_settings
   patronus_sdwan patronus_backup patronus_dev)
 
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
@@ -158,7 +163,7 @@ patronus_program(patronusctl patronusctl/main.cpp patronus_ctl)
 
 patronus_header_set(driver_headers ${STANDARD_HEADERS} io/driver/driver.h io/api/body.h io/api/call.h io/json/writer.h LIBRARIES lib::picojson)
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} io/patronusctl/commands.h io/patronusctl/verbs.h LIBRARIES lib::picojson lib::cli11)
-patronus_precompile(standard_headers patronus_io_base patronus_http patronus_redis patronus_websocket patronus_json patronus_findings
+patronus_precompile(standard_headers patronus_io_base patronus_http patronus_redis patronus_websocket patronus_json patronus_findings patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_config patronus_node_settings patronus_offsite patronus_dev)
 patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
 patronus_precompile(driver_headers patronus_driver patronus_uv)

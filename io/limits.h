@@ -57,6 +57,7 @@ inline constexpr size_t kHttpTargetBytesMax = 8 * kKiB;
 inline constexpr size_t kHttpHeaderBytesMax = 16 * kKiB;
 inline constexpr size_t kHttpHeadersMax = 100;
 inline constexpr size_t kHttpBodyBytesMax = 2 * kMiB + 64 * kKiB;  // the largest value fits in base64
+inline constexpr size_t kHttpFileBytesMax = 8 * kMiB;              // of an import
 inline constexpr size_t kHttpPipelineMax = 16;
 inline constexpr size_t kHttpFlushesPerTurn = 1'024;      // pipelined responses in one turn of the event loop
 inline constexpr size_t kTurnBytesMax = 2 * kMiB;         // of one kind of work in a turn (io/clients/turn.h)
@@ -126,6 +127,8 @@ inline constexpr size_t kTlsRevokedMax = 10'000;  // revoked certificates; about
 // Event loop and log output.
 inline constexpr Duration kWatchdogTimeout = 10s;      // the event loop must turn at least this often
 inline constexpr Duration kCommitNoteInterval = 20ms;  // between writes of the commit note
+inline constexpr Duration kTokenUsePrecision = 5min;   // of the time of a token's last use in the state
+inline constexpr Duration kTokenUseRetry = 30s;
 inline constexpr Duration kKeyCheckInterval = 500ms;   // between checks of the signing keys, on every node
 inline constexpr size_t kLogQueueBytesMax = kMiB;      // unread lines; further ones are dropped
 inline constexpr size_t kFailuresToldPerSecond = 10;   // failed or slow requests that are logged
@@ -134,6 +137,7 @@ inline constexpr Duration kLogFlushPatience = 1s;      // to write the remaining
 
 // The operator's command line.
 inline constexpr size_t kCtlAnswerBytesMax = 16 * kMiB;
+inline constexpr size_t kStateFileBytesMax = 1'024 * kMiB;  // of state import
 inline constexpr size_t kCtlPagesMax = 10'000;
 inline constexpr Duration kCtlTimeoutMax = 10min;
 

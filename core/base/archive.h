@@ -143,6 +143,11 @@ class OutputArchive : public VersionedArchive {
   void last(const std::optional<uint64_t>& v) {
     if (v) out_.u64(*v);
   }
+  // The same for a struct, which takes no bytes while it has its default value.
+  template <typename T>
+  void last_struct(const T& v) {
+    if (v != T{}) (*this)(v);
+  }
   // One byte: 0 for nullopt, then the values in order.
   template <typename T>
   void compact(const std::optional<T>& v, T) {
@@ -227,6 +232,12 @@ class InputArchive : public VersionedArchive {
   void rest(Blob& bytes) { bytes = Blob(std::string(in_.raw(in_.remaining()))); }
   void last(std::optional<uint64_t>& v) {
     if (in_.remaining() > 0) v = in_.u64();
+  }
+  template <typename T>
+  void last_struct(T& v) {
+    if (in_.remaining() == 0) return;
+    (*this)(v);
+    check(v != T{});
   }
   template <typename T>
   void compact(std::optional<T>& v, T last) {

@@ -27,6 +27,8 @@ inline constexpr Version kRefusals = 2;           // a node tells a copy or a re
 inline constexpr Version kNamespaces = 2;         // settings, grants and a history for each namespace; groups
 inline constexpr Version kWideKeys = 2;           // keys of any bytes, longer keys and larger values
 inline constexpr Version kReplicas = 2;           // nodes that follow the log without being members
+inline constexpr Version kSiteDetails = 2;        // tags, coordinates and maintenance; imports
+inline constexpr Version kPathSelection = 2;      // apply() selects the path of each policy
 inline constexpr Version kClusterSettings = 2;    // settings, weights and secrets that the cluster shares
 
 }  // namespace patronus::protocol

@@ -58,7 +58,7 @@ bool compact_log(Raft& raft, const LogRetention& retention, Index checkpointed,
     if (first > until || is_of_the_tail) return false;
     if (!acknowledged) acknowledged = acknowledged_by_all(raft);
     const bool is_held = held_after && first > *held_after;
-    if (is_held && raft.has_observers() && log.bytes() <= retention.bytes_max) return false;
+    if (is_held && !is_short_of_room && log.bytes() <= retention.bytes_max) return false;
     return first <= *acknowledged || log.bytes() > (is_held ? limits::kLogHeldBytesMax : retention.bytes_max);
   };
   const size_t removed_max = BUGGIFY(kCompactOneEntry) ? 1 : limits::kEntriesCompactedPerStepMax;

@@ -63,9 +63,17 @@ void StateTransfer::offer(Now now, Effects& out) {
   for (const NodeId& member : behind) {
     const std::optional<Snapshot> snapshot = offers_.offer_to(member, now.mono, base);
     if (snapshot) node_.send(member, OfferSnapshot{*snapshot}, out);
+    if (snapshot && store_.replicas().all().contains(member)) offered_replicas_.insert(member);
   }
   for (const NodeId& member : offers_.waiting()) {
-    if (continues_from_log(raft_, member, base)) offers_.done(member);
+    // A replica is silent while it loads the snapshot, so it is forgotten until it has. It still needs the
+    // entries after the snapshot then.
+    const bool may_return = offered_replicas_.contains(member) && raft_.is_leader() &&
+                            !std::get<Leader>(raft_.role()).peers.contains(member) &&
+                            offers_.held_after(now.mono);
+    if (may_return || !continues_from_log(raft_, member, base)) continue;
+    offers_.done(member);
+    offered_replicas_.erase(member);
   }
   held_after_ = offers_.held_after(now.mono);
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/node/checkpointer.h"
@@ -45,6 +46,7 @@ class StateTransfer : public Duty {
   SnapshotFetch fetch_;
   Index checkpoint_from_;
   std::optional<Index> held_after_;
+  std::set<NodeId> offered_replicas_;  // among those that wait for the snapshot
 };
 
 }  // namespace patronus

@@ -32,6 +32,10 @@ Audited audit_end(const EndSessionsOp& op, const WriteResult& result);
 Audited audit_refresh(const RefreshSessionOp& op, const WriteResult& result);
 Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
 Audited audit_batch(const BatchOp& op, const WriteResult& result);
+Audited audit_import(std::string action, const WriteResult& result);
+
+// An import needs this much of the quota for each row, besides its own size.
+inline constexpr size_t kImportedRowOverhead = 320;
 
 template <typename Op>
 struct Operation {
@@ -108,6 +112,12 @@ inline constexpr std::tuple kOperations = [] {
       Operation<DeletePolicyOp>{kOperator,
                                 [](const auto& op, auto&) { return audited("policy.delete", op.id); }},
       Operation<VerdictsOp>{kAdmin},
+      Operation<ImportSitesOp>{kOperator,
+                               [](const auto&, auto& result) { return audit_import("sites.import", result); },
+                               kImportedRowOverhead},
+      Operation<ImportPoliciesOp>{
+          kOperator, [](const auto&, auto& result) { return audit_import("policies.import", result); },
+          kImportedRowOverhead},
 
       // Too frequent to audit.
       Operation<GrantLeaseOp>{kOperator},

@@ -45,6 +45,7 @@ enum class RowKind : uint8_t {
   kLongKey = 24,        // by its namespace and a hash
   kHistory = 25,        // several changes of a namespace, by a number
   kReplica = 26,        // by its id
+  kSelection = 27,      // of a path, by the policy's id
 };
 
 // The kinds of rows that every node copies to the dashboard's database (core/node/database_copy.h). It also

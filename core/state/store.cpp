@@ -188,6 +188,9 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
     if constexpr (requires { op.create; }) {
       if (!op.create) return row.room <= keys.room().leased;
     }
+    if constexpr (requires { op.rows.front().name(); }) {
+      return serialized(op).size() + op.rows.size() * row.room <= keys.room().ordinary;
+    }
     return row.room == 0 || row.room <= keys.room().ordinary;
   });
   if (!fits) return refused(Outcome::kQuotaExceeded);
@@ -212,6 +215,10 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
         }
       },
       command.op);
+  const bool concerns_tables = std::holds_alternative<TableOp>(command.op) ||
+                               std::holds_alternative<RestoreOp>(command.op) ||
+                               std::holds_alternative<RaiseVersionOp>(command.op);
+  if (concerns_tables && version() >= protocol::kPathSelection) of<Tables>().select_paths(terms.at, stamp);
   const std::string* ns = namespace_of(command.op);
   if (keys.has_changed_keys() && ns != nullptr && terms.caller && terms.caller->token == nullptr)
     applied.audit_record = audit_of_keys(terms.caller->id, *ns, terms.at, stamp, tables().audit_log());

@@ -29,6 +29,7 @@ services:
     command: [patronusd]
     environment:
       PATRONUS_ROLE: replica
+      # Name every voter: only the leader admits a replica.
       PATRONUS_PEERS: dashboard1=dashboard1:7443,dashboard2=dashboard2:7443,dashboard3=dashboard3:7443
       PATRONUS_PEER_CA: /etc/patronus/tls/ca.crt
       PATRONUS_TLS_CRL: /etc/patronus/tls/ca.crl

@@ -207,7 +207,8 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
         call.unknown.value_or(unauthorized("you are not logged in; Location has the login page"));
     const std::string* named = request.header("x-forwarded-host");
     if (host.empty() && named != nullptr)
-      problem.detail += "; for logins at '" + *named + "', add this host to PATRONUS_APP_HOSTS";
+      problem.detail +=
+          "; for logins at '" + *named + "', add this host to the setting app_hosts (PATRONUS_APP_HOSTS)";
     http::Response response = problem_response(problem, call.origin);
     response.headers.push_back({"Location", settings.public_url + "/"});
     return response;
@@ -227,6 +228,15 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
   response.headers.push_back(
       {"Set-Cookie", cookie_text(auth::kAttemptCookie, attempt, limits::kLoginAttemptLife)});
   return response;
+}
+
+// A cookie of the previous cluster secret ends when that is retired. The login page replaces it without
+// asking the user.
+bool has_outdated_cookie(Services& node, const http::Request& request) {
+  if (node.crypto.record().previous.empty() || !opens_page(request)) return false;
+  const std::string host = application_host(node.settings.values(), request);
+  return auth::application_sessions_of(request, host, node.crypto.active()).empty() &&
+         !auth::application_sessions_of(request, host, node.crypto).empty();
 }
 
 Step check(Services& node, Call& call, Now) {
@@ -251,7 +261,7 @@ Step check(Services& node, Call& call, Now) {
             "the path begins with '//', or has a segment that is '.' or '..', or that begins with ';'"));
   }
   if (call.unknown && call.unknown->status != 401) return refusal(node, request, *call.unknown);
-  if (!call.caller) return ask_to_log_in(node, call);
+  if (!call.caller || has_outdated_cookie(node, request)) return ask_to_log_in(node, call);
   if (!includes(call.caller->role, *least)) {
     return refusal(
         node, request,

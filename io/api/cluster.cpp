@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "io/api/alarms.h"
 #include "io/api/call.h"
+#include "io/api/exports.h"
 #include "io/api/limits.h"
 #include "io/api/namespace_survey.h"
 #include "io/api/operations.h"
@@ -59,6 +61,9 @@ const Object kClusterStatus{
      {"waits_for", optional(kText)},
      {"needs_admin", optional(kBoolean),
       "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
+     {"ctl_command", optional(kText),
+      "How patronusctl is run in this installation, if the node was told. For viewers, and while there is no "
+      "user."},
      {"protocol", optional(kInteger), "The version that all nodes understand."},
      {"cluster_version", optional(kInteger),
       "The version by which the cluster works: /api/v1/cluster/upgrade."},
@@ -90,6 +95,7 @@ const Object kClusterStatus{
       "The id of a user who writes more with an Idempotency-Key than can be remembered for ten minutes. "
       "Missing "
       "if nobody was refused within the last minute."},
+     {"exports", optional(list_of(kExport)), "To PostgreSQL, with --follow. Missing if there are none."},
      {"nodes", optional(list_of(kNode))}}};
 
 bool is_degraded(const Status& status) {
@@ -147,6 +153,8 @@ std::string cluster_json(const Services& node, bool in_full, Now now) {
   out.field("writes", write_service_name(status.writes)).field("term", status.term.value);
   if (!status.waits_for.empty()) out.field("waits_for", status.waits_for);
   if (status.needs_admin) out.field("needs_admin", true);
+  if ((in_full || status.needs_admin) && !node.ctl_command.empty())
+    out.field("ctl_command", node.ctl_command);
   if (!in_full) {
     out.finish();
     return body;
@@ -167,6 +175,7 @@ std::string cluster_json(const Services& node, bool in_full, Now now) {
   out.field("state_bytes", uint64_t{status.state_bytes}).field("state_quota_bytes", status.state_quota_bytes);
   if (!status.responses_refused_to.empty()) out.field("keyed_writes_refused_to", status.responses_refused_to);
   put_namespace_survey(out, node.gateway.store());
+  put_exports(out, node.gateway.store(), node.gateway.cluster_stamp(now));
   out.begin_array("nodes");
   for (const NodeView& view : all_nodes(node, status, now)) {
     put_node(out, view);
@@ -267,12 +276,14 @@ const Object kFinding{
      {"command", or_null(kText), "Solves the problem when it is run."},
      {"last_resort", optional(kBoolean),
       "The command gives something up, such as a machine: first try what the remedy says. Missing if it "
-      "doesn't."}}};
+      "doesn't."},
+     {"alarm", optional(one_of("warning critical")),
+      "It is about sites or policies (/api/v1/alarms). Its severity is ok, since the cluster is well."}}};
 const Object kFindings{"", {{"findings", list_of(kFinding)}}};
 
 Step get_findings(Services& node, Call&, Now now) {
-  return findings_response(node.self, cluster_json(node, true, now), all_reports(node, now),
-                           now.wall.unix_ms);
+  return findings_response(node.self, cluster_json(node, true, now), all_reports(node, now), now.wall.unix_ms,
+                           alarm_findings(node, now));
 }
 
 const Operation kClusterOperations[] = {

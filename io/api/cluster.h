@@ -49,6 +49,9 @@ void put_node(json::Writer& out, const NodeView& node);
 [[nodiscard]] std::string own_report(const Services& node, Now now);
 // That, and what the others have said lately.
 [[nodiscard]] std::map<NodeId, picojson::value> all_reports(const Services& node, Now now);
+// The same, and for each replica that this node doesn't hear, the part of its report that the leader passes
+// on.
+[[nodiscard]] std::map<NodeId, picojson::value> reports_with_replicas(const Services& node, Now now);
 // The members and then the replicas, with what only their reports tell.
 [[nodiscard]] std::vector<NodeView> all_nodes(const Services& node, const Status& status, Now now);
 

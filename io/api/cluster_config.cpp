@@ -206,6 +206,19 @@ std::string settings_after(ClusterSettings settings, const SettingTexts& wanted,
   return serialized(settings);
 }
 
+Step submit_settings(Services& node, const Call& call, std::string value, Index present, Expected expected) {
+  BatchOp op = settings_batch(kConfigNamespace, std::string(kClusterSettingsKey), std::move(value), present);
+  return write_for(call, std::move(op), [&node, expected](const WriteResult& result, Now then) -> Step {
+    if (result.outcome == Outcome::kOk) return present_config(node, then);
+    if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
+    if (expected)
+      return settings_changed(revision_of_key(node.gateway.store(), kConfigNamespace, kClusterSettingsKey));
+    return Problem::conflict("changed_meanwhile",
+                             "somebody else changed the settings at the same moment, so this request changed "
+                             "nothing; send it again, with another Idempotency-Key if it had one");
+  });
+}
+
 // The values were checked against the present ones, so the write counts only if those are still there.
 Step write_settings(Services& node, const Call& call, Now now, SettingTexts wanted,
                     std::optional<uint64_t> rolled_back_to) {
@@ -214,7 +227,12 @@ Step write_settings(Services& node, const Call& call, Now now, SettingTexts want
   Expected expected;
   if (!settings_conditions(call.request, expected, problem)) return problem;
   const Index present = revision_of_key(store, kConfigNamespace, kClusterSettingsKey);
-  if (expected.value_or(present) != present) return settings_changed(present);
+  if (expected.value_or(present) != present) {
+    if (call.request.header("idempotency-key") == nullptr) return settings_changed(present);
+    // The request may be a repetition. This write changes nothing, but gets the stored result if there is
+    // one.
+    return submit_settings(node, call, "", Index{UINT64_MAX}, expected);
+  }
   std::vector<json::FieldError> fields;
   for (SettingError& error : check_settings(wanted, store.registry()))
     fields.push_back({std::move(error.name), std::move(error.reason)});
@@ -227,18 +245,9 @@ Step write_settings(Services& node, const Call& call, Now now, SettingTexts want
   if (const uint64_t quota = quota_in(wanted).value_or(default_quota()); quota > store.quota()) {
     if (const auto refusal = refuse_higher_quota(node, quota, now)) return *refusal;
   }
-  BatchOp op =
-      settings_batch(kConfigNamespace, std::string(kClusterSettingsKey),
-                     settings_after(store.registry().cluster_settings(), wanted, std::move(change)), present);
-  return write_for(call, std::move(op), [&node, expected](const WriteResult& result, Now then) -> Step {
-    if (result.outcome == Outcome::kOk) return present_config(node, then);
-    if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
-    if (expected)
-      return settings_changed(revision_of_key(node.gateway.store(), kConfigNamespace, kClusterSettingsKey));
-    return Problem::conflict("changed_meanwhile",
-                             "somebody else changed the settings at the same moment, so this request changed "
-                             "nothing; send it again, with another Idempotency-Key if it had one");
-  });
+  return submit_settings(node, call,
+                         settings_after(store.registry().cluster_settings(), wanted, std::move(change)),
+                         present, expected);
 }
 
 // A number is taken as it is written, and a list with commas.

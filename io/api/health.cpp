@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "io/api/alarms.h"
 #include "io/api/call.h"
 #include "io/api/namespace_survey.h"
 #include "io/api/node_reports.h"
@@ -94,7 +95,8 @@ Step get_metrics(Services& node, Call&, Now now) {
   response.headers.push_back({"Content-Type", "text/plain; version=0.0.4; charset=utf-8"});
   response.body = render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(),
                                  node.version, backup_figures(node.backup, now.wall.unix_ms),
-                                 measured_namespaces(node.gateway.store()));
+                                 measured_namespaces(node.gateway.store())) +
+                  network_metrics(node, now);
   return response;
 }
 

@@ -87,20 +87,24 @@ void write_history(json::Writer& out, const history::Answer& answer, const std::
 
 namespace {
 
-const Object kNodeSample{"",
-                         {{"at", kTime},
-                          {"disk_ms", or_null(kNumber), "Time of a write to the log. null: there was none."},
-                          {"max_disk_ms", or_null(kNumber)},
-                          {"pause_ms", or_null(kNumber), "How long there was no leader."},
-                          {"max_pause_ms", or_null(kNumber)},
-                          {"lag_entries", or_null(kNumber), "Entries behind the leader."},
-                          {"max_lag_entries", or_null(kNumber)},
-                          {"requests_per_second", or_null(kNumber)},
-                          {"max_requests_per_second", or_null(kNumber)},
-                          {"cpu_pct", or_null(kNumber), "Of one processor."},
-                          {"max_cpu_pct", or_null(kNumber)},
-                          {"loop_delay_ms", or_null(kNumber), "How long the event loop was busy."},
-                          {"max_loop_delay_ms", or_null(kNumber)}}};
+const Object kNodeSample{
+    "",
+    {{"at", kTime},
+     {"disk_ms", or_null(kNumber), "Time of a write to the log. null: there was none."},
+     {"max_disk_ms", or_null(kNumber)},
+     {"pause_ms", or_null(kNumber), "How long there was no leader."},
+     {"max_pause_ms", or_null(kNumber)},
+     {"lag_entries", or_null(kNumber), "Entries behind the leader."},
+     {"max_lag_entries", or_null(kNumber)},
+     {"requests_per_second", or_null(kNumber)},
+     {"max_requests_per_second", or_null(kNumber)},
+     {"cpu_pct", or_null(kNumber), "Of one processor."},
+     {"max_cpu_pct", or_null(kNumber)},
+     {"loop_delay_ms", or_null(kNumber), "How long the event loop was busy."},
+     {"max_loop_delay_ms", or_null(kNumber)},
+     {"request_ms", optional(or_null(kNumber)),
+      "Mean time of HTTP requests, without those that wait by design. null: there was none."},
+     {"max_request_ms", optional(or_null(kNumber)), "The highest mean of a second."}}};
 const Object kPeerSample{"", {{"at", kTime}, {"reachable_pct", or_null(kNumber), "Of the time."}}};
 const Object kPeer{"", {{"node", kText}, {"samples", list_of(kPeerSample)}}};
 const Object kTimeseries{"",

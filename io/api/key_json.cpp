@@ -1,5 +1,6 @@
 #include "io/api/key_json.h"
 
+#include <algorithm>
 #include <string>
 
 #include "io/json/base64.h"
@@ -31,6 +32,17 @@ void put_content(json::Writer& out, const KeyView& one, bool with_value) {
   if (with_value) put_bytes(out, "value", "value_base64", one.value);
   out.field("content_type", one.content_type);
   put_revisions(out, one);
+}
+
+void put_life(json::Writer& out, const KeyView& one, int64_t lease_ms) {
+  out.key("ttl_seconds");
+  if (one.expires_lease_ms == 0) {
+    out.null();
+  } else {
+    // Rounded up, so that a key that still exists has at least a second.
+    out.value(std::max<int64_t>((one.expires_lease_ms - lease_ms + 999) / 1000, 1));
+  }
+  json::text_or_null(out, "lease", one.lease ? to_hex(one.lease.value) : std::string());
 }
 
 std::optional<Problem> refuse_namespace(const http::Request& request) {

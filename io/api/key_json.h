@@ -17,6 +17,8 @@ void put_name(json::Writer& out, std::string_view key);
 void put_revisions(json::Writer& out, const KeyView& one);
 // Adds the key's content and revisions.
 void put_content(json::Writer& out, const KeyView& one, bool with_value);
+// Adds ttl_seconds, as of this lease time, and lease.
+void put_life(json::Writer& out, const KeyView& one, int64_t lease_ms);
 
 // What is wrong with the namespace in the path, /api/v1/state/{namespace}.
 [[nodiscard]] std::optional<Problem> refuse_namespace(const http::Request& request);

@@ -61,10 +61,12 @@ const Object kKeyContent{"",
                           {"create_revision", kInteger},
                           {"mod_revision", kInteger},
                           {"version", kInteger}}};
-const Object kItem{
-    "Item",
-    {{"key", optional(kText), "If it is valid UTF-8."}, {"key_base64", optional(kText), "Otherwise."}},
-    &kKeyContent};
+const Object kItem{"Item",
+                   {{"key", optional(kText), "If it is valid UTF-8."},
+                    {"key_base64", optional(kText), "Otherwise."},
+                    {"ttl_seconds", optional(or_null(kInteger)), "With meta=1, like the next."},
+                    {"lease", optional(or_null(kText))}},
+                   &kKeyContent};
 const Object kItemWithLife{"",
                            {{"key", kText},
                             {"ttl_seconds", or_null(kInteger), "Until the key expires; null: never."},
@@ -76,14 +78,7 @@ std::string record_json(const KeyView& one, int64_t lease_ms) {
   json::Writer out(body);
   put_name(out.begin_object(), one.key);
   put_content(out, one, true);
-  out.key("ttl_seconds");
-  if (one.expires_lease_ms == 0) {
-    out.null();
-  } else {
-    // Rounded up, so that a key that still exists has at least a second.
-    out.value(std::max<int64_t>((one.expires_lease_ms - lease_ms + 999) / 1000, 1));
-  }
-  text_or_null(out, "lease", one.lease ? to_hex(one.lease.value) : std::string());
+  put_life(out, one, lease_ms);
   out.finish();
   return body;
 }
@@ -302,13 +297,16 @@ Step delete_key(Services& node, Call& call, Now) {
 
 const Object kItems{"", {{"items", list_of(kItem)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
-http::Response list_response(const ListPage& page, Index revision, bool keys_only) {
+// With `lease_ms`, the items say when they end.
+http::Response list_response(const ListPage& page, Index revision, bool keys_only,
+                             std::optional<int64_t> lease_ms) {
   std::string body;
   json::Writer out(body);
   out.begin_object().begin_array("items");
   for (const ListItem& item : page.items) {
     put_name(out.begin_object(), item.key);
     put_content(out, view_of(item.key, item.record), !keys_only);
+    if (lease_ms) put_life(out, view_of(item.key, item.record), *lease_ms);
     out.end();
   }
   std::string cursor;
@@ -359,20 +357,25 @@ Step list_keys(Services& node, Call& call, Now) {
     query.after_key = *key;
   }
   const std::optional<bool> keys_only = flag(request, "keys_only", problem);
-  const std::optional<Index> revision = keys_only ? revision_wanted(request, problem) : std::nullopt;
+  const std::optional<bool> meta = keys_only ? flag(request, "meta", problem) : std::nullopt;
+  const std::optional<Index> revision = meta ? revision_wanted(request, problem) : std::nullopt;
   if (!revision) return problem;
   query.keys_only = *keys_only;
+  const auto life = [wanted = *meta](const ReadResult& read) {
+    return wanted ? std::optional(read.lease_ms) : std::nullopt;
+  };
   if (!*revision) {
     return read_for(request, std::move(query), Consistency::kLinearizable,
-                    [is_short = *keys_only](const ReadResult& read, Now) {
-                      return list_response(read.page, read.revision, is_short);
+                    [is_short = *keys_only, life](const ReadResult& read, Now) {
+                      return list_response(read.page, read.revision, is_short, life(read));
                     });
   }
-  const auto respond = [&node, query = std::move(query), at = *revision](const ReadResult&, Now) -> Step {
+  const auto respond = [&node, query = std::move(query), at = *revision, life](const ReadResult& read,
+                                                                               Now) -> Step {
     const ListRange bounds(query);
     std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), query.ns, bounds.range(), at);
     if (auto* wrong = std::get_if<Problem>(&keys)) return std::move(*wrong);
-    return list_response(std::get<KeysAt>(keys).list(query), at, query.keys_only);
+    return list_response(std::get<KeysAt>(keys).list(query), at, query.keys_only, life(read));
   };
   return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
 }
@@ -441,7 +444,8 @@ const Operation kKeyOperations[] = {
                {"prefix", kText, "Only keys that begin with this."},
                kLimit,
                kCursor,
-               {"keys_only", kFlag, "1: without values."}},
+               {"keys_only", kFlag, "1: without values."},
+               {"meta", kFlag, "1: with each key's time to live and lease."}},
      .results = {{200, "A page.", object(kItems), "application/json", {kStaleness}}},
      .errors = {410, 422},
      .handler = list_keys},

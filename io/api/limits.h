@@ -17,6 +17,9 @@ inline constexpr size_t kListItemsMax = 1'000;
 inline constexpr size_t kListItemsDefault = 100;
 inline constexpr size_t kOperatorBodyBytesMax = 4 * kKiB;
 inline constexpr size_t kAccountBodyBytesMax = 16 * kKiB;
+inline constexpr size_t kImportJsonMembersMax = 32 * kSitesMax;
+inline constexpr size_t kImportItemsShown = 100;  // changes or errors in the response
+inline constexpr size_t kHoldingsShown = 20;      // waiters of a lock, and keys of a lease
 
 // Reports about nodes and copies.
 inline constexpr size_t kSettingsBytesKept = 256 * kKiB;  // the cluster's settings with their history

@@ -101,7 +101,8 @@ std::map<NodeId, picojson::value> NodeReports::valid(const NodeId& self, const s
 }
 
 http::Response findings_response(const NodeId& self, const std::string& status_json,
-                                 const std::map<NodeId, picojson::value>& reports, int64_t now_ms) {
+                                 const std::map<NodeId, picojson::value>& reports, int64_t now_ms,
+                                 const std::vector<findings::Finding>& alarms) {
   const picojson::value status = parsed(status_json);
   std::set<NodeId> silent;
   for (const picojson::value& node : json::array_of(status, "nodes")) {
@@ -118,7 +119,7 @@ http::Response findings_response(const NodeId& self, const std::string& status_j
   std::string body;
   json::Writer out(body);
   out.begin_object();
-  findings::write(out, findings::find(all));
+  findings::write(out, findings::with_alarms(findings::find(all), alarms));
   out.finish();
   return json_response(200, std::move(body));
 }

@@ -65,6 +65,7 @@ class NodeReports {
 // `status_json`: this node's full /api/v1/cluster/status.
 [[nodiscard]] http::Response findings_response(const NodeId& self, const std::string& status_json,
                                                const std::map<NodeId, picojson::value>& reports,
-                                               int64_t now_ms);
+                                               int64_t now_ms,
+                                               const std::vector<findings::Finding>& alarms = {});
 
 }  // namespace patronus::api

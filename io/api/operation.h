@@ -59,6 +59,7 @@ struct Content {
   std::string_view media_type = "application/json";
   bool is_optional = false;
   bool is_large = false;  // up to limits::kHttpBodyBytesMax instead of limits::kAccountBodyBytesMax
+  bool is_file = false;   // up to limits::kHttpFileBytesMax
 };
 
 struct Result {

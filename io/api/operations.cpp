@@ -12,6 +12,7 @@ namespace patronus::api {
 
 // Each is in the file of its resource.
 std::span<const Operation> admin_operations();
+std::span<const Operation> alarm_operations();
 std::span<const Operation> application_operations();
 std::span<const Operation> audit_operations();
 std::span<const Operation> backup_operations();
@@ -25,6 +26,8 @@ std::span<const Operation> etcd_lease_operations();
 std::span<const Operation> group_operations();
 std::span<const Operation> health_operations();
 std::span<const Operation> history_operations();
+std::span<const Operation> holder_operations();
+std::span<const Operation> import_operations();
 std::span<const Operation> join_operations();
 std::span<const Operation> key_operations();
 std::span<const Operation> lease_operations();
@@ -72,7 +75,9 @@ constexpr Resource kResources[] = {
     {"paths", path_operations},         {"paths", history_operations},
     {"audit", audit_operations},        {"namespaces", namespace_operations},
     {"users", group_operations},        {"cluster", config_operations},
-    {"cluster", secret_operations},     {"cluster", weight_operations}};
+    {"cluster", secret_operations},     {"cluster", weight_operations},
+    {"sites", import_operations},       {"sites", alarm_operations},
+    {"state", holder_operations}};
 
 constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
 
@@ -232,6 +237,7 @@ std::optional<Problem> parameter_fault(const Operation& operation, const http::R
 }
 
 size_t body_bytes_max(const Operation& operation) {
+  if (operation.body.is_file) return limits::kHttpFileBytesMax;
   return operation.body.is_large ? limits::kHttpBodyBytesMax : limits::kAccountBodyBytesMax;
 }
 

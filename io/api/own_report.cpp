@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "core/base/hash.h"
@@ -15,21 +14,13 @@
 namespace patronus::api {
 namespace {
 
-// Their time says nothing about the node: they wait for others, hash passwords, or copy the state.
-bool waits_by_design(std::string_view path) {
-  constexpr std::array<std::string_view, 10> kWords{"watch",  "/ws",      "lock",   "/login",  "password",
-                                                    "/users", "snapshot", "restor", "/admin/", "/backup"};
-  return std::ranges::any_of(
-      kWords, [&](std::string_view word) { return path.find(word) != std::string_view::npos; });
-}
-
 void put_traffic(json::Writer& out, const Metrics& metrics) {
   uint64_t requests = 0;
   uint64_t errors = 0;
   std::array<uint64_t, DurationHistogram::kBounds.size() + 1> latency{};
   for (const auto& [labels, times] : metrics.requests) {
     const auto& [path, method, status] = labels;
-    if (path.starts_with("/health") || path == "/metrics") continue;
+    if (is_monitoring(path)) continue;
     requests += times.count();
     if (status >= 500 && status != 507) errors += times.count();
     if (status >= 400 || waits_by_design(path)) continue;
@@ -59,6 +50,25 @@ uint64_t count_in(const picojson::value& report, const std::string& name) {
   return static_cast<uint64_t>(std::max<int64_t>(exact_number(json::text_of(report, name)).value_or(0), 0));
 }
 
+// Replicas have no links to each other, so the leader passes on what they need to know.
+void put_replicas(json::Writer& out, const Services& node, Now now) {
+  constexpr size_t kBytesMax = 160;  // of each
+  const auto& replicas = node.node.store().replicas().all();
+  if (replicas.size() < 2 || node.control.leader_id() != node.self) return;
+  out.begin_object("replicas");
+  for (const auto& [id, report] : node.reports.valid(node.self, "", now.mono)) {
+    if (!replicas.contains(id)) continue;
+    picojson::object part;
+    for (const char* name : {"secrets", "applied_index", "lag_entries", "draining", "zone"}) {
+      if (report.contains(name)) part[name] = report.get(name);
+    }
+    if (const std::string text = picojson::value(part).serialize();
+        text.size() <= kBytesMax + limits::kNodeIdBytesMax)
+      out.key(id).raw(text);
+  }
+  out.end();
+}
+
 }  // namespace
 
 std::string own_report(const Services& node, Now now) {
@@ -74,6 +84,8 @@ std::string own_report(const Services& node, Now now) {
   out.field("compared_index", node.node.comparison().standing(node.self).at.value);
   out.field("process", to_hex(hash64("process", node.node.context().boot.seed)));
   put_traffic(out, node.metrics);
+  put_replicas(out, node, now);
+  if (node.metrics.probes && node.metrics.probes->is_cut_off) out.field("probes_cut_off", true);
   out.begin_array("secrets");
   for (const std::string& fingerprint : node.crypto.fingerprints()) out.value(fingerprint);
   out.end();
@@ -93,11 +105,23 @@ std::map<NodeId, picojson::value> all_reports(const Services& node, Now now) {
   return reports;
 }
 
+std::map<NodeId, picojson::value> reports_with_replicas(const Services& node, Now now) {
+  std::map<NodeId, picojson::value> reports = all_reports(node, now);
+  const auto leader = reports.find(node.control.leader_id());
+  if (leader == reports.end() || json::text_of(leader->second, "replicas") == "-") return reports;
+  if (const picojson::value& passed = leader->second.get("replicas"); passed.is<picojson::object>()) {
+    for (const auto& [id, part] : passed.get<picojson::object>()) {
+      if (part.is<picojson::object>()) reports.emplace(id, part);
+    }
+  }
+  return reports;
+}
+
 std::vector<NodeView> all_nodes(const Services& node, const Status& status, Now now) {
   std::vector<NodeView> nodes = status.nodes;
   nodes.insert(nodes.end(), status.replicas.begin(), status.replicas.end());
   if (status.replicas.empty() && std::ranges::none_of(nodes, &NodeView::is_canary)) return nodes;
-  const std::map<NodeId, picojson::value> reports = all_reports(node, now);
+  const std::map<NodeId, picojson::value> reports = reports_with_replicas(node, now);
   for (NodeView& view : nodes) {
     const auto report = reports.find(view.id);
     if (report == reports.end() || (!view.is_canary && view.role != "replica")) continue;

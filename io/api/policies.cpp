@@ -1,21 +1,23 @@
 // Policies: which path the traffic between two sites should take.
 #include <array>
+#include <cmath>
 #include <utility>
-#include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/tables/path_selection.h"
 #include "io/api/conditions.h"
 #include "io/api/operations.h"
+#include "io/api/policy_json.h"
 #include "io/api/services.h"
 #include "io/api/tables.h"
 #include "io/auth/refresh_token.h"
-#include "io/sdwan/path_choice.h"
 
 namespace patronus::api {
 namespace {
 
-constexpr std::string_view kPreferences = "score latency loss cost";
-constexpr std::array<std::string_view, 5> kPreferenceNames{"", "score", "latency", "loss", "cost"};
+constexpr std::array<std::string_view, 4> kComplianceNames{"", "unmeasured", "within", "outside"};
+constexpr std::array<std::string_view, 8> kReasonNames{"",       "usable", "down",   "latency",
+                                                       "jitter", "loss",   "better", "changed"};
 
 const Object kPolicy{
     "Policy",
@@ -29,31 +31,21 @@ const Object kPolicy{
      {"max_jitter_ms", or_null(kNumber)},
      {"max_packet_loss_pct", or_null(kNumber)},
      {"selected_path", or_null(kText), "The path that traffic should take; null: none keeps the limits."},
+     {"compliance", one_of("within outside unmeasured"),
+      "Whether it has a usable path. unmeasured: it is disabled, or paths have no result yet."},
      {"created_at", kTime},
      {"create_revision", kInteger},
      {"mod_revision", kInteger},
      {"version", kInteger}}};
 const Object kPolicies{"", {{"items", list_of(kPolicy)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
-void put_threshold(json::Writer& out, const char* name, const std::optional<uint32_t>& value, double factor) {
-  if (value) {
-    out.field(name, *value / factor);
-  } else {
-    out.key(name).null();
-  }
-}
-
 void put_policy(json::Writer& out, const Tables& tables, const Policy& policy) {
   const PolicyFields& fields = policy.fields;
-  out.begin_object().field("id", policy.id).field("name", fields.name).field("enabled", fields.enabled);
-  out.field("source_site", fields.source_site).field("destination_site", fields.destination_site);
-  out.field("prefer", kPreferenceNames[static_cast<size_t>(fields.prefer)]);
-  put_threshold(out, "max_latency_ms", fields.max_latency_us, 1e3);
-  put_threshold(out, "max_jitter_ms", fields.max_jitter_us, 1e3);
-  put_threshold(out, "max_packet_loss_pct", fields.max_loss_ppm, 1e4);
-  const std::vector<const PathState*> choice = choice_of_paths(tables, policy);
-  json::text_or_null(out, "selected_path",
-                     choice.empty() ? std::string() : path_id(choice.front()->verdict.key));
+  put_policy_fields(out.begin_object().field("id", policy.id), fields, fields.source_site,
+                    fields.destination_site);
+  const PathKey* selected = selected_path(tables, policy);
+  json::text_or_null(out, "selected_path", selected == nullptr ? std::string() : path_id(*selected));
+  out.field("compliance", kComplianceNames.at(static_cast<size_t>(survey_paths(tables, policy).compliance)));
   put_entity(out, policy);
   out.end();
 }
@@ -87,6 +79,65 @@ Step get_policy(Services& node, Call& call, Now) {
                     });
 }
 
+const Object kSwitch{
+    "",
+    {{"at", kTime},
+     {"from", or_null(kText), "A path's id, like the next; null: none."},
+     {"to", or_null(kText)},
+     {"reason", one_of("usable down latency jitter loss better changed"),
+      "usable: it had no path. down, latency, jitter, loss: what was wrong with the former path. better: the "
+      "new one was clearly better. changed: a user changed the policy or a site."},
+     {"value", or_null(kNumber),
+      "The latency or jitter in ms, or the loss in percent, that broke the limit."}}};
+const Object kWithinLimits{
+    "", {{"day", or_null(kNumber)}, {"week", or_null(kNumber)}, {"month", or_null(kNumber)}}};
+const Object kSwitches{
+    "",
+    {{"items", list_of(kSwitch, limits::kPathSwitchesKept), "The latest first."},
+     {"total", kInteger, "Including those that are no longer kept."},
+     {"within_limits_pct", object(kWithinLimits), "Of the measured time; null: there was none."},
+     {"measured_since", or_null(kTime)}}};
+
+void put_switch(json::Writer& out, const PathSwitch& one) {
+  out.begin_object().field("at", rfc3339(one.wall_ms));
+  json::text_or_null(out, "from", one.from == 0 ? std::string() : to_hex(one.from));
+  json::text_or_null(out, "to", one.to == 0 ? std::string() : to_hex(one.to));
+  out.field("reason", kReasonNames.at(static_cast<size_t>(one.reason))).key("value");
+  if (one.value == 0) {
+    out.null();
+  } else {
+    out.value(one.value / (one.reason == SwitchReason::kLoss ? 1e4 : 1e3));
+  }
+  out.end();
+}
+
+Step switches_response(Services& node, const http::Request& request, const ReadResult&, Now now) {
+  const Tables& tables = node.node.store().tables();
+  if (tables.policy(request.segments[3]) == nullptr) return no_such("policy");
+  const Selection none;
+  const Selection* known = tables.selection(request.segments[3]);
+  const Selection& selection = known == nullptr ? none : *known;
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().begin_array("items");
+  for (auto at = selection.switches.rbegin(); at != selection.switches.rend(); ++at) put_switch(out, *at);
+  out.end().field("total", selection.switch_count).begin_object("within_limits_pct");
+  for (const auto& [name, days] : {std::pair("day", 1), std::pair("week", 7), std::pair("month", 30)}) {
+    const std::optional<double> share =
+        selection.share_within(int64_t{days} * 24, node.node.cluster_stamp(now).wall_ms);
+    // Rounded down, so that only a policy without any outage has 100.
+    if (share) out.field(name, std::floor(*share * 1e5) / 1e3);
+    if (!share) out.key(name).null();
+  }
+  time_or_null(out.end(), "measured_since", selection.first_wall_ms);
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+Step get_switches(Services& node, Call& call, Now) {
+  return read_state(node, call, Consistency::kStale, switches_response);
+}
+
 const Object kPolicyFields{"PolicyFields",
                            {{"name", text(limits::kTableNameBytesMax)},
                             {"enabled", optional(kBoolean)},
@@ -97,34 +148,8 @@ const Object kPolicyFields{"PolicyFields",
                             {"max_jitter_ms", optional(or_null(kNumber))},
                             {"max_packet_loss_pct", optional(or_null(kNumber))}}};
 
-std::optional<uint32_t> threshold(json::Fields& in, const char* name, double factor, double most) {
-  if (!in.has(name)) return std::nullopt;
-  const std::optional<double> given = in.optional_number(name);
-  if (!given) return std::nullopt;
-  const std::optional<uint64_t> value = scaled(given, factor, most);
-  if (!value) {
-    in.error(name, "must be a number of 0 to " + std::to_string(static_cast<uint64_t>(most / factor)));
-    return std::nullopt;
-  }
-  return static_cast<uint32_t>(*value);
-}
-
 void read_policy(json::Fields& in, PolicyFields& policy) {
-  policy.name = in.required_string("name", {.bytes_max = limits::kTableNameBytesMax});
-  policy.enabled = in.optional_bool("enabled").value_or(true);
-  policy.source_site = in.required_string("source_site", {.bytes_max = limits::kTableIdBytesMax});
-  policy.destination_site = in.required_string("destination_site", {.bytes_max = limits::kTableIdBytesMax});
-  if (const std::optional<std::string> text = in.optional_string("prefer")) {
-    const auto known = std::find(kPreferenceNames.begin() + 1, kPreferenceNames.end(), *text);
-    if (known == kPreferenceNames.end()) {
-      in.error("prefer", "must be score, latency, loss or cost");
-    } else {
-      policy.prefer = static_cast<PathPreference>(known - kPreferenceNames.begin());
-    }
-  }
-  policy.max_latency_us = threshold(in, "max_latency_ms", 1'000, limits::kThresholdUsMax);
-  policy.max_jitter_us = threshold(in, "max_jitter_ms", 1'000, limits::kThresholdUsMax);
-  policy.max_loss_ppm = threshold(in, "max_packet_loss_pct", 10'000, 1'000'000);
+  policy = with_defaults(read_policy_fields(in, limits::kTableIdBytesMax));
   judge(in, policy);
 }
 
@@ -194,6 +219,14 @@ const Operation kPolicyOperations[] = {
      .results = {{200, "The policy.", object(kPolicy), "application/json", {kEtag, kStaleness}}},
      .errors = {404},
      .handler = get_policy},
+    {.path = "/api/v1/policies/{id}/switches",
+     .id = "policySwitches",
+     .summary = "When and why a policy changed its path, and how long it was within its limits",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The switches.", object(kSwitches), "application/json", {kStaleness}}},
+     .errors = {404},
+     .handler = get_switches},
     {.method = http::Method::kPut,
      .path = "/api/v1/policies/{id}",
      .id = "changePolicy",

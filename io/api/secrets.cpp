@@ -35,13 +35,14 @@ const Object kSecretSwitch{"", {{"to", kText, "The fingerprint of a secret that 
 
 using Fingerprints = std::optional<std::vector<std::string>>;
 
-// Of all members, and of the replicas that have reported.
+// Of all members and replicas.
 std::map<NodeId, Fingerprints> secrets_of_nodes(const Services& node, Now now) {
   const Store& store = node.gateway.store();
   std::map<NodeId, Fingerprints> all;
   for (const Member& member : store.members().configuration().members) all[member.id];
-  for (const auto& [id, report] : all_reports(node, now)) {
-    if (!all.contains(id) && !store.replicas().all().contains(id)) continue;
+  for (const auto& [id, replica] : store.replicas().all()) all[id];
+  for (const auto& [id, report] : reports_with_replicas(node, now)) {
+    if (!all.contains(id)) continue;
     std::vector<std::string>& names = all[id].emplace();
     for (const picojson::value& one : json::array_of(report, "secrets")) names.push_back(one.to_str());
   }

@@ -52,6 +52,7 @@ struct ServiceOptions {
   JoinSettings joins = {};
   std::string web_directory = {};  // Config::web_directory
   std::string zone = {};
+  std::string ctl_command = {};
 };
 
 struct Services {
@@ -69,6 +70,7 @@ struct Services {
         logins(node, crypto, settings.values()),
         joins(std::move(options.joins)),
         zone(std::move(options.zone)),
+        ctl_command(std::move(options.ctl_command)),
         pages(std::move(options.web_directory)) {}
 
   NodeId self;
@@ -83,6 +85,7 @@ struct Services {
   Logins logins;
   JoinSettings joins;
   std::string zone;  // this node's; empty if it has none
+  std::string ctl_command;  // Config::ctl_command
   web::Pages pages;
   RestoreHandler restore{node, crypto};
   NodeReports reports = {};
@@ -95,6 +98,7 @@ struct Services {
   std::string revocations_pem = {};         // all lists in PEM form
   std::string redirect_scheme = "http://";  // of the other nodes
   std::string openapi = {};                 // openapi_document(), once somebody has asked for it
+  std::pair<std::string, Instant> network_metrics = {};  // and until when they are served
 };
 
 }  // namespace patronus::api

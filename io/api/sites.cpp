@@ -6,6 +6,7 @@
 #include "io/api/conditions.h"
 #include "io/api/operations.h"
 #include "io/api/services.h"
+#include "io/api/site_json.h"
 #include "io/api/tables.h"
 #include "io/auth/refresh_token.h"
 #include "io/sdwan/probe_key.h"
@@ -19,17 +20,23 @@ const Object kEndpoint{"",
                         {"interface_type", kText},
                         {"cost_per_gb", kNumber},
                         {"reachable", or_null(kBoolean), "null: not probed yet."}}};
-const Object kSite{"Site",
-                   {{"id", kText},
-                    {"name", kText},
-                    {"status", one_of("active degraded inactive")},
-                    {"endpoints", list_of(kEndpoint)},
-                    {"last_seen", or_null(kTime)},
-                    {"key_generation", kInteger},
-                    {"created_at", kTime},
-                    {"create_revision", kInteger},
-                    {"mod_revision", kInteger},
-                    {"version", kInteger}}};
+const Object kMaintenance{"", {{"from", kTime}, {"until", kTime}, {"reason", kText}}};
+const Object kSite{
+    "Site",
+    {{"id", kText},
+     {"name", kText},
+     {"status", one_of("active degraded inactive")},
+     {"endpoints", list_of(kEndpoint)},
+     {"tags", list_of(kText)},
+     {"latitude", or_null(kNumber)},
+     {"longitude", or_null(kNumber)},
+     {"maintenance", or_null(object(kMaintenance)), "While it lasts, the site raises no alarms."},
+     {"last_seen", or_null(kTime)},
+     {"key_generation", kInteger},
+     {"created_at", kTime},
+     {"create_revision", kInteger},
+     {"mod_revision", kInteger},
+     {"version", kInteger}}};
 const Object kSites{"", {{"items", list_of(kSite)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
 void put_site(json::Writer& out, const Tables& tables, const Site& site) {
@@ -38,8 +45,8 @@ void put_site(json::Writer& out, const Tables& tables, const Site& site) {
   out.begin_array("endpoints");
   for (const SiteEndpoint& endpoint : site.fields.endpoints) {
     const EndpointState* state = tables.endpoint(site.id, endpoint.address);
-    out.begin_object().field("address", endpoint.address).field("interface_type", endpoint.interface_type);
-    out.field("cost_per_gb", static_cast<double>(endpoint.cost_per_gb_micros) / 1e6).key("reachable");
+    put_endpoint_fields(out.begin_object(), endpoint);
+    out.key("reachable");
     if (state == nullptr) {
       out.null();
     } else {
@@ -47,7 +54,13 @@ void put_site(json::Writer& out, const Tables& tables, const Site& site) {
     }
     out.end();
   }
-  out.end();
+  put_tags_and_coordinates(out.end(), site.fields.details);
+  if (const std::optional<Maintenance>& window = site.fields.details.maintenance) {
+    out.begin_object("maintenance").field("from", rfc3339(window->from_wall_ms));
+    out.field("until", rfc3339(window->until_wall_ms)).field("reason", window->reason).end();
+  } else {
+    out.key("maintenance").null();
+  }
   time_or_null(out, "last_seen", health.seen_wall_ms);
   out.field("key_generation", site.fields.key_generation);
   put_entity(out, site);
@@ -105,42 +118,59 @@ const Object kNewEndpoint{
     {{"address", text(limits::kEndpointAddressBytesMax), "host:port of the site's probe responder, UDP."},
      {"interface_type", text(limits::kInterfaceTypeBytesMax)},
      {"cost_per_gb", optional(kNumber)}}};
+const Object kNewMaintenance{"",
+                             {{"from", optional(kTime), "Without it: now."},
+                              {"until", kTime},
+                              {"reason", optional(text(limits::kTableNameBytesMax))}}};
 const Object kSiteFields{
     "SiteFields",
     {{"name", text(limits::kTableNameBytesMax)},
      {"endpoints", list_of(kNewEndpoint, limits::kSiteEndpointsMax)},
+     {"tags", optional(list_of(kText, limits::kSiteTagsMax)),
+      "If it is missing, it stays as it is, like the next three. null removes those."},
+     {"latitude", optional(or_null(kNumber))},
+     {"longitude", optional(or_null(kNumber))},
+     {"maintenance", optional(or_null(object(kNewMaintenance)))},
      {"key_generation", optional(integer(1, 1'000'000'000)),
       "Of the key with which the site's responder proves itself. If it is missing, it stays as it is."}}};
 
-void read_site(json::Fields& in, SiteFields& site) {
-  site.name = in.required_string("name", {.bytes_max = limits::kTableNameBytesMax});
-  in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& one) {
-    SiteEndpoint endpoint;
-    endpoint.address = one.required_string("address", {.bytes_max = limits::kEndpointAddressBytesMax});
-    endpoint.interface_type =
-        one.required_string("interface_type", {.bytes_max = limits::kInterfaceTypeBytesMax});
-    const std::optional<double> cost = one.optional_number("cost_per_gb");
-    const std::optional<uint64_t> micros =
-        scaled(cost.value_or(0), 1'000'000, static_cast<double>(limits::kCostMicrosMax));
-    if (!micros) one.error("cost_per_gb", "must be 0 to 1000000");
-    endpoint.cost_per_gb_micros = micros.value_or(0);
-    site.endpoints.push_back(std::move(endpoint));
-  });
-  site.key_generation =
+Maintenance read_maintenance(json::Fields& in, int64_t now_ms) {
+  const auto time_of = [&](const char* name, const std::optional<std::string>& text) {
+    const std::optional<int64_t> ms = text ? parse_time(*text) : now_ms;
+    if (ms.value_or(-1) < 0 && in.errors().empty()) in.error(name, "is a time such as 2030-01-31T12:00:00Z");
+    return ms.value_or(0);
+  };
+  return {time_of("from", in.optional_string("from", {.bytes_max = 64})),
+          time_of("until", in.required_string("until", {.bytes_max = 64})),
+          in.optional_string("reason", {.bytes_max = limits::kTableNameBytesMax}).value_or("")};
+}
+
+void read_site(json::Fields& in, ImportedSite& site, int64_t now_ms) {
+  site = read_site_fields(in, false);
+  site.fields.key_generation =
       static_cast<uint32_t>(in.optional_int("key_generation", 1, 1'000'000'000).value_or(0));
-  SiteFields judged = site;
-  if (judged.key_generation == 0) judged.key_generation = 1;
-  judge(in, judged);
+  if (in.has("maintenance")) site.details.maintenance.emplace();
+  in.optional_object("maintenance", [&](json::Fields& window) {
+    *site.details.maintenance = read_maintenance(window, now_ms);
+  });
+  judge_site(in, site);
 }
 
 // Creates a site, or replaces one. A new one has a fresh id.
-Step put_site_as(Services& node, const Call& call, std::string id, bool create) {
+Step put_site_as(Services& node, const Call& call, std::string id, bool create, Now now) {
   Problem problem;
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
-  std::variant<SiteFields, Problem> body = read_body<SiteFields>(call.request, kTableBodyBytesMax, read_site);
+  const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
+  std::variant<ImportedSite, Problem> body =
+      read_body<ImportedSite>(call.request, kTableBodyBytesMax,
+                              [&](json::Fields& in, ImportedSite& site) { read_site(in, site, now_ms); });
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  PutSiteOp op{std::move(id), create, std::get<SiteFields>(std::move(body)), expected};
+  auto& [fields, details] = std::get<ImportedSite>(body);
+  // No site has details yet, so a request that only removes them needs no upgrade.
+  if (node.node.store().version() < protocol::kSiteDetails && details.applied_to({}) == SiteDetails{})
+    details = {};
+  PutSiteOp op{std::move(id), create, std::move(fields), expected, std::move(details)};
   if (create && op.fields.key_generation == 0) op.fields.key_generation = 1;
   return write_for(call, TableOp{std::move(op)}, [&node](const WriteResult& result, Now) -> Step {
     if (result.outcome != Outcome::kOk) return table_problem("site", result);
@@ -151,12 +181,12 @@ Step put_site_as(Services& node, const Call& call, std::string id, bool create) 
   });
 }
 
-Step create_site(Services& node, Call& call, Now) {
-  return put_site_as(node, call, auth::new_id(node.crypto), true);
+Step create_site(Services& node, Call& call, Now now) {
+  return put_site_as(node, call, auth::new_id(node.crypto), true, now);
 }
 
-Step change_site(Services& node, Call& call, Now) {
-  return put_site_as(node, call, call.request.segments[3], false);
+Step change_site(Services& node, Call& call, Now now) {
+  return put_site_as(node, call, call.request.segments[3], false, now);
 }
 
 Step delete_site(Services&, Call& call, Now) {

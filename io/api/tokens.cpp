@@ -41,7 +41,11 @@ Step write_token(const Caller& caller, const std::string& id, bool exists, Batch
                }};
 }
 
-const Object kTokenList{"", {{"items", list_of(kToken)}}};
+const Object kListedToken{
+    "",
+    {{"last_used_at", or_null(kTime), "A use at another node may show five minutes too early."}},
+    &kToken};
+const Object kTokenList{"", {{"items", list_of(kListedToken)}}};
 
 Step list_tokens(Services& node, Call&, Now) {
   std::string text;
@@ -49,6 +53,7 @@ Step list_tokens(Services& node, Call&, Now) {
   out.begin_object().begin_array("items");
   for (const auto& [id, token] : node.gateway.store().registry().tokens()) {
     put_token(out.begin_object(), id, token);
+    time_or_null(out, "last_used_at", node.gateway.token_uses().last(node.gateway.store(), id));
     out.end();
   }
   out.finish();

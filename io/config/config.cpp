@@ -27,6 +27,7 @@ void read_identity(Reading& in, const Sources& sources, Config& config) {
   config.data_dir = in.path("DATA_DIR", "/data/raft");
   if (config.data_dir.empty()) in.wrong("DATA_DIR", "", "names no directory; use for example /data/raft");
   config.web_directory = in.path("WEB_DIR", "");
+  config.ctl_command = in.text("CTL_COMMAND", "");
   config.zone = in.text("ZONE", "");
   if (!config.zone.empty() && !is_node_id(config.zone)) {
     in.wrong("ZONE", config.zone,
@@ -197,6 +198,8 @@ const std::vector<Setting>& settings() {
        "hosts of other applications whose users log in here, with commas: app.example.org, "
        "wiki.example.org:8443"},
       {"LOG_LEVEL", "info", "debug, info, warn or error"},
+      {"CTL_COMMAND", "patronusctl",
+       "how operators run patronusctl in this installation; the dashboard begins its commands with it"},
       {"WEB_DIR", "",
        "serves the dashboard's files from this directory instead, to change them without a build"},
   };

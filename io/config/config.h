@@ -77,6 +77,7 @@ struct Config {
   Duration request_timeout{};
   Duration drain_grace{};
   std::string web_directory;  // the dashboard's files; empty for those in the program
+  std::string ctl_command;    // how operators run patronusctl, for the commands that the dashboard shows
   OwnSettings live;
 };
 

@@ -78,6 +78,7 @@ std::vector<std::pair<std::string, std::string>> understood_settings(const Confi
       {"LOG_RETENTION", format_size(config.log_retained_bytes)},
       {"REQUEST_TIMEOUT", spell_duration(config.request_timeout)},
       {"DRAIN_GRACE", spell_duration(config.drain_grace)},
+      {"CTL_COMMAND", config.ctl_command.empty() ? "patronusctl" : config.ctl_command},
       {"WEB_DIR", config.web_directory}};
   std::vector<std::pair<std::string, std::string>> all;
   all.reserve(values.size());

@@ -44,7 +44,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       gateway_({options.request_timeout, options.clients.write_bytes}, node_, secrets_, *this),
       services_({node_.identity().id, options.version,
                  with_timing(std::move(options.settings), node_.context().boot), std::move(options.joins),
-                 std::move(options.web_directory), std::move(options.zone)},
+                 std::move(options.web_directory), std::move(options.zone), std::move(options.ctl_command)},
                 node_, gateway_, secrets_, ports, *this, metrics_),
       http_(options.clients, services_, *this),
       redis_(std::move(options.redis), gateway_, ports, metrics_),

@@ -45,6 +45,7 @@ struct DriverOptions {
   std::vector<auth::ClusterSecret> secrets;
   ClientLimits clients;
   std::string web_directory;  // Config::web_directory
+  std::string ctl_command;    // Config::ctl_command
   redis::Options redis;
 };
 
@@ -185,6 +186,7 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   void on_peer_message(const PeerIdentity& from, Message&& message) override;
   void on_relayed(const PeerIdentity& from, std::string_view bytes) override;
   bool is_revoked(const NodeId& id, const std::string& key) const override;
+  bool admits_any_node() const override { return node_.context().boot.auto_join; }
   bool is_members_id(const NodeId& id) const override { return node_.context().is_members_id(id); }
   void on_refused(peer::Refusal why, const std::string& text) override;
   // Gateway::Core

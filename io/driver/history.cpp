@@ -6,7 +6,12 @@ namespace patronus {
 std::vector<history::Record> Driver::take_history(Duration loop_delay) {
   now_ = ports_.now();
   history::Recorder::Totals totals;
-  for (const auto& [labels, durations] : metrics_.requests) totals.requests += durations.count();
+  for (const auto& [labels, durations] : metrics_.requests) {
+    totals.requests += durations.count();
+    if (is_monitoring(std::get<0>(labels)) || waits_by_design(std::get<0>(labels))) continue;
+    totals.timed_requests += durations.count();
+    totals.request_seconds += durations.sum_seconds();
+  }
   totals.cpu_seconds = process_.cpu_seconds;
   totals.loop_delay = loop_delay;
   const Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};

@@ -1,5 +1,5 @@
 // Records that a node writes into the state by itself: the key that signs tokens, the authority that
-// signs certificates of joining nodes, the key of its own certificate, and its zone.
+// signs certificates of joining nodes, the key of its own certificate, its zone, and when tokens were used.
 #include <utility>
 
 #include "core/base/limits.h"
@@ -30,6 +30,9 @@ void Driver::keep_signing_key() {
   keep_node_authority();
   keep_node_key();
   keep_placement();
+  if (std::optional<BatchOp> uses =
+          gateway_.token_uses().take_write(node_.store(), node_.cluster_stamp(now_).wall_ms))
+    write_own(std::move(*uses));
   deny_list_version_ = {};
   if (!node_.raft().is_leader()) return;
   if (std::optional<AddSigningKeyOp> key = services_.logins.missing_key())

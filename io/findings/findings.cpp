@@ -8,6 +8,7 @@
 
 #include "io/findings/belonging.h"
 #include "io/findings/certificates.h"
+#include "io/findings/exports.h"
 #include "io/findings/help.h"
 #include "io/findings/quotas.h"
 #include "io/findings/resources.h"
@@ -74,6 +75,7 @@ class Diagnosis {
       look_at_removed_nodes(*status_, findings_);
       look_at_zones(*status_, findings_);
       look_at_weights(*status_, findings_);
+      look_at_exports(*status_, findings_);
       look_at_secrets(examined_, *status_, findings_);
     }
     if (status_ == nullptr && has_leader_) look_at_public_status();
@@ -398,9 +400,15 @@ void write(json::Writer& out, const std::vector<Finding>& findings) {
     out.field("text", one.text).field("remedy", one.remedy);
     text_or_null("command", one.command);
     if (one.is_last_resort) out.field("last_resort", true);
+    if (!one.alarm.empty()) out.field("alarm", one.alarm);
     out.end();
   }
   out.end();
+}
+
+std::vector<Finding> with_alarms(std::vector<Finding> found, const std::vector<Finding>& alarms) {
+  found.insert(std::ranges::find(found, Severity::kOk, &Finding::severity), alarms.begin(), alarms.end());
+  return found;
 }
 
 std::vector<Finding> find(const std::vector<Examined>& examined) { return Diagnosis(examined).run(); }

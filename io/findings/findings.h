@@ -57,10 +57,15 @@ struct Finding {
   std::string command;  // solves the problem when it is run; empty if no command can
   // The command gives something up, such as a machine. The remedy says what to try before.
   bool is_last_resort = false;
+  std::string alarm = {};  // of a problem of the network, not of the cluster: "warning" or "critical"
 };
 
 // The most serious first; empty if all is well.
 [[nodiscard]] std::vector<Finding> find(const std::vector<Examined>& examined);
+
+// The alarms come after the cluster's problems, and before its advice.
+[[nodiscard]] std::vector<Finding> with_alarms(std::vector<Finding> found,
+                                               const std::vector<Finding>& alarms);
 
 // Redis clients can't write any more, and others only a little.
 [[nodiscard]] bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes);

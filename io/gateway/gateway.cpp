@@ -26,13 +26,19 @@ Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto,
       shares_(options.write_bytes) {}
 
 Identification Gateway::identify(const shown::Credentials& credentials, Now now, bool stale_will_do) {
-  return std::visit([&](const auto& one) { return identifier_.identify(one, now, stale_will_do); },
-                    credentials);
+  Identification who =
+      std::visit([&](const auto& one) { return identifier_.identify(one, now, stale_will_do); }, credentials);
+  const auto* caller = std::get_if<Caller>(&who);
+  if (caller != nullptr && caller->is_program()) token_uses_.note(caller->user, cluster_stamp(now).wall_ms);
+  return who;
 }
 
-bool Gateway::confirm(const Caller& program, Now now) const {
+bool Gateway::confirm(const Caller& program, Now now) {
   const ApiToken* token = store().api_token(program.user);
-  return token != nullptr && !has_expired(*token, cluster_stamp(now));
+  const Stamp stamp = cluster_stamp(now);
+  if (token == nullptr || has_expired(*token, stamp)) return false;
+  token_uses_.note(program.user, stamp.wall_ms);
+  return true;
 }
 
 Permission Gateway::authorize(const Caller& caller, Action action, std::string_view ns) const {

@@ -19,6 +19,7 @@
 #include "io/gateway/caller.h"
 #include "io/gateway/credentials.h"
 #include "io/gateway/identifier.h"
+#include "io/gateway/token_uses.h"
 #include "io/gateway/watches.h"
 
 namespace patronus {
@@ -58,7 +59,7 @@ class Gateway {
   // request is to find out why the node can't check tokens.
   [[nodiscard]] Identification identify(const shown::Credentials& credentials, Now now, bool stale_will_do);
   // For a connection that shows its token only once: false if the token has ended.
-  [[nodiscard]] bool confirm(const Caller& program, Now now) const;
+  [[nodiscard]] bool confirm(const Caller& program, Now now);
   // Of a program that was just identified.
   [[nodiscard]] const ApiToken& token_of(const Caller& program) const {
     return *store().api_token(program.user);
@@ -85,6 +86,7 @@ class Gateway {
   [[nodiscard]] Duration request_timeout() const { return request_timeout_; }
 
   [[nodiscard]] Watches& watches() { return watches_; }
+  [[nodiscard]] TokenUses& token_uses() { return token_uses_; }
 
   // What codecs may know of the node.
   [[nodiscard]] const Store& store() const { return node_.store(); }
@@ -118,6 +120,7 @@ class Gateway {
   Identifier identifier_;
   WriteShares shares_;
   Watches watches_;
+  TokenUses token_uses_;
   std::vector<Pending> pending_;
   std::vector<uint32_t> unused_;  // places in pending_
   uint32_t serial_ = 0;           // of the last request

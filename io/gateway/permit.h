@@ -25,10 +25,13 @@ class Permit {
   // A session that turns out to be valid doesn't expire.
   [[nodiscard]] State check(Now now) const {
     if (!gateway_.vouches(now)) return State::kUnknown;
-    if (gateway_.store().check(caller_.authority(role_), gateway_.cluster_stamp(now)) != Outcome::kOk)
-      return State::kOver;
+    if (is_over(now)) return State::kOver;
     gateway_.keep_alive(caller_);
     return State::kValid;
+  }
+  // By this node's state, however old that is.
+  [[nodiscard]] bool is_over(Now now) const {
+    return gateway_.store().check(caller_.authority(role_), gateway_.cluster_stamp(now)) != Outcome::kOk;
   }
   [[nodiscard]] bool may_read(std::string_view ns) const {
     return gateway_.authorize(caller_, Action::kRead, ns) == Permission::kGiven;

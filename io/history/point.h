@@ -23,7 +23,8 @@ struct Column {
 inline constexpr std::array kNodeColumns{
     Column{"disk_ms", Extreme::kMax},     Column{"pause_ms", Extreme::kMax},
     Column{"lag_entries", Extreme::kMax}, Column{"requests_per_second", Extreme::kMax},
-    Column{"cpu_pct", Extreme::kMax},     Column{"loop_delay_ms", Extreme::kMax}};
+    Column{"cpu_pct", Extreme::kMax},     Column{"loop_delay_ms", Extreme::kMax},
+    Column{"request_ms", Extreme::kMax}};
 inline constexpr std::array kPeerColumns{Column{"reachable_pct"}};
 inline constexpr std::array kPathColumns{
     Column{"latency_ms", Extreme::kMax}, Column{"jitter_ms", Extreme::kMax},

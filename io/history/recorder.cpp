@@ -37,12 +37,16 @@ Point Recorder::node_point(Now now, const Status& status, const Totals& totals) 
   disk.seconds = std::min<uint32_t>(disk.seconds, 1);
   const auto own = std::find_if(status.nodes.begin(), status.nodes.end(),
                                 [&](const NodeView& node) { return node.id == status.id; });
-  Point point{now.wall.unix_ms / 1'000, {disk, Summary::of(ms_of(pause)), {}, {}, {}, {}}};
+  Point point{now.wall.unix_ms / 1'000, {disk, Summary::of(ms_of(pause)), {}, {}, {}, {}, {}}};
   if (own != status.nodes.end()) point.values[2] = Summary::of(static_cast<double>(own->lag_entries));
   if (former_) {
     point.values[3] = Summary::of(static_cast<double>(totals.requests - former_->requests) / seconds);
     point.values[4] = Summary::of(100 * (totals.cpu_seconds - former_->cpu_seconds) / seconds);
     point.values[5] = Summary::of(ms_of(totals.loop_delay));
+    if (const uint64_t timed = totals.timed_requests - former_->timed_requests; timed > 0) {
+      point.values[6] =
+          Summary::of(1e3 * (totals.request_seconds - former_->request_seconds) / static_cast<double>(timed));
+    }
   }
   former_ = totals;
   former_at_ = now.mono;

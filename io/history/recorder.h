@@ -28,6 +28,8 @@ class Recorder {
     uint64_t requests = 0;  // since the process started
     double cpu_seconds = 0;
     Duration loop_delay{};  // how late the event loop was this time
+    uint64_t timed_requests = 0;  // those whose time says something about the node
+    double request_seconds = 0;   // of these
   };
   // Call it once a second. Each path is recorded once a minute, so that no turn of the event loop takes long.
   // `now.wall` is the cluster's time, as in the samples; `samples` is null if this node doesn't probe.

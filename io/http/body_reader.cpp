@@ -28,7 +28,7 @@ void BodyReader::start(const Framing& framing) {
 }
 
 bool BodyReader::allow(size_t bytes_max, size_t so_far) {
-  bytes_max_ = std::min(bytes_max, limits_.body_bytes_max);
+  bytes_max_ = std::min(bytes_max, std::max(limits_.body_bytes_max, limits_.judged_body_bytes_max));
   const bool is_sized = state_ == State::kContent || state_ == State::kChunk;
   if (so_far <= bytes_max_ && (!is_sized || left_ <= bytes_max_ - so_far)) return true;
   refuse(too_large());

@@ -13,6 +13,7 @@ struct Limits {
   size_t header_bytes_max = 16384;  // all header lines with their line ends; the same for trailers
   size_t header_count_max = 100;
   size_t body_bytes_max = 1572864;
+  size_t judged_body_bytes_max = 0;          // what the judge of a body may allow, if it is more than that
   size_t pipeline_max = 16;                  // requests whose responses aren't in the output yet
   size_t output_high_water_bytes = 1048576;  // if more output is unwritten, no new request begins
   size_t paused_input_bytes_max = 1048576;   // input kept while no request begins; more closes the connection

@@ -40,9 +40,12 @@ std::optional<Refusal> check_length(const std::string& value, const Limits& limi
   const auto [end, ec] = std::from_chars(value.data(), value.data() + value.size(), framing.content_length);
   if (ec != std::errc() || end != value.data() + value.size())
     return bad_request("Content-Length is too large");
-  if (framing.content_length > limits.body_bytes_max) {
+  if (framing.content_length > std::max(limits.body_bytes_max, limits.judged_body_bytes_max)) {
+    const std::string for_files = limits.judged_body_bytes_max == 0
+                                      ? ""
+                                      : ", or for an import " + std::to_string(limits.judged_body_bytes_max);
     return Refusal{413, "body_too_large",
-                   "the body is larger than " + std::to_string(limits.body_bytes_max) + " bytes"};
+                   "the body is larger than " + std::to_string(limits.body_bytes_max) + " bytes" + for_files};
   }
   return std::nullopt;
 }

@@ -347,6 +347,16 @@ void database_families(Families& all, const Status& status, const ProcessFigures
 
 }  // namespace
 
+bool is_monitoring(std::string_view path) { return path.starts_with("/health") || path == "/metrics"; }
+
+bool waits_by_design(std::string_view path) {
+  constexpr std::array<std::string_view, 11> kWords{"watch",    "/ws",     "lock",     "/login",
+                                                    "password", "/users",  "snapshot", "restor",
+                                                    "/admin/",  "/backup", "/import"};
+  return std::ranges::any_of(
+      kWords, [&](std::string_view word) { return path.find(word) != std::string_view::npos; });
+}
+
 void DurationHistogram::observe(Duration duration) {
   const double seconds = static_cast<double>(duration.count()) / 1e9;
   size_t bucket = 0;

@@ -59,6 +59,11 @@ struct Metrics {
   std::optional<sdwan::Figures> probes;  // nullopt if this node doesn't probe, as in the simulator
 };
 
+// By the template of a request's path: it comes from a load balancer or Prometheus.
+[[nodiscard]] bool is_monitoring(std::string_view path);
+// Its time says nothing about the node: it waits for others, hashes a password, or copies the state.
+[[nodiscard]] bool waits_by_design(std::string_view path);
+
 // Values of the process itself; zero if there is none, as in the simulator.
 struct ProcessFigures {
   double cpu_seconds = 0;

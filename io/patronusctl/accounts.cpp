@@ -21,7 +21,8 @@ std::variant<picojson::array, int> all_items(Cluster& cluster, const std::string
     const picojson::array& items = array_of(page, "items");
     all.insert(all.end(), items.begin(), items.end());
     if (text_of(page, "cursor") == "-") return all;
-    query = "?cursor=" + percent_encoded(text_of(page, "cursor"));
+    query = (path.find('?') == std::string::npos ? "?cursor=" : "&cursor=") +
+            percent_encoded(text_of(page, "cursor"));
   }
   print_error("the list " + path + " doesn't end");
   return kError;

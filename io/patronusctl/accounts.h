@@ -10,7 +10,7 @@
 
 namespace patronus::ctl {
 
-// All items of a paged list; `path` has no query. After an error, which is printed, an exit code.
+// All items of a paged list. After an error, which is printed, an exit code.
 [[nodiscard]] std::variant<picojson::array, int> all_items(Cluster& cluster, const std::string& path);
 
 // The id of a user who is named by id or email address. An exit code on an error.

@@ -4,7 +4,11 @@
 #include <memory>
 #include <optional>
 
+#include "io/base/text.h"
+#include "io/http/media_type.h"
+#include "io/limits.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/base/output.h"
 #include "io/patronusctl/verbs.h"
 
@@ -27,6 +31,18 @@ int ask(Cluster& cluster, const ApiGiven& given) {
   question.method = given.method;
   question.path = given.path;
   question.body = given.body;
+  if (given.body && given.body->starts_with('@')) {
+    ReadFile file = read_input(given.body->substr(1), limits::kHttpFileBytesMax);
+    // JSON never begins with @, but other bodies may.
+    if (file.error.empty()) {
+      question.body = http::is_json(given.content_type) ? plain_text(file.content) : std::move(file.content);
+    } else if (http::is_json(given.content_type) || is_there(given.body->substr(1))) {
+      print_error(file.error);
+      return kError;
+    } else {
+      print_warning(file.error + ", so the text itself is sent");
+    }
+  }
   question.content_type = given.content_type;
   const HttpReply reply = cluster.ask(question);
   if (reply.status < 200 || reply.status >= 300) return explain(reply);
@@ -46,7 +62,8 @@ void add_api_command(CLI::App& app, const Connection& connection, std::function<
       ->required()
       ->check(CLI::IsMember({"GET", "PUT", "POST", "DELETE", "PATCH"}, CLI::ignore_case));
   verb->add_option("PATH", given->path, "with its query")->required();
-  verb->add_option("--body", given->body, "of the request");
+  verb->add_option("--body", given->body,
+                   "of the request; @FILE reads it from a file, @- from standard input");
   verb->add_option("--content-type", given->content_type, "of the body")->capture_default_str();
   let_do(verb, connection, run, [given](Cluster& cluster) { return ask(cluster, *given); });
 }

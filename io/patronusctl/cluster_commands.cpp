@@ -141,6 +141,10 @@ int show_status(Cluster& cluster) {
   print_line("");
   print_line(verdict(status, code));
   if (const std::string zones = findings::zone_sentence(status); !zones.empty()) print_line(zones);
+  for (const picojson::value& one : array_of(status, "exports")) {
+    print_line("the " + text_of(one, "place") + " had revision " + text_of(one, "revision") + ", " +
+               text_of(one, "age_seconds") + " s ago");
+  }
   return code;
 }
 

@@ -30,6 +30,9 @@ void add_group_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_key_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_lock_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_namespace_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_audit_commands(CLI::App& app, const Connection& connection, Run& run);
+// policy, path
+void add_policy_commands(CLI::App& app, const Connection& connection, Run& run);
 // probe-responder, site probe-key
 void add_probe_commands(CLI::App& app, const Connection& connection, Run& run);
 // render litestream
@@ -54,8 +57,10 @@ void add_recover_command(CLI::App& app, const Connection& connection, Run& run);
 void add_setup_commands(CLI::App& app, const Connection& connection, Run& run);
 // user recover. The verb `user` must exist.
 void add_recover_user_command(CLI::App& app, const Connection& connection, Run& run);
-// site, policy, path, audit. The verb `site` must exist.
-void add_table_commands(CLI::App& app, const Connection& connection, Run& run);
+// state export, import. The verb `state` must exist.
+void add_state_file_commands(CLI::App& app, const Connection& connection, Run& run);
+// site, alarm. The verb `site` must exist.
+void add_site_commands(CLI::App& app, const Connection& connection, Run& run);
 // backup run and its child processes
 void add_local_backup_commands(CLI::App* backup, const Format& format, Run& run);
 // backup restore

@@ -196,18 +196,31 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
   return typed + text.substr(from);
 }
 
+// The nodes work out the alarms of the network themselves.
+std::vector<Finding> alarms_of(Cluster& cluster) {
+  std::vector<Finding> alarms;
+  const picojson::value all = json_of(cluster.ask_diagnostic("/api/v1/cluster/findings"));
+  for (const picojson::value& one : array_of(all, "findings")) {
+    if (!one.contains("alarm")) continue;
+    alarms.push_back({Severity::kOk, text_of(one, "code"), "", text_of(one, "text"), text_of(one, "remedy"),
+                      "", false, text_of(one, "alarm")});
+  }
+  return alarms;
+}
+
 int doctor(Cluster& cluster, const Connection& connection) {
   const std::vector<Examined> examined = examine_all(cluster, connection);
-  std::vector<Finding> found = findings::find(examined);
+  const bool in_full = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
+    return one.status.is<picojson::object>() && one.status.contains("nodes");
+  });
+  const std::vector<Finding> alarms = in_full ? alarms_of(cluster) : std::vector<Finding>();
+  std::vector<Finding> found = findings::with_alarms(findings::find(examined), alarms);
   for (Finding& finding : found) {
     finding.remedy = as_typed(finding.remedy, connection, cluster);
     finding.command = as_typed(finding.command, connection, cluster);
   }
   Severity worst = Severity::kOk;
   for (const Finding& finding : found) worst = std::max(worst, finding.severity);
-  const bool in_full = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
-    return one.status.is<picojson::object>() && one.status.contains("nodes");
-  });
   const bool answers =
       std::any_of(examined.begin(), examined.end(), [](const Examined& one) { return !one.node.empty(); });
   if (cluster.format() == Format::kJson) {
@@ -219,7 +232,7 @@ int doctor(Cluster& cluster, const Connection& connection) {
     print_line(text);
   } else {
     for (const Finding& finding : found) {
-      print_line((finding.severity == Severity::kOk ? "- " : "! ") + finding.text);
+      print_line((finding.severity == Severity::kOk && finding.alarm.empty() ? "- " : "! ") + finding.text);
       // The command has a line of its own, to copy it.
       if (finding.command.empty()) {
         print_line("    " + finding.remedy);
@@ -236,6 +249,8 @@ int doctor(Cluster& cluster, const Connection& connection) {
     if (safe != examined.end()) print_line(findings::zone_sentence(safe->status));
     if (!in_full && answers)
       print_line("not logged in, so the nodes tell little: " + how_to_see_more(worst != Severity::kCritical));
+    else if (worst == Severity::kOk && !alarms.empty())
+      print_line("the cluster is well, but the network has alarms");
     else if (worst == Severity::kOk)
       print_line(found.empty() ? "all is well" : "nothing is wrong");
   }
@@ -251,11 +266,11 @@ int doctor(Cluster& cluster, const Connection& connection) {
 }  // namespace
 
 void add_doctor_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
-  let_diagnose(
-      app.add_subcommand("doctor",
-                         "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
-                         "something is wrong, 4 if nobody can write."),
-      connection, run, [&connection](Cluster& cluster) { return doctor(cluster, connection); });
+  let_diagnose(app.add_subcommand(
+                   "doctor",
+                   "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
+                   "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count."),
+               connection, run, [&connection](Cluster& cluster) { return doctor(cluster, connection); });
 }
 
 }  // namespace patronus::ctl

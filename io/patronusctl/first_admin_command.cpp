@@ -22,7 +22,7 @@
 namespace patronus::ctl {
 namespace {
 
-constexpr auto kPatience = std::chrono::seconds(20);
+constexpr auto kStartPatience = std::chrono::seconds(20);
 
 struct FirstAdmin {
   std::string email;
@@ -38,7 +38,7 @@ struct Fault {
 
 // Waits for a leader, since a node that has just started may still bootstrap its cluster.
 HttpReply founded(Cluster& cluster) {
-  const auto limit = std::chrono::steady_clock::now() + kPatience;
+  const auto limit = std::chrono::steady_clock::now() + kStartPatience;
   while (true) {
     HttpReply reply = cluster.ask_status();
     const bool has_leader = reply.status == 200 && json_of(reply).get("leader").is<std::string>();

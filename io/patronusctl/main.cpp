@@ -92,6 +92,7 @@ void add_commands(CLI::App& app, Connection& connection, Format& format, std::fu
   add_setup_commands(app, connection, chosen);
   add_balancer_commands(app, connection, chosen);
   add_state_commands(app, connection, chosen);
+  add_state_file_commands(app, connection, chosen);
   add_namespace_commands(app, connection, chosen);
   add_lock_commands(app, connection, chosen);
   add_snapshot_commands(app, connection, chosen);
@@ -103,7 +104,9 @@ void add_commands(CLI::App& app, Connection& connection, Format& format, std::fu
   add_key_commands(app, connection, chosen);
   add_first_admin_command(app, connection, chosen);
   add_probe_commands(app, connection, chosen);
-  add_table_commands(app, connection, chosen);
+  add_site_commands(app, connection, chosen);
+  add_policy_commands(app, connection, chosen);
+  add_audit_commands(app, connection, chosen);
   add_api_command(app, connection, chosen);
   add_backup_commands(app, connection, chosen);
   add_export_commands(app, connection, chosen);

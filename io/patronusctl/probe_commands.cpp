@@ -8,13 +8,17 @@
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/base/files.h"
 #include "io/patronusctl/probe_responder.h"
+#include "io/patronusctl/tables.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {
 namespace {
 
 int show_key(Cluster& cluster, const std::string& site, const std::string& file) {
-  const HttpReply reply = cluster.ask(get("/api/v1/sites/" + percent_encoded(site) + "/probe-key"));
+  const OrExit<picojson::value> found = find_entity(cluster, kSiteKind, site);
+  if (const int* code = std::get_if<int>(&found)) return *code;
+  const std::string id = text_of(std::get<picojson::value>(found), "id");
+  const HttpReply reply = cluster.ask(get("/api/v1/sites/" + percent_encoded(id) + "/probe-key"));
   if (reply.status != 200) return explain(reply);
   const picojson::value answer = json_of(reply);
   if (!file.empty()) {
@@ -22,7 +26,7 @@ int show_key(Cluster& cluster, const std::string& site, const std::string& file)
       print_error(*failed);
       return kError;
     }
-    if (cluster.format() == Format::kTable) print_line("wrote the key of site " + site + " to " + file);
+    if (cluster.format() == Format::kTable) print_line("wrote the key of site " + id + " to " + file);
     return kOk;
   }
   if (cluster.format() == Format::kJson) {
@@ -43,7 +47,9 @@ void add_probe_commands(CLI::App& app, const Connection& connection, std::functi
                                       "A site's end of the probes: answers the nodes, and sends on to other "
                                       "sites what is for them. Runs until "
                                       "SIGTERM; SIGUSR1 prints what it has counted.");
-  verb->add_option("--site", given->site, "the site's id")->required();
+  verb->add_option("--site", given->site,
+                   "the site's id, which site probe-key prints; the responder can't look up a name")
+      ->required();
   verb->add_option("--key-file", given->key_file,
                    "file of the site's key, as patronusctl site probe-key ID --out FILE writes it")
       ->required();
@@ -78,7 +84,7 @@ void add_probe_commands(CLI::App& app, const Connection& connection, std::functi
   site->require_subcommand(1);
   verb = site->add_subcommand(
       "probe-key", "The key that a site's responder needs. Whoever has it can answer for the site.");
-  verb->add_option("ID", key->site, "the site's id")->required();
+  verb->add_option("ID", key->site, "the site's name or id")->required();
   verb->add_option("--out", key->file, "write it to this file, for its owner alone, rather than show it");
   let_do(verb, connection, run, [key](Cluster& cluster) { return show_key(cluster, key->site, key->file); });
 }

@@ -1,11 +1,7 @@
 // The verbs for replicated state: state get, put, delete, batch, list, watch.
 #include "io/patronusctl/commands.h"
 
-#include <array>
 #include <chrono>
-#include <cstdio>
-#include <fstream>
-#include <iterator>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -18,6 +14,7 @@
 #include "io/json/writer.h"
 #include "io/limits.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/files.h"
 #include "io/patronusctl/event_stream.h"
 #include "io/patronusctl/verbs.h"
 
@@ -80,24 +77,13 @@ int get_key(Cluster& cluster, const KeyGiven& g) {
   return kOk;
 }
 
-// Reads the value from the command line, a file, or standard input ("-").
-std::optional<std::string> read_value(const KeyGiven& g, size_t bytes_max = limits::kWideValueBytesMax) {
+// Reads the value from the command line, a file, or standard input ("-"). Prints why it can't.
+std::optional<std::string> read_value(const KeyGiven& g) {
   if (g.file.empty()) return g.value;
-  std::string bytes;
-  if (g.file == "-") {
-    std::array<char, 65536> part{};
-    size_t size = 0;
-    while (bytes.size() <= bytes_max && (size = std::fread(part.data(), 1, part.size(), stdin)) > 0)
-      bytes.append(part.data(), size);
-    return std::ferror(stdin) != 0 ? std::nullopt : std::optional(std::move(bytes));
-  }
-  std::ifstream in(g.file, std::ios::binary);
-  if (!in) return std::nullopt;
-  bytes.resize(bytes_max + 1);
-  in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  if (in.bad()) return std::nullopt;  // for example a directory
-  bytes.resize(static_cast<size_t>(in.gcount()));
-  return bytes;
+  ReadFile file = read_input(g.file, limits::kHttpBodyBytesMax);
+  if (file.error.empty()) return std::move(file.content);
+  print_error(file.error);
+  return std::nullopt;
 }
 
 int put_key(Cluster& cluster, const KeyGiven& g) {
@@ -117,10 +103,7 @@ int put_key(Cluster& cluster, const KeyGiven& g) {
     question.path += "?ttl_seconds=" + std::to_string(std::chrono::ceil<std::chrono::seconds>(*ttl).count());
   }
   question.body = read_value(g);
-  if (!question.body) {
-    print_error("'" + g.file + "' can't be read");
-    return kError;
-  }
+  if (!question.body) return kError;
   question.content_type = g.content_type;
   add_conditions(g, question);
   const HttpReply reply = cluster.ask(question);
@@ -179,11 +162,8 @@ int run_batch(Cluster& cluster, const KeyGiven& g) {
   Question question;
   question.method = "POST";
   question.path = "/api/v1/state/" + percent_encoded(g.ns) + "/batch";
-  question.body = read_value(g, limits::kHttpBodyBytesMax);
-  if (!question.body) {
-    print_error("'" + g.file + "' can't be read");
-    return kError;
-  }
+  question.body = read_value(g);
+  if (!question.body) return kError;
   question.body = plain_text(*question.body);
   apply_once(question);
   const HttpReply reply = cluster.ask(question);

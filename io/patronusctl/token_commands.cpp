@@ -113,11 +113,13 @@ std::string scope_text(const picojson::value& token) {
 }
 
 int list_tokens(Cluster& cluster) {
-  return list_pages(cluster, "/api/v1/tokens", {"TOKEN", "NAME", "ROLE", "NAMESPACES", "CREATED", "EXPIRES"},
+  return list_pages(cluster, "/api/v1/tokens",
+                    {"TOKEN", "NAME", "ROLE", "NAMESPACES", "CREATED", "EXPIRES", "LAST USED"},
                     [](const picojson::value& token) -> std::vector<std::string> {
-                      return {text_of(token, "id"),         text_of(token, "name"),
-                              text_of(token, "role"),       scope_text(token),
-                              text_of(token, "created_at"), text_of(token, "expires_at")};
+                      return {text_of(token, "id"),          text_of(token, "name"),
+                              text_of(token, "role"),        scope_text(token),
+                              text_of(token, "created_at"),  text_of(token, "expires_at"),
+                              text_of(token, "last_used_at")};
                     });
 }
 

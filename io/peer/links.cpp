@@ -256,6 +256,9 @@ std::string PeerLinks::failure_of(ConnId conn, Stream& stream) const {
   }
   if (said.is_replica && listener_.is_members_id(said.id))
     return "is a replica with the id of the voter " + said.id + "; give it a PATRONUS_NODE_ID of its own";
+  if (said.is_replica && !listener_.admits_any_node() && ports_.proven_identity(conn) == said.id)
+    return "is a replica with the certificate of a voter; with PATRONUS_AUTO_JOIN=off it needs one for "
+           "replicas";
   stream.identified = true;
   return "";
 }

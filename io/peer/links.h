@@ -45,6 +45,8 @@ class PeerLinks {
     virtual bool is_revoked(const NodeId&, const std::string&) const { return false; }
     // True if a member has this id, so that no replica may.
     virtual bool is_members_id(const NodeId&) const { return false; }
+    // True if a certificate for any node is enough to take part (PATRONUS_AUTO_JOIN).
+    virtual bool admits_any_node() const { return true; }
     // A node that this node has dialled refuses it. The text says who and why.
     virtual void on_refused(peer::Refusal, const std::string&) {}
   };

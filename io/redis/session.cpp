@@ -104,8 +104,7 @@ std::optional<std::string> read_hello_options(const std::vector<std::string>& wo
 
 }  // namespace
 
-std::optional<std::string> obstacle(const Gateway& gateway, Session& session, const CommandInfo& info,
-                                    Now now) {
+std::optional<std::string> obstacle(Gateway& gateway, Session& session, const CommandInfo& info, Now now) {
   if (session.is_known() && !gateway.confirm(session.caller, now)) session.caller = {};
   if (info.command == Command::kAuth || info.command == Command::kHello || info.command == Command::kQuit)
     return std::nullopt;

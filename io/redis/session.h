@@ -36,8 +36,8 @@ inline constexpr std::string_view kNoLeader =
 
 // Why the client may not use this command; nullopt if it may. A client whose token has ended is unknown from
 // then on.
-[[nodiscard]] std::optional<std::string> obstacle(const Gateway& gateway, Session& session,
-                                                  const CommandInfo& info, Now now);
+[[nodiscard]] std::optional<std::string> obstacle(Gateway& gateway, Session& session, const CommandInfo& info,
+                                                  Now now);
 
 // AUTH, or HELLO.
 struct Greeting {

@@ -50,6 +50,11 @@ inline constexpr int64_t kSampleMinutesMax = 60;  // that a request may ask for
 inline constexpr size_t kProbeDatagramBytesMax = 512;
 inline constexpr int kProbeSocketBytes = 1 << 20;  // for responses that haven't been read yet
 
+// Alarms and metrics.
+inline constexpr size_t kAlarmFindingsMax = 20;
+inline constexpr size_t kAlarmPoliciesShown = 50;  // of one alarm
+inline constexpr size_t kMeasuredObjects = 500;    // sites, paths, policies and alarms with metrics, each
+
 // Names of endpoints.
 inline constexpr size_t kProbeLookUpsMax = 2;         // at the same time
 inline constexpr Duration kProbeNameKept = 60s;       // then it is looked up again

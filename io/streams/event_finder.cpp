@@ -113,7 +113,7 @@ void EventFinder::add_records(const Store& store, std::vector<ClusterEvent>& fou
     const AuditRecord& record = at->second;
     found.push_back(audit_event(record));
     if (std::optional<ClusterEvent> event = public_event(record)) found.push_back(std::move(*event));
-    if (record.action == "state.restore")
+    if (record.action == "state.restore" || record.action.ends_with(".import"))
       found.push_back({record.index, record.wall_ms, false, reset_message(record.index, record.wall_ms)});
   }
 }

@@ -30,7 +30,8 @@ void WatchStream::lag_from(Index revision) {
 // When the client reconnects, the response to that request says what was wrong, if anything.
 Stream::Next WatchStream::turn(const Turn& turn, std::string& out) {
   const auto may_read = [&](const Watch& watch) { return permit_.may_read(watch.ns); };
-  if (turn.drains || !std::ranges::all_of(watched_.all, may_read)) return Next::kEnd;
+  if (turn.drains || permit_.is_over(turn.now) || !std::ranges::all_of(watched_.all, may_read))
+    return Next::kEnd;
   const bool is_progress_due = turn.now.mono >= next_progress_;
   if (is_progress_due) {
     next_progress_ = turn.now.mono + limits::kWatchProgressInterval;

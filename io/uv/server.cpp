@@ -70,6 +70,7 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.log_segments = std::move(recovered.segments);
   options.request_timeout = config.request_timeout;
   options.web_directory = config.web_directory;
+  options.ctl_command = config.ctl_command;
   options.advertises_https = config.listen_https.has_value();
   options.settings = config.live;
   options.zone = config.zone;

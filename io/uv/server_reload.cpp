@@ -35,6 +35,20 @@ std::vector<std::string> restart_only_changes(const Config& running, const Confi
   return variables;
 }
 
+// The secret in use may exist nowhere but in the nodes' memory, so a reload must not drop it.
+std::optional<std::string> lost_secret(Driver& driver, const std::vector<auth::ClusterSecret>& secrets) {
+  auth::Crypto& active = driver.secrets().active();
+  const std::string fingerprint = auth::fingerprint_of(active);
+  const auto is_active = [&](const auth::ClusterSecret& one) {
+    return auth::fingerprint_of(*one.crypto) == fingerprint;
+  };
+  if (!auth::opens_signing_key(active, driver.node().store().accounts()) ||
+      std::ranges::any_of(secrets, is_active))
+    return std::nullopt;
+  return "the settings lack the cluster secret that is in use (" + fingerprint +
+         "); put it back, and add a new one as a further line. Don't restart the node before";
+}
+
 }  // namespace
 
 std::vector<auth::ClusterSecret> cluster_secrets_of(const Config& config) {
@@ -57,7 +71,12 @@ void Server::take_settings(const NodeSettings& read) {
       log_line(LogLevel::kError, "reload", error + "; no setting was changed");
     return driver_->note_reload({{}, read.errors.front()});
   }
-  driver_->reload(read.config.live, cluster_secrets_of(read.config));
+  std::vector<auth::ClusterSecret> secrets = cluster_secrets_of(read.config);
+  if (const std::optional<std::string> error = lost_secret(*driver_, secrets)) {
+    log_line(LogLevel::kError, "reload", *error + "; no setting was changed");
+    return driver_->note_reload({{}, *error});
+  }
+  driver_->reload(read.config.live, std::move(secrets));
   if (std::exchange(config_.cluster_secrets, read.config.cluster_secrets) != read.config.cluster_secrets) {
     std::string names;
     for (const std::string& one : driver_->secrets().fingerprints())

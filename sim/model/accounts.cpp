@@ -211,7 +211,8 @@ Response revoke_token(Execution& run) {
 
 Response list_tokens(Execution& run) {
   List items;
-  for (const auto& [id, token] : run.state.tokens) items.push_back(token_item(id, token));
+  for (const auto& [id, token] : run.state.tokens)
+    items.push_back(with(token_item(id, token), {{"last_used_at", anything()}}));
   return {200, object({{"items", items}})};
 }
 

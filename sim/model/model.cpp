@@ -55,7 +55,7 @@ bool needs_upgrade(const Request& request) {
                             action.find("/groups") != std::string::npos ||
                             action.find("/cluster/config") != std::string::npos;
   return (is_new_route && !action.starts_with("GET")) || text_of(request.body, "role") == "member" ||
-         has(request.body, "redis_namespace");
+         has(request.body, "redis_namespace") || has(request.body, "tags") || has(request.body, "latitude");
 }
 
 bool names_wide_key(const Request& request) {
@@ -315,7 +315,10 @@ int64_t Model::oldest_in_bound(const Call& call) const {
 std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
   std::set<int> statuses{
       refusal_of(valid_rights(state(), call, wall_ms(now_ms) + kWallErrorMs), call.request)};
-  const int64_t earliest_ms = wall_ms(call.began_ms) - kWallErrorMs;
+  // The cluster's time falls behind when a leader whose own clock is wrong continues from the last entry.
+  const Moment& latest = at(call.began);
+  const int64_t earliest_ms =
+      std::min(wall_ms(call.began_ms), latest.wall_ms + call.began_ms - latest.committed_ms) - kWallErrorMs;
   // A node that would refuse a caller by namespace first catches up with the leader, except for Redis.
   const bool catches_up =
       !call.request.is_redis() && !spaces_of(call.request).empty() &&

@@ -81,12 +81,16 @@ constexpr Row kRows[] = {
     {kViewer,   kAnywhere,  "GET",    "/api/v1/leases/{id}"},
     {kOperator, kAnywhere,  "POST",   "/api/v1/leases"},
     {kOperator, kAnywhere,  "POST DELETE", "/api/v1/leases/{id}"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/locks /api/v1/cluster/leases"},
 
     // Sites and measurements.
     {kViewer,   kUnlimited, "GET",    "/api/v1/sites /api/v1/sites/{id} /api/v1/policies /api/v1/policies/{id}"},
     {kOperator, kUnlimited, "POST",   "/api/v1/sites /api/v1/policies"},
     {kOperator, kUnlimited, "PUT DELETE", "/api/v1/sites/{id} /api/v1/policies/{id}"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/sites/{id}/probe-key"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/sites/export /api/v1/policies/export"},
+    {kOperator, kUnlimited, "POST",   "/api/v1/sites/import /api/v1/policies/import"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/policies/{id}/switches /api/v1/alarms"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/paths /api/v1/paths/{id} /api/v1/paths/{id}/metrics"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/metrics/summary /api/v1/metrics/timeseries"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/ws/events /api/v1/ws/metrics"},

@@ -1,4 +1,5 @@
 // Sites, policies and their paths (deploy/docs/sites.md). What probes find is not modelled.
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -17,7 +18,7 @@ Json table_item(const std::string& id, const Row& row) {
                                       {"create_revision", row.created},
                                       {"mod_revision", row.modified},
                                       {"version", row.version}});
-  if (!has(item, "endpoints")) return with(item, {{"selected_path", anything()}});
+  if (!has(item, "endpoints")) return with(item, {{"selected_path", anything()}, {"compliance", anything()}});
   List endpoints;
   for (const Json& endpoint : list_of(item, "endpoints"))
     endpoints.push_back(with(endpoint, {{"reachable", anything()}}));
@@ -32,10 +33,30 @@ const Row& existing_row(Execution& run) {
   return row->second;
 }
 
+Json merged(Json fields, const Json& given) {
+  for (const auto& [name, value] : given.get<picojson::object>()) fields = with(fields, {{name, value}});
+  return fields;
+}
+
+Json new_site() {
+  return object({{"key_generation", 1},
+                 {"tags", List{}},
+                 {"latitude", Json()},
+                 {"longitude", Json()},
+                 {"maintenance", Json()}});
+}
+
+Json new_policy() {
+  return object({{"enabled", true},
+                 {"prefer", "score"},
+                 {"max_latency_ms", Json()},
+                 {"max_jitter_ms", Json()},
+                 {"max_packet_loss_pct", Json()}});
+}
+
 // `defaults` has the fields that the request may leave out.
 Response write_row(Execution& run, const std::string& id, Json defaults) {
-  for (const auto& [name, value] : run.request.body.get<picojson::object>())
-    defaults = with(defaults, {{name, value}});
+  defaults = merged(defaults, run.request.body);
   for (const auto& [other, row] : table_of(run)) {
     if (other != id && row.fields.get("name") == defaults.get("name")) refuse(409, "name_taken");
   }
@@ -52,9 +73,8 @@ Response write_row(Execution& run, const std::string& id, Json defaults) {
 }
 
 Response write_site(Execution& run) {
-  if (!run.has_arg("id")) return write_row(run, run.chosen_id, object({{"key_generation", 1}}));
-  return write_row(run, run.arg("id"),
-                   object({{"key_generation", existing_row(run).fields.get("key_generation")}}));
+  if (!run.has_arg("id")) return write_row(run, run.chosen_id, new_site());
+  return write_row(run, run.arg("id"), existing_row(run).fields);
 }
 
 Response write_policy(Execution& run) {
@@ -64,12 +84,54 @@ Response write_policy(Execution& run) {
   if (run.has_arg("id")) existing_row(run);
   if (!run.state.sites.contains(source) || !run.state.sites.contains(destination))
     refuse(422, "no_such_site");
-  return write_row(run, run.has_arg("id") ? run.arg("id") : run.chosen_id,
-                   object({{"enabled", true},
-                           {"prefer", "score"},
-                           {"max_latency_ms", Json()},
-                           {"max_jitter_ms", Json()},
-                           {"max_packet_loss_pct", Json()}}));
+  return write_row(run, run.has_arg("id") ? run.arg("id") : run.chosen_id, new_policy());
+}
+
+// The id of the row with this name; empty if there is none.
+std::string id_by_name(const Rows& rows, const Json& name) {
+  const auto at =
+      std::ranges::find_if(rows, [&](const auto& row) { return row.second.fields.get("name") == name; });
+  return at == rows.end() ? "" : at->first;
+}
+
+// A policy of a file names its sites.
+Json with_site_ids(const Execution& run, Json policy) {
+  for (const char* end : {"source_site", "destination_site"}) {
+    const std::string id = id_by_name(run.state.sites, policy.get(end));
+    if (id.empty()) refuse(422, run.is_entry ? "no_such_site" : "invalid_file");
+    policy = with(policy, {{end, id}});
+  }
+  return policy;
+}
+
+// A new row's id is the chosen one of 22 characters, with the row's position as the last five.
+Response import_rows(Execution& run) {
+  const std::string table = is_about_sites(run.request) ? "sites" : "policies";
+  const bool is_dry_run = run.has_arg("dry_run");
+  List items = list_of(run.request.body, table);
+  for (Json& item : items) item = table == "sites" ? item : with_site_ids(run, item);
+  if (!run.state.is_upgraded) refuse(409, "upgrade_pending");
+  int64_t created = 0;
+  int64_t changed = 0;
+  for (size_t i = 0; i < items.size(); ++i) {
+    std::string id = id_by_name(table_of(run), items[i].get("name"));
+    const Json before = !id.empty()        ? table_of(run).at(id).fields
+                        : table == "sites" ? new_site()
+                                           : new_policy();
+    if (merged(before, items[i]) == before) continue;
+    ++(id.empty() ? created : changed);
+    if (id.empty()) id = run.chosen_id.substr(0, 17) + "0000" + std::to_string(i);
+    if (!is_dry_run) run.put_row(table_of(run), id, merged(before, items[i]));
+  }
+  if (!is_dry_run && created + changed > 0)
+    run.audit(table + ".import", "",
+              Json(std::to_string(created) + " created, " + std::to_string(changed) + " changed"));
+  return {200, object({{"dry_run", is_dry_run},
+                       {"created", created},
+                       {"changed", changed},
+                       {"unchanged", static_cast<int64_t>(items.size()) - created - changed},
+                       {"changes", anything()},
+                       {"notes", List{}}})};
 }
 
 Response delete_row(Execution& run) {
@@ -135,6 +197,8 @@ constexpr Operation kTableOperations[] = {
     {"GET /api/v1/sites/{id}", get_row},
     {.action = "GET /api/v1/sites", .run = list_rows, .is_stale = true},
     {"GET /api/v1/sites/{id}/probe-key", get_probe_key},
+    {"POST /api/v1/sites/import", import_rows},
+    {"POST /api/v1/policies/import", import_rows},
     {"POST /api/v1/policies", write_policy},
     {"PUT /api/v1/policies/{id}", write_policy},
     {"DELETE /api/v1/policies/{id}", delete_row},

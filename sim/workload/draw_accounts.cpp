@@ -125,8 +125,10 @@ Json draw_site(const Draw& d) {
                                 {"interface_type", d.pick({"lte", "fiber"})},
                                 {"cost_per_gb", static_cast<double>(d.number(3)) / 4}}));
   }
-  const Json site = object({{"name", "site " + std::to_string(d.number(4))}, {"endpoints", endpoints}});
-  return d.chance(200) ? with(site, {{"key_generation", 1 + d.number(3)}}) : site;
+  Json site = object({{"name", "site " + std::to_string(d.number(4))}, {"endpoints", endpoints}});
+  if (d.chance(200)) site = with(site, {{"tags", model::List{Json(d.pick({"hub", "shop"}))}}});
+  if (d.chance(150)) site = with(site, {{"latitude", 46.5}, {"longitude", d.chance(500) ? 7.25 : -7.25}});
+  return site;
 }
 
 Json draw_policy(const Draw& d) {
@@ -145,12 +147,30 @@ Request draw_table_request(Draw& d) {
   const std::string path = is_site ? " /api/v1/sites" : " /api/v1/policies";
   const model::Rows& rows = is_site ? d.state().sites : d.state().policies;
   const std::string method = d.pick({"POST", "POST", "POST", "PUT", "PUT", "DELETE", "GET", "LIST"});
-  const Json body = method[0] != 'P' ? Json() : is_site ? draw_site(d) : draw_policy(d);
+  Json body = method[0] != 'P' ? Json() : is_site ? draw_site(d) : draw_policy(d);
+  if (method[0] == 'P' && is_site && d.chance(200)) body = with(body, {{"key_generation", 1 + d.number(3)}});
   if (method == "POST") return d.idempotent({method + path, {}, body});
   if (method == "LIST" && is_site && d.chance(300)) return {"GET" + path, {{"name", "site 1"}}};
   if (method == "LIST") return d.with_consistency(d.paged({"GET" + path}));
   const Request request{method + path + "/{id}", {{"id", d.id_in(rows)}}, body};
   return method == "GET" ? d.with_consistency(request) : d.idempotent(d.with_condition(request, rows));
+}
+
+Request draw_import(Draw& d) {
+  const bool is_site = d.state().sites.size() < 2 || d.chance(500);
+  model::List items;
+  for (int64_t number = d.number(2), last = number + d.number(3); number <= last; ++number) {
+    const int64_t source = d.number(4);
+    items.push_back(
+        is_site ? with(draw_site(d), {{"name", "site " + std::to_string(number)}})
+                : with(draw_policy(d), {{"name", "policy " + std::to_string(number)},
+                                        {"source_site", "site " + std::to_string(source)},
+                                        {"destination_site", "site " + std::to_string((source + 1) % 4)}}));
+  }
+  const std::string table = is_site ? "sites" : "policies";
+  Request request{"POST /api/v1/" + table + "/import", {}, object({{table, items}})};
+  if (d.chance(200)) request.args["dry_run"] = "1";
+  return request;
 }
 
 Request draw_paths(Draw& d) {
@@ -163,7 +183,8 @@ Request draw_probe_key(Draw& d) {
   return d.with_consistency({"GET /api/v1/sites/{id}/probe-key", {{"id", d.id_in(d.state().sites)}}});
 }
 
-constexpr Choice kTableChoices[] = {{10, draw_table_request}, {1, draw_paths}, {1, draw_probe_key}};
+constexpr Choice kTableChoices[] = {
+    {10, draw_table_request}, {2, draw_import}, {1, draw_paths}, {1, draw_probe_key}};
 
 }  // namespace
 

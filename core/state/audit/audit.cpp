@@ -95,6 +95,13 @@ Audited audit_correction(const CorrectTimeOp& op, const WriteResult&) {
       "set back by " + std::to_string(op.set_back_ms / 1000) + " s, to what most nodes' clocks show");
 }
 
+Audited audit_import(std::string action, const WriteResult& result) {
+  if (result.number == 0) return std::nullopt;
+  const ImportCounts counts = ImportCounts::of(result.number);
+  return audited(std::move(action), "",
+                 std::to_string(counts.created) + " created, " + std::to_string(counts.changed) + " changed");
+}
+
 // Of the system's own keys, only those of the registry matter to administrators.
 Audited audit_batch(const BatchOp& op, const WriteResult&) {
   if (!is_in_registry(op.ns) || op.then.empty()) return std::nullopt;

@@ -31,6 +31,7 @@ struct Entity {
     ar(create_revision);
     ar(mod_revision);
     ar(version);
+    if constexpr (requires { fields.details; }) ar.last_struct(fields.details);
   }
   friend bool operator==(const Entity&, const Entity&) = default;
 };
@@ -122,12 +123,12 @@ class EntityTable : public RowTable<kKind, std::map<std::string, Entity<Fields>,
     return true;
   }
 
- private:
   // Such an id fits between the zeros of a row's key, and in the path of a URL.
   static bool is_table_id(std::string_view id) {
     return !id.empty() && id.size() <= limits::kTableIdBytesMax && is_alphanumeric(id, "-_");
   }
 
+ private:
   std::map<std::string, std::string, std::less<>> ids_;  // by name
 };
 

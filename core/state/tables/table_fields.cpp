@@ -80,6 +80,31 @@ std::optional<FieldFault> fault_of(const SiteFields& fields) {
   return std::nullopt;
 }
 
+std::optional<FieldFault> fault_of(const SiteContent& content) {
+  if (std::optional<FieldFault> fault = fault_of(static_cast<const SiteFields&>(content))) return fault;
+  const auto& [tags, coordinates, maintenance] = content.details;
+  if (tags.size() > kSiteTagsMax)
+    return FieldFault{"tags", "must be at most " + std::to_string(kSiteTagsMax)};
+  for (const std::string& tag : tags) {
+    // A cell of a spreadsheet separates tags by these.
+    if (tag.size() > kSiteTagBytesMax || name_fault(tag) || tag.find_first_of(",;") != std::string::npos) {
+      return FieldFault{"tags", "must each have 1 to " + std::to_string(kSiteTagBytesMax) +
+                                    " bytes, without ',', ';', control characters or spaces at the ends"};
+    }
+    if (std::ranges::count(tags, tag) > 1) return FieldFault{"tags", "must differ from each other"};
+  }
+  const auto is_beyond = [](int64_t value, int64_t most) { return value < -most || value > most; };
+  if (coordinates && is_beyond(coordinates->latitude, Coordinates::kLatitudeMax))
+    return FieldFault{"latitude", "must be -90 to 90"};
+  if (coordinates && is_beyond(coordinates->longitude, Coordinates::kLongitudeMax))
+    return FieldFault{"longitude", "must be -180 to 180"};
+  if (maintenance && maintenance->until_wall_ms <= maintenance->from_wall_ms)
+    return FieldFault{"maintenance.until", "must be after the beginning"};
+  if (maintenance && has_control_character(maintenance->reason))
+    return FieldFault{"maintenance.reason", "must not have control characters"};
+  return std::nullopt;
+}
+
 std::optional<FieldFault> fault_of(const PolicyFields& fields) {
   if (std::optional<std::string> fault = name_fault(fields.name)) return FieldFault{"name", *fault};
   if (fields.source_site.empty()) return FieldFault{"source_site", "must be a site's id"};
@@ -109,6 +134,7 @@ void read_name(std::string_view name, PathKey& key) {
   read_name(name, {&key.source_site, &key.source_endpoint, &key.destination_site, &key.destination_endpoint});
 }
 
-std::string path_id(const PathKey& key) { return to_hex(hash64(serialized(key))); }
+uint64_t path_number(const PathKey& key) { return hash64(serialized(key)); }
+std::string path_id(const PathKey& key) { return to_hex(path_number(key)); }
 
 }  // namespace patronus

@@ -6,11 +6,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/base/types.h"
+#include "core/state/tables/site_details.h"
 
 namespace patronus {
 
@@ -38,6 +41,13 @@ struct SiteFields {
     ar(key_generation);
   }
   friend bool operator==(const SiteFields&, const SiteFields&) = default;
+};
+
+// A site in the state. Its row has the details at its end (Entity::serialize).
+struct SiteContent : SiteFields {
+  SiteDetails details = {};
+
+  friend bool operator==(const SiteContent&, const SiteContent&) = default;
 };
 
 enum class PathPreference : uint8_t { kScore = 1, kLatency = 2, kLoss = 3, kCost = 4 };
@@ -74,12 +84,14 @@ struct PutEntityOp {
   bool create = false;  // true: the id must not exist; false: it must
   Fields fields;
   std::optional<Index> expected;  // mod_revision
+  DetailsChange details = {};     // only of a site
 
   void serialize(auto& ar) {
     ar(id, limits::kTableIdBytesMax);
     ar(create);
     ar(fields);
     ar(expected);
+    if constexpr (std::is_same_v<Fields, SiteFields>) ar.added(protocol::kSiteDetails, details);
   }
   friend bool operator==(const PutEntityOp&, const PutEntityOp&) = default;
 };
@@ -166,7 +178,77 @@ struct VerdictsOp {
   friend bool operator==(const VerdictsOp&, const VerdictsOp&) = default;
 };
 
-using TableOp = std::variant<PutSiteOp, DeleteSiteOp, PutPolicyOp, DeletePolicyOp, VerdictsOp>;
+// Imports create or change sites or policies by their names, all or none. What a row doesn't give stays as it
+// is, or has its default value.
+struct ImportedSite {
+  SiteFields fields;  // its key_generation is ignored
+  DetailsChange details = {};
+
+  const std::string& name() const { return fields.name; }
+  void serialize(auto& ar) {
+    ar(fields);
+    ar(details);
+  }
+  friend bool operator==(const ImportedSite&, const ImportedSite&) = default;
+};
+struct ImportSitesOp {
+  static constexpr uint8_t kTag = 5;
+  std::string id;  // the ids of new sites are made from it
+  std::vector<ImportedSite> rows;
+  bool has_costs = true;  // false: endpoints that remain keep theirs
+
+  void serialize(auto& ar) {
+    ar.needs(protocol::kSiteDetails);
+    ar(id, limits::kTableIdBytesMax);
+    ar(rows, limits::kSitesMax, 15);
+    ar(has_costs);
+  }
+  friend bool operator==(const ImportSitesOp&, const ImportSitesOp&) = default;
+};
+struct ImportedPolicy {
+  using Limit = std::optional<std::optional<uint32_t>>;
+  std::string policy_name;
+  std::string source_site;  // by name, like the next
+  std::string destination_site;
+  std::optional<bool> enabled = {};
+  std::optional<PathPreference> prefer = {};
+  Limit max_latency_us = {};
+  Limit max_jitter_us = {};
+  Limit max_loss_ppm = {};
+
+  const std::string& name() const { return policy_name; }
+  void serialize(auto& ar) {
+    for (std::string* text : {&policy_name, &source_site, &destination_site})
+      ar(*text, limits::kTableNameBytesMax);
+    ar(enabled);
+    ar(prefer, PathPreference::kCost);
+    for (Limit* limit : {&max_latency_us, &max_jitter_us, &max_loss_ppm}) ar(*limit);
+  }
+  friend bool operator==(const ImportedPolicy&, const ImportedPolicy&) = default;
+};
+struct ImportPoliciesOp {
+  static constexpr uint8_t kTag = 6;
+  std::string id;
+  std::vector<ImportedPolicy> rows;
+
+  void serialize(auto& ar) {
+    ar.needs(protocol::kSiteDetails);
+    ar(id, limits::kTableIdBytesMax);
+    ar(rows, limits::kPoliciesMax, 17);
+  }
+  friend bool operator==(const ImportPoliciesOp&, const ImportPoliciesOp&) = default;
+};
+// What an import has done. WriteResult::number has both.
+struct ImportCounts {
+  uint64_t created = 0;
+  uint64_t changed = 0;
+
+  [[nodiscard]] uint64_t packed() const { return changed << 32U | created; }
+  [[nodiscard]] static ImportCounts of(uint64_t packed) { return {packed & UINT32_MAX, packed >> 32U}; }
+};
+
+using TableOp = std::variant<PutSiteOp, DeleteSiteOp, PutPolicyOp, DeletePolicyOp, VerdictsOp, ImportSitesOp,
+                             ImportPoliciesOp>;
 
 // Why these fields can't be a site's or policy's; nullopt if they can. This checks names, addresses and
 // numbers. Conflicts with other sites and policies are checked when the entry is applied. `field` names the
@@ -176,9 +258,11 @@ struct FieldFault {
   std::string reason;
 };
 [[nodiscard]] std::optional<FieldFault> fault_of(const SiteFields& fields);
+[[nodiscard]] std::optional<FieldFault> fault_of(const SiteContent& content);
 [[nodiscard]] std::optional<FieldFault> fault_of(const PolicyFields& fields);
 
-// 16 hexadecimal digits.
+// A path's id, as a number and as 16 hexadecimal digits.
+[[nodiscard]] uint64_t path_number(const PathKey& key);
 [[nodiscard]] std::string path_id(const PathKey& key);
 
 }  // namespace patronus

@@ -16,25 +16,31 @@ WriteResult Tables::apply(const TableOp& op, Index at, const Stamp& stamp) {
 WriteResult Tables::execute(const PutSiteOp& op, Index at, const Stamp& stamp) {
   if (std::optional<WriteResult> refusal = sites_.put_obstacle(op)) return *refusal;
   const Site* found = site(op.id);
-  SiteFields fields = op.fields;
+  SiteContent fields{op.fields,
+                     op.details.applied_to(found == nullptr ? SiteDetails{} : found->fields.details)};
   if (found != nullptr && fields.key_generation == 0) fields.key_generation = found->fields.key_generation;
   if (fault_of(fields)) return refused(Outcome::kRefused);
   if (sites_.is_taken(fields.name, op.id)) return refused(Outcome::kNameTaken);
   const size_t endpoints_before = found == nullptr ? 0 : found->fields.endpoints.size();
   const size_t endpoints = endpoint_count_ - endpoints_before + fields.endpoints.size();
-  const bool too_many = (found == nullptr && sites().size() >= limits::kSitesMax) ||
-                        endpoints > limits::kEndpointsMax ||
-                        (found != nullptr && paths_with(op.id, fields) > limits::kPathsMax);
+  const bool too_many =
+      (found == nullptr && sites().size() >= limits::kSitesMax) || endpoints > limits::kEndpointsMax ||
+      (found != nullptr && paths_with({{op.id, fields.endpoints.size()}}) > limits::kPathsMax);
   if (too_many) return refused(Outcome::kLimitReached);
 
+  put_site(op.id, std::move(fields), at, stamp);
+  rebuild_paths_of(op.id);
+  return SiteTable::result_of(*site(op.id));
+}
+
+void Tables::put_site(const std::string& id, SiteContent content, Index at, const Stamp& stamp) {
+  const Site* found = site(id);
   const std::vector<SiteEndpoint> before =
       found == nullptr ? std::vector<SiteEndpoint>() : found->fields.endpoints;
-  endpoint_count_ = endpoints;
-  sites_.put(op.id, std::move(fields), at, stamp.wall_ms);
-  drop_endpoint_states(op.id, before);
-  rebuild_paths_of(op.id);
+  endpoint_count_ = endpoint_count_ - before.size() + content.endpoints.size();
+  sites_.put(id, std::move(content), at, stamp.wall_ms);
+  drop_endpoint_states(id, before);
   ++version_;
-  return SiteTable::result_of(*site(op.id));
 }
 
 WriteResult Tables::execute(const DeleteSiteOp& op, Index, const Stamp&) {
@@ -65,14 +71,18 @@ WriteResult Tables::execute(const PutPolicyOp& op, Index at, const Stamp& stamp)
       pairs_.contains(pair) ? 0 : source->fields.endpoints.size() * destination->fields.endpoints.size();
   if (paths_.size() + added > limits::kPathsMax) return refused(Outcome::kLimitReached);
 
-  const std::optional<PolicyFields> before = found == nullptr ? std::nullopt : std::optional(found->fields);
-  policies_.put(op.id, op.fields, at, stamp.wall_ms);
   // The new pair is counted first: if it is the old one, its paths keep their verdicts.
   use(op.fields);
-  if (before) release(*before);
-  rebuild_paths(pair);
-  ++version_;
+  put_counted_policy(op.id, op.fields, at, stamp);
   return PolicyTable::result_of(*policy(op.id));
+}
+
+void Tables::put_counted_policy(const std::string& id, const PolicyFields& fields, Index at,
+                                const Stamp& stamp) {
+  if (const Policy* before = policy(id)) release(before->fields);
+  policies_.put(id, fields, at, stamp.wall_ms);
+  rebuild_paths(pair_of(fields));
+  ++version_;
 }
 
 WriteResult Tables::execute(const DeletePolicyOp& op, Index, const Stamp&) {
@@ -82,6 +92,14 @@ WriteResult Tables::execute(const DeletePolicyOp& op, Index, const Stamp&) {
   release(fields);
   ++version_;
   return done(op.id);
+}
+
+void Tables::select_paths(Index at, const Stamp& stamp) {
+  selections_.erase_if([&](const auto& row) { return !policies_.contains(row.first); });
+  for (const auto& [id, one] : policies()) {
+    if (std::optional<Selection> next = next_selection(*this, one, selection(id), at, stamp))
+      selections_.put(id, std::move(*next));
+  }
 }
 
 // Wall time was set back. What was seen later than `stamp` counts as seen then.
@@ -97,6 +115,8 @@ void Tables::set_back(const Stamp& stamp) {
     if (!state || state->since_wall_ms <= stamp.wall_ms) continue;
     paths_.edit(key, [&](std::optional<PathState>& early) { early->since_wall_ms = stamp.wall_ms; });
   }
+  for (const auto& row : selections_.rows())
+    selections_.edit(row.first, [&](Selection& early) { early.set_back(stamp.wall_ms); });
 }
 
 WriteResult Tables::execute(const VerdictsOp& op, Index, const Stamp& stamp) {
@@ -142,12 +162,13 @@ void Tables::drop_endpoint_states(const std::string& site, const std::vector<Sit
   }
 }
 
-// How many paths there would be in all if the site had these fields.
-size_t Tables::paths_with(const std::string& id, const SiteFields& fields) const {
+// How many paths there would be in all if these sites had so many endpoints.
+size_t Tables::paths_with(const EndpointCounts& changed) const {
   size_t count = 0;
   for (const auto& [pair, use] : pairs_) {
-    const auto endpoints = [&, &id = id](const std::string& end) {
-      return end == id ? fields.endpoints.size() : site(end)->fields.endpoints.size();
+    const auto endpoints = [&](const std::string& end) {
+      const auto at = changed.find(end);
+      return at != changed.end() ? at->second : site(end)->fields.endpoints.size();
     };
     count += endpoints(pair.first) * endpoints(pair.second);
   }

@@ -16,11 +16,12 @@
 #include "core/state/command.h"
 #include "core/state/row_table.h"
 #include "core/state/tables/entity_table.h"
+#include "core/state/tables/path_selection.h"
 #include "core/state/tables/table_ops.h"
 
 namespace patronus {
 
-using SiteTable = EntityTable<SiteFields, RowKind::kSite>;
+using SiteTable = EntityTable<SiteContent, RowKind::kSite>;
 using PolicyTable = EntityTable<PolicyFields, RowKind::kPolicy>;
 using Site = SiteTable::Row;
 using Policy = PolicyTable::Row;
@@ -54,17 +55,33 @@ using EndpointKey = std::pair<std::string, std::string>;
 using EndpointTable = RowTable<RowKind::kEndpointState, std::map<EndpointKey, EndpointState>>;
 // A path without a verdict has no row.
 using PathTable = RowTable<RowKind::kPathState, std::map<PathKey, std::optional<PathState>>>;
+using SelectionTable = RowTable<RowKind::kSelection, std::map<std::string, Selection, std::less<>>>;
+
+// What an import would do. The steps count only if the outcome is kOk.
+template <typename Fields>
+struct ImportPlan {
+  struct Step {
+    std::string id;
+    Fields fields;
+    const Entity<Fields>* before = nullptr;  // null for a new one
+  };
+  Outcome outcome = Outcome::kOk;
+  std::vector<Step> steps;  // without the rows that stay as they are
+  size_t created = 0;
+};
 
 class Tables : public TableComponent<Tables> {
  public:
   static auto tables(auto& all) {
-    return std::tie(all.sites_, all.policies_, all.endpoints_, all.paths_, all.audit_);
+    return std::tie(all.sites_, all.policies_, all.endpoints_, all.paths_, all.audit_, all.selections_);
   }
 
   // Null if there is none. Pointers are valid until the next apply().
   const Site* site(std::string_view id) const { return sites_.find(id); }
   const Site* site_by_name(std::string_view name) const { return sites_.find_by_name(name); }
   const Policy* policy(std::string_view id) const { return policies_.find(id); }
+  const Policy* policy_by_name(std::string_view name) const { return policies_.find_by_name(name); }
+  const Selection* selection(std::string_view policy_id) const { return selections_.find(policy_id); }
   // Ordered by id.
   const SiteTable::Rows& sites() const { return sites_.rows(); }
   const PolicyTable::Rows& policies() const { return policies_.rows(); }
@@ -82,6 +99,11 @@ class Tables : public TableComponent<Tables> {
   // kNotFound, kPreconditionFailed, kNameTaken, kNoSuchSite, kLimitReached; kExists: the id is taken; kInUse:
   // a policy names the site; kRefused: the fields are invalid.
   WriteResult apply(const TableOp& op, Index at, const Stamp& stamp);
+  // tables_import.cpp. Valid until the next apply().
+  [[nodiscard]] ImportPlan<SiteContent> plan(const ImportSitesOp& op) const;
+  [[nodiscard]] ImportPlan<PolicyFields> plan(const ImportPoliciesOp& op) const;
+  // Call it after each entry that may have changed the tables (path_selection.h).
+  void select_paths(Index at, const Stamp& stamp);
   // The cluster's wall time was set back to this. No endpoint may have been seen later, or its next responses
   // would not show.
   void set_back(const Stamp& stamp);
@@ -91,7 +113,9 @@ class Tables : public TableComponent<Tables> {
   // Adds a record to the audit log. Records must come in ascending order of their indexes.
   void note(AuditRecord record);
 
-  size_t quota_bytes() const { return entity_bytes() + endpoints_.bytes() + paths_.bytes() + audit_.bytes(); }
+  size_t quota_bytes() const {
+    return entity_bytes() + endpoints_.bytes() + paths_.bytes() + audit_.bytes() + selections_.bytes();
+  }
   // The part of it for sites and policies.
   size_t entity_bytes() const { return sites_.bytes() + policies_.bytes(); }
   // Changes whenever sites, policies or paths change, but not with verdicts or audit records.
@@ -103,6 +127,7 @@ class Tables : public TableComponent<Tables> {
   bool load(const EndpointKey& place, const EndpointState& state, const Loading&);
   bool load(const PathKey& key, std::optional<PathState> state, const Loading&);
   bool load(Index index, AuditRecord record, const Loading& how);
+  bool load(const std::string& policy_id, Selection selection, const Loading&);
 
  private:
   using Pair = std::pair<std::string, std::string>;  // ids of a policy's source and destination
@@ -113,11 +138,18 @@ class Tables : public TableComponent<Tables> {
   WriteResult execute(const PutPolicyOp& op, Index at, const Stamp& stamp);
   WriteResult execute(const DeletePolicyOp& op, Index at, const Stamp& stamp);
   WriteResult execute(const VerdictsOp& op, Index at, const Stamp& stamp);
+  WriteResult execute(const ImportSitesOp& op, Index at, const Stamp& stamp);
+  WriteResult execute(const ImportPoliciesOp& op, Index at, const Stamp& stamp);
+  // The caller rebuilds the site's paths.
+  void put_site(const std::string& id, SiteContent content, Index at, const Stamp& stamp);
+  // The caller has called use() for these fields.
+  void put_counted_policy(const std::string& id, const PolicyFields& fields, Index at, const Stamp& stamp);
 
   template <typename Table>
   void replace(Table& table, const Table& wanted, Index at, RestoreCounts& counts);
   bool has_endpoint(const EndpointKey& place) const;
-  size_t paths_with(const std::string& id, const SiteFields& fields) const;
+  using EndpointCounts = std::map<std::string, size_t>;  // by the site's id
+  size_t paths_with(const EndpointCounts& changed) const;
   void use(const PolicyFields& fields);
   void release(const PolicyFields& fields);
   bool is_probed(const Pair& pair) const;
@@ -140,6 +172,7 @@ class Tables : public TableComponent<Tables> {
   EndpointTable endpoints_;
   PathTable paths_;
   AuditLog audit_;
+  SelectionTable selections_;
   size_t endpoint_count_ = 0;
   uint64_t version_ = 0;
 };

@@ -66,6 +66,12 @@ bool Tables::load(const PathKey& key, std::optional<PathState> state, const Load
   return true;
 }
 
+bool Tables::load(const std::string& policy_id, Selection selection, const Loading&) {
+  if (!policies_.contains(policy_id)) return false;
+  selections_.put(policy_id, std::move(selection));
+  return true;
+}
+
 bool Tables::load(Index index, AuditRecord record, const Loading& how) {
   if (!index || index > how.applied || audit_.size() >= CEILING(kAuditRecords, kAuditKept)) return false;
   record.index = index;

@@ -4,8 +4,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <cstdio>
 #include <filesystem>
+#include <memory>
 #include <system_error>
 #include <utility>
 #include <variant>
@@ -74,6 +77,22 @@ ReadFile read_small_file(const std::string& path) {
   if (error == EISDIR || error == EINVAL) return {"", "'" + path + "' is no file"};
   if (error == EFBIG) return {"", "'" + path + "' is too large to be a key or certificate"};
   return {"", "'" + path + "' can't be read: " + std::generic_category().message(error)};
+}
+
+ReadFile read_input(const std::string& path, size_t bytes_max) {
+  const std::string name = path == "-" ? "standard input" : "'" + path + "'";
+  const std::unique_ptr<FILE, int (*)(FILE*)> opened(path == "-" ? nullptr : std::fopen(path.c_str(), "rbe"),
+                                                     std::fclose);
+  FILE* const in = path == "-" ? stdin : opened.get();
+  ReadFile file;
+  std::array<char, 65536> part{};
+  while (in != nullptr && std::feof(in) == 0 && std::ferror(in) == 0 && file.content.size() <= bytes_max)
+    file.content.append(part.data(), std::fread(part.data(), 1, part.size(), in));
+  if (in == nullptr || std::ferror(in) != 0)
+    return {"", name + " can't be read: " + std::generic_category().message(errno)};
+  if (file.content.size() > bytes_max)
+    return {"", name + " has more than " + std::to_string(bytes_max) + " bytes"};
+  return file;
 }
 
 std::optional<std::string> make_directory(const std::string& path, mode_t mode) {

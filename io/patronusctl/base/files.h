@@ -24,6 +24,9 @@ struct ReadFile {
 // Reads a text of at most kTlsFileBytesMax bytes, as plain_text() returns it.
 [[nodiscard]] ReadFile read_small_file(const std::string& path);
 
+// Reads a file, or for "-" standard input, unchanged. More than `bytes_max` bytes are an error.
+[[nodiscard]] ReadFile read_input(const std::string& path, size_t bytes_max);
+
 // Creates the directory if it doesn't exist, by default with access for its owner only. Returns the error, or
 // nullopt.
 [[nodiscard]] std::optional<std::string> make_directory(const std::string& path, mode_t mode = 0700);

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "io/base/export_record.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/base/output.h"
 #include "io/patronusctl/postgres/dashboard_copy.h"
@@ -61,10 +62,16 @@ void Exporter::connect_and_export(const Report& report) {
   const Claim claim = await_lock(schema, cluster_id);
   schema.claim(claim, options_.replaced);
   metrics_.is_active = true;
+  Time reported;
   for (bool is_first = true;; is_first = false) {
-    report(export_round(schema, claim, is_first));
+    const RoundResult round = export_round(schema, claim, is_first);
+    report(round);
     last_failure_.clear();
     if (!options_.follows) return;
+    if (is_first || ExportClock::now() - reported >= kExportRecordInterval) {
+      lock_.write_report(cluster_, round.place, round.revision, options_.interval);
+      reported = ExportClock::now();
+    }
     std::this_thread::sleep_for(options_.interval);
   }
 }

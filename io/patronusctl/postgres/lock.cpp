@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "io/base/export_record.h"
 #include "io/base/percent.h"
 #include "io/config/duration.h"
 #include "io/json/members.h"
@@ -16,8 +17,6 @@
 namespace patronus::ctl::postgres {
 namespace {
 
-// Of the locks and the markers.
-constexpr std::string_view kExportNamespace = "postgres-export";
 constexpr int kRenewalsPerTtl = 5;
 
 Question repeatable(std::string method, std::string path, std::optional<std::string> body = std::nullopt) {
@@ -85,6 +84,21 @@ Marker ExportLock::write_marker(Cluster& cluster) {
     throw Failure::passing("the lock " + key + " was lost; nothing was written", kConflict);
   if (reply.status != 200 && reply.status != 201) throw failure_of(reply);
   return {std::string(kExportNamespace), name_, integer_of(json_of(reply), "mod_revision")};
+}
+
+// If it fails, the next one is written some seconds later.
+void ExportLock::write_report(Cluster& cluster, const std::string& place, uint64_t revision,
+                              Duration interval) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("place", place).field("revision", revision);
+  out.field("interval_ms", in_ms(interval)).finish();
+  // The lock's name ends with a table's oid, which a restored database changes.
+  const std::string key = std::string(kExportRecordPrefix) + name_.substr(0, name_.find('-'));
+  (void)cluster.ask(repeatable("PUT",
+                               "/api/v1/state/" + std::string(kExportNamespace) + "/" + percent_encoded(key) +
+                                   "?ttl_seconds=" + std::to_string(in_ms(kExportRecordLife) / 1000),
+                               body));
 }
 
 bool ExportLock::end_lease(const std::string& lease) const {

@@ -16,6 +16,9 @@ namespace patronus::ctl::postgres {
 namespace {
 
 constexpr Column kSiteColumns[] = {{"id", "text"},
+                                   {"tags", "text[]"},
+                                   {"latitude", "float8"},
+                                   {"longitude", "float8"},
                                    {"name", "text"},
                                    {"status", "text"},
                                    {"last_seen", "timestamptz"},

@@ -97,6 +97,13 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
     all.emplace_back("RaiseVersionOp", RaiseVersionOp{2});
     all.emplace_back("ClearOp", ClearOp{"ns", true, Index{138}});
     all.emplace_back("AdmitReplicaOp", ReplicaOp{AdmitReplicaOp{"id", Incarnation{139}, "api"}});
+    const DetailsChange details{std::vector<std::string>{"tag"}, Coordinates{141, -142},
+                                Maintenance{143, 144, "reason"}};
+    all.emplace_back("PutSiteOpWithDetails", TableOp{PutSiteOp{"id", true, site("site"), {}, details}});
+    all.emplace_back("ImportSitesOp", TableOp{ImportSitesOp{"id", {{site("site"), details}}, false}});
+    all.emplace_back("ImportPoliciesOp",
+                     TableOp{ImportPoliciesOp{
+                         "id", {{"policy", "one", "two", true, PathPreference::kCost, 145U, 146U, 147U}}}});
     all.emplace_back("ForgetReplicaOp", ReplicaOp{ForgetReplicaOp{"id", Index{140}}});
   }
 #endif

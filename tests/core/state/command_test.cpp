@@ -68,10 +68,25 @@ std::optional<uint32_t> maybe_number() {
   return coin() ? std::optional(*rc::gen::arbitrary<uint32_t>()) : std::nullopt;
 }
 
+DetailsChange details_change() {
+  DetailsChange change;
+  if (coin()) change.tags = std::vector<std::string>(few(), "tag");
+  if (coin()) change.coordinates = coin() ? std::optional(Coordinates{-1, 2}) : std::nullopt;
+  if (coin()) change.maintenance = coin() ? std::optional(Maintenance{3, 4, brief()}) : std::nullopt;
+  return change;
+}
+
 TableOp table_op() {
-  switch (*rc::gen::inRange(0, 5)) {
+  switch (*rc::gen::inRange(0, 7)) {
+    case 5:
+      return ImportSitesOp{
+          brief(), {{{brief(), {{brief(), brief(), number()}}, 0}, details_change()}}, coin()};
+    case 6:
+      return ImportPoliciesOp{brief(),
+                              {{brief(), brief(), brief(), coin(), {}, maybe_number(), {}, maybe_number()}}};
     case 0: {
       PutSiteOp op{brief(), coin(), {brief(), {}, *rc::gen::arbitrary<uint32_t>()}, expected()};
+      op.details = details_change();
       op.fields.endpoints.resize(*rc::gen::inRange<size_t>(0, limits::kSiteEndpointsMax + 1));
       for (SiteEndpoint& endpoint : op.fields.endpoints) endpoint = {brief(), brief(), number()};
       return op;

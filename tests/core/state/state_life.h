@@ -181,7 +181,15 @@ class Life {
     const auto maybe = [&]() -> std::optional<Index> {
       return pick(6) == 0 ? std::optional(Index{pick(40)}) : std::nullopt;
     };
-    switch (pick(10)) {
+    switch (pick(12)) {
+      case 10:
+        return ImportSitesOp{
+            name("i", 3) + "00000",
+            {{{name("name", 5), {{"h1:1", "lte", pick(9)}}, 0}, {std::vector{name("tag", 2)}, {}, {}}}},
+            pick(2) == 0};
+      case 11:
+        return ImportPoliciesOp{name("i", 3) + "00000",
+                                {{name("name", 4), name("name", 5), name("name", 5)}}};
       case 0:
       case 1:
       case 2: {

@@ -6,7 +6,6 @@
 #include "core/base/limits.h"
 #include "core/raft/configuration.h"
 #include "core/state/store.h"
-#include "io/sdwan/path_choice.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::tables_test {
@@ -226,11 +225,11 @@ TEST_F(TablesTest, ChooseTheBestPathThatKeepsTheLimits) {
   const PathKey first{"a", "a:1", "b", "b:1"};
   const PathKey second{"a", "a:1", "b", "b:2"};
   const PathKey third{"a", "a:2", "b", "b:1"};
-  EXPECT_TRUE(choice_of_paths(tables, *tables.policy("p")).empty());
+  EXPECT_EQ(selected_path(tables, *tables.policy("p")), nullptr);
   judge(first, PathStatus::kUp, 20'000, 95);
   judge(second, PathStatus::kUp, 10'000, 80);
   judge(third, PathStatus::kDown, 1, 99);
-  const auto best = [&] { return choice_of_paths(tables, *tables.policy("p")).front()->verdict.key; };
+  const auto best = [&] { return *selected_path(tables, *tables.policy("p")); };
   EXPECT_EQ(best(), first);
   PolicyFields fields = policy("P", "a", "b");
   fields.prefer = PathPreference::kLatency;
@@ -238,11 +237,11 @@ TEST_F(TablesTest, ChooseTheBestPathThatKeepsTheLimits) {
   EXPECT_EQ(best(), second);
   fields.max_latency_us = 5'000;
   EXPECT_EQ(apply(PutPolicyOp{"p", false, fields, {}}).outcome, Outcome::kOk);
-  EXPECT_TRUE(choice_of_paths(tables, *tables.policy("p")).empty());
+  EXPECT_EQ(selected_path(tables, *tables.policy("p")), nullptr);
   fields.max_latency_us.reset();
   fields.enabled = false;
   EXPECT_EQ(apply(PutPolicyOp{"p", false, fields, {}}).outcome, Outcome::kOk);
-  EXPECT_TRUE(choice_of_paths(tables, *tables.policy("p")).empty());
+  EXPECT_EQ(selected_path(tables, *tables.policy("p")), nullptr);
 }
 
 // Every successful operation is recorded in the audit log with its user.

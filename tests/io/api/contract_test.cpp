@@ -251,6 +251,8 @@ void Contract::check_keys() {
   check("acquireLock", "POST /api/v1/locks/app/job", 200, R"({"lease":")" + lease + R"(","wait_seconds":0})");
   const std::string held = last_.body;
   check("listLocks", "GET /api/v1/locks/app", 200);
+  check("allLocks", "GET /api/v1/cluster/locks", 200);
+  check("allLeases", "GET /api/v1/cluster/leases", 200);
   check("releaseLock", "DELETE /api/v1/locks/app/job", 204, held);
   check("endLease", "DELETE /api/v1/leases/" + lease, 204);
 }
@@ -353,6 +355,12 @@ void Contract::check_tables() {
   check("sites", "GET /api/v1/sites", 200);
   check("site", "GET /api/v1/sites/" + first, 200);
   check("changeSite", "PUT /api/v1/sites/" + first, 200, R"({"name":"uno")" + endpoints);
+  check("changeSite", "PUT /api/v1/sites/" + first, 200,
+        R"({"name":"uno","tags":["t"],"latitude":1.5,"longitude":2,"maintenance":{"until":"2100-01-01"})" +
+            endpoints);
+  check("exportSites", "GET /api/v1/sites/export?format=csv", 200);
+  check("importSites", "POST /api/v1/sites/import", 200,
+        check("exportSites", "GET /api/v1/sites/export", 200).body);
   check("probeKey", "GET /api/v1/sites/" + first + "/probe-key", 200);
   const std::string policy = R"({"name":"p","source_site":")" + first + R"(","destination_site":")" + second +
                              R"(","prefer":"loss","max_latency_ms":1.5})";
@@ -360,6 +368,10 @@ void Contract::check_tables() {
   check("policies", "GET /api/v1/policies", 200);
   check("policy", "GET /api/v1/policies/" + id, 200);
   check("changePolicy", "PUT /api/v1/policies/" + id, 200, policy);
+  check("policySwitches", "GET /api/v1/policies/" + id + "/switches", 200);
+  check("importPolicies", "POST /api/v1/policies/import", 200,
+        check("exportPolicies", "GET /api/v1/policies/export", 200).body);
+  check("alarms", "GET /api/v1/alarms", 200);
   const picojson::value paths = check("paths", "GET /api/v1/paths", 200).json();
   ASSERT_FALSE(paths.get("items").get<picojson::array>().empty());
   const std::string path = paths.get("items").get(0).get("id").to_str();

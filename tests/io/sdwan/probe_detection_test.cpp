@@ -7,7 +7,6 @@
 
 #include "core/base/random.h"
 #include "io/sdwan/limits.h"
-#include "io/sdwan/path_choice.h"
 #include "io/sdwan/score.h"
 #include "tests/io/sdwan/engine_fixture.h"
 
@@ -59,7 +58,7 @@ TEST_F(DetectionTest, FindsAPathDownWhenTheSecondSiteIsSilentOrTheFirst) {
 TEST_F(DetectionTest, FindsADeadEndLikeBfd) {
   add_policy();
   world_.run(80s);
-  ASSERT_EQ(choice_of_paths(tables_, *tables_.policy("p")).size(), 1U);
+  ASSERT_NE(selected_path(tables_, *tables_.policy("p")), nullptr);
   for (const uint8_t dead : std::initializer_list<uint8_t>{2, 1}) {
     const Instant died = world_.mono;
     sites_[dead - 1U]->die();
@@ -68,7 +67,7 @@ TEST_F(DetectionTest, FindsADeadEndLikeBfd) {
       world_.run(100ms);
     }
     EXPECT_GT(world_.mono - died, 2 * kInterval + limits::kProbeTimeout) << "not after a hiccup";
-    EXPECT_TRUE(choice_of_paths(tables_, *tables_.policy("p")).empty());
+    EXPECT_EQ(selected_path(tables_, *tables_.policy("p")), nullptr);
     EXPECT_EQ(tables_.paths().at(path())->verdict.loss_ppm, 1'000'000U);
     sites_[dead - 1U]->revive();
     world_.run(5s);

@@ -162,8 +162,10 @@ class NodeAt final : private World {
   void propose(VerdictsOp&& op) override {
     verdicts.push_back(op);
     world_.at(world_.mono + 3ms, [this, op] {
-      (void)tables_.apply(TableOp{op}, Index{tables_.version() + verdicts.size() + 1'000},
-                          Stamp{1, world_.now().wall.unix_ms});
+      const Index at{tables_.version() + verdicts.size() + 1'000};
+      const Stamp stamp{world_.mono.ns / 1'000'000, world_.now().wall.unix_ms};
+      (void)tables_.apply(TableOp{op}, at, stamp);
+      tables_.select_paths(at, stamp);
     });
   }
   void turned(const std::string& said) override {

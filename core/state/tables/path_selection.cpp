@@ -1,0 +1,215 @@
+#include "core/state/tables/path_selection.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/state/tables/tables.h"
+
+namespace patronus {
+namespace {
+
+// These determine what an entry does, so another value would need a new protocol version.
+constexpr int64_t kHoldMs = 180'000;
+constexpr int64_t kSettlingMs = 30'000;
+constexpr int kScoreMargin = 10;
+constexpr int64_t kLossMarginPpm = 30'000;
+constexpr uint32_t kLatencyMarginUs = 5'000;  // or more: a fifth of the latency, or the jitter
+constexpr int64_t kHourMs = 3'600'000;
+
+struct Obstacle {
+  SwitchReason reason;
+  uint32_t value = 0;
+};
+
+// Why the policy can't use the path; nullopt if it can.
+std::optional<Obstacle> obstacle_of(const PolicyFields& fields, const PathVerdict& path) {
+  if (path.status == PathStatus::kDown) return Obstacle{SwitchReason::kDown};
+  if (path.latency_us > fields.max_latency_us.value_or(UINT32_MAX))
+    return Obstacle{SwitchReason::kLatency, path.latency_us};
+  if (path.jitter_us > fields.max_jitter_us.value_or(UINT32_MAX))
+    return Obstacle{SwitchReason::kJitter, path.jitter_us};
+  if (path.loss_ppm > fields.max_loss_ppm.value_or(UINT32_MAX))
+    return Obstacle{SwitchReason::kLoss, path.loss_ppm};
+  return std::nullopt;
+}
+
+// Traffic leaves through the source's line and enters through the destination's.
+uint64_t cost_of(const Tables& tables, const PathKey& key) {
+  uint64_t cost = 0;
+  for (const auto& [id, address] : {std::pair(&key.source_site, &key.source_endpoint),
+                                    std::pair(&key.destination_site, &key.destination_endpoint)}) {
+    for (const SiteEndpoint& endpoint : tables.site(*id)->fields.endpoints) {
+      if (endpoint.address == *address) cost += endpoint.cost_per_gb_micros;
+    }
+  }
+  return cost;
+}
+
+// Lower is better. If the first values are equal, the second ones decide.
+std::pair<uint64_t, uint64_t> badness(const Tables& tables, PathPreference prefer, const PathVerdict& path) {
+  const uint64_t by_score = 100 - static_cast<uint64_t>(path.score);
+  switch (prefer) {
+    case PathPreference::kScore:
+      return {by_score, path.latency_us};
+    case PathPreference::kLatency:
+      return {path.latency_us, by_score};
+    case PathPreference::kLoss:
+      return {path.loss_ppm, by_score};
+    case PathPreference::kCost:
+      return {cost_of(tables, path.key), by_score};
+  }
+  return {by_score, 0};
+}
+
+// `best` is at least as good as `used` by badness(). A margin in either of its two values counts.
+bool is_clearly_better(const Tables& tables, PathPreference prefer, const PathVerdict& best,
+                       const PathVerdict& used) {
+  if (used.score + kScoreMargin <= best.score) return true;
+  if (prefer == PathPreference::kCost) return cost_of(tables, best.key) < cost_of(tables, used.key);
+  if (prefer == PathPreference::kLoss) return best.loss_ppm + kLossMarginPpm <= used.loss_ppm;
+  const int64_t margin_us = std::max({kLatencyMarginUs, used.latency_us / 5, used.jitter_us, best.jitter_us});
+  return best.latency_us + margin_us <= used.latency_us;
+}
+
+// Null if the path is no longer the policy's, or has no result.
+const PathVerdict* verdict_of(const Tables& tables, const PolicyFields& fields, const PathKey& key) {
+  if (!fields.enabled || key.source_site != fields.source_site ||
+      key.destination_site != fields.destination_site)
+    return nullptr;
+  const auto at = tables.paths().find(key);
+  return at == tables.paths().end() || !at->second ? nullptr : &at->second->verdict;
+}
+
+struct Decision {
+  std::optional<Obstacle> leaves;  // why the selection goes to the best path; nullopt: it stays
+  int64_t due_lease_ms = 0;
+};
+
+Decision decide(const Tables& tables, const Policy& policy, const Selection& before, const PathVerdict* best,
+                Index at, int64_t lease_ms) {
+  const PolicyFields& fields = policy.fields;
+  if (!before.path) return best == nullptr ? Decision{} : Decision{Obstacle{SwitchReason::kUsable}};
+  const PathVerdict* used = verdict_of(tables, fields, *before.path);
+  if (used == nullptr) return {Obstacle{SwitchReason::kChanged}};
+  if (const std::optional<Obstacle> obstacle = obstacle_of(fields, *used)) return {obstacle};
+  if (!is_clearly_better(tables, fields.prefer, *best, *used)) return {};
+  const bool is_edited = policy.mod_revision == at || tables.site(fields.source_site)->mod_revision == at ||
+                         tables.site(fields.destination_site)->mod_revision == at;
+  if (is_edited) return {Obstacle{SwitchReason::kChanged}};
+  const int64_t due = before.due_lease_ms != 0 ? before.due_lease_ms : lease_ms + kHoldMs;
+  if (lease_ms < before.settled_lease_ms || lease_ms >= due) return {Obstacle{SwitchReason::kBetter}};
+  return {std::nullopt, due};
+}
+
+// Adds the time from since_wall_ms until `now_ms` to the lapses.
+void close_period(Selection& selection, int64_t now_ms) {
+  std::deque<Lapse>& lapses = selection.lapses;
+  const int64_t first_hour = now_ms / kHourMs - static_cast<int64_t>(limits::kComplianceHoursKept);
+  int64_t from = std::max(selection.since_wall_ms, first_hour * kHourMs);
+  while (selection.compliance != Compliance::kWithin && from < now_ms) {
+    const int64_t hour = from / kHourMs;
+    const int64_t until = std::min(now_ms, (hour + 1) * kHourMs);
+    if (lapses.empty() || lapses.back().hour < hour) lapses.push_back({hour});
+    Lapse& lapse = lapses.back();
+    (selection.compliance == Compliance::kOutside ? lapse.outside_ms : lapse.unmeasured_ms) +=
+        static_cast<uint32_t>(until - from);
+    from = until;
+  }
+  while (!lapses.empty() &&
+         (lapses.front().hour < first_hour || lapses.size() > limits::kComplianceHoursKept + 1))
+    lapses.pop_front();
+  selection.since_wall_ms = now_ms;
+}
+
+}  // namespace
+
+std::optional<double> Selection::share_within(int64_t hours, int64_t now_wall_ms) const {
+  Selection closed = *this;
+  close_period(closed, now_wall_ms);
+  const int64_t first_hour = now_wall_ms / kHourMs - hours;
+  int64_t measured_ms = now_wall_ms - std::max(first_wall_ms, first_hour * kHourMs);
+  int64_t outside_ms = 0;
+  for (const Lapse& lapse : closed.lapses) {
+    if (lapse.hour < first_hour) continue;
+    measured_ms -= lapse.unmeasured_ms;
+    outside_ms += lapse.outside_ms;
+  }
+  if (measured_ms <= 0) return std::nullopt;
+  return 1 - static_cast<double>(std::min(outside_ms, measured_ms)) / static_cast<double>(measured_ms);
+}
+
+void Selection::set_back(int64_t wall_ms) {
+  since_wall_ms = std::min(since_wall_ms, wall_ms);
+  first_wall_ms = std::min(first_wall_ms, wall_ms);
+  for (PathSwitch& one : switches) one.wall_ms = std::min(one.wall_ms, wall_ms);
+  while (!lapses.empty() && lapses.back().hour > wall_ms / kHourMs) lapses.pop_back();
+}
+
+PathSurvey survey_paths(const Tables& tables, const Policy& policy) {
+  const PolicyFields& fields = policy.fields;
+  PathSurvey survey;
+  if (!fields.enabled) return survey;
+  bool is_complete = true;
+  for (const SiteEndpoint& from : tables.site(fields.source_site)->fields.endpoints) {
+    const PathKey first{fields.source_site, from.address, fields.destination_site, {}};
+    for (auto at = tables.paths().lower_bound(first); at != tables.paths().end(); ++at) {
+      const auto& [key, state] = *at;
+      if (key.destination_site != first.destination_site || key.source_endpoint != first.source_endpoint ||
+          key.source_site != first.source_site)
+        break;
+      is_complete = is_complete && state;
+      if (!state) continue;
+      const PathVerdict& path = state->verdict;
+      survey.is_any_up = survey.is_any_up || path.status != PathStatus::kDown;
+      if (obstacle_of(fields, path)) continue;
+      const auto rank = [&](const PathVerdict& one) {
+        return std::pair<std::pair<uint64_t, uint64_t>, const PathKey&>(badness(tables, fields.prefer, one),
+                                                                        one.key);
+      };
+      if (survey.best == nullptr || rank(path) < rank(*survey.best)) survey.best = &path;
+    }
+  }
+  if (survey.best != nullptr) {
+    survey.compliance = Compliance::kWithin;
+  } else if (is_complete) {
+    survey.compliance = Compliance::kOutside;
+  }
+  return survey;
+}
+
+std::optional<Selection> next_selection(const Tables& tables, const Policy& policy, const Selection* before,
+                                        Index at, const Stamp& stamp) {
+  std::optional<Selection> next;
+  if (before == nullptr) {
+    before = &next.emplace();
+    next->first_wall_ms = next->since_wall_ms = stamp.wall_ms;
+  }
+  const PathSurvey survey = survey_paths(tables, policy);
+  const Decision decision = decide(tables, policy, *before, survey.best, at, stamp.lease_ms);
+  if (!decision.leaves && decision.due_lease_ms == before->due_lease_ms &&
+      survey.compliance == before->compliance)
+    return next;
+  if (!next) next = *before;
+  next->due_lease_ms = decision.due_lease_ms;
+  if (survey.compliance != next->compliance) close_period(*next, stamp.wall_ms);
+  next->compliance = survey.compliance;
+  if (!decision.leaves) return next;
+  const uint64_t from = next->path ? path_number(*next->path) : 0;
+  if (!next->path) next->settled_lease_ms = stamp.lease_ms + kSettlingMs;
+  next->path = survey.best == nullptr ? std::nullopt : std::optional(survey.best->key);
+  next->switches.push_back({stamp.wall_ms, from, next->path ? path_number(*next->path) : 0,
+                            decision.leaves->reason, decision.leaves->value});
+  if (next->switches.size() > limits::kPathSwitchesKept) next->switches.pop_front();
+  ++next->switch_count;
+  return next;
+}
+
+const PathKey* selected_path(const Tables& tables, const Policy& policy) {
+  if (const Selection* selection = tables.selection(policy.id))
+    return selection->path ? &*selection->path : nullptr;
+  const PathVerdict* best = survey_paths(tables, policy).best;
+  return best == nullptr ? nullptr : &best->key;
+}
+
+}  // namespace patronus

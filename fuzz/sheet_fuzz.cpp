@@ -1,0 +1,39 @@
+// Random bytes as a file of sites. What is accepted must be importable, and must survive an export unchanged.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/state/tables/tables.h"
+#include "io/api/table_files.h"
+
+namespace {
+
+void require(bool holds) {
+  if (!holds) __builtin_trap();
+}
+
+void import_and_export(std::string_view bytes) {
+  using namespace patronus;
+  api::TableFile<ImportSitesOp> file = api::read_sites_file(bytes);
+  Tables tables;
+  file.op.id = "import00000";
+  if (file.errors.empty()) require(tables.apply(file.op, Index{1}, Stamp{1, 1}).outcome == Outcome::kOk);
+  (void)api::read_policies_file(bytes, tables);
+  for (const bool as_json : {false, true}) {
+    const api::TableFile<ImportSitesOp> again = api::read_sites_file(api::sites_file(tables, as_json));
+    require(again.errors.empty() && again.op.rows.size() == tables.sites().size());
+    const auto plan = tables.plan(again.op);
+    require(plan.outcome == Outcome::kOk && plan.steps.empty());
+  }
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string bytes(data, data + size);
+  import_and_export(bytes);
+  import_and_export("name,address,interface_type,cost_per_gb,tags,latitude,longitude\n" + bytes);
+  import_and_export("address,interface_type,name,tags,cost_per_gb\nh:1,lte," + bytes);
+  return 0;
+}

@@ -1,0 +1,75 @@
+#include "io/api/site_json.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "io/api/tables.h"
+
+namespace patronus::api {
+namespace {
+
+void read_coordinates(json::Fields& in, DetailsChange& details) {
+  const std::optional<double> latitude = in.optional_number("latitude");
+  const std::optional<double> longitude = in.optional_number("longitude");
+  if (!in.has("latitude") && !in.has("longitude")) return;
+  details.coordinates.emplace();
+  if (latitude.has_value() != longitude.has_value())
+    in.error(latitude ? "longitude" : "latitude", "is needed too; give both coordinates or none");
+  // Larger values are refused like 1000.
+  const auto micros = [](double degrees) { return std::llround(std::clamp(degrees, -1e3, 1e3) * kMicros); };
+  if (latitude && longitude) *details.coordinates = Coordinates{micros(*latitude), micros(*longitude)};
+}
+
+}  // namespace
+
+ImportedSite read_site_fields(json::Fields& in, bool is_listed) {
+  ImportedSite site{{in.required_string("name", {.bytes_max = limits::kTableNameBytesMax}), {}, 0}};
+  in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& one) {
+    SiteEndpoint endpoint;
+    endpoint.address = one.required_string("address", {.bytes_max = limits::kEndpointAddressBytesMax});
+    endpoint.interface_type =
+        one.required_string("interface_type", {.bytes_max = limits::kInterfaceTypeBytesMax});
+    const std::optional<double> cost = one.optional_number("cost_per_gb");
+    const std::optional<uint64_t> micros =
+        scaled(cost.value_or(0), kMicros, static_cast<double>(limits::kCostMicrosMax));
+    if (!micros) one.error("cost_per_gb", "must be 0 to 1000000");
+    endpoint.cost_per_gb_micros = micros.value_or(0);
+    if (is_listed) (void)one.optional_value("reachable");
+    site.fields.endpoints.push_back(std::move(endpoint));
+  });
+  const std::optional<std::vector<std::string>> tags =
+      in.optional_strings("tags", limits::kSiteTagsMax, {.bytes_max = limits::kSiteTagBytesMax});
+  if (in.has("tags")) site.details.tags = tags.value_or(std::vector<std::string>{});
+  read_coordinates(in, site.details);
+  return site;
+}
+
+void judge_site(json::Fields& in, const ImportedSite& site) {
+  SiteContent content{site.fields, site.details.applied_to({})};
+  content.key_generation = 1;
+  judge(in, content);
+}
+
+void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint) {
+  out.field("address", endpoint.address).field("interface_type", endpoint.interface_type);
+  out.field("cost_per_gb", static_cast<double>(endpoint.cost_per_gb_micros) / kMicros);
+}
+
+void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details) {
+  out.begin_array("tags");
+  for (const std::string& tag : details.tags) out.value(tag);
+  out.end();
+  if (details.coordinates) {
+    out.field("latitude", static_cast<double>(details.coordinates->latitude) / kMicros);
+    out.field("longitude", static_cast<double>(details.coordinates->longitude) / kMicros);
+  } else {
+    out.key("latitude").null().key("longitude").null();
+  }
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,24 @@
+// An exporter to PostgreSQL that follows the cluster reports its progress in a key:
+//
+//   {"place": "schema patronus of …", "revision": 17, "interval_ms": 1000}
+//
+// The key always gets the same time to live, so what is left of it tells the report's age without comparing
+// the clocks of two machines.
+#pragma once
+
+#include <chrono>
+#include <string_view>
+
+#include "core/base/time.h"
+
+namespace patronus {
+
+// Also of the exporters' locks and markers.
+inline constexpr std::string_view kExportNamespace = "postgres-export";
+inline constexpr std::string_view kExportRecordPrefix = "report.";
+inline constexpr Duration kExportRecordLife = std::chrono::days(30);
+inline constexpr Duration kExportRecordInterval = std::chrono::seconds(5);
+// Besides the exporter's own interval.
+inline constexpr Duration kExportRecordPatience = std::chrono::minutes(2);
+
+}  // namespace patronus

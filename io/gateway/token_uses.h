@@ -1,0 +1,31 @@
+// When each token of a program was last used. A node remembers the uses that it sees, and writes them to the
+// state at most once in kTokenUsePrecision for each token, so a busy program costs no further writes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/state/kv/key_ops.h"
+#include "core/state/store.h"
+
+namespace patronus {
+
+class TokenUses {
+ public:
+  void note(const std::string& token_id, int64_t wall_ms) { uses_[token_id].wall_ms = wall_ms; }
+  // The latest use that this node knows of; 0 if there was none.
+  [[nodiscard]] int64_t last(const Store& store, const std::string& token_id) const;
+  // What the state lacks, or nullopt. The write also removes the records of revoked tokens.
+  [[nodiscard]] std::optional<BatchOp> take_write(const Store& store, int64_t wall_ms);
+
+ private:
+  struct Use {
+    int64_t wall_ms = 0;
+    int64_t proposed_wall_ms = 0;
+  };
+  std::map<std::string, Use> uses_;
+};
+
+}  // namespace patronus
