@@ -17,6 +17,7 @@ nodes=(dashboard1 dashboard2 dashboard3)
 peers="dashboard1=127.0.0.1:7443,dashboard2=127.0.0.1:7444,dashboard3=127.0.0.1:7445"
 front=https://127.0.0.1:8440
 list_url=https://localhost:8440/pki/ca.crl # as certificates say; HAProxy and the nodes serve it
+ctl_command="build/patronusctl --ca .run/tls/ca.crt --endpoint :8443,:8444,:8445" # for the commands that the dashboard shows
 statistics=http://127.0.0.1:8404/stats
 stop_seconds=40 # a node that drains takes its grace and what its clients still wait for
 
@@ -140,7 +141,7 @@ launch_node() {
     PATRONUS_TLS_CERT=".run/tls/$node.crt" PATRONUS_TLS_KEY=".run/tls/$node.key" \
     PATRONUS_PEER_ADDR="127.0.0.1:$((7442 + number))" PATRONUS_PEERS="$peers" PATRONUS_PEER_CA=.run/tls/ca.crt PATRONUS_TLS_CRL=.run/tls/ca.crl \
     PATRONUS_CLUSTER_SECRET_FILE=.run/tls/cluster-secret PATRONUS_DATA_DIR=".run/$node/raft" PATRONUS_DB_PATH=".run/$node/dashboard.db" \
-    build/patronusd
+    PATRONUS_CTL_COMMAND="$ctl_command" build/patronusd
 }
 
 launch_haproxy() {

@@ -52,6 +52,8 @@ x-settings: &settings
   PATRONUS_CLUSTER_SECRET_FILE: /etc/patronus/tls/cluster-secret
   # HAProxy's address changes. Only containers of this project reach the nodes.
   PATRONUS_TRUSTED_PROXIES: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc00::/7
+  # For the commands that the dashboard shows.
+  PATRONUS_CTL_COMMAND: docker compose exec dashboard1 patronusctl
 
 x-litestream: &litestream
   image: localhost/patronus/litestream

@@ -35,6 +35,7 @@ services:
       PATRONUS_TLS_CRL: /etc/patronus/tls/ca.crl
       PATRONUS_CLUSTER_SECRET_FILE: /etc/patronus/tls/cluster-secret
       PATRONUS_TRUSTED_PROXIES: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc00::/7
+      PATRONUS_CTL_COMMAND: docker compose exec dashboard1 patronusctl
       PATRONUS_TLS_CERT: /etc/patronus/tls/replicas.crt
       PATRONUS_TLS_KEY: /etc/patronus/tls/replicas.key
     depends_on:

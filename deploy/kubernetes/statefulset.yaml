@@ -100,6 +100,9 @@ spec:
               value: /authority/ca.crt
             - name: XDG_STATE_HOME
               value: /tmp
+            # For the commands that the dashboard shows. All pods name the same one, since each has a login of its own.
+            - name: PATRONUS_CTL_COMMAND
+              value: kubectl -n $(POD_NAMESPACE) exec -it dashboard-0 -- patronusctl
           ports:
             - name: https
               containerPort: 8443

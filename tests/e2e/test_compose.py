@@ -49,6 +49,11 @@ class ComposeFiles(Case):
                 expected["environment"]["PATRONUS_FOUNDING_NODES"] = "0"
             self.assertEqual(fourth, expected)
 
+    def test_all_nodes_tell_the_dashboard_the_command_of_the_readme(self) -> None:
+        services = self.services("-f", "compose.yml", "-f", "fourth-node.yml", "-f", "replicas.yml")
+        (told,) = {one["environment"].get("PATRONUS_CTL_COMMAND") for one in services.values() if one.get("command") == ["patronusd"]}
+        self.assertIn(f"\n{told} status\n", (COMPOSE / "README.md").read_text())
+
     def test_settings(self) -> None:
         services = self.services("--profile", "postgres", PATRONUS_HOST="www.example.org", PATRONUS_HTTPS="8443")
         self.assertIn("--host=www.example.org", services["certificates"]["command"])

@@ -87,6 +87,7 @@ class Replicas(Case):
         voter, replica = ({one["name"]: one.get("value") for one in template["spec"]["containers"][0]["env"]}
                           for template in (rendered.voter, rendered.replica))
         self.assertEqual(replica["PATRONUS_TRUSTED_PROXIES"], voter["PATRONUS_TRUSTED_PROXIES"])
+        self.assertEqual(replica["PATRONUS_CTL_COMMAND"], voter["PATRONUS_CTL_COMMAND"])
         self.assertNotIn("initContainers", rendered.replica["spec"])
         self.saw(f"{len(rendered.manifests)} objects with all components")
 

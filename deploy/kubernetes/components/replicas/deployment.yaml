@@ -65,6 +65,13 @@ spec:
               value: /authority/ca.crt
             - name: XDG_STATE_HOME
               value: /tmp
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            # For the commands that the dashboard shows. All pods name the same one, since each has a login of its own.
+            - name: PATRONUS_CTL_COMMAND
+              value: kubectl -n $(POD_NAMESPACE) exec -it dashboard-0 -- patronusctl
           ports:
             - name: https
               containerPort: 8443
