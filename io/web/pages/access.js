@@ -3,8 +3,10 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { contact, may, read_all, session, write } from "./api.js";
 import { ask } from "./dialog.js";
+import { ask_live, needs_version_2 } from "./forms.js";
+import { login_help } from "./installation.js";
 import { expire } from "./poll.js";
-import { ago, button, card, command, empty, pending, search, table, time_of, title, under } from "./ui.js";
+import { ago, button, card, command, duration, empty, pending, quoted, search, state, table, time_of, title, under } from "./ui.js";
 
 const ROLES = [
   ["member", "member: may use applications, and what grants permit"],
@@ -13,15 +15,27 @@ const ROLES = [
   ["admin", "admin: may do everything"],
 ];
 
+const roles = () => ROLES.slice(needs_version_2() ? 1 : 0);
+const DAY_MS = 86_400_000;
+const LIVES = [["", "never"], ...[1, 7, 30, 90, 365].map(days => [days, `in ${days} day${days > 1 ? "s" : ""}`])];
+const is_last_admin = user =>
+  user?.role === "admin" && !list("users").some(one => one.id !== user.id && one.role === "admin" && !one.disabled);
+
 const edit_user = user =>
-  ask({
+  ask_live({
     title: user ? `Edit ${user.name}` : "Add a user",
     label: user ? "Save" : "Add user",
     text: user ? "It is only saved if nobody has changed the user meanwhile." : null,
     fields: [
       { name: "name", label: "Name", value: user?.name, required: true },
       { name: "email", label: "Email address", type: "email", value: user?.email, required: true, autocomplete: "off" },
-      { name: "role", label: "Role", options: ROLES, value: user?.role ?? "viewer" },
+      {
+        name: "role",
+        label: "Role",
+        options: is_last_admin(user) ? ROLES.slice(-1) : roles(),
+        value: user?.role ?? "viewer",
+        hint: is_last_admin(user) && "The last administrator keeps this role, and can't be disabled.",
+      },
       {
         name: "password",
         label: user ? "New password" : "Password",
@@ -30,9 +44,10 @@ const edit_user = user =>
         autocomplete: "new-password",
         hint: user ? "Empty: unchanged. A new one ends all sessions of this user." : "At least 12 characters.",
       },
-      user && { name: "disabled", label: "Disabled: can't log in", type: "checkbox", value: user.disabled },
+      user && !is_last_admin(user) && { name: "disabled", label: "Disabled: can't log in", type: "checkbox", value: user.disabled },
     ].filter(Boolean),
-    command: user ? null : "patronusctl user add EMAIL --role ROLE",
+    command: ({ name, email, role }) =>
+      user ? null : `patronusctl user add ${quoted(email || "EMAIL")} --name ${quoted(name || "NAME")} --role ${role}`,
     run: async ({ password, ...fields }) => {
       await write(
         user ? "PUT" : "POST",
@@ -82,31 +97,44 @@ export const change_password = () =>
     },
   });
 
+const names_in = text => text.split(/[\s,]+/).filter(Boolean);
 const add_token = () =>
-  ask({
+  ask_live({
     title: "Add a token for a program",
     label: "Create token",
     fields: [
       { name: "name", label: "Name", required: true, hint: "Which program uses it." },
-      { name: "role", label: "Role", options: ROLES, value: "viewer" },
+      { name: "role", label: "Role", options: roles(), value: "viewer" },
+      { name: "days", label: "Expires", options: LIVES },
       {
         name: "namespaces",
         label: "Namespaces",
         hint: "Separated by spaces. With them, the token permits only their keys. Empty: everything that the role permits.",
       },
-      {
+      !needs_version_2() && {
         name: "redis_namespace",
         label: "Own Redis databases",
         hint: "The namespace of its database 0. The token then permits only its 16 databases and the namespaces above.",
       },
     ],
-    command: "patronusctl token add NAME --role ROLE",
-    run: async ({ name, role, namespaces, redis_namespace }) => {
-      const only = namespaces.split(/[\s,]+/).filter(Boolean);
+    command: ({ name, role, days, namespaces, redis_namespace }) =>
+      [
+        `patronusctl token add --role ${role}`,
+        days && `--expires ${days}d`,
+        ...names_in(namespaces).map(one => `--namespace ${quoted(one)}`),
+        redis_namespace && `--redis ${quoted(redis_namespace)}`,
+        name.startsWith("-") && "--",
+        quoted(name || "NAME"),
+      ]
+        .filter(Boolean)
+        .join(" "),
+    run: async ({ name, role, days, namespaces, redis_namespace }) => {
+      const only = names_in(namespaces);
+      const expires_at = days ? new Date(Date.now() + contact.ahead_ms + days * DAY_MS).toISOString() : undefined;
       const made = await write(
         "POST",
         "tokens",
-        { name, role, ...(only.length > 0 && { namespaces: only }), ...(redis_namespace && { redis_namespace }) },
+        { name, role, expires_at, ...(only.length > 0 && { namespaces: only }), ...(redis_namespace && { redis_namespace }) },
         { keyed: false },
       );
       expire("tokens");
@@ -152,7 +180,6 @@ const browser = one =>
   /(Edg|Firefox|Chrome|Safari|patronusctl|curl)/.exec(one.user_agent)?.[1]?.replace("Edg", "Edge") ||
   one.user_agent ||
   "unknown program";
-const has_expired = token => token.expires_at && Date.parse(token.expires_at) <= Date.now() + contact.ahead_ms;
 /** @type {(token: any, unlimited: string) => string} */
 const scope_of = (token, unlimited) =>
   token.role === "member"
@@ -160,7 +187,15 @@ const scope_of = (token, unlimited) =>
     : [...token.namespaces, token.redis_namespace && `${token.redis_namespace} (its Redis databases)`]
         .filter(Boolean)
         .join(", ") || unlimited;
-const day_of = time => (time ? h("time", { datetime: time, title: time_of(time) }, time.slice(0, 10)) : "never");
+function expiry({ expires_at: time }) {
+  if (!time) return "never";
+  const left = Date.parse(time) - Date.now() - contact.ahead_ms;
+  if (left <= 0) return state("critical", "expired", time_of(time));
+  if (left < 7 * DAY_MS) return state("warning", `in ${duration(left)}`, time_of(time));
+  return h("time", { datetime: time, title: time_of(time) }, time.slice(0, 10));
+}
+// Nodes of release 20a673b don't record it.
+const last_use = token => (token.last_used_at === undefined ? "unknown" : ago(token.last_used_at));
 const list = name => app.data[name]?.value?.items;
 const loading = name => h("div", { class: "body" }, pending(name));
 
@@ -237,15 +272,15 @@ export const access = {
                 },
                 { name: "Role", class: "middle", value: token => token.role, width: "16%" },
                 { name: "Namespaces", class: "middle", value: token => scope_of(token, "all") },
+                { name: "Last used", class: "middle", value: token => token.last_used_at ?? "", view: last_use },
                 {
                   name: "Expires",
                   value: token => token.expires_at ?? "never",
-                  view: token =>
-                    has_expired(token) ? h("span", { class: "badge" }, "expired") : day_of(token.expires_at),
+                  view: token => [expiry(token), under(["used ", last_use(token)])],
                 },
                 {
                   name: "Actions",
-                  class: "end",
+                  class: "end tight",
                   value: () => "",
                   view: token =>
                     button("Revoke", () => revoke(token), {
@@ -254,7 +289,7 @@ export const access = {
                       name: `Revoke ${token.name}`,
                     }),
                 },
-              ]),
+              ], undefined, "Name"),
         search("tokens", "tokens"),
         button("Add token", add_token, { role: "admin" }),
       ),
@@ -285,5 +320,6 @@ export const access = {
         : loading("sessions"),
       search("sessions", "sessions"),
     ),
+    card("Command line", h("div", { class: "body stack" }, login_help())),
   ],
 };

@@ -33,7 +33,7 @@ export function explain(problem, wrote = false) {
             `${field.replace(/^\w+\[(\d+)\]\.(\w+)$/, (_, index, name) => `${name} of line ${Number(index) + 1}`)} ${reason}`,
         )
         .join("; ")
-    : problem.message;
+    : problem.message.replace(/(?<=with )patronusctl(?= (?!tls))/, all => app.data.status?.value?.ctl_command ?? all);
   const text = `${what.charAt(0).toUpperCase()}${what.slice(1)}.`.replace(/\.\.$/, ".");
   if (!wrote || (problem.status < 500 && problem.status !== 0)) return text;
   return problem.maybe_applied
@@ -107,7 +107,16 @@ async function content_of(response, is_write) {
 }
 
 export async function read(path, options) {
-  return content_of(await request("GET", path, options), false);
+  const content = await content_of(await request("GET", path, options), false);
+  return path === "cluster/status" ? with_running_node(content) : content;
+}
+
+// With containers, patronusctl runs in the first node's. While that node is down, commands name another one.
+function with_running_node(status) {
+  const running = status.nodes?.find(node => node.healthy && node.voter);
+  for (const { id, healthy } of running ? status.nodes : [])
+    if (!healthy) status.ctl_command &&= status.ctl_command.replace(` ${id} `, ` ${running.id} `);
+  return status;
 }
 
 // All pages of a list. Without a leader, what the node knows is better than nothing, where the API gives it.

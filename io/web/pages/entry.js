@@ -5,6 +5,7 @@ import { app, update } from "./state.js";
 import { create_admin, explain, log_in, may_have_session, session } from "./api.js";
 import { command, icon } from "./ui.js";
 import { field } from "./dialog.js";
+import { setup_token_command, where_to_run } from "./installation.js";
 import { verdict } from "./status.js";
 import { destination } from "./return.js";
 
@@ -49,22 +50,9 @@ function first_start() {
     h(
       "p",
       { class: "soft" },
-      "Patronus keeps your data and your users' sessions on several nodes, so that nothing stops when one fails. This cluster is new and has no users. To show that it is yours, copy the setup token from the log of any node:",
+      `Patronus keeps your data and your users' sessions on several nodes, so that nothing stops when one fails. This cluster is new and has no users. To show that it is yours, copy the setup token from the log of any node. Run this ${where_to_run()}:`,
     ),
-    h(
-      "div",
-      { class: "stack" },
-      command("journalctl -u patronusd | grep setup_token"),
-      h(
-        "p",
-        { class: "small soft" },
-        "With ",
-        h("code", {}, "make run"),
-        ", it is in the file ",
-        h("code", {}, ".run/setup-token"),
-        ".",
-      ),
-    ),
+    command(setup_token_command()),
     field(
       { name: "token", label: "Setup token", required: true, autocomplete: "off", spellcheck: "false" },
       form.problem,

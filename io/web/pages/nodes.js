@@ -4,7 +4,9 @@ import { app } from "./state.js";
 import { request, write } from "./api.js";
 import { chart, charts, past, range_buttons } from "./past.js";
 import { ask } from "./dialog.js";
-import { behind, condition, disks, node_table, outcome, verdict, zone_outlook } from "./status.js";
+import { ask_live, needs_version_2 } from "./forms.js";
+import { installed, log_command, start_command } from "./installation.js";
+import { behind, condition, disks, node_table, outcome, verdict, why_no_transfer, zone_outlook } from "./status.js";
 import { button, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
 
 // Actions on nodes and leadership.
@@ -39,7 +41,7 @@ function remove(node) {
   const left = voting.filter(one => one !== node);
   const spare = left.filter(one => one.healthy).length - majority(left.length);
   const path = `cluster/nodes/${encodeURIComponent(node.id)}`;
-  ask({
+  ask_live({
     title: `Remove ${node.id} from the cluster`,
     danger: true,
     label: "Remove node",
@@ -52,7 +54,7 @@ function remove(node) {
       ["Nodes that may fail", status.failure_tolerance, Math.max(0, spare)],
     ],
     fields: [{ name: "revoke", label: "Revoke its certificate, so that the machine can't join again", type: "checkbox" }],
-    command: `patronusctl node remove ${node.id}`,
+    command: ({ revoke }) => `patronusctl node remove ${node.id}${revoke ? " --revoke" : ""}`,
     check: () => request("DELETE", `${path}?dry_run=1`, { keyed: false }),
     run: async ({ revoke }) => {
       await write("DELETE", revoke ? `${path}?revoke=1` : path);
@@ -99,11 +101,11 @@ const drain = node =>
   });
 
 const weigh = node =>
-  ask({
+  ask_live({
     title: `Change the weight of ${node.id}`,
     text: "Load balancers share new clients by the nodes' weights. With 0, they also take its present clients away. It still votes.",
     fields: [{ name: "weight", label: "Weight, 0 to 100", type: "number", value: node.weight, required: true }],
-    command: `patronusctl node weight ${node.id} WEIGHT`,
+    command: ({ weight }) => `patronusctl node weight ${node.id} ${weight}`,
     label: "Save",
     run: async body => void (await write("PUT", `cluster/nodes/${encodeURIComponent(node.id)}/weight`, body)),
   });
@@ -118,10 +120,28 @@ const add_node = () =>
       const { token } = await write("POST", "cluster/join-tokens", undefined, { keyed: false });
       return [
         h("p", {}, "Install Patronus on the new machine, and run this there within an hour:"),
-        command(`patronusctl setup --yes --join '${token}'\nsystemctl enable --now patronusd`),
+        command(`patronusctl setup --yes --join '${token}'\nsystemctl enable --now patronusd`, { is_elsewhere: true }),
       ];
     },
   });
+
+// Containers are added by their own files, and need no token.
+function add_button(status) {
+  const [text, line] = installed({
+    usual: [],
+    compose: ["In deploy/compose, this adds a fourth node. The file says how to add more.", "docker compose -f compose.yml -f fourth-node.yml up -d"],
+    kubernetes: ["In deploy/kubernetes, raise count in kustomization.yaml. Each node needs a machine of its own.", "kubectl apply -k ."],
+  });
+  if (text) return button("Add node", () => ask({ title: "Add a node", text, command: line }), { role: "" });
+  const why_not = installed({
+    usual: status.signs_certificates
+      ? ""
+      : "This cluster doesn't sign certificates, so it can't invite a node. Give the new node one from patronusctl tls issue.",
+    local: "make run always has three nodes.",
+    dev: "A development node stays alone.",
+  });
+  return button("Add node", add_node, { role: "admin", why_not });
+}
 
 const is_down = id => app.data.status?.value?.nodes?.find(node => node.id === id)?.healthy === false;
 
@@ -147,8 +167,8 @@ export const nodes = {
     return [
       title(
         "Nodes",
-        button("Add node", add_node, { role: "admin" }),
-        button("Transfer leadership", () => transfer()),
+        add_button(status),
+        button("Transfer leadership", () => transfer(), { why_not: why_no_transfer(status) }),
       ),
       h(
         "section",
@@ -171,15 +191,25 @@ function node_view(status, node) {
   const is_replica = node.role === "replica";
   if (!node.healthy && !is_replica) return down_view(status, node);
   const others = node.id !== status.leader && node.voter && !node.draining;
+  const voters = status.nodes.filter(one => one.voter && one !== node);
+  const is_last = !node.draining && !voters.some(one => one.healthy && !one.draining);
   return [
     h("p", { key: "up" }, h("a", { href: "#/nodes" }, "Nodes")),
     title(
       [node.id, " ", node.id === status.leader && h("span", { class: "badge leader" }, "leader")],
       others && button("Make it leader", () => transfer(node.id), { key: "transfer" }),
-      button(node.draining ? "End drain" : "Drain", () => drain(node), { key: "drain" }),
-      node.voter && button("Weight", () => weigh(node), { role: "admin", key: "weight" }),
+      button(node.draining ? "End drain" : "Drain", () => drain(node), {
+        key: "drain",
+        why_not: is_last ? "No other node would take new clients." : "",
+      }),
+      node.voter && button("Weight", () => weigh(node), { role: "admin", key: "weight", why_not: needs_version_2() }),
       !is_replica && node.id !== status.leader && button("Rebuild", () => rebuild(node), { role: "admin", key: "rebuild" }),
-      !is_replica && button("Remove", () => remove(node), { role: "admin", key: "remove" }),
+      !is_replica &&
+        button("Remove", () => remove(node), {
+          role: "admin",
+          key: "remove",
+          why_not: voters.length ? "" : "This is the only voting node.",
+        }),
     ),
     h(
       "div",
@@ -216,7 +246,7 @@ function node_view(status, node) {
       chart("Disk: time of a write", "disk_ms", "ms"),
       chart("Time without a leader", "pause_ms", "ms"),
       others.map(other => chart(`${other.node}, reachable from here`, "reachable_pct", "%", other.samples)),
-      chart("Requests", "requests_per_second", "a second"),
+      chart("Requests", "requests_per_second", "/s"),
       chart("Processor", "cpu_pct", "%"),
     ]),
   ];
@@ -240,7 +270,7 @@ const down_view = (status, node) => [
       ]),
       node.standing !== "expected" && [
         h("p", {}, "Start it, or see in its log why it ended:"),
-        command(`systemctl start patronusd  # on ${node.id}\njournalctl -u patronusd -n 50`),
+        command(`${start_command([node.id])}\n${log_command(node.id)}`),
         h("p", { class: "soft" }, "Its measurements are on its own disk. They appear here when it runs again."),
       ],
     ),

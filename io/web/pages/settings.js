@@ -3,8 +3,9 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { may, write } from "./api.js";
 import { ask } from "./dialog.js";
+import { ask_live, needs_version_2 } from "./forms.js";
 import { expire } from "./poll.js";
-import { ago, button, bytes, card, pending, table, title, under } from "./ui.js";
+import { ago, button, bytes, card, empty, pending, quoted, table, title, under } from "./ui.js";
 
 /**
  * @typedef {string | number | null} Value
@@ -43,11 +44,11 @@ async function save(config, method, path, body) {
 
 /** @type {(config: Config, name: string) => void} */
 const edit = (config, name) =>
-  ask({
+  ask_live({
     title: `Change ${name}`,
     text: "All nodes use the new value at once, except those that have one of their own.",
     fields: [{ name, label: MEANINGS[name], value: config[name], hint: `Empty: the default, ${shown(name, config.defaults[name])}` }],
-    command: `patronusctl config set ${name} VALUE`,
+    command: values => `patronusctl config ${values[name] === "" ? `unset ${name}` : `set ${name} ${quoted(String(values[name]))}`}`,
     label: "Save",
     run: (/** @type {Record<string, string>} */ values) =>
       save(config, "PATCH", "cluster/config", { [name]: values[name].trim() || null }),
@@ -69,7 +70,8 @@ const value_view = (config, name) => [
   config[name] === null && h("span", { class: "soft" }, " (default)"),
   config.overrides
     .filter(one => one.name === name && one.value !== (config[name] ?? config.defaults[name]))
-    .map(one => h("span", { class: "soft" }, ` · ${one.node} has ${one.value || "none"}`)),
+    .map(one => ` · ${one.node} has ${one.value || "none"}`)
+    .map((text, _, all) => h("span", { class: "soft", title: all.join("") }, text)),
 ];
 
 /** @type {(change: Change) => string} */
@@ -82,14 +84,15 @@ const values_table = config =>
     "settings",
     Object.keys(MEANINGS).map(id => ({ id })),
     /** @type {{ name: string, class?: string, width?: string, value: (row: { id: string }) => unknown, view?: (row: { id: string }) => unknown }[]} */ ([
-      { name: "Setting", value: ({ id }) => id },
+      { name: "Setting", width: "16%", value: ({ id }) => id },
       { name: "Value", value: ({ id }) => config[id], view: ({ id }) => value_view(config, id) },
-      { name: "Meaning", class: "wide", width: "38%", value: ({ id }) => MEANINGS[id] },
+      { name: "Meaning", class: "wide", width: "32%", value: ({ id }) => MEANINGS[id] },
       {
         name: "Actions",
-        class: "end",
+        class: "end tight",
+        width: "110px",
         value: () => "",
-        view: ({ id }) => button("Change", () => edit(config, id), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Change ${id}` })),
+        view: ({ id }) => button("Change", () => edit(config, id), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Change ${id}`, why_not: needs_version_2() })),
       },
     ]),
   );
@@ -121,10 +124,12 @@ export const settings = {
     ...(may("admin") ? [{ name: "changes", path: "cluster/config/history", every: 5 }] : []),
   ],
   view() {
-    const data = /** @type {{ config?: { value?: Config }, changes?: { value?: { changes: Change[] } } }} */ (app.data);
+    const data = /** @type {{ config?: { value?: Config, problem?: { status: number } }, changes?: { value?: { changes: Change[] } } }} */ (app.data);
     const config = data.config?.value;
     const changes = data.changes?.value?.changes ?? [];
-    if (!config) return pending("config");
+    if (!config && data.config?.problem?.status === 404)
+      return [title("Settings"), empty("No shared settings yet", "They appear when the nodes are upgraded.")];
+    if (!config) return [title("Settings"), pending("config")];
     return [
       title("Settings"),
       card("For all nodes", values_table(config)),

@@ -2,12 +2,13 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { ask_nodes, contact, who_answers } from "./api.js";
+import { completed, installed, start_command } from "./installation.js";
 import { command, count, duration, icon, list, since, state, table } from "./ui.js";
 
 const NUMBERS = ["No", "One", "Two", "Three"];
 
-// {kind, text, more, command}: the answer to "does it work, and what do I do?" `where` names the nodes for the command,
-// `otherwise` is a last resort and its command, and `covers` lists the findings that say the same.
+// {kind, text, more, command}: the answer to "does it work, and what do I do?" `otherwise` is a last resort and its
+// command, and `covers` lists the findings that say the same.
 export function verdict(status) {
   if (app.is_stale)
     return {
@@ -44,8 +45,7 @@ export function verdict(status) {
       kind: "warning",
       text,
       more: `${list(down)} ${down.length === 1 ? "is" : "are"} down.`,
-      command: "systemctl start patronusd",
-      where: down,
+      command: start_command(down),
       otherwise: [`If ${down.length === 1 ? "this machine" : "a machine"} is lost for good`, `patronusctl node remove ${down.length === 1 ? down[0] : "NAME"}`],
       covers: ["silent", "no_spare"],
     };
@@ -74,7 +74,7 @@ function no_writes(status, voters, down) {
     return {
       kind: "critical",
       text: "Nobody can write. There is no leader.",
-      more: "A majority of the nodes must run. This shows which are down:",
+      more: "A majority of the nodes must run. On a node, or in its container, this shows which are down:",
       command: "patronusctl doctor",
     };
   const missing = status.quorum - (voters.length - down.length);
@@ -88,10 +88,9 @@ function no_writes(status, voters, down) {
   return {
     kind: "critical",
     text: `Nobody can write. ${list(down)} ${down.length === 1 ? "is" : "are"} down.`,
-    more: `${status.quorum} of ${voters.length} nodes must run. Start ${missing === down.length ? list(down) : `${["none", "one", "two", "three"][missing]} of them`}:`,
-    command: "systemctl start patronusd",
-    where: down,
-    otherwise: ["If their disks are lost for good", "patronusctl node recover"],
+    more: `${status.quorum} of ${voters.length} nodes must run. Start ${missing === down.length ? list(down) : `${["none", "one", "two", "three"][missing]} of them`}${installed({ usual: "", kubernetes: ". This shows why Kubernetes can't" })}:`,
+    command: start_command(down),
+    otherwise: ["If their disks are lost for good", "patronusctl node recover --skip-unreachable"],
     covers: NO_LEADER,
   };
 }
@@ -116,9 +115,9 @@ export function answer(status, ...actions) {
         h(
           "div",
           { class: "stack", key: "command" },
-          command(found.where ? `${found.command}  # on ${found.where.join(" or ")}` : found.command),
+          command(found.command),
           found.otherwise &&
-            h("p", { class: "small" }, `${found.otherwise[0]}: `, h("code", {}, found.otherwise[1])),
+            h("p", { class: "small" }, `${found.otherwise[0]}: `, h("code", {}, completed(found.otherwise[1]))),
           leading(status),
         ),
     ),
@@ -134,6 +133,12 @@ function leading(status) {
     parts[0] = h("span", {}, `${status.leader} has led for `, since(change.time));
   return h("p", { class: "soft" }, parts, ` · term ${status.term} · page served by ${app.node ?? contact.node}`);
 }
+
+// Why leadership can't move now; empty if it can.
+export const why_no_transfer = status =>
+  status?.nodes?.some(node => node.voter && node.healthy && !node.draining && node.id !== status.leader)
+    ? ""
+    : "No other voting node is ready to lead.";
 
 // What the loss of a node would mean now.
 export function outcome(status, node) {

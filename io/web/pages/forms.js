@@ -1,0 +1,26 @@
+// What the forms of several pages share.
+import { app, update } from "./state.js";
+import { Problem } from "./api.js";
+import { ask } from "./dialog.js";
+
+/** @typedef {Record<string, any>} Values */
+
+// Like ask(), but the command follows what is entered, so that it can be run as it is shown.
+/** @type {(options: Values & { fields: any[], command: (values: Values) => string | null }) => void} */
+export function ask_live(options) {
+  const fields = options.fields.filter(Boolean);
+  const values = Object.fromEntries(fields.map(({ name, value }) => [name, value ?? ""]));
+  const oninput = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+    values[target.name] = target.type === "checkbox" ? target.checked : target.value;
+    /** @type {any} */ (app).dialog.command = options.command(values);
+    update();
+  };
+  ask({ ...options, fields: fields.map(one => ({ ...one, oninput })), command: options.command(values) });
+}
+
+/** @type {(field: string, reason: string) => Problem} */
+export const invalid = (field, reason) => new Problem(422, { errors: [{ field, reason }] });
+
+// Nodes of release 20a673b report no version.
+export const needs_version_2 = () =>
+  /** @type {any} */ (app).data.status?.value?.cluster_version >= 2 ? "" : "This needs cluster version 2: finish the upgrade of all nodes.";
