@@ -23,7 +23,7 @@ class Forms(PagesCase):
         before = client.ask("GET", path).json()
         self.go(page, f"state/forms/{key}")
         page.click("main >> text=Edit")
-        page.click("dialog button.main")
+        page.click(".editor button.main")
         wait_for("the key to be saved", lambda: client.ask("GET", path).json()["mod_revision"] > before["mod_revision"])
         after: dict[str, Any] = client.ask("GET", path).json()
         self.assertEqual((after["value"], after["content_type"]), (before["value"], before["content_type"]))
@@ -58,7 +58,7 @@ class Forms(PagesCase):
         self.assert_status(client.ask("PUT", state_path("forms", "mixed"), b"one\r\ntwo\nthree"), 201)
         page = self.open()
         self.assertEqual(self.save_unchanged(page, "leased")["lease"], lease)
-        self.assertIn(lease, page.text())
+        page.wait_text(lease)
         left = self.save_unchanged(page, "short")["ttl_seconds"]
         self.assertTrue(0 < left <= 3600, left)
         self.assertIsNone(self.save_unchanged(page, "plain")["ttl_seconds"])

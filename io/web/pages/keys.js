@@ -1,22 +1,45 @@
 // The keys and values of a namespace.
 import { h, visible } from "./view.js";
 import { app, update } from "./state.js";
-import { read_all, write } from "./api.js";
+import { session, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { expire } from "./poll.js";
-import { button, bytes, card, command, count, empty, facts, pending, quoted, search, table, title } from "./ui.js";
+import { editor, indented, is_json, json_fault } from "./editor.js";
+import { list_folder } from "./folders.js";
+import { ask_live, invalid } from "./forms.js";
+import { all_namespaces, namespace_list, namespace_needs, namespace_summary } from "./namespaces.js";
+import { expire, wake } from "./poll.js";
+import { button, bytes, card, count, duration, empty, facts, pending, quoted, table, title, under } from "./ui.js";
 
-const PAGE = 200;
-const INDENT_MAX = 40;
+const COMMAND_VALUE_MAX = 200;
+const TYPES = [
+  ["text/plain; charset=utf-8", "text"],
+  ["application/json", "JSON"],
+];
 // Spelt out, "watch" is the path of the namespace's watch.
 const path_of = (namespace, key) =>
   `state/${encodeURIComponent(namespace)}/${key === "watch" ? "%77atch" : encodeURIComponent(key)}`;
+// A key's address has all its slashes escaped. A folder's ends with a plain one, since a key may end with a slash too.
 const place = () => {
-  const [namespace, ...key] = app.id.split("/");
-  return { namespace, key: key.join("/") };
+  const [namespace, ...parts] = app.id.split("/");
+  const key = parts.join("/");
+  return !key || location.hash.endsWith("/") ? { namespace, folder: key } : { namespace, key };
 };
-// A key may contain slashes; the address keeps them escaped.
 const link = (namespace, key) => `#/state/${encodeURIComponent(namespace)}/${encodeURIComponent(key)}`;
+const folder_link = (namespace, folder) =>
+  folder ? `${link(namespace, folder.slice(0, -1))}/` : `#/state/${encodeURIComponent(namespace)}`;
+
+// What the user has entered at this address: how names begin, the cursors of the pages so far, and an edited value.
+let entered = {};
+function here() {
+  const address = `${session.user?.id} ${location.hash}`; // the next user must not see this one's value
+  if (entered.address !== address) entered = { address, start: "", cursors: [], draft: null };
+  return entered;
+}
+function change(fields) {
+  Object.assign(here(), fields);
+  update();
+  wake();
+}
 
 // A key as one line of text. If it is no UTF-8, all bytes but printable ASCII appear as codes.
 /** @type {(item: { key?: string, key_base64?: string }) => string} */
@@ -28,8 +51,11 @@ const name_of = ({ key, key_base64 }) =>
 const has_address = ({ key }) => key != null && !key.includes("\0") && key !== "." && key !== "..";
 
 // For patronusctl, which must not take a name for an option.
-const words = (namespace, key) =>
-  `${namespace.startsWith("-") || key.startsWith("-") ? "-- " : ""}${namespace} ${quoted(key)}`;
+const words = (...all) => `${all.some(word => word.startsWith("-")) ? "-- " : ""}${all.map(quoted).join(" ")}`;
+const put_command = (namespace, key, value, type, options) =>
+  value.length > COMMAND_VALUE_MAX || value.includes("\n")
+    ? null
+    : `patronusctl state put --type ${quoted(type)} ${options} ${words(namespace, key, value)}`;
 
 // A text field knows no line ends but "\n". Null if it can't give back the ones of this value.
 function line_ends(value) {
@@ -45,32 +71,54 @@ function life(item, ttl, since) {
   return left ? `?ttl_seconds=${Math.max(left, 1)}` : "";
 }
 
-function edit(namespace, item) {
-  const since = Date.now();
-  ask({
-    title: item ? `Edit ${item.key}` : "Add a key",
-    label: item ? "Save" : "Add key",
-    text: item ? "It is only saved if nobody has changed the key meanwhile." : null,
+async function put(path, value, type, condition) {
+  await write("PUT", path, value, { headers: { "Content-Type": type, ...condition } });
+  expire("keys", "key", "namespace");
+}
+
+const add = (namespace, folder) =>
+  ask_live({
+    title: "Add a key",
+    label: "Add key",
     fields: [
-      !item && { name: "key", label: "Key", required: true },
-      { name: "value", label: "Value", type: "textarea", value: item?.value },
-      !item && { name: "ttl", label: "Expires after (seconds)", type: "number", min: 1, hint: "Empty: never." },
-    ].filter(Boolean),
-    command: item
-      ? `patronusctl state put ${words(namespace, item.key)} VALUE`
-      : `patronusctl state put ${namespace} KEY VALUE`,
-    run: async ({ key = item?.key, value, ttl }) => {
-      const bytes = item ? value.replaceAll("\n", line_ends(item.value)) : value;
-      await write("PUT", `${path_of(namespace, key)}${life(item, ttl, since)}`, bytes, {
-        headers: {
-          "Content-Type": item?.content_type ?? "text/plain; charset=utf-8",
-          ...(item ? { "If-Match": `"${item.mod_revision}"` } : { "If-None-Match": "*" }),
-        },
-      });
-      expire("keys", "key", "namespace");
-      if (!item) location.hash = link(namespace, key);
+      { name: "key", label: "Key", required: true, value: folder, hint: "A slash makes a folder." },
+      { name: "type", label: "Type", options: TYPES, value: TYPES[0][0] },
+      { name: "value", label: "Value", type: "textarea" },
+      { name: "ttl", label: "Expires after (seconds)", type: "number", min: 1, hint: "Empty: never." },
+    ],
+    command: ({ key, value, type, ttl }) =>
+      put_command(namespace, key || "KEY", value, type, ttl ? `--new --ttl ${ttl}s` : "--new"),
+    run: async ({ key, value, type, ttl }) => {
+      const fault = type === TYPES[1][0] && json_fault(value);
+      if (fault) throw invalid("value", `is no valid JSON: ${fault}`);
+      await put(`${path_of(namespace, key)}${life(null, ttl)}`, value, type, { "If-None-Match": "*" });
+      location.hash = link(namespace, key);
     },
   });
+
+function edit_view(namespace, latest, draft) {
+  const { item, text } = draft;
+  const close = () => {
+    if (here().draft === draft) change({ draft: null });
+    document.querySelector("h1").focus();
+  };
+  const save = async () => {
+    if (draft.is_saving) return;
+    draft.is_saving = true;
+    try {
+      const path = `${path_of(namespace, item.key)}${life(latest, null, app.data.key.at)}`;
+      const value = draft.text.replaceAll("\n", line_ends(item.value) ?? "\n");
+      await put(path, value, item.content_type, { "If-Match": `"${item.mod_revision}"` });
+      close();
+    } catch (problem) {
+      Object.assign(draft, { problem, is_saving: false });
+      expire("key");
+    }
+  };
+  // patronusctl can't keep a lease.
+  const options = `--if-match ${item.mod_revision}${latest.ttl_seconds ? ` --ttl ${latest.ttl_seconds}s` : ""}`;
+  const line = item.lease ? null : put_command(namespace, item.key, text, item.content_type, options);
+  return editor(draft, draft.is_saving ? item : latest, { save, close, line });
 }
 
 const remove = (namespace, item) =>
@@ -83,162 +131,111 @@ const remove = (namespace, item) =>
     run: async () => {
       await write("DELETE", path_of(namespace, item.key));
       expire("keys");
-      location.hash = `#/state/${encodeURIComponent(namespace)}`;
+      location.hash = folder_link(namespace, item.key.replace(/[^/]*$/, ""));
     },
   });
 
 export const keys = {
   title: () => app.id || "State",
   needs: () => {
-    const { namespace, key } = place();
-    if (!namespace) return [{ name: "namespaces", every: 3, load: () => read_all("namespaces?consistency=stale") }];
+    const { namespace, key, folder } = place();
+    if (!namespace) return [all_namespaces];
     if (key)
       return [{ name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale`, every: 1, of: app.id }];
-    const prefix = app.prefix ? `&prefix=${encodeURIComponent(app.prefix)}` : "";
+    const wanted = [namespace, folder, here().start, here().cursors.at(-1)];
     return [
-      {
-        name: "keys",
-        path: `state/${encodeURIComponent(namespace)}?limit=${PAGE}&consistency=stale${prefix}`,
-        every: 1,
-        of: app.id,
-      },
-      { name: "namespace", path: `namespaces/${encodeURIComponent(namespace)}?consistency=stale`, every: 3, of: app.id },
+      { name: "keys", path: JSON.stringify(wanted), load: () => list_folder(...wanted), every: 2, of: app.id },
+      ...(folder ? [] : namespace_needs(namespace)),
     ];
   },
   view() {
-    const { namespace, key } = place();
-    if (!namespace) return choose();
-    return key ? key_view(namespace) : list_view(namespace);
+    const { namespace, key, folder } = place();
+    if (!namespace) return namespace_list();
+    return key ? key_view(namespace, key) : list_view(namespace, folder);
   },
 };
 
-// A namespace exists as soon as it has a key, so a new one is opened by its name.
-const open = () =>
-  ask({
-    title: "Open a namespace",
-    label: "Open",
-    text: "A namespace begins to exist with its first key.",
-    fields: [{ name: "namespace", label: "Namespace", required: true, autocomplete: "off", spellcheck: "false" }],
-    run: async ({ namespace }) => {
-      location.hash = `#/state/${encodeURIComponent(namespace)}`;
-    },
-  });
-
-/** @type {(one: any) => string} */
-const size_of = one => `${bytes(one.usage.bytes)}${one.quota_bytes == null ? "" : ` of ${bytes(one.quota_bytes)}`}`;
-/** @type {(one: any) => any} */
-const badges_of = one =>
-  [one.private && "private", one.eviction !== "none" && "evicts"]
-    .filter(Boolean)
-    .map(word => [" ", h("span", { class: "badge" }, word)]);
-
-function choose() {
-  const all = app.data.namespaces?.value;
-  const other = button("Open namespace", open, { role: "" });
-  if (!all) return [title("State", other), pending("namespaces")];
-  return [
-    title("State", all.length > 0 && search("namespaces", "namespaces"), other),
-    h(
-      "section",
-      { class: "card", key: "namespaces" },
-      all.length === 0
-        ? empty("No keys yet", "Programs keep their keys and values here.", command("patronusctl state put demo greeting hello"))
-        : table(
-            "namespaces",
-            all,
-            [
-              {
-                name: "Namespace",
-                value: one => one.name,
-                view: one => [h("a", { href: `#/state/${encodeURIComponent(one.name)}` }, one.name), badges_of(one)],
-              },
-              { name: "Size", class: "middle end", width: "25%", value: one => one.usage.bytes, view: size_of },
-              { name: "Keys", class: "end", width: "20%", value: one => one.usage.keys },
-            ],
-            one => one.name,
-          ),
-    ),
+// Links to the namespace, and to the folders above this key or folder.
+function breadcrumbs(namespace, name) {
+  const folders = name.slice(0, place().key ? undefined : -1).match(/[^/]*\//g) ?? [];
+  const crumb = (text, depth) => [
+    " › ",
+    h("a", { href: folder_link(namespace, folders.slice(0, depth).join("")) }, h("bdi", {}, name_of({ key: text }))),
   ];
+  return h("p", { key: "up", class: "crumbs" }, h("a", { href: "#/state" }, "State"), name && [namespace, ...folders].map(crumb));
 }
 
-function list_view(namespace) {
+const preview = row =>
+  row.keys
+    ? h("span", { class: "soft" }, row.has_more ? `${row.keys} or more keys` : count(row.keys, "key"))
+    : h("code", {}, row.value?.slice(0, 200) ?? `${bytes(atob(row.value_base64).length)} of binary data`);
+
+function name_view(namespace, row) {
+  const name = name_of(row.name) || name_of(row); // a key may have the name of its folder
+  if (row.keys ? row.key == null : !has_address(row))
+    return h("code", { title: "No address can name this key. Use a batch, or a Redis or etcd client." }, name);
+  const href = (row.keys ? folder_link : link)(namespace, row.key);
+  return h("a", { href, title: name, class: row.keys ? "folder" : null }, h("bdi", {}, name));
+}
+
+const columns = namespace => [
+  {
+    name: "Key",
+    value: row => name_of(row.name),
+    view: row => [name_view(namespace, row), under(preview(row))],
+    width: "35%",
+  },
+  { name: "Value", class: "middle", value: row => row.value ?? "", view: preview },
+  {
+    name: "Expires",
+    class: "middle",
+    width: "14%",
+    value: row => row.ttl_seconds,
+    view: row => (row.lease ? "with a lease" : row.ttl_seconds ? expiry(row) : ""),
+  },
+  { name: "Revision", class: "wide end", width: "10%", value: row => row.mod_revision, view: row => row.mod_revision },
+];
+
+function list_view(namespace, folder) {
   const found = app.data.keys?.value;
-  const add = button("Add key", () => edit(namespace));
-  const head = title(
-    namespace,
-    h("input", {
-      type: "search",
-      class: "search",
-      placeholder: "Keys that begin with",
-      "aria-label": "Keys that begin with",
-      value: app.prefix ?? "",
-      oninput: event => {
-        app.prefix = event.target.value;
-        update();
-      },
-    }),
-    add,
-  );
-  const up = h("p", { key: "up" }, h("a", { href: "#/state" }, "State"));
-  if (!found) return [up, head, pending("keys")];
-  const about = app.data.namespace?.value;
-  const usage =
-    about && h("p", { class: "soft", key: "usage" }, `${count(about.usage.keys, "key")}, ${size_of(about)}`, badges_of(about));
-  if (found.items.length === 0)
-    return [
-      up,
-      head,
-      usage,
+  const { start, cursors } = here();
+  const turn = (label, to, why_not) => button(label, () => change({ cursors: to }), { role: "", why_not });
+  return [
+    breadcrumbs(namespace, folder),
+    title(
+      folder ? name_of({ key: folder.match(/[^/]*\/$/)[0] }) : namespace,
+      h("input", {
+        type: "search",
+        class: "search",
+        placeholder: "Keys that begin with",
+        "aria-label": "Keys that begin with",
+        value: start,
+        oninput: event => change({ start: event.target.value, cursors: [] }),
+      }),
+      button("Add key", () => add(namespace, folder)),
+    ),
+    !folder && namespace_summary(),
+    (found?.cursor || cursors.length > 0) &&
+      h(
+        "div",
+        { class: "row", key: "pages" },
+        turn("Previous", cursors.slice(0, -1), cursors.length ? "" : "This is the first page."),
+        turn("Next", [...new Set([...cursors, found?.cursor])], found?.cursor ? "" : "This is the last page."),
+        h("span", { class: "soft" }, `Page ${cursors.length + 1}. Enter how a key begins to jump there.`),
+      ),
+    pending("keys") ??
       h(
         "section",
-        { class: "card", key: "none" },
-        empty(
-          "No keys",
-          app.prefix
-            ? `No key in ${namespace} begins with “${app.prefix}”.`
-            : `The namespace ${namespace} is empty. It begins to exist with its first key.`,
-        ),
+        { class: "card", key: "keys" },
+        found.rows.length
+          ? table("keys", found.rows, columns(namespace))
+          : empty(
+              cursors.length ? "No more keys" : "No keys",
+              start
+                ? ["No key here begins with “", h("bdi", {}, start), "”."]
+                : `A ${folder ? "folder" : "namespace"} begins to exist with its first key.`,
+            ),
       ),
-    ];
-  return [
-    up,
-    head,
-    usage,
-    h(
-      "section",
-      { class: "card", key: "keys" },
-      table(
-        "keys",
-        found.items,
-        [
-          {
-            name: "Key",
-            value: name_of,
-            view: item =>
-              has_address(item)
-                ? h("a", { href: link(namespace, item.key), title: name_of(item) }, name_of(item))
-                : h("code", { title: "No address can name this key. Use a batch, or a Redis or etcd client." }, name_of(item)),
-            width: "35%",
-          },
-          {
-            name: "Value",
-            value: item => item.value ?? "",
-            view: item =>
-              h(
-                "code",
-                {},
-                item.value != null
-                  ? item.value.slice(0, 200)
-                  : `${bytes(atob(item.value_base64).length)} of binary data`,
-              ),
-          },
-          { name: "Revision", class: "middle end", width: "14%", value: item => item.mod_revision },
-        ],
-        item => (item.key == null ? `bytes ${item.key_base64}` : `text ${item.key}`),
-      ),
-    ),
-    found.cursor &&
-      h("p", { class: "soft", key: "more" }, `These are the first ${PAGE} keys. Enter how a key begins to see others.`),
   ];
 }
 
@@ -253,42 +250,18 @@ function dump(binary) {
   return lines.join("\n") + (binary.length > 4096 ? "\n…" : "");
 }
 
-// Changes only the white space of valid JSON. Parsing would round large numbers, reorder keys, and drop repeated ones.
-function indented(json) {
-  let depth = 0;
-  const line = change => `\n${"  ".repeat(Math.min((depth += change), INDENT_MAX))}`;
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, token => {
-    if (token === "{" || token === "[") return token + line(1);
-    if (token === "}" || token === "]") return line(-1) + token;
-    if (token === ",") return token + line(0);
-    if (token === ":") return ": ";
-    return token.startsWith('"') ? token : token.replace(/\s/g, "");
-  });
-}
-
-function content(item) {
-  if (item.value == null) return dump(atob(item.value_base64));
-  try {
-    const parsed = JSON.parse(item.value);
-    if (typeof parsed === "object" && parsed) return indented(item.value);
-  } catch {
-    /* no JSON */
-  }
-  return item.value;
-}
+const content = ({ value, value_base64 }) =>
+  value == null ? dump(atob(value_base64)) : is_json(value) ? indented(value) : value;
 
 const expiry = ({ lease, ttl_seconds }) =>
-  lease ? `with lease ${lease}` : ttl_seconds == null ? "never" : `in ${ttl_seconds} s`;
+  lease ? `with lease ${lease}` : ttl_seconds == null ? "never" : `in ${duration(ttl_seconds * 1000)}`;
 
-function key_view(namespace) {
+function key_view(namespace, key) {
   const item = app.data.key?.value;
-  const up = h(
-    "p",
-    { key: "up" },
-    h("a", { href: "#/state" }, "State"),
-    " / ",
-    h("a", { href: `#/state/${encodeURIComponent(namespace)}` }, namespace),
-  );
+  const up = breadcrumbs(namespace, key);
+  const { draft } = here();
+  // What was typed stays, also if the key is deleted meanwhile.
+  if (draft) return [up, title(name_of(draft.item)), edit_view(namespace, item ?? draft.item, draft)];
   if (app.data.key?.problem?.status === 404)
     return [up, empty("There is no such key", "It may have been deleted, or it has expired.")];
   if (!item) return [up, pending("key")];
@@ -296,7 +269,7 @@ function key_view(namespace) {
     up,
     title(
       name_of(item),
-      may_edit(item) && button("Edit", () => edit(namespace, item)),
+      may_edit(item) && button("Edit", () => change({ draft: { item, text: item.value.replaceAll("\r\n", "\n") } })),
       button("Delete", () => remove(namespace, item)),
     ),
     card(

@@ -1,0 +1,179 @@
+// Locks with their holders and waiters, and leases with what they hold.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { contact, may, read_all, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { installed } from "./installation.js";
+import { all_namespaces } from "./namespaces.js";
+import { expire } from "./poll.js";
+import { button, card, command, duration, empty, pending, quoted, search, table, title, under } from "./ui.js";
+
+/**
+ * @typedef {Record<string, any>} Row
+ * @typedef {{ name: string, class?: string, width?: string, value: (row: Row) => unknown, view?: (row: Row) => unknown }} Column
+ */
+const HOLDINGS_SHOWN = 20; // by the API
+const WAIT = "patronusctl state watch demo"; // the image has no sleep
+/** @type {(name: string) => any} */
+const data = name => /** @type {any} */ (app).data[name];
+
+// Only administrators see all namespaces, and only at nodes later than release 20a673b.
+const sees_all = () => may("admin") && data("locks")?.problem?.status !== 404;
+const namespace = () => app.id || "locks";
+
+/** @type {(lease: Row) => string} */
+const creator = lease => lease.created_by_name ?? lease.created_by ?? "unknown";
+/** @type {(lease: Row) => string} */
+const time_left = lease => `in ${duration(Math.max(1000, Date.parse(lease.expires_at) - Date.now() - contact.ahead_ms))}`;
+/** @type {(one: Row) => string} */
+const full_name = one => `${one.namespace}/${one.name}`;
+/** @type {(views: unknown[]) => unknown[]} */
+const listed = views => views.map((view, at) => [at > 0 && ", ", h("bdi", {}, view)]);
+/** @type {(lock: Row) => unknown} */
+const holder = lock =>
+  lock.holder
+    ? [h("bdi", {}, creator(lock.holder)), " ", h("code", { class: "soft" }, lock.holder.lease)]
+    : lock.fencing_token
+      ? "held"
+      : "passes to the next";
+
+/** @type {(path: string) => Promise<void>} */
+const remove = path => write("DELETE", path).finally(() => expire("locks", "some_locks", "leases"));
+
+/** @type {(lock: Row) => void} */
+const release = lock =>
+  ask({
+    title: `Release ${full_name(lock)}`,
+    danger: true,
+    label: "Release lock",
+    confirm: lock.name,
+    text: "The holder isn't stopped, and may still be working. Its writes that name this lock are refused from now on.",
+    effects: [
+      ["Holder", lock.holder ? listed([creator(lock.holder)]) : "a client", lock.waiters?.length ? listed([creator(lock.waiters[0])]) : lock.waiting ? "the next one" : "nobody"],
+      ["Waiting", lock.waiting, Math.max(0, lock.waiting - 1)],
+    ],
+    command: `patronusctl lock release ${lock.namespace.startsWith("-") ? "-- " : ""}${quoted(full_name(lock))} ${lock.fencing_token}`,
+    // With the token, a later holder keeps the lock.
+    run: () => remove(`locks/${lock.namespace}/${encodeURIComponent(lock.name)}?fencing_token=${lock.fencing_token}`),
+  });
+
+/** @type {(lease: Row) => unknown} */
+const holdings = ({ holds }) =>
+  holds.length
+    ? [listed(holds.map((/** @type {Row} */ one) => `${one.is_lock ? "lock" : "key"} ${full_name(one)}`)), holds.length >= HOLDINGS_SHOWN && ", …"]
+    : "nothing";
+
+/** @type {(lease: Row) => void} */
+const end = lease =>
+  ask({
+    title: `End lease ${lease.lease}`,
+    danger: true,
+    label: "End lease",
+    confirm: "end",
+    text: ["Its keys are deleted, and it loses its locks and its places in their queues. It has: ", holdings(lease), "."],
+    command: `patronusctl api DELETE /api/v1/leases/${lease.lease}`,
+    run: () => remove(`leases/${lease.lease}`),
+  });
+
+/** @type {(label: string, act: (row: Row) => void, options: (row: Row) => object) => Column} */
+const action = (label, act, options) => ({
+  name: "Actions",
+  class: "end tight",
+  width: "110px",
+  value: () => "",
+  view: row => button(label, () => act(row), { kind: "plain", ...options(row) }),
+});
+
+/** @type {Column[]} */
+const LOCKS = [
+  {
+    name: "Lock",
+    value: full_name,
+    view: lock => [h("bdi", { title: full_name(lock) }, full_name(lock)), under([lock.waiting > 0 && `${lock.waiting} waiting, `, holder(lock)])],
+  },
+  { name: "Holder and lease", class: "middle", value: lock => lock.holder && `${creator(lock.holder)} ${lock.holder.lease}`, view: holder },
+  { name: "Expires", class: "wide", width: "10%", value: lock => lock.holder?.expires_at, view: lock => (lock.holder ? time_left(lock.holder) : "–") },
+  {
+    name: "Waiting",
+    class: "middle",
+    width: "22%",
+    value: lock => lock.waiting,
+    view: ({ waiting, waiters = [] }) =>
+      waiting
+        ? h("span", { title: waiters.map(creator).join(", ") }, h("span", { class: "badge" }, waiting), " ", listed(waiters.map(creator)))
+        : "–",
+  },
+  { name: "Fencing token", class: "wide end", width: "150px", value: lock => lock.fencing_token },
+  action("Release", release, lock => ({ name: `Release ${full_name(lock)}`, why_not: lock.fencing_token ? "" : "Nobody holds it now." })),
+];
+
+/** @type {Column[]} */
+const LEASES = [
+  { name: "Lease", class: "middle", width: "180px", value: lease => lease.lease, view: lease => h("code", {}, lease.lease) },
+  { name: "Created by", width: "20%", value: creator, view: lease => [h("bdi", {}, creator(lease)), under([`${time_left(lease)}: `, holdings(lease)])] },
+  {
+    name: "Expires",
+    class: "middle",
+    width: "18%",
+    value: lease => lease.expires_at,
+    view: lease => [time_left(lease), h("span", { class: "soft" }, ` · TTL ${duration(lease.ttl_seconds * 1000)}`)],
+  },
+  { name: "Holds or waits for", class: "middle", value: lease => lease.holds.map(full_name).join(" "), view: holdings },
+  action("End", end, lease => ({ name: `End lease ${lease.lease}` })),
+];
+
+/** @type {(name: string, heading: string, columns: Column[], key: (row: Row) => string, none: unknown) => unknown} */
+function list_card(name, heading, columns, key, none) {
+  const rows = data(name)?.value;
+  if (!rows?.length) return card(heading, rows ? none : h("div", { class: "body" }, pending(name)));
+  const number = h("span", { class: "badge" }, rows.length.toLocaleString("en"));
+  return card(heading, table(name, rows, columns, key), number, search(name, heading.toLowerCase()));
+}
+
+const to_leases = () => /** @type {HTMLElement} */ (document.querySelector("[aria-label='Filter leases']"))?.focus();
+
+const chooser = () => [
+  h(
+    "label",
+    { class: "check" },
+    "Namespace",
+    h("input", {
+      class: "search",
+      list: "namespaces",
+      value: namespace(),
+      onchange: (/** @type {any} */ event) => (location.hash = `#/locks/${encodeURIComponent(event.target.value)}`),
+    }),
+  ),
+  h("datalist", { id: "namespaces" }, data("namespaces")?.value?.map((/** @type {Row} */ one) => h("option", { value: one.name }))),
+];
+
+// A list that takes long to load is loaded less often.
+/** @type {(name: string) => object} */
+const all_of = name => ({ name, every: 2 + (data(name)?.took ?? 0) / 200, load: () => read_all(`cluster/${name}`, false) });
+function some_locks() {
+  const [name, path] = [namespace(), `locks/${encodeURIComponent(namespace())}`];
+  const load = async () => (await read_all(path, false)).map(lock => ({ ...lock, namespace: name }));
+  return { name: "some_locks", path, every: 2, of: app.id, load };
+}
+
+export const locks = {
+  title: () => "Locks",
+  needs: () => [...(may("admin") ? [all_of("locks")] : []), ...(sees_all() ? [all_of("leases")] : [some_locks(), all_namespaces])],
+  view: () => [
+    title("Locks", sees_all() ? data("locks")?.value?.length > 10 && button("To the leases", to_leases, { role: "" }) : chooser()),
+    list_card(
+      sees_all() ? "locks" : "some_locks",
+      "Locks",
+      sees_all() ? LOCKS : LOCKS.filter(column => column.name !== "Expires"),
+      full_name,
+      empty(
+        "No lock is held",
+        "With a lock, a job runs on one machine at a time.",
+        command(`patronusctl lock run ${quoted(`${namespace()}/demo`)} -- ${installed({ usual: "sleep 60", compose: WAIT, kubernetes: WAIT })}`),
+      ),
+    ),
+    sees_all()
+      ? list_card("leases", "Leases", LEASES, lease => lease.lease, empty("No leases", "A lease ends its keys and locks unless it is renewed."))
+      : h("p", { class: "soft" }, `Holders, leases and all namespaces at once need ${may("admin") ? "upgraded nodes" : "the role admin"}.`),
+  ],
+};

@@ -1,0 +1,257 @@
+// Namespaces: their usage, settings and grants.
+import { h } from "./view.js";
+import { app, update } from "./state.js";
+import { may, read_all, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { ask_live, invalid, needs_version_2 } from "./forms.js";
+import { login_help } from "./installation.js";
+import { expire } from "./poll.js";
+import { button, bytes, card, command, count, empty, facts, pending, quoted, search, state, table, title, under } from "./ui.js";
+
+/**
+ * @typedef {Record<string, any>} Namespace
+ * @typedef {Record<string, string>} Grant
+ */
+/** @type {(name: string) => any} */
+const known = name => /** @type {any} */ (app).data[name]?.value;
+
+// Nodes of release 20a673b know only names and numbers of keys.
+const read_namespaces = () =>
+  read_all("namespaces?consistency=stale").catch(async problem => {
+    if (problem.status !== 404) throw problem;
+    return (await read_all("state")).map(one => ({ name: one.namespace, usage: { keys: one.keys } }));
+  });
+export const all_namespaces = { name: "namespaces", every: 3, load: read_namespaces };
+
+let shows_settings = false;
+/** @type {(name: string) => object[]} */
+export const namespace_needs = name => [
+  { name: "namespace", path: `namespaces/${encodeURIComponent(name)}?consistency=stale`, every: 3, of: app.id },
+  ...(shows_settings && may("admin")
+    ? [
+        { name: "users", every: 5, load: async () => ({ items: await read_all("users", false) }) },
+        { name: "tokens", path: "tokens", every: 5 },
+      ]
+    : []),
+];
+
+/** @type {(one: Namespace) => unknown} */
+function size_of({ usage, quota_bytes, eviction }) {
+  if (!quota_bytes) return usage.bytes == null ? "–" : bytes(usage.bytes);
+  const text = `${bytes(usage.bytes)} of ${bytes(quota_bytes)}`;
+  const is_tight = eviction === "none" && usage.bytes > 0.9 * quota_bytes;
+  return [
+    h("progress", { class: is_tight && "warning", max: quota_bytes, value: usage.bytes, "aria-hidden": "true" }),
+    is_tight ? state("warning", text, "Nearly full") : text,
+  ];
+}
+/** @type {(one: Namespace) => unknown} */
+const badges_of = one =>
+  [one.private && "private", one.eviction === "expiring" && "evicts"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
+/** @type {(one: Namespace) => string} */
+const history_of = ({ usage, history_bytes: budget }) =>
+  budget === 0 ? "none" : usage.history_bytes == null ? "–" : `${bytes(usage.history_bytes)}${budget ? ` of ${bytes(budget)}` : ""}`;
+
+// A namespace exists as soon as it has a key, so a new one is opened by its name.
+const open = () =>
+  ask({
+    title: "Open a namespace",
+    label: "Open",
+    text: "A namespace begins to exist with its first key or setting.",
+    fields: [{ name: "namespace", label: "Namespace", required: true, autocomplete: "off", spellcheck: "false" }],
+    run: async (/** @type {Grant} */ { namespace }) => {
+      location.hash = `#/state/${encodeURIComponent(namespace)}`;
+    },
+  });
+
+/** @type {{ name: string, class?: string, width?: string, value: (one: Namespace) => unknown, view?: (one: Namespace) => unknown }[]} */
+const COLUMNS = [
+  {
+    name: "Namespace",
+    value: one => one.name,
+    view: one => [h("a", { href: `#/state/${encodeURIComponent(one.name)}` }, one.name), badges_of(one), under(size_of(one))],
+  },
+  { name: "Size", class: "middle", width: "30%", value: one => one.usage.bytes, view: size_of },
+  { name: "History", class: "wide end", width: "18%", value: one => one.usage.history_bytes, view: history_of },
+  { name: "Grants", class: "wide end", width: "10%", value: one => one.grants?.length || null },
+  { name: "Keys", class: "end tight", width: "12%", value: one => one.usage.keys, view: one => one.usage.keys.toLocaleString("en") },
+];
+
+export function namespace_list() {
+  const all = known("namespaces");
+  return [
+    title("State", all?.length > 0 && search("namespaces", "namespaces"), button("Open namespace", open, { role: "" })),
+    pending("namespaces") ??
+      h(
+        "section",
+        { class: "card", key: "namespaces" },
+        all.length
+          ? table("namespaces", all, COLUMNS, one => one.name)
+          : empty("No keys yet", "Programs keep their keys and values here.", login_help(), command("patronusctl state put demo greeting hello")),
+      ),
+  ];
+}
+
+const UNITS = ["B", "KiB", "MiB", "GiB"];
+// Exact, so that a form that is saved unchanged changes nothing.
+/** @type {(size: number | null, unit?: number) => string} */
+const size_text = (size, unit = 0) =>
+  size == null ? "" : size && size % 1024 === 0 && unit < 3 ? size_text(size / 1024, unit + 1) : size + UNITS[unit];
+/** @type {(field: string, text: string) => number | null} */
+function parse_size(field, text) {
+  if (!text.trim()) return null;
+  const [, number, prefix, binary] = /^(\d+(?:\.\d+)?) *(?:([KMG])(i?)B|B)?$/i.exec(text.trim()) ?? [];
+  if (!number) throw invalid(field, "is a size such as 64MiB");
+  return Math.round(Number(number) * (binary ? 1024 : 1000) ** (prefix ? "KMG".indexOf(prefix.toUpperCase()) + 1 : 0));
+}
+
+/** @type {(one: Namespace, verb: string, options?: string) => string} */
+const line = ({ name }, verb, options = "") => `patronusctl namespace ${verb} ${options}${name.startsWith("-") ? "-- " : ""}${name}`;
+/** @type {(one: Namespace, method: string, body?: object, more?: string) => Promise<void>} */
+async function send(one, method, body, more = "") {
+  const condition = one.mod_revision ? { "If-Match": `"${one.mod_revision}"` } : { "If-None-Match": "*" };
+  try {
+    await write(method, `namespaces/${one.name}${more}`, body && { ...one, ...body }, { headers: body && condition });
+  } finally {
+    expire("namespace", "namespaces", "keys");
+  }
+}
+
+/** @type {(one: Namespace) => void} */
+const edit = one =>
+  ask_live({
+    title: `Settings of ${one.name}`,
+    label: "Save",
+    fields: [
+      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "Such as 64MiB. Empty: only the cluster's quota." },
+      { name: "eviction", label: "When it is full", value: one.eviction, options: Object.entries(WHEN_FULL) },
+      { name: "history_bytes", label: "History", value: size_text(one.history_bytes), hint: "For watches. Empty: a shared budget. 0: none." },
+      { name: "private", label: `Private: ${PRIVATE}`, type: "checkbox", value: one.private },
+    ],
+    command: values => {
+      const [quota, history] = [values.quota_bytes, values.history_bytes].map(text => quoted(text.replaceAll(" ", "") || "none"));
+      return line(one, "set", `--quota ${quota} --eviction ${values.eviction} --history ${history} --${values.private ? "private" : "public"} `);
+    },
+    run: async (/** @type {Namespace} */ values) => {
+      for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
+      await send(one, "PUT", values);
+    },
+  });
+/** @type {Grant} */
+const WHEN_FULL = { none: "writes are refused", expiring: "keys that expire soonest are evicted" };
+const PRIVATE = "administrators, grants, and tokens that name it";
+
+/** @type {(one: Namespace, is_all: boolean) => void} */
+const remove = (one, is_all) =>
+  ask({
+    title: `${is_all ? "Delete" : "Empty"} ${one.name}`,
+    danger: true,
+    label: is_all ? "Delete namespace" : "Delete all keys",
+    confirm: one.name,
+    effects: [
+      ["Keys", one.usage.keys, 0],
+      ["Settings and grants", one.mod_revision ? "set" : "none", is_all ? "none" : "the same"],
+    ],
+    command: line(one, is_all ? "remove" : "clear"),
+    run: () => (is_all ? send(one, "DELETE") : send(one, "POST", undefined, "/clear")),
+  });
+
+// "group shop", "user ID" or "token ID".
+/** @type {(grant: Grant) => string} */
+const grantee = grant => ["group", "user", "token"].flatMap(kind => (grant[kind] ? [kind, grant[kind]] : [])).join(" ");
+/** @type {() => [string, string][]} */
+const accounts = () =>
+  ["user", "token"].flatMap(
+    kind => known(`${kind}s`)?.items.map((/** @type {Grant} */ one) => [`${kind} ${one.id}`, `${kind} ${one.email ?? one.name}`]) ?? [],
+  );
+/** @type {(one: Namespace, who: string) => Grant[]} */
+const without = (one, who) => one.grants.filter((/** @type {Grant} */ grant) => grantee(grant) !== who);
+
+/** @type {(one: Namespace) => void} */
+const grant = one =>
+  ask_live({
+    title: `Grant access to ${one.name}`,
+    label: "Grant",
+    fields: [
+      { name: "who", label: "To", options: [["", "a group"], ...accounts()] },
+      { name: "group", label: "The group's name", hint: "Only for a group." },
+      { name: "access", label: "Access", value: "read", options: [["read", "read"], ["write", "read and write"]] },
+    ],
+    command: ({ who, group, access }) => line(one, "grant", `--${who || `group ${quoted(group || "NAME")}`} --access ${access} `),
+    run: async (/** @type {Grant} */ { who, group, access }) => {
+      if (!who && !group) throw invalid("group", "needs a name");
+      const [kind, name] = who ? who.split(" ") : ["group", group];
+      await send(one, "PUT", { grants: [...without(one, `${kind} ${name}`), { [kind]: name, access }] });
+    },
+  });
+
+/** @type {(one: Namespace, grant: Grant, names: Map<string, string>) => unknown} */
+function grant_row(one, grant, names) {
+  const who = grantee(grant);
+  const name = names.get(who) ?? who;
+  const revoke = () =>
+    ask({
+      title: `Revoke the grant of ${name}`,
+      danger: true,
+      label: "Revoke",
+      command: line(one, "revoke", `--${who} `),
+      run: () => send(one, "PUT", { grants: without(one, who) }),
+    });
+  return h(
+    "li",
+    { class: "row", key: who },
+    h("bdi", { class: "grow" }, name),
+    h("span", { class: "badge" }, grant.access),
+    button("Revoke", revoke, /** @type {any} */ ({ kind: "plain", role: "admin", name: `Revoke ${name}` })),
+  );
+}
+
+// The usage in one line, and on request the settings and grants.
+export function namespace_summary() {
+  const one = known("namespace");
+  if (!one) return null;
+  const toggle = () => {
+    shows_settings = !shows_settings;
+    update();
+  };
+  const for_admin = { role: "admin", why_not: needs_version_2() };
+  const names = new Map(accounts());
+  return [
+    h(
+      "div",
+      { class: "row", key: "usage" },
+      h("span", { class: "soft" }, count(one.usage.keys, "key")),
+      h("span", { class: "soft" }, size_of(one), badges_of(one)),
+      h("button", { type: "button", class: "plain", "aria-expanded": `${shows_settings}`, onclick: toggle }, "Settings and grants"),
+    ),
+    shows_settings &&
+      h(
+        "div",
+        { class: "columns", key: "settings" },
+        card(
+          "Settings",
+          h(
+            "div",
+            { class: "body" },
+            facts([
+              ["Quota", one.quota_bytes ? bytes(one.quota_bytes) : "only the cluster's"],
+              ["When it is full", WHEN_FULL[one.eviction]],
+              ["History", `${history_of(one)}, from revision ${one.usage.oldest_revision}`],
+              ["Open to", one.private ? PRIVATE : "all viewers and operators, and grants"],
+            ]),
+          ),
+          button("Change", () => edit(one), for_admin),
+          button("Empty", () => remove(one, false), { why_not: for_admin.why_not || (one.usage.keys ? "" : "It has no keys.") }),
+          one.mod_revision > 0 && button("Delete", () => remove(one, true), for_admin),
+        ),
+        one.grants &&
+          card(
+            "Grants",
+            one.grants.length
+              ? h("ul", { class: "body stack" }, one.grants.map((/** @type {Grant} */ each) => grant_row(one, each, names)))
+              : h("p", { class: "body soft" }, "None. A grant lets a group, user or token in, whatever its role."),
+            button("Add grant", () => grant(one), for_admin),
+          ),
+      ),
+  ];
+}
