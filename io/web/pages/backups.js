@@ -3,8 +3,10 @@ import { h } from "./view.js";
 import { app, dismiss, notify } from "./state.js";
 import { Problem, about, ask_nodes, explain, may, read, who_answers, write } from "./api.js";
 import { ask } from "./dialog.js";
+import { file_command, installed } from "./installation.js";
 import { expire } from "./poll.js";
-import { ago, button, bytes, card, command, duration, empty, facts, pending, state, table, title } from "./ui.js";
+import { download, upload } from "./snapshot_files.js";
+import { ago, button, bytes, card, command, duration, empty, facts, list, pending, state, table, title, under } from "./ui.js";
 
 const PATIENCE_MS = 120_000;
 const SNAPSHOT_MS = 75_000; // a node reads the whole snapshot before it answers
@@ -56,8 +58,8 @@ const take = () =>
   ask({
     title: "Take a snapshot",
     label: "Take snapshot",
-    text: "A snapshot is a file with the whole state. The node that takes it keeps the latest four. To have one elsewhere, use this command instead: it also downloads the snapshot.",
-    command: "patronusctl snapshot save state.snapshot",
+    text: "A snapshot is a file with the whole state. The node that takes it keeps the latest four. Download it afterwards to have it elsewhere; the command does both.",
+    command: file_command("snapshot save", ">", "state.snapshot"),
     run: async () => {
       await write("POST", "snapshots", undefined, { keyed: false, timeout_ms: SNAPSHOT_MS });
       expire("snapshots");
@@ -87,7 +89,7 @@ async function restore(snapshot) {
   const checking = notify("ok", "The snapshot is being checked…", 0, "restore");
   let preview;
   try {
-    const wish = { id: snapshot.id, dry_run: true };
+    const wish = { id: snapshot.id, dry_run: true, other_cluster: true };
     preview = await write("POST", path, wish, { keyed: false, timeout_ms: SNAPSHOT_MS });
   } catch (problem) {
     return ask({ title: "This snapshot can't be restored", text: problem.message });
@@ -99,15 +101,25 @@ async function restore(snapshot) {
     danger: true,
     label: "Restore",
     confirm: "restore",
-    text: `Keys, sites and policies become those of ${duration(preview.age_ms)} ago. What was written since is lost. Users, passwords and nodes stay. Other sessions end: ${preview.sessions_end}.`,
+    text: [
+      !preview.same_cluster && h("b", {}, "This snapshot is of another cluster. "),
+      `Keys, sites and policies become those of ${duration(preview.age_ms)} ago. What was written since is lost. Users, passwords and nodes stay. Other sessions end: ${preview.sessions_end}. `,
+      preview.left_out_text && h("b", {}, `Some keys are ${preview.left_out_text}. `),
+      "The command needs the downloaded file.",
+    ],
     effects: [
       ["Keys", preview.keys_now, preview.keys],
       ["Sites", preview.sites_now, preview.sites],
       ["Policies", preview.policies_now, preview.policies],
     ],
-    command: "patronusctl snapshot restore state.snapshot --into-cluster",
+    command: file_command(
+      `snapshot restore --into-cluster${preview.same_cluster ? "" : " --other-cluster"}`,
+      "<",
+      `${snapshot.id}.snapshot`,
+    ),
     run: async (_, tell) => {
-      const begun = await write("POST", path, { id: snapshot.id }, { keyed: false, timeout_ms: SNAPSHOT_MS });
+      const wish = { id: snapshot.id, other_cluster: !preview.same_cluster };
+      const begun = await write("POST", path, wish, { keyed: false, timeout_ms: SNAPSHOT_MS });
       const now = await end_of_restore(snapshot, begun, tell);
       return now.state === "failed"
         ? state("critical", now.error)
@@ -149,29 +161,45 @@ export const backups = {
   ],
   view() {
     const known = app.data.backups?.value;
-    if (!known?.size) return [title("Backups"), pending("backups")];
+    if (!known?.size) return [title("Backups"), pending("backups"), exports()];
     const has_copies = [...known.values()].some(backup => backup.targets.length > 0);
     const nodes = app.data.status.value.nodes.filter(node => !["expected", "replica"].includes(node.standing));
+    const options = { role: "admin", why_not: has_copies ? "" : "No node has a backup target." };
     return [
       title(
         "Backups",
-        has_copies && button("Verify now", verify, { role: "admin" }),
-        has_copies && button("Back up now", back_up, { role: "admin" }),
+        button("Verify now", verify, options),
+        button("Back up now", back_up, options),
       ),
       has_copies
         ? nodes.map(({ id }) => card(`Off-site copies of ${id}`, copies(known.get(id))))
-        : card(
-            "Off-site copies",
-            empty(
-              "No off-site copies",
-              "If all nodes are lost, so is the data. Each node can copy its database to another place every second. On each node, install Litestream 0.3.14, copy /usr/share/doc/patronus/examples/backup.conf to /etc/patronus/backup.conf with mode 0600, write the target and its credentials there, and run:",
-              command("systemctl enable --now patronus-backup"),
-            ),
-          ),
+        : card("Off-site copies", no_copies()),
       may("admin") && snapshots(),
+      exports(),
     ];
   },
 };
+
+function no_copies() {
+  const [how, line] = installed({
+    usual: [
+      "On each node, install Litestream 0.3.14, copy /usr/share/doc/patronus/examples/backup.conf to /etc/patronus/backup.conf with mode 0600, write the target and its credentials there, and run:",
+      "systemctl enable --now patronus-backup",
+    ],
+    local: ["Install Litestream or npm, and start again without PATRONUS_BACKUP_TARGETS=off:", "make stop && make run"],
+    compose: ["Start the services litestream1 to 3, in deploy/compose:", "docker compose up -d"],
+    kubernetes: [
+      "In deploy/kubernetes, enable components/backup and create its Secret, as README.md shows. Then:",
+      "kubectl apply -k . && ./update.sh",
+    ],
+    dev: ["A development node doesn't."],
+  });
+  return empty(
+    "No off-site copies",
+    `If all nodes are lost, so is the data. Each node can copy its database to another place every second. ${how}`,
+    line && command(line),
+  );
+}
 
 const copies = backup =>
   !backup
@@ -208,24 +236,58 @@ function snapshots() {
   return card(
     "Snapshots",
     kept.length === 0
-      ? empty("No snapshots", "Take one before a change that you may want to undo.")
+      ? empty(`No snapshots on ${list([...known.keys()])}`, "Take one before a change that you may want to undo.")
       : table(
           "snapshots",
           kept,
           [
-            { name: "Taken", value: one => -one.made_ms, view: one => ago(new Date(one.made_ms).toISOString()) },
-            { name: "Node", value: one => one.node },
-            { name: "Size", value: one => one.bytes, view: one => bytes(one.bytes) },
+            {
+              name: "Taken",
+              value: one => -one.made_ms,
+              view: one => [ago(new Date(one.made_ms).toISOString()), under(`${one.node}, ${bytes(one.bytes)}`)],
+            },
+            { name: "Node", class: "middle", value: one => one.node },
+            { name: "Size", class: "middle", value: one => one.bytes, view: one => bytes(one.bytes) },
             { name: "Revision", class: "middle", value: one => one.revision },
             {
-              name: "Restore",
-              class: "end",
+              name: "Actions",
+              class: "end pair",
               value: () => "",
-              view: one => button("Restore…", () => restore(one), { kind: "plain", role: "admin" }),
+              view: one => [
+                button("Download", () => download(one), { kind: "plain", role: "" }),
+                button("Restore…", () => restore(one), { kind: "plain", role: "admin" }),
+              ],
             },
           ],
           one => `${one.node} ${one.id}`,
+          "Taken",
         ),
+    button("Upload", upload, { role: "admin" }),
     button("Take a snapshot", take, { role: "admin" }),
+  );
+}
+
+const report = one => state(one.lags ? "warning" : "ok", `${one.lags ? "lags: " : ""}${duration(one.age_seconds * 1000 || 1000)} ago`);
+function exports() {
+  const all = app.data.status?.value?.exports;
+  return card(
+    "Exports to PostgreSQL",
+    all
+      ? table(
+          "exports",
+          all,
+          [
+            { name: "Place", width: "55%", value: one => one.place, view: one => h("bdi", { title: one.place }, one.place) },
+            { name: "Revision", class: "middle", value: one => one.revision },
+            { name: "Last report", value: one => one.age_seconds, view: report },
+          ],
+          one => one.key,
+        )
+      : h(
+          "div",
+          { class: "body stack" },
+          h("p", { class: "soft" }, "None. With your database's URL, this keeps a copy there for reports:"),
+          command("patronusctl export postgres postgres://USER@HOST/DATABASE --follow"),
+        ),
   );
 }
