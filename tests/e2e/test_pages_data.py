@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""The dashboard's locks, folders, editor, namespaces, tokens and snapshots. full_pages_data.py has the longer tests."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from concurrent.futures import ThreadPoolExecutor
+
+from case import main
+from cluster import ADMIN
+from pages_data_case import JSON, OneNodeCase, close_dialog, confirm, go, shown, why_not
+from waiting import wait_for
+
+NAMES = "[...document.querySelectorAll('#keys tbody td:first-child > :first-child')].map(one => one.textContent)"
+
+
+class Data(OneNodeCase):
+    def test_a_released_lock_goes_to_its_waiter_and_an_ended_lease_takes_its_keys(self) -> None:
+        page, node = self.page, self.node
+        self.assert_status(node.post("/api/v1/locks/jobs/nightly", {"ttl_seconds": 600}), 200)
+        lease = node.post("/api/v1/leases", {"ttl_seconds": 600}).json()["id"]
+        self.assert_status(node.put("jobs", "worker", b"here", lease=lease), 201)
+        with ThreadPoolExecutor() as pool:
+            wish = {"lease": lease, "wait_seconds": 5}
+            waiter = pool.submit(wait_for, "the lock", lambda: node.post("/api/v1/locks/jobs/nightly", wish).status == 200)
+            go(page, "locks", "jobs/nightly", f"1 {ADMIN}", "key jobs/worker")
+            page.click("[aria-label='Release jobs/nightly']")
+            confirm(page, "nightly")
+            waiter.result()
+        page.wait_text(lease, selector="#locks")
+        page.click(f"[aria-label='End lease {lease}']")
+        confirm(page, "end")
+        page.wait_text("No lock is held")
+        self.assert_status(node.get("jobs", "worker"), 404)
+
+    def test_a_large_folder_hides_nothing_behind_it(self) -> None:
+        page = self.page
+        names = [f"big/{number:04}" for number in range(300)] + ["big0", "z/", "z/ü/deep"]
+        for at in range(0, len(names), 100):
+            steps = [{"op": "put", "key": one, "value": "x"} for one in names[at:at + 100]]
+            self.assert_status(self.node.batch("tree", {"then": steps}), 200)
+        go(page, "state/tree", "200 or more keys")
+        self.assertEqual(page.run(NAMES), ["big/", "big0", "z/"])
+        page.click("a[title='big/']")
+        page.click("main button:text-is('Next')")
+        page.wait_text("Page 2", "0200")
+        self.assertEqual(why_not(page, "Next"), "This is the last page.")
+        go(page, "state/tree/z/", "ü/")
+        page.click("a[title='z/']")  # the key, which has the name of its folder
+        page.wait_text("Changed at revision")
+
+    def test_the_editor_checks_json_shows_the_difference_and_overwrites_nobody(self) -> None:
+        page, node = self.page, self.node
+        self.assert_status(node.put("app", "config", b'{"a":1,"b":2,"c":3}', JSON), 201)
+        go(page, "state/app/config", '"b": 2')
+        page.click("main >> text=Edit")
+        page.fill({"value": '{"a":1,"b":2,"c":3,}'})
+        self.assertEqual(why_not(page, "Save"), "The value must be JSON.")
+        page.fill({"value": '{"a":0,"b":2,"c":4}'})
+        page.wait_text("Valid JSON")
+        lines = page.run("[...document.querySelectorAll('.diff :is(del, ins)')].map(one => one.textContent)")
+        self.assertEqual(lines, ['-   "a": 1,', '+   "a": 0,', '-   "c": 3', '+   "c": 4'])
+        self.assert_status(node.put("app", "config", b'{"a":7}', JSON), 200)
+        self.assertEqual(why_not(page, "Save"), "Somebody has changed the key meanwhile.")
+        page.click("text=Compare with the new value")
+        page.wait_text('"a": 7', selector=".diff")
+        page.click(".editor button.main")
+        page.wait_text("Changed at revision")
+        self.assertEqual(node.get("app", "config").body, b'{"a":0,"b":2,"c":4}')
+
+    def test_settings_and_grants_of_a_namespace(self) -> None:
+        page = self.page
+        go(page, "state/shop", "0 keys")
+        page.click("text=Settings and grants")
+        page.click("main button:text-is('Change')")
+        page.fill({"quota_bytes": "1.5 MiB"})
+        page.click("[name=private]")
+        page.click("dialog button.main")
+        page.wait_text("0 B of 1.5 MiB private")
+        page.click("text=Add grant")
+        page.fill({"group": "team"})
+        page.click("dialog button.main")
+        page.wait_text("group team", selector="main")
+        kept = self.node.ask("GET", "/api/v1/namespaces/shop").json()
+        self.assertEqual((kept["quota_bytes"], kept["private"], kept["grants"]), (1572864, True, [{"group": "team", "access": "read"}]))
+        page.click("text=Settings and grants")
+
+    def test_the_command_of_a_form_creates_a_token_that_expires(self) -> None:
+        page = self.page
+        go(page, "access", "Tokens of programs")
+        page.click("text=Add token")
+        page.fill({"name": "it's mine"})
+        page.call("selectOption", "[name=days]", "1")
+        token = self.shell(shown(page, "--expires 1d")).strip()
+        self.assert_status(self.node.ask("GET", "/api/v1/namespaces", headers={"Authorization": f"Bearer {token}"}), 200)
+        page.fill({"name": "by form"})
+        page.click("dialog button.main")
+        page.wait_text("shown only once")
+        close_dialog(page)
+        page.wait_text("by form\tviewer\tall\tnever\t in 24 h", "it's mine", selector="#tokens")
+        self.assertRegex(page.text("#tokens"), "it's mine\tviewer\tall\t(just now|.* ago)\t in 24 h")
+
+    def test_a_snapshot_is_downloaded_and_uploaded_in_parts(self) -> None:
+        page, node = self.page, self.node
+        for number in range(6):
+            self.assert_status(node.put("large", str(number), os.urandom(200_000)), 201)
+        go(page, "backups", "No snapshots", "export postgres")
+        self.assertEqual(why_not(page, "Back up now"), "No node has a backup target.")
+        page.click("text=Take a snapshot")
+        self.shell(shown(page, "snapshot save"))
+        close_dialog(page)
+        file = self.cluster.directory / "state.snapshot"
+        whole = file.read_bytes()
+        for _ in range(4):  # so that the node forgets it
+            self.assert_status(node.put("large", "0", os.urandom(8)), 200)
+            self.assert_status(node.post("/api/v1/snapshots"), 201)
+        page.click("main button:text-is('Upload')")
+        for content, expected in ((whole[:-3], "cut off"), (whole, "The snapshot is intact")):
+            file.write_bytes(content)
+            page.call("setInputFiles", "[name=file]", str(file))
+            page.click("dialog button.main")
+            page.wait_text(expected, selector="dialog")
+        close_dialog(page)
+        page.run("{ const make = URL.createObjectURL; URL.createObjectURL = blob => make(window.saved = blob); } 0")
+        page.click(f"#snapshots tr:has(td:text-is('{int.from_bytes(whole[16:24], 'little')}')) >> text=Download")
+        page.click("dialog button.main")
+        digest = wait_for("the download", lambda: page.run(
+            "window.saved?.arrayBuffer().then(all => crypto.subtle.digest('SHA-256', all)).then(sum => [...new Uint8Array(sum)])"))
+        self.assertEqual(bytes(digest), hashlib.sha256(whole).digest())
+
+
+if __name__ == "__main__":
+    main()
