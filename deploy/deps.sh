@@ -8,7 +8,7 @@ llhttp=libllhttp-dev
 if grep -qs '^VERSION_CODENAME=bookworm$' /etc/os-release; then llhttp=node-llhttp; fi
 
 declare -A groups=(
-  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libjemalloc-dev libutf8proc-dev libpq-dev"
+  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libjemalloc-dev libutf8proc-dev libpq-dev libjs-chart.js esbuild"
   [image]="tini ca-certificates"
   [run]="curl haproxy"
   [unit]="clang-19 libclang-rt-19-dev llvm-19 libgtest-dev librapidcheck-dev"
@@ -19,6 +19,7 @@ declare -A groups=(
   [dist]="dpkg-dev"
   [package-test]="debootstrap lintian systemd-container"
   [containers]="podman runc netavark aardvark-dns iptables debootstrap docker-compose"
+  [spreadsheet]="libreoffice-calc"
   [bench]="pkg-config libbenchmark-dev libnghttp2-dev liburing-dev etcd-server etcd-client redis-server redis-tools"
   [peers]="zookeeper nats-server default-jre-headless"
   [scaling]="python3 iptables iproute2 libnetfilter-queue-dev"

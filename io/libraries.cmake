@@ -62,6 +62,16 @@ else()
   add_library(lib::llhttp ALIAS llhttp)
 endif()
 
+# web/embed.cmake minifies the dashboard's files and its chart library.
+find_file(chartjs_MODULE chart.mjs PATH_SUFFIXES share/javascript/chart.js)
+if(NOT chartjs_MODULE)
+  list(APPEND MISSING_LIBRARIES "Chart.js 3, as share/javascript/chart.js/chart.mjs (Debian: libjs-chart.js)")
+endif()
+find_program(esbuild_PROGRAM esbuild)
+if(NOT esbuild_PROGRAM)
+  list(APPEND MISSING_LIBRARIES "the program esbuild (Debian: esbuild)")
+endif()
+
 if(MISSING_LIBRARIES)
   list(JOIN MISSING_LIBRARIES "\n  " LINES)
   message(FATAL_ERROR "Patronus needs these libraries with their headers:\n  ${LINES}\n"

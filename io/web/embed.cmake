@@ -1,6 +1,35 @@
-# Writes the dashboard's files into a C++ source, plain and compressed: cmake -DPAGES=DIR -DOUT=FILE -P embed.cmake
+# Writes the dashboard's files into a C++ source, plain and compressed:
+# cmake -DPAGES=DIR -DCHARTJS=FILE -DESBUILD=PROGRAM -DOUT=FILE -P embed.cmake
+cmake_policy(VERSION 3.25)
 file(GLOB FILES LIST_DIRECTORIES FALSE ${PAGES}/*.html ${PAGES}/*.js ${PAGES}/*.css ${PAGES}/*.svg)
 list(SORT FILES)
+
+# The document names all modules, so that a browser loads them at once. Only pages with charts load the library.
+set(LINKS "")
+foreach(FILE ${FILES})
+  get_filename_component(NAME ${FILE} NAME)
+  if(NAME MATCHES "[.]js$" AND NOT NAME STREQUAL "start.js")
+    string(APPEND LINKS "<link rel=\"later\" href=\"assets/@VERSION@/${NAME}\">\n")
+  endif()
+endforeach()
+
+set(SCRATCH ${OUT}.d)
+file(REMOVE_RECURSE ${SCRATCH})
+file(COPY ${FILES} DESTINATION ${SCRATCH} NO_SOURCE_PERMISSIONS)
+
+# Modules and style sheets are minified one by one, so they keep their names and exports. Licence notices stay.
+set(MINIFY ${ESBUILD} --minify --charset=utf8 --legal-comments=inline --log-level=warning)
+set(SOURCES ${FILES})
+list(FILTER SOURCES INCLUDE REGEX "[.](js|css)$")
+execute_process(COMMAND ${MINIFY} ${SOURCES} --outdir=${SCRATCH} COMMAND_ERROR_IS_FATAL ANY)
+
+# Only the parts of Chart.js that draw lines, which saves 8 KB.
+set(PARTS "LineController, LineElement, LinearScale, PointElement")
+file(WRITE ${SCRATCH}/entry "import { Chart, ${PARTS} } from \"${CHARTJS}\"; Chart.register(${PARTS}); export { Chart };")
+execute_process(COMMAND ${MINIFY} --bundle --format=esm --outfile=${SCRATCH}/chart.min.js INPUT_FILE ${SCRATCH}/entry
+  COMMAND_ERROR_IS_FATAL ANY)
+file(REMOVE ${SCRATCH}/entry)
+file(GLOB FILES ${SCRATCH}/*)
 
 set(HASHES "")
 foreach(FILE ${FILES} ${CMAKE_CURRENT_LIST_FILE})
@@ -20,28 +49,14 @@ function(literal FILE RESULT)
   set(${RESULT} "std::string_view(\"${TEXT}\", ${SIZE})" PARENT_SCOPE)
 endfunction()
 
-# Without comments and indentation a browser loads an eighth less. Lines keep their numbers, for messages of errors.
-function(shorten FILE)
-  file(READ ${FILE} TEXT)
-  string(REGEX REPLACE "\n +" "\n" TEXT "\n${TEXT}")
-  string(REGEX REPLACE "\n//[^\n]*" "\n" TEXT "${TEXT}")
-  string(SUBSTRING "${TEXT}" 1 -1 TEXT)
-  file(WRITE ${FILE} "${TEXT}")
-endfunction()
+file(READ ${SCRATCH}/index.html TEXT)
+string(REPLACE "<!-- embed.cmake lists the modules here -->\n" "${LINKS}" TEXT "${TEXT}")
+string(REPLACE "@VERSION@" ${VERSION} TEXT "${TEXT}")
+file(WRITE ${SCRATCH}/index.html "${TEXT}")
 
-set(SCRATCH ${OUT}.d)
-file(REMOVE_RECURSE ${SCRATCH})
-file(MAKE_DIRECTORY ${SCRATCH})
 set(ROWS "")
 foreach(FILE ${FILES})
   get_filename_component(NAME ${FILE} NAME)
-  configure_file(${FILE} ${SCRATCH}/${NAME} COPYONLY)
-  if(NAME STREQUAL "index.html")
-    configure_file(${FILE} ${SCRATCH}/${NAME} @ONLY)
-  endif()
-  if(NAME MATCHES "[.](js|css)$")
-    shorten(${SCRATCH}/${NAME})
-  endif()
   file(ARCHIVE_CREATE OUTPUT ${SCRATCH}/${NAME}.gz PATHS ${SCRATCH}/${NAME} FORMAT raw COMPRESSION GZip COMPRESSION_LEVEL 9)
   literal(${SCRATCH}/${NAME} PLAIN)
   literal(${SCRATCH}/${NAME}.gz GZIP)

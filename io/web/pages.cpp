@@ -16,6 +16,8 @@ namespace {
 #include "embedded_pages.inc"
 
 constexpr std::string_view kDocumentName = "index.html";
+// It comes from Debian's package, so a directory with the sources of the pages doesn't have it.
+constexpr std::string_view kChartLibraryName = "chart.min.js";
 // In the document this stands for the version, which is part of the path of everything that it loads.
 constexpr std::string_view kPlaceholder = "@VERSION@";
 constexpr std::string_view kVersionOnDisk = "dev";
@@ -93,8 +95,12 @@ http::Response Pages::document(const http::Request& request) const {
 std::optional<http::Response> Pages::asset(const http::Request& request) const {
   const std::string& version = request.segments[1];
   const std::string& name = request.segments[2];
-  if (!directory_.empty()) return from_disk(name);
   const File* file = find(name);
+  if (!directory_.empty()) {
+    std::optional<http::Response> response = from_disk(name);
+    if (response || name != kChartLibraryName || file == nullptr) return response;
+    return embedded(*file, request, "no-cache");
+  }
   if (file == nullptr) return std::nullopt;
   if (version == kVersion) return embedded(*file, request, "public, max-age=31536000, immutable");
   // During an upgrade the document may come from a node of another version. After this redirect, a module and
