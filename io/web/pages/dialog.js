@@ -3,10 +3,11 @@
 import { h, visible } from "./view.js";
 import { app, notify, update } from "./state.js";
 import { explain, session } from "./api.js";
-import { command, icon } from "./ui.js";
+import { command, icon, isolated } from "./ui.js";
 
 // {title, text, effects: [[what, before, after]], fields, command, confirm: the name to type, label, danger, check(),
 // run(values)}. check() asks the cluster whether it would refuse. run() returns what to show, or nothing to close.
+// why_not() says why the form can't be sent yet. A field may draw and read itself: {name, view(problem), read(form)}.
 export function ask(options) {
   app.dialog = { fields: [], ...options, phase: "ask", opener: document.activeElement };
   const dialog = app.dialog;
@@ -28,9 +29,10 @@ function close() {
 
 function values_of(form, fields) {
   const values = {};
-  for (const { name, type } of fields) {
+  for (const { name, type, view, read } of fields) {
     const input = form.elements[name];
-    if (type === "checkbox") values[name] = input.checked;
+    if (view) values[name] = read?.(form);
+    else if (type === "checkbox") values[name] = input.checked;
     else if (type === "number") values[name] = input.value === "" ? null : Number(input.value);
     else values[name] = input.value;
   }
@@ -41,7 +43,7 @@ async function submit(event) {
   event.preventDefault();
   const dialog = app.dialog;
   if (dialog.phase === "done") return close();
-  if (dialog.phase === "busy") return;
+  if (dialog.phase === "busy" || dialog.why_not?.()) return;
   const form = event.target;
   if (dialog.confirm && visible(form.elements.confirm.value) !== visible(dialog.confirm)) {
     dialog.problem = { status: 422, message: `type ${visible(dialog.confirm)} to confirm`, errors: [] };
@@ -68,7 +70,8 @@ async function submit(event) {
   update();
 }
 
-export function field({ name, label, type = "text", hint, options, value, required, ...more }, problem) {
+export function field({ name, label, type = "text", hint, options, value, required, view, ...more }, problem) {
+  if (view) return view(problem);
   const fault = problem?.errors?.find(error => error.field.split("[")[0] === name);
   const shared = { name, id: `field-${name}`, required, "aria-invalid": fault ? "true" : null, ...more };
   if (type === "checkbox")
@@ -117,7 +120,7 @@ export function dialog_view() {
     h(
       "form",
       { onsubmit: submit },
-      h("h1", { id: "dialog-title" }, dialog.title),
+      h("h1", { id: "dialog-title" }, isolated(dialog.title)),
       is_done
         ? h("div", { class: "stack", key: "result", role: "status" }, dialog.result)
         : [
@@ -136,7 +139,7 @@ export function dialog_view() {
               h(
                 "label",
                 { key: "confirm" },
-                `Type ${dialog.confirm} to confirm`,
+                h("span", {}, "Type ", h("bdi", {}, dialog.confirm), " to confirm"),
                 h("input", { name: "confirm", autocomplete: "off", required: true }),
               ),
             problem &&
@@ -144,7 +147,7 @@ export function dialog_view() {
                 "div",
                 { class: "note critical", role: "alert", key: "problem" },
                 icon("critical"),
-                h("span", {}, explain(problem, !dialog.refusal)),
+                h("span", {}, isolated(explain(problem, !dialog.refusal))),
               ),
             dialog.phase === "busy" &&
               h(
@@ -159,6 +162,7 @@ export function dialog_view() {
         is_done
           ? h("button", { class: "main", key: "close" }, "Close")
           : [
+              dialog.why_not && h("span", { class: "soft small grow", key: "why" }, dialog.why_not()),
               h(
                 "button",
                 { type: "button", onclick: close, key: "cancel" },
@@ -171,7 +175,7 @@ export function dialog_view() {
                   {
                     key: "do",
                     class: dialog.danger ? "danger" : "main",
-                    "aria-disabled": dialog.phase === "busy" ? "true" : null,
+                    "aria-disabled": dialog.phase === "busy" || dialog.why_not?.() ? "true" : null,
                   },
                   dialog.label,
                 ),

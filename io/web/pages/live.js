@@ -12,9 +12,9 @@ const OPEN = 1; // readyState of a WebSocket and of an EventSource
 
 // What may have changed, by the type of the event.
 const CHANGES = {
-  site: ["sites", "site", "summary", "worst"],
-  path: ["paths", "policies", "summary", "worst"],
-  policy: ["policies", "paths", "summary"],
+  site: ["sites", "site", "summary", "worst", "alarms"],
+  path: ["paths", "policies", "summary", "worst", "alarms", "switches"],
+  policy: ["policies", "paths", "summary", "alarms", "switches"],
   node: ["status"],
   leader: ["status", "history"],
   audit: ["audit", "users", "tokens", "sessions"],

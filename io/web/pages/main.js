@@ -11,10 +11,12 @@ import { verdict } from "./status.js";
 import { overview } from "./overview.js";
 import { nodes } from "./nodes.js";
 import { history } from "./history.js";
+import { map } from "./map.js";
 import { sites } from "./sites.js";
 import { paths } from "./paths.js";
 import { policies } from "./policies.js";
 import { keys } from "./keys.js";
+import { locks } from "./locks.js";
 import { backups } from "./backups.js";
 import { access } from "./access.js";
 import { settings } from "./settings.js";
@@ -26,10 +28,12 @@ const PAGES = [
   ["o", "overview", "Overview", overview],
   ["n", "nodes", "Nodes", nodes],
   ["h", "history", "History", history],
+  ["m", "map", "Map", map],
   ["s", "sites", "Sites", sites],
   ["p", "paths", "Paths", paths],
   ["l", "policies", "Policies", policies],
   ["k", "state", "State", keys],
+  ["x", "locks", "Locks", locks],
   ["b", "backups", "Backups", backups],
   ["a", "access", "Access", access],
   ["c", "settings", "Settings", settings],
@@ -53,13 +57,19 @@ function decoded(text) {
 }
 
 function follow_address() {
-  const [page, ...rest] = location.hash.replace(/^#\/?/, "").split("/");
+  const address = location.hash.replace(/^#\/?/, "");
+  // A key and the way back to an application may contain a question mark.
+  const [, path, query] = address.match(/^(?!state\/|return\/)([^?]*)\?(.*)/) ?? [null, address, ""];
+  const [page, ...rest] = path.split("/");
   const id = rest.map(decoded).join("/");
   // What was shown of another object must not appear under the name of this one.
   for (const [name, data] of Object.entries(app.data))
     if (data.of !== undefined && data.of !== id) delete app.data[name];
-  const moved = app.page !== (page || "overview") || app.id !== id;
-  Object.assign(app, { page: page || "overview", id, menu: false });
+  const parameters = new URLSearchParams(query);
+  const is_same_group = String(parameters.getAll("group")) === String(app.query.getAll("group"));
+  const moved = app.page !== (page || "overview") || app.id !== id || !is_same_group;
+  Object.assign(app, { page: page || "overview", id, query: parameters, menu: false });
+  if (moved) Object.assign(app, { cursor: null, drag: null, highlighted: null });
   if (moved && app.has_started) {
     scrollTo(0, 0);
     requestAnimationFrame(() => requestAnimationFrame(() => document.querySelector("h1")?.focus()));
@@ -398,6 +408,7 @@ addEventListener("hashchange", follow_address);
 addEventListener("keydown", on_key);
 addEventListener("scroll", update, { passive: true });
 addEventListener("resize", update);
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", update); // charts have colours of their own
 // Without a leader this takes long, and the cookie is enough to read.
 if (may_have_session()) await Promise.race([refresh().catch(() => {}), pause(POLL_MS)]);
 app.has_started = true;

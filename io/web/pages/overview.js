@@ -3,23 +3,28 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { drill, last_drill } from "./drill.js";
 import { transfer } from "./nodes.js";
-import { all_policies, is_broken } from "./policies.js";
-import { read } from "./api.js";
+import { alarm_card, all_alarms, known_alarms } from "./alarms.js";
+import { all_policies, arrow, is_broken, named } from "./network.js";
+import { ask_nodes, read, who_answers } from "./api.js";
+import { chart_of, charts, past, range_buttons } from "./past.js";
+import { completed } from "./installation.js";
 import { latest } from "./live.js";
-import { answer, disks, node_table, verdict } from "./status.js";
+import { answer, disks, node_table, verdict, why_no_transfer } from "./status.js";
 import { timeline, window_of } from "./timeline.js";
-import { ago, button, card, command, duration, line, since, state } from "./ui.js";
+import { ago, button, card, command, count, duration, isolated, line, since, state } from "./ui.js";
 
 export const overview = {
   title: () => "Overview",
   needs: () => [
     { name: "history", path: "cluster/history", every: 5 },
     { name: "findings", path: "cluster/findings", every: 5 },
+    all_alarms,
     { name: "summary", path: "metrics/summary", every: 3 },
     { name: "backup", path: "backup/status", every: 5 },
     disks,
     { name: "worst", every: 5, load: worst_path },
     app.data.summary?.value?.policies > 0 && { ...all_policies, every: 10 },
+    is_rest_shown() && who_answers().length > 0 && past(`requests ${who_answers()}`, requests),
     { name: "drill", every: 30, load: last_drill },
   ].filter(Boolean),
   view() {
@@ -28,9 +33,10 @@ export const overview = {
     return [
       answer(
         status,
-        button("Failover drill", drill),
-        button("Transfer leadership", () => transfer()),
+        button("Failover drill", drill, { why_not: why_no_transfer(status) }),
+        button("Transfer leadership", () => transfer(), { why_not: why_no_transfer(status) }),
       ),
+      alarms(),
       status?.nodes && h("section", { class: "card", key: "nodes", "aria-label": "Nodes" }, node_table(status)),
       changes &&
         card(
@@ -39,9 +45,48 @@ export const overview = {
           h("a", { href: "#/history" }, "History"),
         ),
       h("div", { class: "columns", key: "rest" }, summary(), to_do()),
+      app.data.past?.value?.nodes && request_charts(),
     ];
   },
 };
+
+// The charts' library is the largest file, so it must not delay the answers above them.
+const is_rest_shown = () => ["findings", "alarms", "summary"].every(name => app.data[name]);
+
+async function requests(query) {
+  const found = [...(await ask_nodes(`metrics/timeseries?${query}`))];
+  return { ...found[0]?.[1], nodes: found.map(([name, { samples }]) => ({ name, samples })) };
+}
+
+const request_charts = () => [
+  range_buttons(),
+  charts(({ nodes }) => [
+    chart_of("Request rate", "requests_per_second", "/s", nodes),
+    chart_of("Request latency", "request_ms", "ms", nodes, { gap: "no requests" }),
+  ]),
+];
+
+// Findings have the alarms too, but without links. They stand in while the alarms can't be loaded.
+const current_alarms = () =>
+  known_alarms() ??
+  (app.data.findings?.value?.findings ?? [])
+    .filter(finding => finding.alarm)
+    .map(finding => ({ ...finding, severity: finding.alarm, policies: [], policy_count: 0 }));
+const alarms = () => alarm_card(current_alarms(), known_alarms() ? app.data.alarms.value.total : undefined, h("a", { href: "#/map" }, "Map"));
+
+// What is wrong without an alarm: nodes of an older release raise none, and neither do a degraded path or a site in
+// maintenance.
+function network_trouble() {
+  const { sites, paths } = app.data.summary?.value ?? {};
+  if (!sites) return [];
+  return [
+    [sites.inactive + sites.degraded, "site has a line that is down", "sites have a line that is down", "sites"],
+    [app.data.policies?.value?.filter(is_broken).length, "policy has no usable path", "policies have no usable path", "policies"],
+    [paths.down + paths.degraded, "path is down or degraded", "paths are down or degraded", "paths"],
+  ]
+    .filter(([number]) => number > 0)
+    .map(([number, one, many, page]) => h("li", { key: page }, state("advice", h("a", { href: `#/${page}` }, count(number, one, many)))));
+}
 
 // What can't be read without a leader is left out.
 function summary() {
@@ -54,6 +99,7 @@ function tiles() {
   const counts = app.data.summary?.value;
   const fresh = counts?.sites.never_seen ?? 0; // probably nobody has started their responders, so they have not failed
   const silent = counts?.sites.inactive - fresh;
+  const silenced = app.data.alarms?.value?.sites_in_maintenance;
   const backup = app.data.backup?.value;
   const worst = app.data.worst?.value;
   const last = app.data.drill?.value;
@@ -74,6 +120,7 @@ function tiles() {
               counts.sites.degraded > 0 && state("warning", `${counts.sites.degraded} degraded`),
               silent > 0 && state("critical", `${silent} inactive`),
               fresh > 0 && state("unknown", `${fresh} never answered`),
+              silenced > 0 && state("advice", `${silenced} in maintenance`),
             ]),
       ),
     counts &&
@@ -96,7 +143,7 @@ function tiles() {
         "policies",
         broken > 0
           ? state("critical", `${broken} of ${policies.length} without a usable path`)
-          : state("ok", `${policies.length} with a path`),
+          : state("ok", `${policies.filter(one => one.selected_path).length} with a path`),
       ),
     worst?.id && tile("Worst path", `paths/${encodeURIComponent(worst.id)}`, worst_state(worst)),
     backup && tile("Backups", "backups", backup_state(backup)),
@@ -122,7 +169,7 @@ async function worst_path() {
     const ends = [path.source_site, path.destination_site];
     const [from, to] = await Promise.all(ends.map(id => read(`sites/${encodeURIComponent(id)}?consistency=stale`)));
     const end = to.endpoints.find(one => one.address === path.destination_endpoint);
-    return { ...path, name: `${from.name} → ${to.name} ${end?.interface_type ?? ""}` };
+    return { ...path, name: [arrow([from.name, to.name]), " ", named(end?.interface_type ?? "")] };
   }
   return {};
 }
@@ -130,7 +177,8 @@ async function worst_path() {
 function worst_state(path) {
   const rounds = latest(path.id);
   return [
-    `${path.name} `,
+    path.name,
+    " ",
     rounds.some(ms => ms != null) && line(rounds, "Round trips of the last minute", "tiny middle"),
     path.status === "down"
       ? state("critical", ["down for ", since(path.since)])
@@ -158,6 +206,7 @@ function backup_state(backup) {
 }
 
 const sentence = (text, name) => (name && text.startsWith(name) ? text : text.charAt(0).toUpperCase() + text.slice(1));
+const with_code = text => completed(text).split("`").map((part, at) => (at % 2 ? h("code", {}, part) : part));
 const SEVERITIES = { ok: "advice", warning: "warning", critical: "critical" };
 
 // What to try on a new cluster.
@@ -194,9 +243,13 @@ function to_do() {
   if (!all) return null;
   const { kind, covers = [] } = verdict(app.data.status?.value);
   // The first steps include backups.
-  const findings = all.filter(({ code }) => !covers.includes(code) && !(code === "no_backup" && (is_new() || kind !== "ok")));
-  if (findings.length === 0 && kind !== "ok") return null;
-  if (findings.length === 0)
+  const findings = all.filter(({ code, alarm }) => !alarm && !covers.includes(code) && !(code === "no_backup" && (is_new() || kind !== "ok")));
+  const has_alarms = current_alarms().length > 0;
+  const trouble = has_alarms ? [] : network_trouble();
+  // "Nothing" is said only when the network is known to be well too.
+  const is_unknown = !app.data.summary?.value || !app.data.alarms;
+  if (findings.length + trouble.length === 0 && (kind !== "ok" || has_alarms || is_unknown)) return null;
+  if (findings.length + trouble.length === 0)
     return is_new() ? first_steps() : card("To do", h("p", { class: "body" }, state("ok", "Nothing.")));
   return card(
     "To do",
@@ -205,17 +258,19 @@ function to_do() {
       { class: "body stack", role: "list" },
       findings.map(({ severity, code, node, text, remedy, command: line, last_resort }) => {
         // The command has a line of its own, to copy it.
+        // completed() has adapted it to the installation already.
         // A last resort, such as to remove a node, is not for copying in a hurry.
         const has_line = line && !last_resort;
         const rest = has_line && remedy.endsWith(line) ? remedy.slice(0, -line.length) : remedy;
         return h(
           "li",
           { key: `${code} ${node} ${text}` },
-          h("p", {}, state(SEVERITIES[severity], sentence(text, node))),
-          rest && h("p", { class: "soft small" }, sentence(rest)),
-          has_line && command(line),
+          h("p", {}, state(SEVERITIES[severity], isolated(sentence(text, node)))),
+          rest && h("p", { class: "soft small" }, with_code(sentence(rest, "patronusctl"))),
+          has_line && command(completed(line), { is_elsewhere: true }),
         );
       }),
+      trouble,
     ),
   );
 }

@@ -1,95 +1,80 @@
 // Charts of what the nodes have measured, for a time range that the user chooses.
 import { h } from "./view.js";
-import { app, update } from "./state.js";
+import { app } from "./state.js";
 import { read } from "./api.js";
-import { wake } from "./poll.js";
-import { card, pending, spark, ticks, time_of } from "./ui.js";
+import { plot_view } from "./plot.js";
+import { chosen_range } from "./range.js";
+import { card, duration, pending } from "./ui.js";
 
-// Minutes, and the seconds after which a new sample may be there.
-const RANGES = {
-  "10 minutes": [10, 2],
-  "1 hour": [60, 10],
-  "1 day": [1440, 60],
-  "7 days": [10_080, 300],
-  "30 days": [43_200, 900],
-};
-const POINTS = 240;
-const chosen = () => (app.range in RANGES ? app.range : "1 hour");
+export { range_buttons } from "./range.js";
+
+const POINTS = 400;
+export const SERIES_MAX = 8;
 
 const with_query = (path, query) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
 
 // What a page polls to show charts. The path includes the range, so that another one is loaded at once.
 export function past(path, load = query => read(with_query(path, query))) {
-  const [minutes, every] = RANGES[chosen()];
-  const begin = Math.floor(Date.now() / 1000 / every) * every - minutes * 60;
-  const from = new Date(begin * 1000).toISOString();
+  const { id, every, query } = chosen_range();
   return {
     name: "past",
     of: app.id,
     every,
-    path: `${path}#${chosen()}`,
-    load: () => load(`points=${POINTS}&from=${from}`),
+    path: `${path}#${id || query}`,
+    load: () => load(`points=${POINTS}&${query}`),
   };
 }
 
-export const range_buttons = () =>
-  h(
-    "div",
-    { class: "row", key: "ranges", role: "group", "aria-label": "Time range" },
-    Object.keys(RANGES).map(name =>
-      h(
-        "button",
-        {
-          type: "button",
-          key: name,
-          class: name === chosen() ? "" : "plain",
-          "aria-pressed": String(name === chosen()),
-          onclick: () => {
-            app.range = name;
-            update();
-            wake();
-          },
-        },
-        name,
-      ),
-    ),
-  );
+// The same for several paths. Its data have `paths`: each path with its samples.
+export const past_of_paths = paths =>
+  past(`paths ${paths.map(path => path.id)}`, async query => {
+    const found = await Promise.all(paths.map(path => read(`paths/${encodeURIComponent(path.id)}/metrics?${query}`)));
+    return { ...found[0], paths: found.map(({ samples }, at) => ({ path: paths[at], samples })) };
+  });
 
-// A node that has written nothing has no slow disk.
-const IDLE = { disk_ms: 0 };
+// What null means, where it isn't "no answer". A node that has written nothing has no slow disk.
+const IDLE = { disk_ms: 0, request_ms: undefined };
+// Other charts show the worst of each step, since a mean hides short trouble.
+const MEANS = ["requests_per_second", "request_ms", "reachable_pct"];
+const PERCENT_SCALES = ["score", "reachable_pct"];
 
-// One value for each step of the range: null if nothing answered, undefined if nothing was measured. Shows the worst of each step, since a mean hides
-// short trouble.
-function values_of({ from, to, step_seconds }, samples, member) {
-  const step = step_seconds * 1000;
-  const first = Math.floor(Date.parse(from) / step);
-  const values = new Array(Math.max(1, Math.ceil(Date.parse(to) / step) - first)).fill(undefined);
-  for (const sample of samples)
-    values[Math.floor(Date.parse(sample.at) / step) - first] = sample[`max_${member}`] ?? sample[`min_${member}`] ?? sample[member] ?? IDLE[member] ?? null;
-  // The last step has only begun, and may have no sample yet.
-  if (values.at(-1) === undefined) values.pop();
+// One value for each step of the range: null if nothing answered, undefined if nothing was measured.
+function values_of(times, step, samples, member) {
+  const values = times.map(() => undefined);
+  for (const sample of samples) {
+    const at = Math.floor((Date.parse(sample.at) - times[0]) / step);
+    const worst = MEANS.includes(member) ? null : (sample[`max_${member}`] ?? sample[`min_${member}`]);
+    if (at in values) values[at] = worst ?? sample[member] ?? (member in IDLE ? IDLE[member] : null);
+  }
   return values;
 }
 
 // What is loaded or why it can't be is said once, not for each chart.
 export const charts = make =>
-  app.data.past?.value ? h("div", { class: "columns", key: "charts" }, make(app.data.past.value)) : pending("past");
+  app.data.past?.value ? h("div", { class: "columns even charts", key: "charts" }, make(app.data.past.value)) : pending("past");
 
-// Only within charts().
-export function chart(title, member, unit, samples) {
-  const data = app.data.past.value;
-  const known = samples ?? data.samples;
+// Only within charts(). `series` is [{name, samples}]; `more` may have a plot's limit and marks.
+export function chart_of(title, member, unit, series, more = {}) {
+  const { from, to, step_seconds } = app.data.past.value;
+  const step = step_seconds * 1000;
+  const first = Math.floor(Date.parse(from) / step);
+  const times = Array.from({ length: Math.ceil(Date.parse(to) / step) - first }, (_, at) => (first + at) * step);
   return card(
     title,
-    h(
-      "div",
-      { class: "body" },
-      known.length
-        ? [
-            spark(values_of(data, known, member), `${title}, since ${time_of(data.from)}`, unit),
-            ticks(Date.parse(data.to) - Date.parse(data.from)),
-          ]
-        : h("p", { class: "soft" }, "No measurements in this time."),
-    ),
+    plot_view({
+      title,
+      unit,
+      times,
+      step,
+      series: series.map(({ name, samples }) => ({ name, values: values_of(times, step, samples, member) })),
+      most: PERCENT_SCALES.includes(member) ? 100 : undefined,
+      marks: [],
+      ...more,
+    }),
+    step > 1000 && h("span", { class: "soft small" }, `${MEANS.includes(member) ? "mean" : "worst"} of each ${duration(step)}`),
   );
 }
+
+// The same with one series.
+export const chart = (title, member, unit, samples = app.data.past.value.samples, more = {}) =>
+  chart_of(title, member, unit, [{ name: "", samples }], more);

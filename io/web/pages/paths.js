@@ -1,28 +1,59 @@
 // The measured paths between sites.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { read_all } from "./api.js";
 import { latest } from "./live.js";
+import { LIMITS, all_paths, all_policies, all_sites, arrow, figure, line_names, link, measured, named } from "./network.js";
+import { dead_line, path_condition, path_of, policies_of, site_links, site_names, site_of } from "./network.js";
 import { chart, charts, past, range_buttons } from "./past.js";
-import { all_sites, site_names } from "./sites.js";
-import { card, empty, facts, line, pending, search, since, state, table, title, under } from "./ui.js";
+import { card, count, empty, facts, line, pending, search, sentence, since, state, table, title, under } from "./ui.js";
 
-const PATH_STATES = { up: "ok", degraded: "warning", down: "critical" };
 const MATRIX_MAX = 30;
-const path_state = path => state(PATH_STATES[path.status] ?? "unknown", path.status ?? "not measured yet");
-export const number = (value, unit, digits = 0) => (value == null ? "–" : `${value.toFixed(digits)} ${unit}`);
-export const all_paths = { name: "paths", every: 2, load: () => read_all("paths") };
-const line_of = (site_id, address) =>
-  app.data.sites?.value?.find(site => site.id === site_id)?.endpoints.find(one => one.address === address)
-    ?.interface_type ?? address;
-export const lines_of = path =>
-  `${line_of(path.source_site, path.source_endpoint)} → ${line_of(path.destination_site, path.destination_endpoint)}`;
-const measured = (path, member, unit) =>
-  path.status === "down" && member !== "packet_loss_pct" ? "–" : number(path[member], unit, 1);
-const known_path = id => app.data.paths?.value?.find(path => path.id === id);
+const path_state = path => state(...path_condition(path));
+const name_of = id => site_of(id)?.name ?? id;
 
-export const path_name = (path, names) =>
-  `${names.get(path.source_site) ?? path.source_site} → ${names.get(path.destination_site) ?? path.destination_site}`;
+export const path_table = (id, rows) =>
+  table(
+    id,
+    rows,
+    [
+      {
+        name: "Path",
+        value: path => site_names(path).join(" "),
+        view: path => [
+          h("a", { href: `#/paths/${encodeURIComponent(path.id)}` }, arrow(site_names(path))),
+          under([arrow(line_names(path)), path.status && path.status !== "down" && `, ${measured(path, "latency_ms", "ms")}`]),
+        ],
+        width: "25%",
+      },
+      { name: "Lines", class: "middle", width: "15%", value: path => line_names(path).join(" "), view: path => arrow(line_names(path)) },
+      {
+        name: "State",
+        width: "15%",
+        value: path => ["down", "degraded", null, "up"].indexOf(path.status),
+        view: path_state,
+      },
+      {
+        name: "Round trip",
+        class: "middle end",
+        width: "16%",
+        value: path => path.latency_ms,
+        view: path => [
+          path.status && latest(path.id).length > 1 && line(latest(path.id), "Round trips of the last minute"),
+          h("span", { class: "figure" }, measured(path, "latency_ms", "ms")),
+        ],
+      },
+      {
+        name: "Loss",
+        class: "middle end",
+        value: path => path.packet_loss_pct,
+        view: path => figure(path.packet_loss_pct, "%"),
+      },
+      { name: "Score", class: "wide end", value: path => path.score },
+      { name: "In this state", class: "wide end", value: path => path.since ?? "", view: path => since(path.since) },
+    ],
+    path => path.id,
+    "State",
+  );
 
 export const paths = {
   title: () => "Paths",
@@ -31,14 +62,14 @@ export const paths = {
       ? [
           all_paths,
           all_sites,
+          all_policies,
           past(`paths/${encodeURIComponent(app.id)}/metrics`),
         ]
       : [all_paths, all_sites],
   view() {
     const all = app.data.paths?.value;
     if (!all || !app.data.sites?.value) return [title("Paths"), pending(all ? "sites" : "paths")];
-    const names = site_names();
-    if (app.id) return path_view(known_path(app.id), names);
+    if (app.id) return path_view(path_of(app.id));
     if (all.length === 0)
       return [
         title("Paths"),
@@ -54,70 +85,19 @@ export const paths = {
       ];
     return [
       title("Paths", search("paths", "paths")),
-      matrix(all, names),
-      h(
-        "section",
-        { class: "card", key: "paths" },
-        table(
-          "paths",
-          all,
-          [
-            {
-              name: "Path",
-              value: path => path_name(path, names),
-              view: path => [
-                h("a", { href: `#/paths/${encodeURIComponent(path.id)}` }, path_name(path, names)),
-                under(
-                  path.status
-                    ? `${lines_of(path)}, ${measured(path, "latency_ms", "ms")}, ${number(path.packet_loss_pct, "% loss")}`
-                    : lines_of(path),
-                ),
-              ],
-              width: "25%",
-            },
-            { name: "Lines", class: "middle", value: lines_of },
-            {
-              name: "State",
-              width: "15%",
-              value: path => ["down", "degraded", null, "up"].indexOf(path.status),
-              view: path_state,
-            },
-            {
-              name: "Round trip",
-              class: "middle end",
-              width: "16%",
-              value: path => path.latency_ms,
-              view: path => [
-                path.status &&
-                  latest(path.id).length > 1 &&
-                  line(latest(path.id), "Round trips of the last minute", "tiny"),
-                h("span", { class: "figure" }, measured(path, "latency_ms", "ms")),
-              ],
-            },
-            {
-              name: "Loss",
-              class: "middle end",
-              value: path => path.packet_loss_pct,
-              view: path => number(path.packet_loss_pct, "%", 1),
-            },
-            { name: "Score", class: "wide end", value: path => path.score },
-            { name: "In this state", class: "wide end", value: path => path.since ?? "", view: path => since(path.since) },
-          ],
-          path => path.id,
-          "State",
-        ),
-      ),
+      matrix(all),
+      h("section", { class: "card", key: "paths" }, path_table("paths", all)),
     ];
   },
 };
 
 // Each cell has the worst path between two sites.
-function matrix(all, names) {
+function matrix(all) {
   const rank = path => ["up", null, "degraded", "down"].indexOf(path.status);
   const by_rank = all.length > MATRIX_MAX ? all.toSorted((a, b) => rank(b) - rank(a)) : all;
   const known = [...new Set(by_rank.flatMap(path => [path.source_site, path.destination_site]))];
   const used = known.slice(0, MATRIX_MAX);
-  used.sort((a, b) => String(names.get(a)).localeCompare(names.get(b)));
+  if (known.length <= MATRIX_MAX) used.sort((a, b) => name_of(a).localeCompare(name_of(b)));
   const worst = new Map();
   for (const path of all) {
     const cell = `${path.source_site} ${path.destination_site}`;
@@ -126,7 +106,7 @@ function matrix(all, names) {
   const sources = used.filter(id => all.some(path => path.source_site === id));
   const targets = used.filter(id => all.some(path => path.destination_site === id));
   return card(
-    `Worst path from site to site${known.length > MATRIX_MAX ? `: ${MATRIX_MAX} of ${known.length} sites, the worst first` : ""}`,
+    `Worst path from site to site${known.length > MATRIX_MAX ? `: ${MATRIX_MAX} of ${count(known.length, "site")}, the worst first` : ""}`,
     h(
       "div",
       { class: "body table", tabindex: 0, role: "group", "aria-label": "Matrix of sites" },
@@ -140,7 +120,7 @@ function matrix(all, names) {
             "tr",
             {},
             h("th", { scope: "col" }, "from ↓ to →"),
-            targets.map(id => h("th", { key: id, scope: "col", title: names.get(id) }, names.get(id) ?? id)),
+            targets.map(id => h("th", { key: id, scope: "col", title: name_of(id) }, named(name_of(id)))),
           ),
         ),
         h(
@@ -150,7 +130,7 @@ function matrix(all, names) {
             h(
               "tr",
               { key: from },
-              h("th", { scope: "row", title: names.get(from) }, names.get(from) ?? from),
+              h("th", { scope: "row", title: name_of(from) }, named(name_of(from))),
               targets.map(to => {
                 const path = worst.get(`${from} ${to}`);
                 return h(
@@ -161,7 +141,7 @@ function matrix(all, names) {
                         "a",
                         { href: `#/paths/${encodeURIComponent(path.id)}` },
                         state(
-                          PATH_STATES[path.status] ?? "unknown",
+                          path_condition(path)[0],
                           path.latency_ms == null || path.status === "down"
                             ? (path.status ?? "new")
                             : `${path.latency_ms.toFixed(0)} ms`,
@@ -178,16 +158,19 @@ function matrix(all, names) {
   );
 }
 
-function path_view(path, names) {
+function path_view(path) {
   if (!path)
     return empty(
       "There is no such path",
       "Its policy or an endpoint may have been deleted.",
       h("a", { href: "#/paths" }, "All paths"),
     );
+  const policies = policies_of(path);
+  // Of several policies, the strictest.
+  const limit_of = name => policies.map(policy => policy[name]).filter(limit => limit != null).sort((a, b) => a - b)[0];
   return [
     h("p", { key: "up" }, h("a", { href: "#/paths" }, "Paths")),
-    title(path_name(path, names)),
+    title(arrow(site_names(path))),
     card(
       "State",
       h(
@@ -195,19 +178,22 @@ function path_view(path, names) {
         { class: "body" },
         facts([
           ["State", [path_state(path), path.since && [" for ", since(path.since)]]],
-          ["Lines", lines_of(path)],
-          ["From", h("code", {}, path.source_endpoint)],
-          ["To", h("code", {}, path.destination_endpoint)],
+          ["Cause", path.status === "down" && dead_line(path)],
+          ["Sites", site_links(path)],
+          ["Lines", arrow(line_names(path))],
+          ["Addresses", h("code", {}, `${path.source_endpoint} → ${path.destination_endpoint}`)],
+          [
+            "Policies",
+            policies.map((policy, at) => [at > 0 && ", ", link("policies", policy), policy.selected_path === path.id && " (uses it)"]),
+          ],
           ["Score", path.score ?? "–"],
         ]),
       ),
     ),
     range_buttons(),
     charts(() => [
-      chart("Round trip", "latency_ms", "ms"),
-      chart("Jitter", "jitter_ms", "ms"),
-      chart("Packet loss", "packet_loss_pct", "%"),
-      chart("Score", "score", "of 100"),
+      LIMITS.map(({ limit, member, what, unit }) => chart(sentence(what), member, unit, undefined, { limit: limit_of(limit) })),
+      chart("Score, of 100", "score", ""),
     ]),
   ];
 }

@@ -1,9 +1,11 @@
 // What the pages show. After a change, call update(), which draws the page once, before the next frame.
 import { random_id } from "./api.js";
 
+/** @type {Record<string, any>} */
 export const app = {
   page: "overview",
   id: "", // from the address: #/nodes/dashboard2
+  query: new URLSearchParams(), // from the address too: #/map?group=europe
   data: {}, // by name: {value, at, problem}, as polled
   reported: new Set(), // the names of data whose changes the cluster reports by itself
   tables: {},

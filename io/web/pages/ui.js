@@ -34,6 +34,14 @@ export const count = (number, one, many = `${one}s`) => `${number.toLocaleString
 export const list = names =>
   names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 
+export const sentence = text => text.charAt(0).toUpperCase() + text.slice(1);
+// A text of the server, or one with a name in it. Quoted parts and words in right-to-left scripts are isolated, so that they
+// don't reorder the text around them.
+const RIGHT_TO_LEFT = "[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]";
+const ISOLATED = new RegExp(`((?<=")[^"]*${RIGHT_TO_LEFT}[^"]*(?=")|${RIGHT_TO_LEFT}(?:${RIGHT_TO_LEFT}| +(?=[\\d ]*${RIGHT_TO_LEFT})|\\d| \\d)*)`);
+export const isolated = text =>
+  typeof text === "string" ? text.split(ISOLATED).map((part, at) => (at % 2 ? h("bdi", {}, part) : part || null)) : text;
+
 export function duration(ms) {
   const s = Math.max(0, ms) / 1000;
   if (s < 1) return `${Math.round(s * 1000)} ms`;
@@ -91,13 +99,21 @@ export function quoted(text) {
   if (visible(text) === text) return `'${text.replaceAll("'", "'\\''")}'`;
   return `$'${visible(text.replace(/[\\']/g, "\\$&"), code => `\\u${code.padStart(4, "0")}`)}'`;
 }
-export const command = text =>
-  h(
+// A command as it is typed in this installation.
+export const as_installed = text => {
+  const program = app.data.status?.value?.ctl_command;
+  return program ? text.replace(/^patronusctl(?= )/gm, () => program) : text;
+};
+// `is_elsewhere`: it runs on another machine than the nodes, such as a site's.
+export function command(plain, { is_elsewhere = false } = {}) {
+  const text = is_elsewhere ? plain : as_installed(plain);
+  return h(
     "div",
     { class: "command" },
     h("code", {}, text),
     h("button", { type: "button", class: "plain", onclick: () => copy(text), "aria-label": `Copy: ${text}` }, "Copy"),
   );
+}
 
 // Why the user can't change anything now; empty if he can.
 function obstacle(role = "operator") {
@@ -111,8 +127,8 @@ function obstacle(role = "operator") {
   return "";
 }
 // A button that says why it can't be used. It keeps the focus, so that the reason can also be read with a keyboard.
-export function button(label, onclick, { role = "operator", kind = "", name, key } = {}) {
-  const reason = role ? obstacle(role) : "";
+export function button(label, onclick, { role = "operator", kind = "", name, key, why_not = "" } = {}) {
+  const reason = (role ? obstacle(role) : "") || why_not;
   return h(
     "button",
     {
@@ -343,9 +359,9 @@ export const ticks = window_ms =>
 
 const highest = values => Math.max(0, ...values.filter(value => value != null));
 // A line of measurements. Null, where nothing answered, is shaded. Undefined, where nothing was measured, is left empty.
-export function line(values, label, name = "spark") {
-  // A small chart has no scale: there, a steady value is in the middle.
-  const most = highest(values) * (name === "spark" ? 1 : 2);
+export function line(values, label, name = "tiny") {
+  // It has no scale, so a steady value is in the middle.
+  const most = highest(values) * 2;
   const width = 1000 / Math.max(1, values.length);
   let path = "";
   values.forEach((value, index) => {
@@ -360,21 +376,5 @@ export function line(values, label, name = "spark") {
         value === null && h("rect", { key: index, x: index * width, y: 0, width: width + 1, height: 100 }),
     ),
     h("path", { d: path, key: "line" }),
-  );
-}
-
-export function spark(values, label, unit) {
-  const known = values.filter(value => value != null);
-  return h(
-    "figure",
-    { style: { margin: 0 } },
-    line(values, label),
-    h(
-      "figcaption",
-      { class: "soft small" },
-      known.length > 0 &&
-        `Latest: ${known.at(-1).toFixed(1)} ${unit}. Lowest: ${Math.min(...known).toFixed(1)}. Highest: ${highest(known).toFixed(1)}.`,
-      values.includes(null) && " Shaded: no answer.",
-    ),
   );
 }

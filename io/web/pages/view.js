@@ -10,8 +10,8 @@ export const visible = (text, name = code => `\\u{${code}}`) =>
   text.replace(UNSEEN, char => name(char.codePointAt(0).toString(16)));
 
 // Properties that begin with "on" are event handlers; "key" identifies an element among its siblings when a list
-// changes; "style" is an object; "mounted" is called once, when the element is in the document. All others are
-// attributes: true sets an empty one; false, null and undefined remove it.
+// changes; "style" is an object; "mounted" is called once, when the element is in the document, and "updated" after
+// each rendering. All others are attributes: true sets an empty one; false, null and undefined remove it.
 export function h(tag, props, ...children) {
   return { tag, props: props ?? {}, children: flatten(children, []) };
 }
@@ -88,12 +88,13 @@ function update(node, view) {
   }
   const old = before?.props ?? {};
   const changed = Object.keys({ ...old, ...view.props }).filter(
-    name => old[name] !== view.props[name] && name !== "key" && name !== "mounted",
+    name => old[name] !== view.props[name] && name !== "key" && name !== "mounted" && name !== "updated",
   );
   for (const name of changed) if (name !== "value") set(node, name, view.props[name], old[name]);
   render(node, view.children);
   // The options of a <select> must be there before its value.
   if (changed.includes("value")) set(node, "value", view.props.value);
+  if (view.props.updated) queueMicrotask(() => view.props.updated(node));
 }
 
 function set(node, name, value, old) {

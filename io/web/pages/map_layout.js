@@ -1,0 +1,101 @@
+// Where the map puts its sites and groups. Each gets a cell of a grid, so that no name covers another. States play no part:
+// nothing moves when a line fails.
+
+/**
+ * @typedef {import("./map_model.js").Place} Place
+ * @typedef {import("./map_model.js").Link} Link
+ * Where a place should be, from 0 to 1 in both directions.
+ * @typedef {Map<Place, number[]>} Wishes
+ */
+
+const CELL_PX = { width: 104, height: 74 };
+const CELLS_PER_PLACE = 1.7;
+const ROWS_MIN = 7;
+const BENDS = [0.06, -0.06, 0.14, -0.14, 0.22, -0.22, 0.32, -0.32]; // as parts of a link's length
+const HUBS_MAX = 6;
+const HUB_LINKS_MIN = 3;
+
+/** @param {number[]} values */
+const mean = values => values.reduce((sum, value) => sum + value, 0) / values.length;
+
+/** From 0 to 1, half by value and half by rank: crowded regions get more space, and the order stays. @param {number[]} values */
+function spread(values) {
+  const sorted = [...new Set(values)].sort((a, b) => a - b);
+  const [least, last] = [sorted[0], sorted.length - 1];
+  return values.map(value => (last ? ((value - least) / (sorted[last] - least) + sorted.indexOf(value) / last) / 2 : 0.5));
+}
+
+/** @param {Place} place */
+const located = place => place.sites.filter(site => site.latitude != null);
+
+/** Places without coordinates go to the bottom. @type {(places: Place[]) => Wishes} */
+function by_coordinates(places) {
+  const known = places.filter(place => located(place).length);
+  const xs = spread(known.map(place => mean(located(place).map(site => Number(site.longitude)))));
+  const ys = spread(known.map(place => mean(located(place).map(site => -Number(site.latitude)))));
+  return new Map(places.map(place => [place, known.includes(place) ? [xs[known.indexOf(place)], ys[known.indexOf(place)]] : [0.5, 1]]));
+}
+
+/** Hubs in the middle, and around them the others, each on the side of its hub. @type {(places: Place[], neighbours: Map<Place, Place[]>) => Wishes} */
+function by_links(places, neighbours) {
+  const hubs = places.filter(place => !place.is_group && Number(neighbours.get(place)?.length) >= HUB_LINKS_MIN).slice(0, HUBS_MAX);
+  const side = (/** @type {Place} */ place) => hubs.findIndex(hub => neighbours.get(place)?.includes(hub));
+  const ring = places.filter(place => !hubs.includes(place)).sort((a, b) => side(a) - side(b) || a.name.localeCompare(b.name));
+  /** @type {(turn: number, radius: number) => number[]} */
+  const point = (turn, radius) => [0.5 - radius * Math.cos(turn * 2 * Math.PI), 0.5 - radius * Math.sin(turn * 2 * Math.PI)];
+  const wishes = new Map(ring.map((place, at) => [place, point(at / ring.length, 0.5)]));
+  hubs.forEach((hub, number) => {
+    const turns = ring.flatMap((place, at) => (side(place) === number ? at / ring.length : []));
+    wishes.set(hub, point(turns.length ? mean(turns) : number / hubs.length, hubs.length > 1 ? 0.2 : 0));
+  });
+  return wishes;
+}
+
+/** The control point of the flattest curve that passes no third place: a link there would seem to end at it. @type {(link: Link, places: Place[], height: number, width: number) => number[]} */
+function control_point({ ends: [from, to] }, places, height, width) {
+  const others = places.filter(place => place !== from && place !== to);
+  const steps = Math.ceil(Math.hypot(to.x - from.x, to.y - from.y) / 12);
+  const points = BENDS.map(bend => [(from.x + to.x) / 2 + (to.y - from.y) * bend, (from.y + to.y) / 2 - (to.x - from.x) * bend]);
+  const costs = points.map(([via_x, via_y]) => {
+    let cost = 0;
+    for (let step = 1; step < steps; ++step) {
+      const t = step / steps;
+      const x = (1 - t) ** 2 * from.x + 2 * t * (1 - t) * via_x + t * t * to.x;
+      const y = (1 - t) ** 2 * from.y + 2 * t * (1 - t) * via_y + t * t * to.y;
+      if (x < 0 || x > width || y < 0 || y > height) return Infinity;
+      // Crossing a shape is worse than crossing the name below it.
+      for (const place of others) {
+        const [across, down] = [Math.abs(x - place.x), y - place.y];
+        if (across < 36 && down > -22 && down < 44) cost += across < 22 && down < 22 ? 4 : 1;
+      }
+    }
+    return cost;
+  });
+  return points[costs.indexOf(Math.min(...costs))];
+}
+
+/** Sets `x` and `y` of each place and `via` of each link, in px. @type {(all: Place[], links: Link[], width: number) => {height: number, is_geographic: boolean}} */
+export function lay_out(all, links, width) {
+  /** @type {Map<Place, Place[]>} */
+  const neighbours = new Map(all.map(place => [place, []]));
+  for (const { ends } of links) ends.forEach((end, at) => neighbours.get(end)?.push(ends[1 - at]));
+  // Those with the most links choose their cells first.
+  const places = [...all].sort((a, b) => Number(neighbours.get(b)?.length) - Number(neighbours.get(a)?.length));
+  const is_geographic = places.filter(place => located(place).length).length > places.length / 2;
+  const wishes = is_geographic ? by_coordinates(places) : by_links(places, neighbours);
+  const columns = Math.max(2, Math.floor(width / CELL_PX.width));
+  const rows = Math.max(Math.min(ROWS_MIN, places.length), Math.ceil((places.length * CELLS_PER_PLACE) / columns));
+  const [cell_width, height] = [width / columns, rows * CELL_PX.height + 16];
+  // Every other row is shifted, so that few links run through a third place.
+  const free = Array.from({ length: rows }, (_, row) =>
+    Array.from({ length: columns - (row % 2) }, (_, column) => ({ x: (column + (row % 2 ? 1 : 0.5)) * cell_width, y: row * CELL_PX.height + 32 })),
+  ).flat();
+  for (const place of places) {
+    const [across, down] = wishes.get(place) ?? [];
+    const [x, y] = [cell_width / 2 + across * (width - cell_width), 32 + down * (rows - 1) * CELL_PX.height];
+    const distances = free.map(cell => Math.hypot(cell.x - x, cell.y - y));
+    Object.assign(place, free.splice(distances.indexOf(Math.min(...distances)), 1)[0]);
+  }
+  for (const link of links) link.via = control_point(link, places, height, width);
+  return { height, is_geographic };
+}

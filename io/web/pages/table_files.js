@@ -1,0 +1,134 @@
+// Import and export of sites and policies as files.
+import { h } from "./view.js";
+import { update } from "./state.js";
+import { explain, request, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { needs_version_2 } from "./forms.js";
+import { file_command } from "./installation.js";
+import { named } from "./network.js";
+import { expire } from "./poll.js";
+import { button, count, isolated, sentence, state } from "./ui.js";
+
+/**
+ * @typedef {"sites" | "policies"} Table
+ * @typedef {{created: number, changed: number, unchanged: number, notes: string[],
+ *   changes: {name: string, action: string, fields: string[]}[]}} ImportReport
+ */
+
+const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow line
+const NOUNS = { sites: "site", policies: "policy" };
+const COLUMNS = {
+  sites: "name, address, interface_type; optional: cost_per_gb, tags, latitude, longitude. One row for each line of a site.",
+  policies: "name, source_site, destination_site; optional: prefer, enabled, max_latency_ms, max_jitter_ms, max_packet_loss_pct.",
+};
+
+/** The node finds out the encoding, so it gets the bytes. @type {(table: Table, bytes: ?ArrayBuffer, is_dry: boolean) => Promise<ImportReport>} */
+const send = (table, bytes, is_dry) =>
+  write("POST", `${table}/import${is_dry ? "?dry_run=1" : ""}`, bytes, {
+    headers: { "Content-Type": "application/octet-stream" },
+    keyed: !is_dry,
+    timeout_ms: TIMEOUT_MS,
+  });
+
+/** @type {(label: string, heads: string[], rows: any[][]) => object | false} */
+const listing = (label, heads, rows) =>
+  rows.length > 0 &&
+  h(
+    "div",
+    { class: "listing", tabindex: 0, role: "group", "aria-label": label },
+    h(
+      "table",
+      {},
+      h("thead", {}, h("tr", {}, heads.map(head => h("th", { scope: "col" }, head)))),
+      h("tbody", {}, rows.map(cells => h("tr", {}, cells.map(cell => h("td", {}, cell))))),
+    ),
+  );
+
+/** @type {(table: Table, report: ImportReport) => string} */
+const totals = (table, { created, changed, unchanged }) =>
+  `${count(created, `new ${NOUNS[table]}`, `new ${table}`)}, ${changed.toLocaleString("en")} changed, ${unchanged.toLocaleString("en")} unchanged.`;
+
+/** @type {(table: Table, report: ImportReport) => any[]} */
+function preview(table, report) {
+  const more = report.created + report.changed - report.changes.length;
+  return [
+    h("p", {}, h("b", {}, "Preview: "), totals(table, report)),
+    report.notes.map(note => h("p", {}, state("advice", isolated(sentence(note))))),
+    listing(
+      "Changes",
+      ["Name", "Change"],
+      report.changes.map(({ name, action, fields }) => [named(name), action === "create" ? "new" : `changes ${fields.join(", ")}`]),
+    ),
+    more > 0 && h("p", { class: "soft small" }, `And ${more.toLocaleString("en")} more.`),
+  ];
+}
+
+/** @param {{message: string, errors?: {field: string, reason: string}[]}} problem */
+const refusal = problem => [
+  h("p", {}, state("critical", problem.errors?.length ? `${sentence(problem.message)}.` : explain(problem))),
+  listing("Errors", ["Where", "Error"], (problem.errors ?? []).map(({ field, reason }) => [isolated(field.replace(/:$/, "")), isolated(reason)])),
+];
+
+/** @param {Table} table */
+function import_file(table) {
+  /** @type {{bytes: ?ArrayBuffer, shown: any, why_not: string}} */
+  let chosen = { bytes: null, shown: null, why_not: "Choose a file first." };
+  /** @param {{target: HTMLInputElement}} event */
+  async function choose({ target }) {
+    const file = target.files?.[0];
+    if (!file) return;
+    /** @type {typeof chosen} */
+    const own = (chosen = { bytes: null, shown: h("p", { class: "soft" }, "Checking the file…"), why_not: "The file is being checked." });
+    update();
+    try {
+      own.bytes = await file.arrayBuffer();
+      const report = await send(table, own.bytes, true);
+      Object.assign(own, { shown: preview(table, report), why_not: report.created + report.changed ? "" : "The file changes nothing." });
+    } catch (problem) {
+      Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Correct the file, and choose it again." });
+    }
+    update();
+  }
+  /** Otherwise the browser reports no change when the same file is chosen again. @param {{target: HTMLInputElement}} event */
+  function forget({ target }) {
+    target.value = "";
+    chosen = { bytes: null, shown: null, why_not: "Choose a file first." };
+    update();
+  }
+  ask({
+    title: `Import ${table}`,
+    label: "Import",
+    text: `Rows are matched by name. Other ${table} stay as they are. All rows are imported, or none.`,
+    fields: [
+      { name: "file", label: "CSV or JSON file", type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange: choose, onclick: forget },
+      { name: "preview", view: () => h("div", { class: "stack", key: "preview", role: "status" }, chosen.shown) },
+    ],
+    why_not: () => chosen.why_not,
+    command: file_command(`${NOUNS[table]} import`, "<", `${table}.csv`),
+    run: async () => {
+      const report = await send(table, chosen.bytes, false);
+      expire("sites", "policies", "paths", "alarms");
+      return h("p", {}, state("ok", `Imported: ${totals(table, report)}`));
+    },
+  });
+}
+
+/** @param {Table} table */
+const export_file = table =>
+  ask({
+    title: `Export ${table}`,
+    label: "Download",
+    fields: [{ name: "format", label: "Format", value: "csv", options: [["csv", "CSV, for spreadsheets"], ["json", "JSON"]] }],
+    command: file_command(`${NOUNS[table]} export --format csv`, ">", `${table}.csv`),
+    run: async (/** @type {{format: string}} */ { format }) => {
+      const response = await request("GET", `${table}/export?format=${format}`, { timeout_ms: TIMEOUT_MS });
+      const href = URL.createObjectURL(await response.blob());
+      Object.assign(document.createElement("a"), { href, download: `${table}.${format}` }).click();
+      setTimeout(() => URL.revokeObjectURL(href), TIMEOUT_MS);
+    },
+  });
+
+/** @param {Table} table */
+export const import_button = table => button("Import", () => import_file(table), { why_not: needs_version_2() });
+/** @param {Table} table */
+export const export_button = table => button("Export", () => export_file(table), { role: "", why_not: needs_version_2() });
