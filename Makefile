@@ -102,7 +102,7 @@ test: lint-quick build-quick build-asan build-mutants ## check new code, build, 
 	  $(call run_suite,build-quick); suite=$$?; wait $$tidy; findings=$$?; cat build-lint/tidy.log; exit $$((suite || findings))
 
 test-full: lint build-nodes dist package build-asan build-mutants build-tsan ## all tests, with the programs for production; needs root
-	@deploy/deps.sh test package-test containers
+	@deploy/deps.sh test package-test containers spreadsheet
 	@$(BUILD) asan patronus-sim sim_tests faulty-node forge-checkpoint
 	@python3 tests/e2e/releases.py > /dev/null
 	@$(call run_suite,$(RELEASE),full)

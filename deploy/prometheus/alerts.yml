@@ -129,6 +129,40 @@ groups:
             The status of sites and paths is no longer updated, and policies keep their paths. Check this node's network: it needs
             UDP to the sites. If other nodes reach them, use `patronusctl leader transfer` meanwhile.
 
+  # One alert for each cause. The nodes leave out sites in maintenance, and a node without a leader may know only old results.
+  - name: patronus-network
+    rules:
+      - alert: SiteDown
+        expr: max by (site, site_id) (patronus_alarm{code="site_down"} and on (job, instance) patronus_has_leader == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Site {{ $labels.site }} is down; policies without a path: {{ $value }}"
+          description: >-
+            Check its power, router and probe responder. The dashboard shows it at #/sites/{{ $labels.site_id }}, and so does
+            `patronusctl site show {{ $labels.site_id }}`.
+      - alert: LineDown
+        expr: max by (site, site_id, line, severity) (patronus_alarm{code="line_down"} and on (job, instance) patronus_has_leader == 1)
+        for: 1m
+        annotations:
+          summary: "The {{ $labels.line }} line of site {{ $labels.site }} is down; policies without a path: {{ $value }}"
+          description: >-
+            Check its modem and provider. The dashboard shows it at #/sites/{{ $labels.site_id }}, and so does
+            `patronusctl site show {{ $labels.site_id }}`.
+      - alert: PolicyWithoutPath
+        expr: |
+          max by (code, site, site_id, policy, policy_id, severity) (
+            patronus_alarm{code=~"policy_no_path|policy_outside_limits"} and on (job, instance) patronus_has_leader == 1)
+        for: 2m
+        annotations:
+          summary: >-
+            {{ if $labels.policy }}Policy {{ $labels.policy }} has{{ else }}{{ $value }} policies through site {{ $labels.site }} have{{ end }}
+            no {{ if eq $labels.code "policy_no_path" }}working path{{ else }}path within the limits{{ end }}
+          description: >-
+            The dashboard shows why at {{ if $labels.policy }}#/policies/{{ $labels.policy_id }}{{ else }}#/sites/{{ $labels.site_id }}{{ end }}.
+            `patronusctl alarm list` lists all alarms.
+
   - name: patronus-nodes
     rules:
       - alert: NodeDown

@@ -360,3 +360,30 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="ExportLags",alertstate="firing",severity="warning",job="patronus-export-slow"}', value: 1}
           - {labels: 'ALERTS{alertname="ExportLags",alertstate="firing",severity="warning",job="patronus-export-gone"}', value: 1}
+
+  - name: alarms of the network, once for all nodes that have a leader
+    interval: 1m
+    input_series:
+      - {series: 'patronus_has_leader{job="patronus",instance="a"}', values: 1x9}
+      - {series: 'patronus_has_leader{job="patronus",instance="b"}', values: 1x9}
+      - {series: 'patronus_has_leader{job="patronus",instance="c"}', values: 0x9}
+      - {series: 'patronus_alarm{job="patronus",instance="a",code="site_down",severity="critical",site="Bern",site_id="1"}', values: 2x9}
+      - {series: 'patronus_alarm{job="patronus",instance="b",code="site_down",severity="critical",site="Bern",site_id="1"}', values: 2x9}
+      - {series: 'patronus_alarm{job="patronus",instance="c",code="site_down",severity="critical",site="Oslo",site_id="2"}', values: 0x9}
+      - {series: 'patronus_alarm{job="patronus",instance="a",code="line_down",severity="warning",site="Rome",site_id="3",line="lte"}', values: 0x9}
+      - {series: 'patronus_alarm{job="patronus",instance="a",code="policy_no_path",severity="critical",policy="voice",policy_id="4"}', values: 1x9}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: count by (alertname, severity) (ALERTS{alertname=~"SiteDown|LineDown|PolicyWithoutPath",alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="SiteDown",severity="critical"}', value: 1}
+          - {labels: '{alertname="LineDown",severity="warning"}', value: 1}
+          - {labels: '{alertname="PolicyWithoutPath",severity="critical"}', value: 1}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: PolicyWithoutPath
+        exp_alerts:
+          - exp_labels: {code: policy_no_path, severity: critical, policy: voice, policy_id: "4"}
+            exp_annotations:
+              summary: Policy voice has no working path
+              description: "The dashboard shows why at #/policies/4. `patronusctl alarm list` lists all alarms."

@@ -15,9 +15,8 @@ json::FieldError error_of_file(const sheets::Fault& fault) { return {fault.place
 
 // What the API says about an item besides its fields, so that its lists can be imported too.
 void skip_read_only(json::Fields& in) {
-  for (const char* name :
-       {"id", "status", "last_seen", "key_generation", "maintenance", "in_maintenance", "selected_path",
-        "compliance", "created_at", "create_revision", "mod_revision", "version"})
+  for (const char* name : {"id", "status", "last_seen", "selected_path", "compliance", "created_at",
+                           "create_revision", "mod_revision", "version"})
     (void)in.optional_value(name);
 }
 

@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "io/api/table_files.h"
 #include "io/api/tables.h"
 #include "io/auth/refresh_token.h"
+#include "io/base/unicode.h"
 
 namespace patronus::api {
 namespace {
@@ -93,11 +95,29 @@ std::string changes_of(const ImportPlan<Fields>& plan) {
   return text;
 }
 
+// A new name that differs from another one only in case, or in how its accents are encoded, is probably meant
+// to be that one.
+template <typename Rows, typename Fields>
+void note_similar_names(const Rows& present, const ImportPlan<Fields>& plan,
+                        std::vector<std::string>& notes) {
+  if (plan.created == 0) return;
+  const auto folded = normal_email;  // in lower case, and composed
+  std::unordered_map<std::string, const std::string*> names;
+  for (const auto& [id, row] : present) names.emplace(folded(row.fields.name), &row.fields.name);
+  for (const auto& step : plan.steps) {
+    const auto [other, is_new] = names.emplace(folded(step.fields.name), &step.fields.name);
+    if (step.before == nullptr && !is_new && notes.size() < limits::kImportItemsShown)
+      notes.push_back("'" + step.fields.name + "' is new, although it is nearly the name '" + *other->second +
+                      "'");
+  }
+}
+
 Problem file_problem(std::vector<json::FieldError>&& errors) {
   const size_t count = errors.size();
   errors.resize(std::min(count, limits::kImportItemsShown));
-  return Problem::invalid("invalid_file", "nothing was imported: the file has " + std::to_string(count) +
-                                              (count == 1 ? " error" : " errors"))
+  return Problem::invalid("invalid_file", std::string("nothing was imported: the file has ") +
+                                              (count >= limits::kImportErrorsMax ? "at least " : "") +
+                                              std::to_string(count) + (count == 1 ? " error" : " errors"))
       .with_errors(std::move(errors));
 }
 
@@ -117,8 +137,9 @@ std::optional<Problem> fit_into_entry(Op& op, const ImportPlan<Fields>& plan) {
           std::to_string(bytes / kImportOpBytesMax + 1) + " parts");
 }
 
-template <typename Op>
-Step import_file(Services& node, const Call& call, const std::string& what, TableFile<Op>&& file) {
+template <typename Op, typename Rows>
+Step import_file(Services& node, const Call& call, const std::string& what, const Rows& present,
+                 TableFile<Op> file) {
   Problem problem;
   const std::optional<bool> is_dry_run = flag(call.request, "dry_run", problem);
   if (!is_dry_run) return problem;
@@ -127,11 +148,13 @@ Step import_file(Services& node, const Call& call, const std::string& what, Tabl
   file.op.id = auth::new_id(node.crypto);
   const auto plan = node.node.store().tables().plan(file.op);
   if (plan.outcome != Outcome::kOk) return table_problem(what, refused(plan.outcome));
+  note_similar_names(present, plan, file.notes);
   ImportReport report{*is_dry_run, file.op.rows.size(), changes_of(plan), std::move(file.notes)};
   if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
   // With a key, the log may have the response to an earlier attempt.
   if (*is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
     return report.response({plan.created, plan.steps.size() - plan.created});
+  if (plan.steps.empty()) file.op.rows.clear();
   return write_for(call, TableOp{std::move(file.op)},
                    [what, report = std::move(report)](const WriteResult& result, Now) -> Step {
                      if (result.outcome != Outcome::kOk) return table_problem(what, result);
@@ -140,11 +163,13 @@ Step import_file(Services& node, const Call& call, const std::string& what, Tabl
 }
 
 Step import_sites(Services& node, Call& call, Now) {
-  return import_file(node, call, "site", read_sites_file(call.request.body));
+  const Tables& tables = node.node.store().tables();
+  return import_file(node, call, "site", tables.sites(), read_sites_file(call.request.body));
 }
 
 Step import_policies(Services& node, Call& call, Now) {
-  return import_file(node, call, "policy", read_policies_file(call.request.body, node.node.store().tables()));
+  const Tables& tables = node.node.store().tables();
+  return import_file(node, call, "policy", tables.policies(), read_policies_file(call.request.body, tables));
 }
 
 Step export_response(Services& node, const http::Request& request, const ReadResult&, Now) {

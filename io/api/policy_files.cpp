@@ -16,14 +16,15 @@ namespace policy_sheet {
 namespace {
 
 enum : uint8_t { kName, kSource, kDestination, kEnabled, kPrefer, kLatency, kJitter, kLoss };
-constexpr sheets::Column kColumns[] = {{"name", true, "policy policyname"},
-                                       {"source_site", true, "source from"},
-                                       {"destination_site", true, "destination to"},
-                                       {"enabled"},
-                                       {"prefer"},
-                                       {"max_latency_ms", false, "maxlatency"},
-                                       {"max_jitter_ms", false, "maxjitter"},
-                                       {"max_packet_loss_pct", false, "maxpacketloss maxloss maxlosspct"}};
+constexpr sheets::Column kColumns[] = {
+    {"name", true, "policy policyname"},
+    {"source_site", true, "source from"},
+    {"destination_site", true, "destination to"},
+    {"enabled"},
+    {"prefer"},
+    {"max_latency_ms", false, "maxlatency", true},
+    {"max_jitter_ms", false, "maxjitter", true},
+    {"max_packet_loss_pct", false, "maxpacketloss maxloss maxlosspct", true}};
 
 // Replaces ids of sites by their names, and checks the rules of the state. `names` has the earlier policies.
 std::vector<FieldFault> complete(ImportedPolicy& policy, const Tables& tables, std::set<std::string>& names) {
@@ -32,6 +33,7 @@ std::vector<FieldFault> complete(ImportedPolicy& policy, const Tables& tables, s
                                     std::pair("destination_site", &policy.destination_site)}) {
     const Site* site = tables.site_by_name(*text);
     if (site == nullptr) site = tables.site(*text);
+    if (site == nullptr) site = tables.site_by_name(sheets::cleaned(*text));
     if (site == nullptr) faults.push_back({field, "there is no site " + sheets::shown(*text)});
     if (site != nullptr) *text = site->fields.name;
   }

@@ -8,6 +8,7 @@
 
 #include "core/base/limits.h"
 #include "io/api/file_reading.h"
+#include "io/api/limits.h"
 #include "io/api/site_json.h"
 #include "io/api/table_files.h"
 #include "io/api/tables.h"
@@ -21,10 +22,10 @@ enum : uint8_t { kName, kAddress, kInterface, kCost, kTags, kLatitude, kLongitud
 constexpr sheets::Column kColumns[] = {{"name", true, "site sitename"},
                                        {"address", true, "endpoint"},
                                        {"interface_type", true, "interface"},
-                                       {"cost_per_gb", false, "cost costgb"},
+                                       {"cost_per_gb", false, "cost costgb", true},
                                        {"tags", false, "tag"},
-                                       {"latitude", false, "lat"},
-                                       {"longitude", false, "lon lng long"}};
+                                       {"latitude", false, "lat", true},
+                                       {"longitude", false, "lon lng long", true}};
 // The address in the row of a site without endpoints. An empty one is a mistake, such as a sum below the
 // rows.
 constexpr std::string_view kNoAddress = "none";
@@ -55,7 +56,9 @@ class Reader {
 
   void read() {
     op_.has_costs = sheet_.has_column[kCost];
-    for (const sheets::SheetRow& row : sheet_.rows) add(row);
+    for (const sheets::SheetRow& row : sheet_.rows) {
+      if (errors_.count() < limits::kImportErrorsMax) add(row);
+    }
   }
 
  private:
@@ -156,9 +159,14 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site) {
 TableFile<ImportSitesOp> read_sites_file(std::string_view bytes) {
   TableFile<ImportSitesOp> file;
   std::set<std::string> names;
+  std::set<bool> costs;
   const auto read_item = [&](json::Fields& in) {
-    const ImportedSite& site = file.op.rows.emplace_back(read_site_fields(in, true));
-    judge_site(in, site);
+    const size_t known = in.errors().size();
+    const ImportedSite& site = file.op.rows.emplace_back(read_site_fields(in, &costs));
+    if (in.errors().size() == known) judge_site(in, site);
+    const picojson::value* generation = in.optional_value("key_generation");
+    if (in.optional_value("maintenance") != nullptr || (generation != nullptr && generation->to_str() != "1"))
+      file.notes = {"maintenance and key_generation are not imported"};
     if (!site.name().empty() && !names.insert(site.name()).second) in.error("name", "is there twice");
   };
   const auto read_rows = [&](const sheets::Sheet& sheet, SheetErrors& errors) {
@@ -168,6 +176,8 @@ TableFile<ImportSitesOp> read_sites_file(std::string_view bytes) {
             {"sites", limits::kSitesMax, site_sheet::kColumns, limits::kEndpointsMax + limits::kSitesMax,
              read_item, read_rows},
             file.errors, file.notes);
+  if (costs == std::set{false}) file.op.has_costs = false;
+  if (costs.size() > 1) file.notes.emplace_back("some endpoints have no cost_per_gb, so they cost 0");
   return file;
 }
 

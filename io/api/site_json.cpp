@@ -27,7 +27,7 @@ void read_coordinates(json::Fields& in, DetailsChange& details) {
 
 }  // namespace
 
-ImportedSite read_site_fields(json::Fields& in, bool is_listed) {
+ImportedSite read_site_fields(json::Fields& in, std::set<bool>* costs) {
   ImportedSite site{{in.required_string("name", {.bytes_max = limits::kTableNameBytesMax}), {}, 0}};
   in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& one) {
     SiteEndpoint endpoint;
@@ -39,7 +39,10 @@ ImportedSite read_site_fields(json::Fields& in, bool is_listed) {
         scaled(cost.value_or(0), kMicros, static_cast<double>(limits::kCostMicrosMax));
     if (!micros) one.error("cost_per_gb", "must be 0 to 1000000");
     endpoint.cost_per_gb_micros = micros.value_or(0);
-    if (is_listed) (void)one.optional_value("reachable");
+    if (costs != nullptr) {
+      costs->insert(one.has("cost_per_gb"));
+      (void)one.optional_value("reachable");
+    }
     site.fields.endpoints.push_back(std::move(endpoint));
   });
   const std::optional<std::vector<std::string>> tags =
@@ -52,7 +55,7 @@ ImportedSite read_site_fields(json::Fields& in, bool is_listed) {
 void judge_site(json::Fields& in, const ImportedSite& site) {
   SiteContent content{site.fields, site.details.applied_to({})};
   content.key_generation = 1;
-  judge(in, content);
+  if (const std::optional<FieldFault> fault = fault_of(content)) in.error(fault->field, fault->reason);
 }
 
 void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint) {

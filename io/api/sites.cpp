@@ -146,14 +146,14 @@ Maintenance read_maintenance(json::Fields& in, int64_t now_ms) {
 }
 
 void read_site(json::Fields& in, ImportedSite& site, int64_t now_ms) {
-  site = read_site_fields(in, false);
+  site = read_site_fields(in, nullptr);
   site.fields.key_generation =
       static_cast<uint32_t>(in.optional_int("key_generation", 1, 1'000'000'000).value_or(0));
   if (in.has("maintenance")) site.details.maintenance.emplace();
   in.optional_object("maintenance", [&](json::Fields& window) {
     *site.details.maintenance = read_maintenance(window, now_ms);
   });
-  judge_site(in, site);
+  if (in.errors().empty()) judge_site(in, site);
 }
 
 // Creates a site, or replaces one. A new one has a fresh id.

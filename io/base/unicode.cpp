@@ -60,6 +60,20 @@ std::string composed(std::string_view text) { return normalized(text, UTF8PROC_C
 std::string decomposed(std::string_view text) { return normalized(text, UTF8PROC_DECOMPOSE); }
 
 // Lower case, not case folding: folding would make "straße" and "strasse" one address.
+bool is_worth_composing(std::string_view text) {
+  constexpr size_t kMarksInARowMax = 8;
+  size_t in_a_row = 0;
+  size_t most = 0;
+  for_each_code_point(text, [&](int32_t point, std::string_view) {
+    const utf8proc_category_t category = utf8proc_category(point);
+    const bool combines = category == UTF8PROC_CATEGORY_MN || category == UTF8PROC_CATEGORY_MC ||
+                          (point >= 0x1160 && point < 0x1200);
+    in_a_row = combines ? in_a_row + 1 : 0;
+    most = std::max(most, in_a_row);
+  });
+  return most > 0 && most <= kMarksInARowMax;
+}
+
 std::string normal_email(std::string_view address) {
   std::string lower;
   for_each_code_point(composed(trimmed(address)), [&](int32_t point, std::string_view bytes) {

@@ -13,6 +13,10 @@ namespace patronus {
 [[nodiscard]] std::string composed(std::string_view text);
 [[nodiscard]] std::string decomposed(std::string_view text);
 
+// True if the text has combining marks or Hangul's letters, but no more than a few marks in a row. For
+// other text composed() is useless or slow: its time grows with the square of such a row's length.
+[[nodiscard]] bool is_worth_composing(std::string_view text);
+
 // The one spelling of an email address: without white space around it, in lower case, composed.
 [[nodiscard]] std::string normal_email(std::string_view address);
 

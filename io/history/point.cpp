@@ -90,11 +90,14 @@ std::string encode_points(std::span<const Point> points) {
   std::string bytes;
   Writer out(bytes);
   out.i64(points.front().at);
-  out.u8(static_cast<uint8_t>(points.front().values.size()));
+  // Points of an earlier release have fewer columns.
+  size_t columns = 0;
+  for (const Point& point : points) columns = std::max(columns, point.values.size());
+  out.u8(static_cast<uint8_t>(columns));
   out.u32(static_cast<uint32_t>(points.size()));
   for (const Point& point : points) {
     out.u16(static_cast<uint16_t>(point.at - points.front().at));
-    for (const Summary& summary : point.values) put(out, summary);
+    for (size_t i = 0; i < columns; ++i) put(out, i < point.values.size() ? point.values[i] : Summary{});
   }
   return bytes;
 }

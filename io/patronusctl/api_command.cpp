@@ -6,6 +6,7 @@
 
 #include "io/base/text.h"
 #include "io/http/media_type.h"
+#include "io/json/validator.h"
 #include "io/limits.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/base/files.h"
@@ -22,6 +23,10 @@ struct ApiGiven {
   std::string content_type = "application/json";
 };
 
+bool is_json_text(std::string_view text) {
+  return !json::validate(text, {.bytes_max = text.size(), .members_max = text.size()});
+}
+
 int ask(Cluster& cluster, const ApiGiven& given) {
   if (!given.path.starts_with('/')) {
     print_error("'" + given.path + "' is no path; it begins with a slash, such as /api/v1/cluster/status");
@@ -35,7 +40,11 @@ int ask(Cluster& cluster, const ApiGiven& given) {
     ReadFile file = read_input(given.body->substr(1), limits::kHttpFileBytesMax);
     // JSON never begins with @, but other bodies may.
     if (file.error.empty()) {
-      question.body = http::is_json(given.content_type) ? plain_text(file.content) : std::move(file.content);
+      // Only JSON that a byte order mark or UTF-16 would spoil is converted.
+      std::string text = plain_text(file.content);
+      const bool converts =
+          http::is_json(given.content_type) && !is_json_text(file.content) && is_json_text(text);
+      question.body = std::move(converts ? text : file.content);
     } else if (http::is_json(given.content_type) || is_there(given.body->substr(1))) {
       print_error(file.error);
       return kError;

@@ -34,12 +34,27 @@ bool may_be_formula(std::string_view text) {
   return std::ranges::any_of(kSigns, [&](std::string_view sign) { return text.starts_with(sign); });
 }
 
+// Such as MAR-01 or 1 May.
+bool may_be_date(const std::string& lower) {
+  std::string word = lower;
+  std::erase_if(word, [](char c) { return std::string_view("0123456789.,/- ").find(c) != kNone; });
+  constexpr std::string_view kMonths =
+      " january february march april may june july august september october november december";
+  return word.size() >= 3 && lower.find_first_of(kDigits) != kNone && kMonths.find(" " + word) != kNone;
+}
+
+// A program that splits at semicolons sees a further cell behind one, whatever the quotes say.
+bool formula_follows(std::string_view text, size_t at) {
+  return text[at] == ';' &&
+         may_be_formula(text.substr(std::min(text.find_first_not_of(" \"'", at + 1), text.size())));
+}
+
 bool needs_apostrophe(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of('\''), text.size()));
   const bool may_be_number =
       text.find_first_of(kDigits) != kNone && text.find_first_not_of("0123456789.,:/+-eE%$() ") == kNone;
   const std::string lower = ascii_lower(text);
-  return may_be_formula(text) || may_be_number || lower == "true" || lower == "false" ||
+  return may_be_formula(text) || may_be_number || may_be_date(lower) || lower == "true" || lower == "false" ||
          cleaned(text) != text;
 }
 
@@ -103,7 +118,7 @@ std::optional<double> value_of(const NumberParts& parts, char mark) {
 
 // Adds the cell's decimal mark if it can mean nothing else.
 void note_mark(std::string_view cell, std::string_view unit, std::set<char>& marks) {
-  if (cell.find_first_of(".,") == kNone || cell.find(':') != kNone) return;
+  if (cell.find_first_of(".,") == kNone) return;
   const NumberParts parts = parts_of(cell, unit);
   const char mark = last_single_mark(parts.digits);
   if (mark != 0 && !is_ambiguous(parts) && value_of(parts, mark)) marks.insert(mark);
@@ -113,7 +128,8 @@ void note_mark(std::string_view cell, std::string_view unit, std::set<char>& mar
 
 std::string cleaned(std::string_view text) {
   if (is_ascii(text)) return std::string(trimmed(text));
-  std::string plain = replaced(replaced(composed(text), "\u00A0", " "), "\u202F", " ");
+  std::string plain = replaced(
+      replaced(is_worth_composing(text) ? composed(text) : std::string(text), "\u00A0", " "), "\u202F", " ");
   for (const std::string_view unseen : {"\uFEFF", "\u200B"}) plain = replaced(plain, unseen, "");
   return std::string(trimmed(plain));
 }
@@ -126,7 +142,10 @@ std::string shown(std::string_view cell) {
 }
 
 std::string text_cell(std::string_view text) {
-  return std::string(needs_apostrophe(text) ? "'" : "").append(text);
+  std::string cell = needs_apostrophe(text) ? "'" : "";
+  for (size_t at = 0; at < text.size(); ++at)
+    cell.append(1, text[at]).append(formula_follows(text, at) ? "'" : "");
+  return cell;
 }
 
 std::string address_cell(std::string_view address) {
@@ -134,8 +153,12 @@ std::string address_cell(std::string_view address) {
 }
 
 std::string text_in(std::string_view cell) {
-  if (cell.starts_with('\'') && needs_apostrophe(cell.substr(1))) return std::string(cell.substr(1));
-  return cleaned(cell);
+  std::string text;
+  for (size_t at = 0; at < cell.size(); ++at) {
+    text += cell[at];
+    if (formula_follows(cell, at) && cell[at + 1] == '\'') ++at;
+  }
+  return text.starts_with('\'') && needs_apostrophe(text.substr(1)) ? text.substr(1) : cleaned(text);
 }
 
 std::string number_cell(int64_t value, int decimals) {
@@ -167,7 +190,7 @@ NumberColumn::NumberColumn(const Sheet& sheet, size_t column, std::string_view u
   std::set<char> all;
   for (const SheetRow& row : sheet.rows) {
     note_mark(row.cells[column], unit, own);
-    for (const std::string& cell : row.cells) note_mark(cell, unit, all);
+    for (const size_t other : sheet.number_columns) note_mark(row.cells[other], unit, all);
   }
   if (own.size() == 1) column_mark_ = *own.begin();
   if (all.size() == 1) usual_mark_ = *all.begin();

@@ -18,7 +18,8 @@ namespace patronus::sheets {
 [[nodiscard]] std::string shown(std::string_view cell);
 
 // A cell that stays text. It begins with an apostrophe if a spreadsheet would take the text for a formula, a
-// number or a date, or if cleaned() would change it. text_in() undoes that.
+// number or a date, or if cleaned() would change it. A formula behind a semicolon gets one too.
+// text_in() undoes that.
 [[nodiscard]] std::string text_cell(std::string_view text);
 // The same for host:port, which no program takes for a number.
 [[nodiscard]] std::string address_cell(std::string_view address);

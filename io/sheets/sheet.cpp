@@ -13,6 +13,8 @@ namespace {
 
 constexpr size_t kTitleRowsMax = 100;
 constexpr size_t kCellsMax = 1'024;  // of a row; more are counted, but not kept
+constexpr size_t kCellBytesMax = 1'024;
+constexpr size_t kRecordsMax = 1'048'576;  // with empty ones; the rows of a spreadsheet
 constexpr size_t kNotesMax = 10;
 constexpr size_t kNowhere = std::string_view::npos;
 
@@ -137,6 +139,7 @@ Sheet empty_sheet(const FileText& file, const Header& header, std::span<const Co
   for (size_t i = 0; i < header.cells.size(); ++i) {
     if (header.columns[i] != kNowhere) {
       sheet.has_column[header.columns[i]] = true;
+      if (columns[header.columns[i]].is_number) sheet.number_columns.push_back(header.columns[i]);
     } else if (!header.cells[i].empty() && sheet.notes.size() < kNotesMax) {
       sheet.notes.push_back("the column " + shown(header.cells[i]) + " is unknown, and was ignored");
     }
@@ -157,9 +160,13 @@ std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Colu
   Header header = find_header(file.text, columns);
   if (std::optional<Fault> fault = header_fault(header, columns)) return std::move(*fault);
   Sheet sheet = empty_sheet(file, header, columns);
-  const auto is_blank = [](const std::string& cell) { return cleaned(cell).empty(); };
+  const auto is_blank = [](const std::string& cell) {
+    return cell.size() <= kCellBytesMax && cleaned(cell).empty();
+  };
+  bool has_short_row = false;
   for (std::vector<std::string> cells; header.records.next(cells);) {
     const size_t number = header.records.number();
+    if (number > kRecordsMax || sheet.rows.size() > rows_max) break;
     if (header.records.has_bad_quote())
       return Fault{number, "",
                    "a cell begins with \", but doesn't end with one; write \"\" for a \" within it"};
@@ -172,13 +179,21 @@ std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Colu
                        std::to_string(width) + "; put a text or number with '" + header.separator +
                        "' in double quotes, and remove separators at the end of the row"};
     }
-    if (sheet.rows.size() == rows_max)
-      return Fault{0, "", "has more than " + std::to_string(rows_max) + " rows"};
+    if (cells.size() < width && !std::exchange(has_short_row, true)) {
+      sheet.notes.push_back("row " + std::to_string(number) +
+                            " is the first with fewer cells than the header; missing cells count as empty");
+    }
     SheetRow& row = sheet.rows.emplace_back(SheetRow{number, std::vector<std::string>(columns.size())});
     for (size_t i = 0; i < cells.size(); ++i) {
-      if (header.columns[i] != kNowhere) row.cells[header.columns[i]] = std::move(cells[i]);
+      const size_t column = header.columns[i];
+      if (column == kNowhere) continue;
+      if (cells[i].size() > kCellBytesMax)
+        return Fault{number, std::string(columns[column].name), shown(cells[i]) + " is far too long"};
+      row.cells[column] = std::move(cells[i]);
     }
   }
+  if (header.records.number() > kRecordsMax || sheet.rows.size() > rows_max)
+    return Fault{0, "", "has more than " + std::to_string(rows_max) + " rows"};
   return sheet;
 }
 

@@ -16,6 +16,7 @@ struct Column {
   std::string_view name;
   bool is_required = false;
   std::string_view aliases = {};  // separated by spaces; in lower case, letters only
+  bool is_number = false;
 };
 
 struct Fault {
@@ -36,6 +37,7 @@ struct Sheet {
   std::vector<bool> has_column;
   std::vector<SheetRow> rows;      // without empty ones
   std::vector<std::string> notes;  // what was assumed or ignored
+  std::vector<size_t> number_columns = {};
 };
 
 struct FileText {

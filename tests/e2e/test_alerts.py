@@ -211,6 +211,23 @@ class Alerts(SharedClusterCase):
         self.prometheus.wait_firing(meanwhile=lambda: client.put("alerts", "key", b"value"))
         self.saw("BalancerCertificateExpires")
 
+    def test_a_site_a_line_and_a_policy_fail(self) -> None:
+        offices, node = Offices(self.cluster), self.cluster.nodes[0]
+        try:
+            wait_for("all policies to have a path", lambda: all(one["selected_path"] for one in node.ask("GET", "/api/v1/policies").json()["items"]))
+            offices.responders[1].kill()
+            self.prometheus.wait_firing("SiteDown")
+            self.agree("site_down")
+            lines = "name,address,interface_type\n" + "".join(f"Lisbon,127.0.0.1:{offices.responders[n].port},dsl\n" for n in (2, 1))
+            for table, file in (("sites", lines), ("policies", "name,source,destination,max_latency_ms\nZurich to Kyoto,Zurich,Kyoto,5")):
+                self.assert_status(node.ask("POST", f"/api/v1/{table}/import", file.encode()), 200)
+            self.prometheus.wait_firing("SiteDown", "LineDown", "PolicyWithoutPath")
+            self.agree("site_down", "line_down", "policy_outside_limits")
+        finally:
+            offices.remove()
+            offices.close()
+        self.prometheus.wait_firing()
+
     def test_the_leader_reaches_no_site(self) -> None:
         offices = Offices(self.cluster)
         try:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import shutil
 import signal
 import subprocess
 
@@ -96,10 +97,14 @@ class LiveSettings(Ctl):
                 client.token = token
             active, idle = self.logged_in(cluster), self.logged_in(cluster)
             new = self.ok(self.operator(cluster).run("secret", "new"))
-            said = ""
+            said, old, snapshot = "", file.read_text(), str(cluster.directory / "old.snapshot")
+            self.ok(self.ctl(cluster, "snapshot", "save", snapshot))
             with Writers(cluster.balancer) as keyed, Writers(cluster.balancer, keyed=False) as bare:
                 self.ok(self.ctl(cluster, "secret", "switch"), CONFLICT)
-                file.write_text(file.read_text() + new)
+                file.write_text(new)
+                first.signal(signal.SIGHUP)
+                first.wait_logged("lack the cluster secret that is in use")
+                file.write_text(old + new)
                 for node in cluster.nodes:
                     node.signal(signal.SIGHUP)
                     node.wait_logged("the fingerprints of this node's cluster secrets")
@@ -126,6 +131,15 @@ class LiveSettings(Ctl):
             cluster.wait_ready()
             self.assert_status(first.put("app", "key", b"with the program's token"), 201)
             self.saw(f"{keyed.written + bare.written} writes, none failed\n{said}")
+
+            # A backup from before the switch needs the old secret, and nothing else.
+            for node in cluster.nodes:
+                node.kill()
+            shutil.rmtree(first.data)
+            file.write_text(old)
+            self.ok(self.operator(cluster).run("snapshot", "restore", snapshot, "--data-dir", str(first.data)))
+            first.start()
+            wait_for("a login", lambda: first.post("/api/v1/auth/login", {"email": ADMIN, "password": PASSWORD}).status == 200)
 
 
 if __name__ == "__main__":

@@ -105,6 +105,7 @@ class Export(ExportCase):
         self.assertEqual(self.copy.repeated_writes(), [])
         self.assertEqual((follower.metric("active"), follower.metric("copies_total"), follower.metric("failures_total")), (1, 0, 0))
         self.assertEqual(follower.terminate(), OK)
+        self.assertIn(False, [one["lags"] for one in self.node.status()["exports"]], "the cluster knows of the export")
         self.assertEqual(self.node.ask("GET", "/api/v1/locks/postgres-export").json()["items"], [])
         self.saw(f"{counts['keys']} keys")
 

@@ -83,6 +83,26 @@ class Replicas(Ctl):
             self.assertEqual((after["term"], after.get("removed")), (before["term"], before.get("removed")))
             self.saw(f"{keyed.written + bare.written} writes, none failed, no election\n{shown}")
 
+    def test_replicas_know_of_each_other_and_need_their_own_certificate(self) -> None:
+        cluster = WithReplicas(3)
+        with cluster.start():
+            first, second, stranger = cluster.replicas
+            for replica in (first, second):
+                cluster.add(replica)
+            cluster.wait_ready([first, second])
+            wait_for("one replica to know the other's secrets", lambda: any(
+                one["id"] == second.name and one["secrets"] for one in first.ask("GET", "/api/v1/cluster/secret").json()["nodes"]))
+            for voter in cluster.nodes[:3]:
+                voter.kill()
+                voter.environment["PATRONUS_AUTO_JOIN"] = "off"
+                voter.start()
+            assert cluster.authority is not None
+            self.ok(run_ctl("tls", "issue", "--dir", str(cluster.authority.directory), "--node", stranger.name, "--name", "127.0.0.1"))
+            stranger.environment |= cluster.authority.environment_of(stranger.name)
+            cluster.add(stranger)
+            cluster.nodes[0].wait_logged("is a replica with the certificate of a voter")
+            cluster.wait_ready([first, second])
+
     def test_a_replica_gets_the_whole_state_and_never_slows_the_voters(self) -> None:
         cluster = WithReplicas(2)
         for node in cluster.nodes:

@@ -192,6 +192,8 @@ class Sdwan(Case):
             took = time.monotonic() - began
             self.assertEqual((gone["packet_loss_pct"], gone["score"]), (100, 0))
             self.assertNotIn(selected(), (before, None))
+            self.assertIn("the path was down", network.ctl("policy", "show", "first to second"))
+            wait_for("doctor to name the line, with exit code 0", lambda: 'line of site "site-1"' in network.ctl("doctor"))
             network.responders[1][dead].start()
             wait_for("the path to be up", lambda: network.path_statuses() == {"up"})
             self.assertEqual([path["packet_loss_pct"] for path in network.paths(node)], [0, 0])

@@ -103,8 +103,8 @@ set_tests_properties(install/plain_cmake install/newer_debian e2e/full_container
 file(GLOB E2E CONFIGURE_DEPENDS RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/test_*.py)
 # All of a lost cluster twice, with most of the time spent on waiting: in pieces, below.
 list(REMOVE_ITEM E2E test_litestream.py)
-foreach(FILE ${E2E} full_autoscaler.py full_azure.py full_canary.py full_django.py full_kubernetes.py full_minio.py full_patroni.py
-    full_postgres.py full_traefik.py full_upgrade.py)
+foreach(FILE ${E2E} full_autoscaler.py full_azure.py full_canary.py full_django.py full_kubernetes.py full_minio.py full_pages_data.py full_patroni.py
+    full_postgres.py full_spreadsheet.py full_traefik.py full_upgrade.py)
   string(REGEX REPLACE "^test_|\\.py$" "" NAME ${FILE})
   suite_test(waits e2e/${NAME} ${PYTHON} ${ROOT}/tests/e2e/${FILE})
 endforeach()
@@ -119,7 +119,7 @@ foreach(WAY tarball debian_package)
   suite_test(waits install/${WAY} ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k ${WAY})
 endforeach()
 suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh)
-only_in_full(e2e/full_autoscaler e2e/full_canary e2e/full_postgres)
+only_in_full(e2e/full_autoscaler e2e/full_canary e2e/full_pages_data e2e/full_postgres e2e/full_spreadsheet)
 only_in_full(e2e/divergence e2e/full_azure e2e/full_django e2e/full_kubernetes e2e/full_minio e2e/full_patroni e2e/full_traefik
   e2e/full_upgrade e2e/litestream_told e2e/tsan_failover e2e/tsan_tls install/tarball install/debian_package deploy/full_package)
 # These take minutes, or keep the processors busy. Shorter tests show the same features in `make test`, among them parts of one file.
@@ -133,4 +133,4 @@ set_tests_properties(e2e/failover_drills e2e/haproxy_under_load e2e/full_kuberne
 set_tests_properties(e2e/procedures e2e/local e2e/pages_main e2e/pages_forms e2e/sdwan e2e/litestream_from_files e2e/litestream_pace
   e2e/watch e2e/divergence e2e/fixtures e2e/state_transfer e2e/redis e2e/rebuild e2e/restore sim/swarm PROPERTIES COST 100)
 # Development nodes take the first free ports, and the local cluster has fixed ones among them.
-set_tests_properties(e2e/dev e2e/local install/tarball install/debian_package PROPERTIES RESOURCE_LOCK default_ports)
+set_tests_properties(e2e/dev e2e/site_files e2e/full_spreadsheet e2e/local install/tarball install/debian_package PROPERTIES RESOURCE_LOCK default_ports)

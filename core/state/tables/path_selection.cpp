@@ -93,10 +93,11 @@ Decision decide(const Tables& tables, const Policy& policy, const Selection& bef
   const PathVerdict* used = verdict_of(tables, fields, *before.path);
   if (used == nullptr) return {Obstacle{SwitchReason::kChanged}};
   if (const std::optional<Obstacle> obstacle = obstacle_of(fields, *used)) return {obstacle};
+  if (policy.mod_revision == at && best != used) return {Obstacle{SwitchReason::kChanged}};
   if (!is_clearly_better(tables, fields.prefer, *best, *used)) return {};
-  const bool is_edited = policy.mod_revision == at || tables.site(fields.source_site)->mod_revision == at ||
-                         tables.site(fields.destination_site)->mod_revision == at;
-  if (is_edited) return {Obstacle{SwitchReason::kChanged}};
+  if (tables.site(fields.source_site)->mod_revision == at ||
+      tables.site(fields.destination_site)->mod_revision == at)
+    return {Obstacle{SwitchReason::kChanged}};
   const int64_t due = before.due_lease_ms != 0 ? before.due_lease_ms : lease_ms + kHoldMs;
   if (lease_ms < before.settled_lease_ms || lease_ms >= due) return {Obstacle{SwitchReason::kBetter}};
   return {std::nullopt, due};
@@ -144,6 +145,10 @@ void Selection::set_back(int64_t wall_ms) {
   first_wall_ms = std::min(first_wall_ms, wall_ms);
   for (PathSwitch& one : switches) one.wall_ms = std::min(one.wall_ms, wall_ms);
   while (!lapses.empty() && lapses.back().hour > wall_ms / kHourMs) lapses.pop_back();
+  if (lapses.empty() || lapses.back().hour < wall_ms / kHourMs) return;
+  const auto passed_ms = static_cast<uint32_t>(wall_ms % kHourMs);
+  lapses.back().outside_ms = std::min(lapses.back().outside_ms, passed_ms);
+  lapses.back().unmeasured_ms = std::min(lapses.back().unmeasured_ms, passed_ms - lapses.back().outside_ms);
 }
 
 PathSurvey survey_paths(const Tables& tables, const Policy& policy) {

@@ -94,6 +94,9 @@ class Story {
     write(TableOp{PutPolicyOp{"p1", true, policy(), {}}});
     write(TableOp{PutPolicyOp{"p1", false, policy(), {}}});
     write(TableOp{verdicts()});
+#ifdef HAS_VERSION_2
+    if (store.version() >= 2) write(TableOp{ImportSitesOp{"import00000", {{site("three"), details()}}}});
+#endif
   }
   void keys() {
     write(PutOp{"ns", "plain", Blob("one"), "text/plain", {}});

@@ -43,6 +43,11 @@ inline NamespaceSettings namespace_settings() {
 #endif
 inline SiteFields site(const std::string& name) { return {name, {{"192.0.2.1:7", "lte", 23}}, 24}; }
 inline PolicyFields policy() { return {"policy", true, "s1", "s2", PathPreference::kLoss, 25, 26, 27}; }
+#ifdef HAS_VERSION_2
+inline DetailsChange details() {
+  return {std::vector<std::string>{"tag"}, Coordinates{141, -142}, Maintenance{143, 144, "reason"}};
+}
+#endif
 inline VerdictsOp verdicts() {
   return {{{"s1", "192.0.2.1:7", true, 28}},
           {{{"s1", "192.0.2.1:7", "s2", "192.0.2.1:7"}, PathStatus::kDegraded, 29, 30, 31, 32}}};
@@ -97,10 +102,8 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
     all.emplace_back("RaiseVersionOp", RaiseVersionOp{2});
     all.emplace_back("ClearOp", ClearOp{"ns", true, Index{138}});
     all.emplace_back("AdmitReplicaOp", ReplicaOp{AdmitReplicaOp{"id", Incarnation{139}, "api"}});
-    const DetailsChange details{std::vector<std::string>{"tag"}, Coordinates{141, -142},
-                                Maintenance{143, 144, "reason"}};
-    all.emplace_back("PutSiteOpWithDetails", TableOp{PutSiteOp{"id", true, site("site"), {}, details}});
-    all.emplace_back("ImportSitesOp", TableOp{ImportSitesOp{"id", {{site("site"), details}}, false}});
+    all.emplace_back("PutSiteOp", TableOp{PutSiteOp{"id", true, site("site"), {}, details()}});
+    all.emplace_back("ImportSitesOp", TableOp{ImportSitesOp{"id", {{site("site"), details()}}, false}});
     all.emplace_back("ImportPoliciesOp",
                      TableOp{ImportPoliciesOp{
                          "id", {{"policy", "one", "two", true, PathPreference::kCost, 145U, 146U, 147U}}}});

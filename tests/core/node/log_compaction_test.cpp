@@ -179,6 +179,15 @@ TEST_F(RaftCompaction, EntriesAfterASnapshotInTransferStay) {
   EXPECT_GT(cluster_->raft(leader_).log().base_index(), state);
 }
 
+// A replica that loads its snapshot is no member, and no observer either.
+TEST_F(RaftCompaction, EntriesAfterAHeldSnapshotStayAlthoughAllMembersHaveThem) {
+  begin(kNoTail, 5);
+  held_after_ = cluster_->raft(leader_).commit();
+  propose(5);
+  cut(leader_);
+  EXPECT_EQ(cluster_->raft(leader_).log().base_index(), *held_after_);
+}
+
 TEST_F(RaftCompaction, AMemberThatNeedsRemovedEntriesNeedsASnapshot) {
   begin({0, 0, 1000}, 3);
   take_down(third_);

@@ -72,6 +72,28 @@ class ApplicationsTest : public ::testing::Test {
   test::ApiNode api_{options()};
 };
 
+TEST_F(ApplicationsTest, APageRenewsACookieOfThePreviousSecret) {
+  const auto status_with = [&](const std::string& cookie, const char* accepts) {
+    api_.token.clear();
+    return check({{"X-Forwarded-Host", kHost},
+                  {"X-Forwarded-Method", "GET"},
+                  {"Accept", accepts},
+                  {"Cookie", std::string(auth::kApplicationCookie) + "=" + cookie}})
+        .status;
+  };
+  const std::string old_cookie = auth::make_application_cookie(sid_, kHost, api_.crypto);
+  EXPECT_EQ(status_with(old_cookie, "text/html"), 200);
+  api_.crypto.replace(sim::sim_secrets({"secret", "next"}, 2), (*api_.node).store());
+  const SecretRecord record = api_.crypto.switched_to(api_.crypto.fingerprints().back(), {}).value();
+  const BatchStep put{StepKind::kPut, std::string(kSecretKey), Blob(serialized(record)), ""};
+  ASSERT_EQ(api_.node.write(BatchOp{std::string(kConfigNamespace), {}, {put}, {}}).value().outcome,
+            Outcome::kOk);
+  api_.crypto.follow((*api_.node).store());
+  EXPECT_EQ(status_with(old_cookie, "application/json"), 200);
+  EXPECT_EQ(status_with(old_cookie, "text/html"), 401) << "it leads to the login page";
+  EXPECT_EQ(status_with(auth::make_application_cookie(sid_, kHost, api_.crypto), "text/html"), 200);
+}
+
 TEST_F(ApplicationsTest, TellsWhoIsLoggedIn) {
   const std::string session = auth::make_application_cookie(sid_, kHost, api_.crypto);
   const ApiAnswer response =

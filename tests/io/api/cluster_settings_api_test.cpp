@@ -36,6 +36,19 @@ TEST_F(ClusterSettingsApi, ValuesAreTakenAsPeopleWriteThem) {
   EXPECT_EQ(patch(set.body).text("version"), "1") << "what was read can be sent back, and changes nothing";
 }
 
+TEST_F(ClusterSettingsApi, ARepeatedConditionalChangeGetsItsStoredResult) {
+  const std::string condition = "If-Match: " + patch(R"({"log_level":"warn"})").header("ETag") + "\r\n";
+  const auto change = [&](const std::string& key) {
+    return api_
+        .ask("PATCH /api/v1/cluster/config", R"({"log_level":"debug"})",
+             condition + "Idempotency-Key: " + key + "\r\n")
+        .status;
+  };
+  EXPECT_EQ(change("one"), 200);
+  EXPECT_EQ(change("one"), 200);
+  EXPECT_EQ(change("another"), 412);
+}
+
 TEST_F(ClusterSettingsApi, OneInvalidValueChangesNothing) {
   for (const char* wrong :
        {R"("election_timeout":"1s","heartbeat_interval":"1s")", R"("app_hosts":"a.example.org")",

@@ -71,6 +71,10 @@ TEST(SiteFiles, ErrorsNameTheRowTheColumnAndTheCause) {
            {"name;address;interface;cost\na;z:1;lte;1,200\n",
             "row 2, cost_per_gb: '1,200' is ambiguous; write 1200 if"},
            {header + "b,z:1,lte,1,,,\n\na,z:1,lte,0,5,,,", "row 4: has 8 cells"},
+           {"name;address;interface;cost\n10.1;z:1;lte;1.200\n", "row 2, cost_per_gb: '1.200' is ambiguous"},
+           {header + std::string(2'000, 'a') + ",z:1,lte", "row 2, name: 'aaa"},
+           {R"([{"name":"","endpoints":[]},{"name":" ","endpoints":[]}])",
+            "sites[0].name must not be empty\nsites[1].name"},
            {header + "a,z,lte", "row 2, address: 'z' must be host:port"},
            {header + "a,z:1,lte,cheap", "row 2, cost_per_gb: 'cheap' is no number"},
            {header + "a,z:1,lte,1,,91,0", "row 2, latitude: '91' is not between -90 and 90"},
@@ -83,6 +87,14 @@ TEST(SiteFiles, ErrorsNameTheRowTheColumnAndTheCause) {
            {header + "Zürich,z:1,lte\nZ\xFCrich,z:2,lte", "the file: line 2 is UTF-8, but"},
            {R"({"sites":[{"name":"a","endpoints":[],"tag":[]}]})", "sites[0].tag "}})
     EXPECT_TRUE(errors_in(file).starts_with(message)) << errors_in(file) << "is not: " << message;
+}
+
+TEST(SiteFiles, LongRowsOfCombiningMarksAreNotNormalized) {
+  std::string name = "a";
+  for (int i = 0; i < 10; ++i) name += "\u0301\u0323";
+  const TableFile<ImportSitesOp> file = read_sites_file(kHeader + name + ",z:1,lte");
+  EXPECT_EQ(file.op.rows.at(0).name(), name) << "that would take quadratic time";
+  EXPECT_EQ(file.notes.size(), 1U) << "the row is short";
 }
 
 class ImportsApi : public testing::Test {
@@ -110,6 +122,16 @@ TEST_F(ImportsApi, PreviewsThenImportsAndARepetitionWritesNothing) {
   EXPECT_EQ(revision(), imported);
 }
 
+TEST_F(ImportsApi, ANewNameThatIsNearlyAnotherOneGetsANote) {
+  ASSERT_EQ(import("sites/import", clean_file()), "1 0 0");
+  for (const std::string name : {"ZÜRICH", "Zu\u0308rich"}) {
+    const test::ApiAnswer preview =
+        api_.ask("POST /api/v1/sites/import?dry_run=1", R"([{"endpoints":[],"name":")" + name + "\"}]");
+    EXPECT_EQ(preview.json().get("notes").get(0).to_str(),
+              "'" + name + "' is new, although it is nearly the name 'Zürich'");
+  }
+}
+
 TEST_F(ImportsApi, AMissingColumnKeepsWhatItWouldSay) {
   ASSERT_EQ(import("sites/import", clean_file()), "1 0 0");
   EXPECT_EQ(import("sites/import", "name,address,interface_type\nZürich,z:1,dsl\nBern,none,\n"), "1 1 0");
@@ -129,8 +151,9 @@ TEST_F(ImportsApi, AMissingColumnKeepsWhatItWouldSay) {
 
 TEST_F(ImportsApi, ExportedCellsAreNoFormulasAndComeBackUnchanged) {
   const std::vector<std::pair<std::string, std::string>> cells{
-      {"=1+1", "'=1+1"}, {"+41", "'+41"},        {"@x", "'@x"},        {"007", "'007"},
-      {"'=x", "''=x"},   {"'t Hart", "'t Hart"}, {"a;=b", "\"a;=b\""}, {"u\u0308", "'u\u0308"}};
+      {"=1+1", "'=1+1"},     {"+41", "'+41"},        {"@x", "'@x"},         {"007", "'007"},
+      {"'=x", "''=x"},       {"'t Hart", "'t Hart"}, {"a;=b", "\"a;'=b\""}, {"a;'=b", "\"a;''=b\""},
+      {"MAR-01", "'MAR-01"}, {"u\u0308", "'u\u0308"}};
   for (const auto& [name, cell] : cells) {
     const std::string site =
         R"({"name":")" + name + R"(","tags":["-x"],"endpoints":[{"address":"-h:1","interface_type":"-"}]})";
@@ -138,7 +161,7 @@ TEST_F(ImportsApi, ExportedCellsAreNoFormulasAndComeBackUnchanged) {
     EXPECT_NE(exported("sites").find("\n" + cell + ",'-h:1,'-,0,'-x,,\r\n"), std::string::npos) << name;
   }
   for (const char* format : {"csv", "json"})
-    EXPECT_EQ(import("sites/import", exported("sites", format)), "0 0 8");
+    EXPECT_EQ(import("sites/import", exported("sites", format)), "0 0 10");
 }
 
 TEST_F(ImportsApi, NothingIsImportedBeyondTheLimitOfPaths) {

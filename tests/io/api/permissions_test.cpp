@@ -99,6 +99,8 @@ const std::map<std::string, Details>& details() {
       {"POST /api/v1/sites", {site}},
       {"PUT /api/v1/sites/{id}", {site}},
       {"POST /api/v1/policies", {policy}},
+      {"POST /api/v1/sites/import", {"[]"}},
+      {"POST /api/v1/policies/import", {"[]"}},
       {"PUT /api/v1/policies/{id}", {policy}},
       {"POST /api/v1/cluster/nodes", {R"({"id":"b","address":"b:7443"})"}},
       {"POST /api/v1/cluster/join",

@@ -45,7 +45,9 @@ TEST_F(ProgramTokens, AreShownAsTheyWereCreatedUntilTheyAreRevoked) {
   picojson::object without_secret = made.json().get<picojson::object>();
   without_secret.erase("token");
   EXPECT_EQ(picojson::value(without_secret), shown);
-  EXPECT_EQ(api_.ask("GET /api/v1/tokens").json().get("items"), picojson::value(picojson::array{shown}));
+  without_secret["last_used_at"] = picojson::value(rfc3339(wall_ms()));
+  EXPECT_EQ(api_.ask("GET /api/v1/tokens").json().get("items"),
+            picojson::value(picojson::array{picojson::value(without_secret)}));
 
   const std::string revoke = "DELETE /api/v1/tokens/" + made.text("id");
   EXPECT_EQ(api_.ask(revoke).status, 204);

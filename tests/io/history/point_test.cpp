@@ -31,6 +31,12 @@ std::vector<Point> draw_points() {
   return points;
 }
 
+TEST(Points, ABlockMayHavePointsFromBeforeAColumnWasAdded) {
+  const Summary one = Summary::of(1);
+  const std::vector<Point> mixed{{60, {one}}, {120, {one, one}}};
+  EXPECT_EQ(decode_points(encode_points(mixed)), (std::vector<Point>{{60, {one, {}}}, {120, {one, one}}}));
+}
+
 TEST(Summary, MeansAreWeightedByTime) {
   Summary all = Summary::of(10);
   all.add({1, 2, 3, 9});
