@@ -171,6 +171,20 @@ class Composed(Case):
         self.compose.run("up", "--detach")
         self.wait_served(*three)
 
+        # Replicas come and go by --scale, and HAProxy finds them.
+        self.compose.files.append("replicas.yml")
+        self.compose.run("up", "--detach", "--scale", "replica=2")
+
+        def served_by_replica() -> bool:
+            answer = self.client().get("demo", "greeting")
+            return answer.body == b"hello" and answer.headers["x-patronus-node"] not in three
+        wait_for("a replica to serve", served_by_replica, 60)
+        self.compose.run("up", "--detach", "--scale", "replica=0")
+        self.compose.files.remove("replicas.yml")
+        self.compose.run("up", "--detach", "--remove-orphans")
+        self.wait_served(*three)
+        client = self.client()
+
         # A fourth node comes, and nothing else is touched.
         before = self.containers()
         self.compose.files.append("fourth-node.yml")

@@ -97,7 +97,6 @@ class Replicas(Ctl):
                 voter.environment["PATRONUS_AUTO_JOIN"] = "off"
                 voter.start()
             assert cluster.authority is not None
-            self.ok(run_ctl("tls", "issue", "--dir", str(cluster.authority.directory), "--node", stranger.name, "--name", "127.0.0.1"))
             stranger.environment |= cluster.authority.environment_of(stranger.name)
             cluster.add(stranger)
             cluster.nodes[0].wait_logged("is a replica with the certificate of a voter")
