@@ -25,7 +25,7 @@ from ports import Ports
 from waiting import wait_for
 
 SCREENSHOTS = ROOT / "build" / "screenshots"
-ADDRESSES = ["overview", "nodes", "nodes/dashboard1", "history", "sites", "paths", "policies", "state", "state/demo",
+ADDRESSES = ["overview", "nodes", "nodes/dashboard1", "history", "map", "sites", "paths", "policies", "state", "state/demo",
              "state/demo/binary", "backups", "access", "settings"]
 REVERSED = "evil\u202egnp.exe"  # looks like evilexe.png in a browser that is not careful
 MARKUP = "<img src=x onerror=document.title='broken'>"
@@ -46,7 +46,7 @@ listen path
     http-response replace-header Set-Cookie (.*)[Pp]ath=/api/(.*) \\1path=/patronus/api/\\2
     server balancer 127.0.0.1:{target} ssl verify none
 """
-DOCUMENT_BYTES_MAX = 60_000  # of everything that the dashboard loads, compressed
+DOCUMENT_BYTES_MAX = 150_000  # of everything that the dashboard loads, compressed
 
 
 class Pages(PagesCase):
@@ -91,7 +91,7 @@ class Pages(PagesCase):
         for width, dark in ((1440, False), (390, True)):
             page = self.open(width, 800, dark)
             page.run(axe + "; 0")
-            for address in [*ADDRESSES, f"sites/{self.offices.sites[0]}", f"paths/{path}"]:
+            for address in [*ADDRESSES, f"sites/{self.offices.sites[0]}", f"paths/{path}", f"policies/{self.offices.policies[0]}"]:
                 with self.subTest(address=address, width=width, dark=dark):
                     self.go(page, address)
                     self.assertLessEqual(page.run("document.documentElement.scrollWidth"), width, "it is wider than the window")
@@ -297,10 +297,10 @@ class Pages(PagesCase):
         self.assert_no_faults(page)
 
     def test_first_paint(self) -> None:
-        """It needs the document and its style sheet, and waits for no script, image or response of the API."""
+        """It needs the document and its style sheets, and waits for no script, image or response of the API."""
         page = self.browser.open(self.cluster.balancer.url + "/")
         self.addCleanup(page.call, "close")
-        page.call("hold_requests_except", r"/$|/style\.css$")
+        page.call("hold_requests_except", r"/$|/(style|data)\.css$")
         page.call("reload", {"waitUntil": "commit"})
         paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? null"
         took_ms = wait_for("the first paint", lambda: page.run(paint))
@@ -330,12 +330,15 @@ class Pages(PagesCase):
         self.assertEqual(client.ask("GET", "/", headers={"If-None-Match": page.headers["etag"]}).status, 304)
         head = client.ask("HEAD", "/")
         self.assertEqual((head.status, head.body, head.headers["etag"]), (200, b"", page.headers["etag"]))
-        names = ["style.css", *(path.name for path in (ROOT / "io/web/pages").glob("*.js"))]
+        names = [path.name for path in (ROOT / "io/web/pages").iterdir() if path.suffix in (".js", ".css")]
         version = re.findall(r"assets/([0-9a-f]+)/main.js", page.text())[0]
         for name in names:
             self.assertIn(f"assets/{version}/{name}", page.text(), "the document must load everything at once")
         self.assertNotRegex(page.text(), r'(src|href)="(/|http)', "addresses must be relative, for proxies that add a path")
-        loaded = 0
+        self.assertNotIn("chart.min.js", page.text(), "only pages with charts load the library")
+        self.assertIn("Chart.js Contributors", client.ask("GET", f"/assets/{version}/chart.min.js").text(), "its licence notice")
+        names += ["chart.min.js", "icon.svg"]
+        loaded = len(client.ask("GET", "/", headers={"Accept-Encoding": "gzip"}).body)
         for name in names:
             plain = self.assert_status(client.ask("GET", f"/assets/{version}/{name}"), 200)
             packed = client.ask("GET", f"/assets/{version}/{name}", headers={"Accept-Encoding": "br, gzip"})

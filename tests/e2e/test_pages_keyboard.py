@@ -62,8 +62,8 @@ class Keyboard(PagesCase):
         self.assert_status(client.put("demo", "key", b"value"), 201)
         page = self.open()
         forms = []
-        for address in ("overview", "nodes", "nodes/dashboard1", "sites", f"sites/{self.offices.sites[0]}", "policies", "state",
-                        "state/demo", "state/demo/key", "backups", "access"):
+        for address in ("overview", "nodes", "nodes/dashboard1", "sites", f"sites/{self.offices.sites[0]}", "policies",
+                        f"policies/{made}", "state", "state/demo", "state/demo/key", "backups", "access"):
             self.go(page, address)
             for number in itertools.count():
                 button = f"document.querySelectorAll('main button')[{number}]"
