@@ -214,7 +214,8 @@ class Alerts(SharedClusterCase):
     def test_a_site_a_line_and_a_policy_fail(self) -> None:
         offices, node = Offices(self.cluster), self.cluster.nodes[0]
         try:
-            wait_for("all policies to have a path", lambda: all(one["selected_path"] for one in node.ask("GET", "/api/v1/policies").json()["items"]))
+            wait_for("all policies to have a path", lambda: all(
+                one["selected_path"] for one in node.ask("GET", "/api/v1/policies").json()["items"]))
             offices.responders[1].kill()
             self.prometheus.wait_firing("SiteDown")
             self.agree("site_down")

@@ -17,7 +17,8 @@ def many_sites(count):
     odd = ["=1+1", "+41 31", "-x", "@SUM(A1)", "007", "1e5", "2024-01-02", "TRUE", "'t Hart", 'a;b,"c"', "תל אביב", "Zürich", "東京"]
     return [{"name": odd[n] if n < len(odd) else f"Filiale Köln-Süd {n:05}", "tags": [f"region {n % 20}", "shop"][:n % 3],
              "latitude": None if n % 7 == 0 else round(n * 0.017123 - 85, 6), "longitude": None if n % 7 == 0 else round(n * 0.03 - 170, 6),
-             "endpoints": [{"address": f"127.{line}.{n // 250}.{n % 250 + 1}:9", "interface_type": kind, "cost_per_gb": n % 5000 * cost / 1e6}
+             "endpoints": [{"address": f"127.{line}.{n // 250}.{n % 250 + 1}:9", "interface_type": kind,
+                            "cost_per_gb": n % 5000 * cost / 1e6}
                            for line, kind, cost in ((1, "fiber", 1), (2, "5g", 250_000))]} for n in range(count)]
 
 
@@ -47,7 +48,8 @@ class SiteFiles(SiteFilesCase):
         ctl("site", "add", "export", "--endpoint", "127.0.0.1:2,fiber,0,5", "--tags", "eu, hub", "--latitude", "46,95", "--longitude", "7")
         ctl("site", "set", "export", "--name", "Bern", "--endpoint", "127.0.0.1:3,lte", "--maintenance", "2h")
         bern = self.shown("site", "show", "Bern")
-        self.assertEqual(([one["cost_per_gb"] for one in bern["endpoints"]], bern["tags"], bern["latitude"]), ([0.5, 0], ["eu", "hub"], 46.95))
+        self.assertEqual([one["cost_per_gb"] for one in bern["endpoints"]], [0.5, 0])
+        self.assertEqual((bern["tags"], bern["latitude"]), (["eu", "hub"], 46.95))
         self.assertEqual(self.shown("alarm", "list")["sites_in_maintenance"], 1)
         self.assertEqual([one["name"] for one in self.shown("site", "list")["items"]], ["Bern", "Oslo/1"])
         ctl("policy", "add", "voice", "--source", "Bern", "--destination", "Oslo/1", "--max-latency", "80ms", "--max-loss", "1")
@@ -80,7 +82,8 @@ class SiteFiles(SiteFilesCase):
     def test_a_namespace_goes_through_a_file(self):
         ctl = self.user.ctl
         (self.home / "bytes").write_bytes(b"\xff\0" * 600_000)
-        (self.home / "batch.json").write_text(json.dumps({"then": [{"op": "put", "key": f"k/{n}", "value": "ü"} for n in range(128)]}), "utf-16")
+        batch = {"then": [{"op": "put", "key": f"k/{n}", "value": "ü"} for n in range(128)]}
+        (self.home / "batch.json").write_text(json.dumps(batch), "utf-16")
         ctl("api", "POST", "/api/v1/state/shop/batch", "--body", "@batch.json")
         ctl("state", "put", "shop", "large", "--file", "bytes", "--ttl", "1h")
         ctl("state", "export", "shop", "shop.json")

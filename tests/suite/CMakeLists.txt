@@ -103,8 +103,8 @@ set_tests_properties(install/plain_cmake install/newer_debian e2e/full_container
 file(GLOB E2E CONFIGURE_DEPENDS RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/test_*.py)
 # All of a lost cluster twice, with most of the time spent on waiting: in pieces, below.
 list(REMOVE_ITEM E2E test_litestream.py)
-foreach(FILE ${E2E} full_autoscaler.py full_azure.py full_canary.py full_django.py full_kubernetes.py full_minio.py full_pages_data.py full_patroni.py
-    full_postgres.py full_spreadsheet.py full_traefik.py full_upgrade.py)
+foreach(FILE ${E2E} full_autoscaler.py full_azure.py full_canary.py full_django.py full_kubernetes.py full_minio.py
+    full_pages_data.py full_pages_network.py full_patroni.py full_postgres.py full_spreadsheet.py full_traefik.py full_upgrade.py)
   string(REGEX REPLACE "^test_|\\.py$" "" NAME ${FILE})
   suite_test(waits e2e/${NAME} ${PYTHON} ${ROOT}/tests/e2e/${FILE})
 endforeach()
@@ -119,7 +119,7 @@ foreach(WAY tarball debian_package)
   suite_test(waits install/${WAY} ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k ${WAY})
 endforeach()
 suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh)
-only_in_full(e2e/full_autoscaler e2e/full_canary e2e/full_pages_data e2e/full_postgres e2e/full_spreadsheet)
+only_in_full(e2e/full_autoscaler e2e/full_canary e2e/full_pages_data e2e/full_pages_network e2e/full_postgres e2e/full_spreadsheet)
 only_in_full(e2e/divergence e2e/full_azure e2e/full_django e2e/full_kubernetes e2e/full_minio e2e/full_patroni e2e/full_traefik
   e2e/full_upgrade e2e/litestream_told e2e/tsan_failover e2e/tsan_tls install/tarball install/debian_package deploy/full_package)
 # These take minutes, or keep the processors busy. Shorter tests show the same features in `make test`, among them parts of one file.

@@ -92,7 +92,7 @@ const effects = rows =>
   h(
     "table",
     {},
-    h("thead", {}, h("tr", {}, h("th", {}, ""), h("th", {}, "now"), h("th", {}, "afterwards"))),
+    h("thead", {}, h("tr", {}, h("td", {}), h("th", {}, "now"), h("th", {}, "afterwards"))),
     h(
       "tbody",
       {},
