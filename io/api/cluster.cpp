@@ -62,8 +62,7 @@ const Object kClusterStatus{
      {"needs_admin", optional(kBoolean),
       "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
      {"ctl_command", optional(kText),
-      "How patronusctl is run in this installation, if the node was told. For viewers, and while there is no "
-      "user."},
+      "How patronusctl is run here, if the node was told. For viewers, and while nobody can log in."},
      {"protocol", optional(kInteger), "The version that all nodes understand."},
      {"cluster_version", optional(kInteger),
       "The version by which the cluster works: /api/v1/cluster/upgrade."},
@@ -153,8 +152,9 @@ std::string cluster_json(const Services& node, bool in_full, Now now) {
   out.field("writes", write_service_name(status.writes)).field("term", status.term.value);
   if (!status.waits_for.empty()) out.field("waits_for", status.waits_for);
   if (status.needs_admin) out.field("needs_admin", true);
-  if ((in_full || status.needs_admin) && !node.ctl_command.empty())
-    out.field("ctl_command", node.ctl_command);
+  // In these cases nobody can log in, and the login page shows commands.
+  const bool shows_commands = in_full || status.needs_admin || status.writes != WriteService::kServed;
+  if (shows_commands && !node.ctl_command.empty()) out.field("ctl_command", node.ctl_command);
   if (!in_full) {
     out.finish();
     return body;
