@@ -66,7 +66,8 @@ class Reader {
   SiteContent content_of(const sheets::SheetRow& row) {
     SiteContent content{{sheets::text_in(row.cells[kName]), {}, 1}, {tags_in(row.cells[kTags]), {}, {}}};
     const std::string address = sheets::text_in(row.cells[kAddress]);
-    const auto cost = errors_.number(row, kCost, costs_, {kMicros, 0, limits::kCostMicrosMax / 1'000'000});
+    const auto cost = errors_.number(row, kCost, costs_,
+                                     {kMicros, 0, static_cast<double>(limits::kCostMicrosMax) / kMicros});
     if (address.empty()) {
       errors_.add(row.number, kAddress, "is empty; write host:port, or none for a site without endpoints");
     } else if (ascii_lower(address) != kNoAddress) {

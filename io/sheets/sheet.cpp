@@ -169,7 +169,7 @@ std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Colu
     if (number > kRecordsMax || sheet.rows.size() > rows_max) break;
     if (header.records.has_bad_quote())
       return Fault{number, "",
-                   "a cell begins with \", but doesn't end with one; write \"\" for a \" within it"};
+                   R"(a cell begins with ", but doesn't end with one; write "" for a " within it)"};
     if (std::ranges::all_of(cells, is_blank) || cells == header.cells) continue;
     // Even an empty cell too many may show that a decimal comma has shifted the others.
     const size_t width = header.cells.size();
