@@ -254,7 +254,7 @@ class Local(Case):
         wait_for("a site to be active", lambda: any(site["status"] == "active" for site in items("sites")), START_SECONDS)
         wait_for("a path to be measured", lambda: items("paths?status=up"), START_SECONDS)
         responders = [int(file.read_text()) for file in self.run_directory.glob("demo-*.pid")]
-        self.assertEqual(len(responders), 15)
+        self.assertEqual(len(responders), 16)
         # A second run finds all of it.
         self.assertNotIn("without the demo", self._do("run", DETACH="1", DEMO="1", PATRONUS_BACKUP_TARGETS="off"))
         self.assertEqual(len(items("sites")), 12, told)
