@@ -24,7 +24,8 @@ void Leadership::retune(const Retune& settings) {
 }
 
 void Leadership::follow_ability(Now now, Effects& out) {
-  const bool is_unable = draining_ || is_canary_ || node_.is_unable();
+  // A learner that declines leadership gets no vote, so a canary declines only once it has one.
+  const bool is_unable = draining_ || (is_canary_ && raft_.is_voter()) || node_.is_unable();
   if (std::exchange(is_unable_, is_unable) == is_unable) return;
   raft_.set_draining(now, is_unable, out);
   next_transfer_ = now.mono;

@@ -13,7 +13,7 @@ from waiting import wait_for
 
 
 class Canary(Ctl):
-    def trial(self, mutant: str, symptom: str) -> None:
+    def trial(self, mutant: str, symptom: str, is_rebuilt: bool = False) -> None:
         with BalancedCluster().start() as cluster:
             operator, canary = self.operator(cluster), cluster.leader()
             others = cluster.others(canary)
@@ -38,6 +38,9 @@ class Canary(Ctl):
                 faults = len(keyed.faults + bare.faults)
                 canary.program = None
                 cluster.restart(canary)
+                if is_rebuilt:
+                    wait_for("its state to be set aside", (canary.data / "aside-1" / "image.mdb").exists)
+                    cluster.wait_ready([canary])
                 self.ok(ctl("node", "weight", canary.name, "100"))
                 cluster.balancer.wait_all_up()
                 accepted = self.ok(ctl("upgrade", "check", canary.name, "--for", "5s"))
@@ -53,7 +56,7 @@ class Canary(Ctl):
         self.trial("fail-key-requests", r"errors +worse +[1-9]\d* of \d+ requests failed")
 
     def test_it_applies_entries_wrongly(self) -> None:
-        self.trial("misapply-puts", r"state +worse")
+        self.trial("misapply-puts", r"state +worse", is_rebuilt=True)
 
 
 if __name__ == "__main__":

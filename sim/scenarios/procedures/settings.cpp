@@ -132,7 +132,7 @@ void SettingTrials::bounded_reads_stay_local() {
 void SettingTrials::a_canary_does_not_lead() {
   become_program();
   (void)insist(ask_as_admin(any(), "POST", "/api/v1/cluster/upgrade/hold"), 200, "holding the upgrade");
-  const Host& canary = *leader();
+  Host& canary = *leader();
   (void)insist(
       ask_as_admin(any(), "PUT", "/api/v1/cluster/nodes/" + canary.name() + "/weight", R"({"weight":5})"),
       200, "a weight");
@@ -149,6 +149,19 @@ void SettingTrials::a_canary_does_not_lead() {
     expect_that(json::text_of(read(told), "weight") == "5",
                 one->name() + " tells another weight: " + told.body);
   }
+  // A faulty canary is rebuilt while it is one still.
+  const Incarnation faulty = canary.node().context().boot.incarnation;
+  canary.expect_to_rebuild();
+  const HttpAnswer rebuild =
+      ask(ask_as_admin(leader()->id(), "POST", "/api/v1/admin/reinit/" + canary.name()));
+  if (rebuild.status == 409 || rebuild.status == 503) throw GiveUp{};
+  expect(rebuild, 202, "rebuilding a canary");
+  world().wait_until("a rebuilt canary gets no vote", 30s, [&] {
+    if (!canary.is_up()) return false;
+    const Member* member = canary.node().raft().log().configuration().find(canary.name());
+    return member != nullptr && member->incarnation != faulty && member->state == MemberState::kVoter;
+  });
+  expect_one_state();
   Host& first = *leader();
   first.crash(true);
   world().wait_until("the third node doesn't lead beside a canary", 20s, other_leads);
