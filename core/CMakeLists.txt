@@ -9,6 +9,8 @@ target_link_libraries(patronus_raft PUBLIC patronus_base)
 file(GLOB_RECURSE CORE_SOURCES CONFIGURE_DEPENDS wal/*.cpp state/*.cpp snapshot/*.cpp node/*.cpp)
 add_library(patronus_core STATIC ${CORE_SOURCES})
 target_link_libraries(patronus_core PUBLIC patronus_raft)
+# Scores of sorted sets must be equal on all nodes, also where the processor can multiply and add in one step.
+target_compile_options(patronus_core PRIVATE -ffp-contract=off)
 
 foreach(TARGET patronus_base patronus_raft patronus_core)
   target_link_libraries(${TARGET} PRIVATE patronus_options)

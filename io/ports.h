@@ -121,6 +121,12 @@ class Ports {
   // Hashes or verifies a password; Driver::password_done() follows. Returns false if too many are waiting.
   [[nodiscard]] virtual bool hash_password(auth::PasswordJob&& job) = 0;
 
+  // Sends a message to the process for scripts with this number, which the first message starts. Its messages
+  // come to Driver::script_said(); if it ends or can't start, Driver::scripts_ended() follows.
+  virtual void tell_scripts(uint64_t, std::string&&) {}
+  // Kills that process. The driver hears no more of it, and never uses its number again.
+  virtual void end_scripts(uint64_t) {}
+
   // Calls Driver::wake() at this time at the latest. Replaces the time requested before.
   virtual void wake_at(Instant at) = 0;
 

@@ -278,6 +278,38 @@ inline constexpr size_t kKeysExpiredPerApplyMax =
     256;  // bounds the work of one apply; the next entry removes more
 inline constexpr size_t kKeysSweptPerApplyMax = 2'048;  // by an entry that has no other purpose
 
+inline constexpr size_t kElementsReapedPerApplyMax = 8'192;  // of deleted collections, by such an entry
+inline constexpr size_t kElementsReapedPerCommit = 32;       // so that a small one needs none
+
+// Redis commands.
+inline constexpr size_t kRedisCommandBytesMax = kWideValueBytesMax + 64 * kKiB;  // or a transaction, packed
+inline constexpr size_t kElementBytesMax = kWideValueBytesMax + 64;              // the value of its row
+inline constexpr size_t kRedisUnitsMax = 1'024;  // commands or transactions of one entry
+inline constexpr size_t kRedisWatchedMax = 4'096;
+// Work is counted in steps of about 25 ns, the same on every node. A command, transaction or script that
+// needs more does nothing. So it can change 100,000 elements, or return two million, or 64 MiB.
+inline constexpr uint64_t kRedisWorkMax = 4'200'000;
+inline constexpr uint64_t kRedisEntryWork = 500'000;  // then the entry's other commands wait for another one
+inline constexpr uint64_t kRedisVisitWork = 2;        // for an element that is passed
+inline constexpr uint64_t kRedisFindWork = 10;        // that is searched or sorted
+inline constexpr uint64_t kRedisChangeWork = 30;
+inline constexpr uint64_t kRedisBytesPerWork = 16;
+inline constexpr size_t kRedisScanMax = 10'000;    // keys or elements that one call of a scan looks at
+inline constexpr size_t kRedisCursorsMax = 1'024;  // of SCAN, that a node remembers
+// Keys, and latest changes, that a node looks at to find another node's cursor.
+inline constexpr size_t kRedisCursorSearchMax = 20'000;
+inline constexpr size_t kRedisChannelBytesMax = 2 * kKiB;  // or a pattern
+inline constexpr size_t kRedisWaitKeysMax = 1'024;         // of one blocking command
+inline constexpr size_t kRedisWaitersSeen = 256;  // a blocking pop looks at so many that have waited longer
+// A node's subscriptions and waiting clients end after this much lease time unless it renews them.
+inline constexpr int64_t kRedisHolderMs = 5'000;
+inline constexpr size_t kScriptsMax = 1'024;  // that one application has loaded; then the oldest goes
+inline constexpr size_t kScriptsBytesMax = 8 * kMiB;
+inline constexpr Duration kScriptTimeMax = 2s;
+inline constexpr size_t kScriptProcessesMax = 4;          // each runs one application's scripts at a time
+inline constexpr size_t kScriptsAtOnceMax = 128;          // that a process gets together
+inline constexpr size_t kScriptValueBytesMax = 4 * kKiB;  // of a key that it gets with them
+
 // Leases and locks. These times determine what an entry does, so another value would need a new protocol
 // version.
 inline constexpr size_t kLockNameBytesMax = 255;
@@ -305,6 +337,8 @@ inline constexpr Duration kEngineSilenceMax =
     10s;  // a silent SD-WAN engine makes the node unready after this
 
 static_assert(kEntryBytesMax >= kWideValueBytesMax + kWideKeyBytesMax + kContentTypeBytesMax + 1024);
+static_assert(kEntryBytesMax >= kRedisCommandBytesMax + kRedisUnitsMax * 64 + 4 * kKiB, "any command fits");
+static_assert(kWideStagedPieceBytesMax >= kElementBytesMax + kRowKeyBytesMax + 64, "any element is staged");
 static_assert(kWallCorrectionMinMs > 2 * kWallOffsetMaxMs,
               "leaders whose clocks agree with a majority's are at most that far apart");
 static_assert(1 + kNamespaceBytesMax + 1 + kKeyBytesMax <= kRowKeyBytesMax, "any key has a row");

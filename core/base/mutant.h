@@ -168,6 +168,11 @@ enum class Mutant {
   kSameOriginAgain,           // a replica that is admitted again continues with the origin of its old writes
   kAcceptRetiredSecret,       // a node accepts what was made with a retired cluster secret
   kForgetKeptKeys,            // tokens and probe keys change with the cluster secret
+  kForgetErasedElement,       // checkpoints keep elements that were removed from a collection
+  kTrustScripts,              // a script takes effect although what it has read has changed since
+  kIgnoreWatched,             // EXEC runs although a watched key has changed
+  kLoseUndelivered,           // what a blocking pop took is lost if its node dies before the client has it
+  kPopOutOfTurn,              // a blocking pop takes an element although others have waited longer
   kFailKeyRequests,           // every request for keys is answered with 500
 };
 

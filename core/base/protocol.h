@@ -30,5 +30,6 @@ inline constexpr Version kReplicas = 2;           // nodes that follow the log w
 inline constexpr Version kSiteDetails = 2;        // tags, coordinates and maintenance; imports
 inline constexpr Version kPathSelection = 2;      // apply() selects the path of each policy
 inline constexpr Version kClusterSettings = 2;    // settings, weights and secrets that the cluster shares
+inline constexpr Version kCollections = 2;        // collections, and Redis commands as they are in the log
 
 }  // namespace patronus::protocol

@@ -1,5 +1,5 @@
 // What the duties of a node share: consensus, the state, and the links to other nodes. A duty knows this and
-// at most one other duty.
+// at most two other duties.
 #pragma once
 
 #include <map>

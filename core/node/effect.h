@@ -16,6 +16,7 @@
 #include "core/raft/output.h"
 #include "core/snapshot/snapshot.h"
 #include "core/state/checkpoint.h"
+#include "core/state/redis/news.h"
 #include "core/state/rows.h"
 
 namespace patronus {
@@ -92,6 +93,7 @@ enum class NoticeKind : uint8_t {
   kFailed,              // a client's request could not be served
   kSlow,                // a client's write took long
   kSettings,            // the node works by other settings
+  kScripts,             // a process for scripts has ended, or was ended
 };
 
 // A line for the log. Correctness never depends on it.
@@ -124,8 +126,24 @@ struct Redial {
   NodeId peer;
 };
 
-using Effect = std::variant<Persist, Checkpoint, Project, CompactLog, MakeSnapshot, SendPart, WritePart,
-                            InstallSnapshot, Send, Reply, Notice, Stop, Removed, Quarantine, Redial>;
+// A message for a process for scripts (scripts/messages.h), which the first one starts.
+struct TellScripts {
+  uint64_t process = 0;
+  std::string message;
+};
+// Kill it.
+struct EndScripts {
+  uint64_t process = 0;
+};
+
+// What an applied entry tells subscribers.
+struct Announce {
+  std::vector<News> news;
+};
+
+using Effect =
+    std::variant<Persist, Checkpoint, Project, CompactLog, MakeSnapshot, SendPart, WritePart, InstallSnapshot,
+                 Send, Reply, Notice, Stop, Removed, Quarantine, Redial, TellScripts, EndScripts, Announce>;
 
 class Effects final : public RaftOutput {
  public:

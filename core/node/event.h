@@ -132,6 +132,15 @@ struct Retune {
 
   friend bool operator==(const Retune&, const Retune&) = default;
 };
+// A message of a process for scripts (scripts/messages.h).
+struct ScriptSaid {
+  uint64_t process = 0;
+  std::string message;
+};
+struct ScriptsEnded {
+  uint64_t process = 0;
+  std::string why;
+};
 // A turn of the event loop has ended: send what waits for that (RaftOptions::waits_for_flush).
 struct Flush {};
 // Only time has passed.
@@ -162,9 +171,10 @@ struct SessionUsed {
 };
 using Report = std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted, SessionUsed>;
 
-using Event = std::variant<LinkUp, LinkLost, PeerGone, JoiningNodeCame, JoiningNodeLeft, PeersSought,
-                           ClusterAbandoned, PeerMessage, WriteDone, CheckpointTaken, Projected,
-                           DatabaseReport, SnapshotMade, CheckpointDamaged, PartWritten, ClientWrite,
-                           ClientRead, ClientTransfer, Drain, Report, Wake, Flush, Retune>;
+using Event =
+    std::variant<LinkUp, LinkLost, PeerGone, JoiningNodeCame, JoiningNodeLeft, PeersSought, ClusterAbandoned,
+                 PeerMessage, WriteDone, CheckpointTaken, Projected, DatabaseReport, SnapshotMade,
+                 CheckpointDamaged, PartWritten, ClientWrite, ClientRead, ClientTransfer, Drain, Report, Wake,
+                 Flush, Retune, ScriptSaid, ScriptsEnded>;
 
 }  // namespace patronus

@@ -61,15 +61,15 @@ void note_restored(const Store& store, Index at, Effects& out) {
 template <typename Self>
 auto Node::duties(Self& node) {
   using std::ref;
-  return std::make_tuple(part<&Node::try_bootstrap>(node), ref(node.leadership_), ref(node.requests_),
-                         part<&Node::apply_committed, &Node::next_apply>(node),
-                         part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.database_),
-                         ref(node.state_transfer_), ref(node.rollback_guard_),
-                         part<&Requests::serve_reads>(node.requests_), ref(node.upkeep_),
-                         ref(node.comparison_), ref(node.log_comparison_),
-                         part<&Node::drain_if_leaving>(node), ref(node.departure_), ref(node.admission_),
-                         ref(node.reconfiguration_), part<&Requests::retry_and_expire>(node.requests_),
-                         ref(node.transfer_requests_), ref(node.replica_feed_), ref(node.timing_));
+  return std::make_tuple(
+      part<&Node::try_bootstrap>(node), ref(node.leadership_), ref(node.requests_),
+      part<&Node::apply_committed, &Node::next_apply>(node),
+      part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.database_),
+      ref(node.state_transfer_), ref(node.rollback_guard_), part<&Requests::serve_reads>(node.requests_),
+      ref(node.upkeep_), ref(node.comparison_), ref(node.log_comparison_),
+      part<&Node::drain_if_leaving>(node), ref(node.departure_), ref(node.admission_),
+      ref(node.reconfiguration_), ref(node.scripts_), part<&Requests::retry_and_expire>(node.requests_),
+      ref(node.transfer_requests_), ref(node.replica_feed_), ref(node.timing_));
 }
 
 Node::Node(Boot boot, std::string version, Now now)
@@ -86,7 +86,8 @@ Node::Node(Boot boot, std::string version, Now now)
       transfer_requests_(context_),
       state_transfer_(context_, checkpointer_, now),
       reconfiguration_(context_),
-      requests_(context_, reconfiguration_),
+      scripts_(context_),
+      requests_(context_, reconfiguration_, scripts_),
       upkeep_(context_, requests_),
       admission_(context_, requests_),
       comparison_(context_, requests_),
@@ -126,8 +127,9 @@ void Node::step(Now now, Event&& event, Effects& out) {
   context_.reports.set_write_pace(leadership_.disk_pace().pace(now.mono));
   const bool is_due = raft.deadline() <= now.mono;
   if (is_due) raft.tick(now, out);
-  const bool is_request =
-      std::holds_alternative<ClientWrite>(event) || std::holds_alternative<ClientRead>(event);
+  const bool is_request = std::holds_alternative<ClientWrite>(event) ||
+                          std::holds_alternative<ClientRead>(event) ||
+                          std::holds_alternative<ScriptSaid>(event);
   handle(now, std::move(event), out);
   // Requests come in bursts, and only add to what is pending. So the duties look at a burst once.
   if (is_request && !is_due && context_.boot.waits_for_flush) {
@@ -215,6 +217,8 @@ void Node::handle(Now now, Event&& event, Effects& out) {
       [&](ClientWrite& e) { requests_.on_write(now, e, out); },
       [&](ClientRead& e) { requests_.on_read(now, e, out); },
       [&](ClientTransfer& e) { transfer_requests_.on_client(now, e, out); },
+      [&](ScriptSaid& e) { scripts_.on_said(now, e, out); },
+      [&](ScriptsEnded& e) { scripts_.on_ended(now, e, out); },
       [&](Flush&) {
         requests_.flush(now, out);
         context_.raft.flush(now, out);
@@ -375,12 +379,16 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
   const ClusterId cluster = store().members().configuration().cluster_id;
   const protocol::Version version = store().version();
   const Stamp stamp = store().base().stamp;
+  const uint64_t elements = store().kv().elements().changed();
   Applied applied = context_.store.apply(entry);
   if (cluster && store().members().configuration().cluster_id != cluster) {
     state_transfer_.cluster_began(entry.index);
     checkpointer_.hurry();
   }
-  checkpointer_.applied(entry.encoded_bytes(), now.mono);
+  // A short entry can change many elements.
+  checkpointer_.applied(
+      entry.encoded_bytes() + (store().kv().elements().changed() - elements) * kElementOverheadBytes,
+      now.mono);
   comparison_.applied(stamp);
   // Entries that were in the log at the start were reported then, or by other nodes.
   const bool is_news = entry.index > last_index_at_start_;
@@ -401,6 +409,7 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
   }
   if (entry.kind == EntryKind::kLeader) transfer_requests_.leader_applied(entry);
   note_restored(store(), entry.index, out);
+  if (!applied.news.empty()) out.emplace_back(Announce{std::move(applied.news)});
   requests_.applied(entry, std::move(applied), out);
 }
 

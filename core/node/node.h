@@ -24,6 +24,7 @@
 #include "core/node/reconfiguration.h"
 #include "core/node/replica_feed.h"
 #include "core/node/requests.h"
+#include "core/node/scripts/script_runs.h"
 #include "core/node/state_transfer.h"
 #include "core/node/timing.h"
 #include "core/node/transfer_requests.h"
@@ -157,7 +158,7 @@ class Node {
   Checkpointer checkpointer_;
   bool duties_wait_ = false;  // for the event Flush
 
-  // The duties. Each knows the context, and at most one of those above it.
+  // The duties. Each knows the context, and at most two of those above it.
   Undecodable undecodable_;
   RollbackGuard rollback_guard_;
   Departure departure_;
@@ -166,6 +167,7 @@ class Node {
   TransferRequests transfer_requests_;
   StateTransfer state_transfer_;
   Reconfiguration reconfiguration_;
+  ScriptRuns scripts_;
   Requests requests_;
   Upkeep upkeep_;
   Admission admission_;

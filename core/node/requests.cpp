@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "core/base/buggify.h"
+#include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/node/node.h"
+#include "core/node/scripts/script_runs.h"
 #include "core/node/upgrade.h"
 #include "core/state/audit/audit.h"
 
@@ -116,6 +118,8 @@ std::optional<Outcome> Requests::propose(Now now, const Blob& command, Effects& 
   const std::optional<MemberOp> op = raft_.is_leader() ? decode_membership(command.view()) : std::nullopt;
   if (const std::optional<Outcome> obstacle = op ? changes_.obstacle(now, *op) : std::nullopt)
     return obstacle;
+  if (const std::optional<Outcome> taken = scripts_.take(command, out))
+    return taken == Outcome::kOk ? std::nullopt : taken;
   const Proposed proposed =
       raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()));
   if (proposed == Proposed::kTransferring) return Outcome::kNoLeader;
@@ -144,7 +148,8 @@ void Requests::applied(const Entry& entry, Applied&& applied, Effects& out) {
   // A disk that was rolled back has forgotten which sequence numbers it has used. So an entry with the number
   // of a pending write may be an older write, whose result must not go to this client (scenario 49).
   const PendingWrite* waiting = writes_->find(applied.origin->sequence);
-  const bool is_it = waiting != nullptr && (waiting->command == entry.payload || MUTANT(kAnswerForOthers));
+  const bool is_it = waiting != nullptr && (waiting->command == entry.payload || MUTANT(kAnswerForOthers) ||
+                                            hash64(waiting->command.view()) == applied.request_hash);
   if (!is_it) return;
   if (applied.result.outcome == Outcome::kKeyCapReached)
     applied.result.number = static_cast<uint64_t>(store_.response_wait_ms());

@@ -14,9 +14,12 @@
 
 namespace patronus {
 
+class ScriptRuns;
+
 class Requests : public Duty {
  public:
-  Requests(NodeContext& node, const Reconfiguration& changes) : Duty(node), changes_(changes) {}
+  Requests(NodeContext& node, const Reconfiguration& changes, ScriptRuns& scripts)
+      : Duty(node), changes_(changes), scripts_(scripts) {}
   // Call it first, once the start of this process is counted.
   void start();
   bool is_started() const { return writes_.has_value(); }
@@ -83,6 +86,7 @@ class Requests : public Duty {
   void refuse_write(RequestId request, Outcome outcome, bool maybe_applied, Effects& out);
 
   const Reconfiguration& changes_;
+  ScriptRuns& scripts_;
   std::optional<PendingWrites> writes_;
   Incarnation origin_;  // of the pending writes
   PendingReads reads_;

@@ -97,6 +97,8 @@ struct Command {
 // Decodes only the membership change, if the command is one. The leader checks it before it appends the
 // command, to protect the majority.
 [[nodiscard]] std::optional<MemberOp> decode_membership(std::string_view bytes);
+// Decodes only RedisOp::serialize_head(), if the command is one.
+[[nodiscard]] std::optional<RedisOp> decode_redis_head(std::string_view bytes);
 // True if the command raises the cluster's version; if it begins or ends the hold of that version.
 [[nodiscard]] bool raises_version(std::string_view bytes);
 [[nodiscard]] bool changes_hold(std::string_view bytes);

@@ -15,15 +15,21 @@ Origin get_origin(Reader& in) {
   return origin;
 }
 
-// Reads the operation if it is of this kind, and skips what is before it without copying anything.
+// Skips what is before the operation without copying anything. True if that is of this kind.
+template <typename Op>
+bool skip_to(InputArchive& ar) {
+  ar.skip_texts(true);
+  Command().serialize_head(ar);
+  ar.skip_texts(false);
+  return ar.reader().u8() == kTagOf<Op>;
+}
+
+// Reads the operation if it is of this kind.
 template <typename Op>
 std::optional<Op> decode_only(std::string_view bytes) {
   Reader in(bytes);
   InputArchive ar(in, in.u8());
-  ar.skip_texts(true);
-  Command().serialize_head(ar);
-  if (in.u8() != kTagOf<Op>) return std::nullopt;
-  ar.skip_texts(false);
+  if (!skip_to<Op>(ar)) return std::nullopt;
   Op op;
   ar(op);
   return in.done() ? std::optional(std::move(op)) : std::nullopt;
@@ -35,6 +41,11 @@ size_t expected_bytes(const WriteOp& op) {
   constexpr size_t kOthers = 128;  // numbers, and the ids of a user and a session
   if (const auto* put = std::get_if<PutOp>(&op))
     return put->ns.size() + put->key.size() + put->content_type.size() + put->value.size() + kOthers;
+  if (const auto* commands = std::get_if<RedisOp>(&op)) {
+    size_t bytes = commands->application.size() + kOthers;
+    for (const redis::Unit& unit : commands->units) bytes += unit.bytes();
+    return bytes;
+  }
   const auto* batch = std::get_if<BatchOp>(&op);
   if (batch == nullptr) return 0;
   size_t bytes = batch->ns.size() + kOthers;
@@ -91,6 +102,15 @@ std::optional<Origin> decode_origin(std::string_view bytes) {
 }
 
 std::optional<MemberOp> decode_membership(std::string_view bytes) { return decode_only<MemberOp>(bytes); }
+
+std::optional<RedisOp> decode_redis_head(std::string_view bytes) {
+  Reader in(bytes);
+  InputArchive ar(in, in.u8());
+  if (!skip_to<RedisOp>(ar)) return std::nullopt;
+  RedisOp op;
+  op.serialize_head(ar);
+  return in.ok() ? std::optional(std::move(op)) : std::nullopt;
+}
 
 bool raises_version(std::string_view bytes) { return decode_only<RaiseVersionOp>(bytes).has_value(); }
 

@@ -127,6 +127,14 @@ inline constexpr std::tuple kOperations = [] {
       Operation<ReleaseLockOp>{kOperator},
 
       Operation<EditOp>{kOperator},
+      // Each command checks the right to its namespaces.
+      Operation<RedisOp>{kOperator,
+                         [](const auto&, auto& result) {
+                           return result.number == 0 ? Audited()
+                                                     : audited("namespace.clear", result.id,
+                                                               "keys: " + std::to_string(result.number));
+                         }},
+      Operation<RedisHolderOp>{kAdmin},
 
       Operation<RaiseVersionOp>{kAdmin},
 

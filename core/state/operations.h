@@ -15,6 +15,7 @@
 #include "core/state/members/member_ops.h"
 #include "core/state/members/replica_ops.h"
 #include "core/state/members/upgrade_ops.h"
+#include "core/state/redis/redis_ops.h"
 #include "core/state/restore/restore_ops.h"
 #include "core/state/result.h"
 #include "core/state/tables/table_ops.h"
@@ -24,7 +25,7 @@ namespace patronus {
 // In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
 // follows.
 using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
-                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp>;
+                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>

@@ -13,6 +13,7 @@
 #include "core/base/types.h"
 #include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/redis/redis_ops.h"
 
 namespace patronus {
 
@@ -151,6 +152,7 @@ struct WriteResult {
   uint64_t number = 0;
   // Of an EditOp, one for each edit. Never encoded, since such operations have no idempotency key.
   std::vector<EditResult> edits;
+  std::vector<redis::UnitResult> units;  // of a RedisOp, for those that were done; never encoded either
   bool maybe_applied = false;  // For a failure: the write may still be applied later. Never encoded.
 
   void serialize(auto& ar) {

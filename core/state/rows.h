@@ -46,6 +46,7 @@ enum class RowKind : uint8_t {
   kHistory = 25,        // several changes of a namespace, by a number
   kReplica = 26,        // by its id
   kSelection = 27,      // of a path, by the policy's id
+  kElement = 28,        // by the id of its collection, and its name
 };
 
 // The kinds of rows that every node copies to the dashboard's database (core/node/database_copy.h). It also

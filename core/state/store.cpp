@@ -40,11 +40,11 @@ Applied Store::apply(const Entry& entry) {
   each_component(*this, [&](auto& component) {
     if constexpr (requires { component.expire(entry.stamp); }) component.expire(entry.stamp);
   });
+  Applied applied;
   if (const std::optional<NextExpiry> next = kv().next_expiry(); next && next->lease_ms <= kv().lease_ms()) {
-    Transaction keys(of<Keys>(), of<ChangeLog>(), terms(entry.stamp));
+    Transaction keys(of<Keys>(), of<ChangeLog>(), terms(entry.stamp, &applied.news));
     remove_expired(keys);
   }
-  Applied applied;
   switch (entry.kind) {
     case EntryKind::kLeader:
       of<LeaderHistory>().note(entry);
@@ -64,6 +64,7 @@ Applied Store::apply(const Entry& entry) {
       applied.is_malformed = !command;
       if (!command) break;
       applied.origin = command->origin;
+      if (const auto* redis = std::get_if<RedisOp>(&command->op)) applied.request_hash = redis->request_hash;
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
       if (std::holds_alternative<ReplicaOp>(command->op)) keep_windows();
@@ -129,8 +130,9 @@ size_t Store::bytes() const {
   return bytes;
 }
 
-Terms Store::terms(const Stamp& stamp) const {
-  return {applied(), version(), stamp.wall_ms, bytes() - kv().quota_bytes(), limits::kBatchResultBytesMax};
+Terms Store::terms(const Stamp& stamp, std::vector<News>* news) const {
+  return {applied(), version(), stamp.wall_ms, bytes() - kv().quota_bytes(), limits::kBatchResultBytesMax,
+          {},        news};
 }
 
 Outcome Store::authorize(const Command& command, const Stamp& stamp, Terms& terms) const {
@@ -145,7 +147,7 @@ Outcome Store::authorize(const Command& command, const Stamp& stamp, Terms& term
 }
 
 WriteResult Store::execute(const Command& command, const Stamp& stamp, Applied& applied) {
-  Terms own = terms(stamp);
+  Terms own = terms(stamp, &applied.news);
   // The origin has seen the first one in the log and has answered; nobody waits for a second one.
   const bool is_first = of<Deduplication>().note(command.origin) == Deduplication::Verdict::kFirst;
   Outcome outcome = !is_first           ? Outcome::kRefused
@@ -153,8 +155,9 @@ WriteResult Store::execute(const Command& command, const Stamp& stamp, Applied& 
                                         : Outcome::kOk;
   if (outcome == Outcome::kOk && command.idempotency) {
     // Steps of a restore can be repeated safely, and the Redis protocol knows no such keys.
-    const bool may_be_keyed =
-        !std::holds_alternative<RestoreOp>(command.op) && !std::holds_alternative<EditOp>(command.op);
+    const bool may_be_keyed = !std::holds_alternative<RestoreOp>(command.op) &&
+                              !std::holds_alternative<EditOp>(command.op) &&
+                              !std::holds_alternative<RedisOp>(command.op);
     if (may_be_keyed) return execute_keyed(command, stamp, own, applied);
     outcome = Outcome::kRefused;
   }

@@ -27,6 +27,7 @@
 #include "core/state/members/members.h"
 #include "core/state/members/replicas.h"
 #include "core/state/quota.h"
+#include "core/state/redis/news.h"
 #include "core/state/restore/staging.h"
 #include "core/state/rows.h"
 #include "core/state/tables/tables.h"
@@ -43,6 +44,8 @@ struct Applied {
   std::optional<AuditRecord> audit_record = std::nullopt;
   std::string x_request_id = {};
   bool is_malformed = false;  // in the cluster's version; it did nothing, on every node alike
+  std::vector<News> news = {};
+  uint64_t request_hash = 0;  // RedisOp::request_hash
 };
 
 class Store {
@@ -161,7 +164,7 @@ class Store {
   // Gives each member and replica a deduplication window, and nobody else.
   void keep_windows();
   // For a transaction of the last entry.
-  Terms terms(const Stamp& stamp) const;
+  Terms terms(const Stamp& stamp, std::vector<News>* news = nullptr) const;
   // These write the audit record of a write of keys, if one is due, to `applied`.
   WriteResult execute(const Command& command, const Stamp& stamp, Applied& applied);
   WriteResult execute_keyed(const Command& command, const Stamp& stamp, Terms& terms, Applied& applied);

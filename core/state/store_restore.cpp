@@ -14,17 +14,21 @@ namespace {
 
 struct Staged {
   Tables tables;
+  StagedCollections collections;
   uint64_t keys_cost = 0;  // in the quota
 };
 
 // nullopt: the rows don't fit together.
 std::optional<Staged> staged_content(const Staging& staging) {
-  Staged staged;
+  std::optional<StagedCollections> collections = staged_collections(staging);
+  if (!collections) return std::nullopt;
+  Staged staged{{}, std::move(*collections)};
+  for (const auto& [id, collection] : staged.collections) staged.keys_cost += collection.cost();
   for (const auto& [number, piece] : staging.pieces()) {
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
       if (row->ns != kStagedTables) {
-        staged.keys_cost += row->cost();
+        staged.keys_cost += row->is_key() ? row->cost() : 0;
       } else if (staged.tables.load_row(row->key, row->value, Loading{staging.last()->begun.snapshot})) {
         return std::nullopt;
       }
@@ -53,7 +57,7 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
   if (bytes() - keys.quota_bytes() + keys_bytes + tables_bytes > with_reserve(quota(), version()))
     return refused(Outcome::kQuotaExceeded);
   Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
-  RestoreCounts counts = restore_keys(staging, changes);
+  RestoreCounts counts = restore_keys(staging, staged->collections, changes);
   of<ChangeLog>().forget(at, registry());
   of<Tables>().become(staged->tables, at, counts);
   // The administrator who restores stays logged in, to see the result.

@@ -30,6 +30,16 @@ void Driver::set_process_figures(const ProcessFigures& figures) {
   follow_shortage();
 }
 
+void Driver::script_said(uint64_t process, std::string&& message) {
+  now_ = ports_.now();
+  step(ScriptSaid{process, std::move(message)});
+}
+
+void Driver::scripts_ended(uint64_t process, std::string why) {
+  now_ = ports_.now();
+  step(ScriptsEnded{process, std::move(why)});
+}
+
 bool Driver::takes_part(const PeerIdentity& peer) const {
   return peer.is_replica ? node_.store().replicas().find(peer.id, peer.incarnation) != nullptr
                          : node_.raft().is_member(peer.id, peer.incarnation);

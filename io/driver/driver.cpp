@@ -240,6 +240,12 @@ void Driver::perform(Effect&& effect) {
     ports_.quarantine(aside->reason, aside->cluster);
   } else if (auto* redial = std::get_if<Redial>(&effect)) {
     to_redial_.push_back(std::move(redial->peer));
+  } else if (auto* tell = std::get_if<TellScripts>(&effect)) {
+    ports_.tell_scripts(tell->process, std::move(tell->message));
+  } else if (const auto* end = std::get_if<EndScripts>(&effect)) {
+    ports_.end_scripts(end->process);
+  } else if (const auto* announce = std::get_if<Announce>(&effect)) {
+    redis_.announce(announce->news, now_);
   }
 }
 

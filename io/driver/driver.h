@@ -72,6 +72,9 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   void ended(ConnId conn, LinkEnd how);
   void written(ConnId conn, size_t bytes);
   void password_done(auth::PasswordDone&& done);
+  // For Ports::tell_scripts(). `why` is for the log.
+  void script_said(uint64_t process, std::string&& message);
+  void scripts_ended(uint64_t process, std::string why);
   // The last write of Ports::write_log() is on disk; it took this long.
   void log_written(Duration took);
   // True if the disk has no room for the next segment of the log; false once it has room again.

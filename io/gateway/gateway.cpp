@@ -21,6 +21,7 @@ constexpr uint64_t kPlaceMask = (uint64_t{1} << kPlaceBits) - 1;
 Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core)
     : request_timeout_(options.request_timeout),
       node_(node),
+      crypto_(crypto),
       core_(core),
       identifier_(node, crypto),
       shares_(options.write_bytes) {}

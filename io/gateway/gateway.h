@@ -92,6 +92,8 @@ class Gateway {
   [[nodiscard]] const Store& store() const { return node_.store(); }
   [[nodiscard]] Stamp cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
   [[nodiscard]] bool vouches(Now now) const { return node_.vouches(now); }
+  [[nodiscard]] bool is_draining() const { return node_.is_draining(); }
+  [[nodiscard]] uint64_t random_word() { return Reader(crypto_.random(sizeof(uint64_t))).u64(); }
   [[nodiscard]] const NodeId& self() const { return node_.context().boot.id; }
   [[nodiscard]] const ClusterId& cluster_id() const { return node_.raft().hard_state().cluster_id; }
   [[nodiscard]] NodeId leader() const { return node_.raft().leader(); }  // empty: none is known
@@ -116,6 +118,7 @@ class Gateway {
 
   const Duration request_timeout_;
   const Node& node_;
+  auth::Crypto& crypto_;
   Core& core_;
   Identifier identifier_;
   WriteShares shares_;

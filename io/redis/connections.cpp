@@ -11,12 +11,17 @@ namespace {
 // When a connection has to be closed, up to this many that wait for an answer are skipped.
 constexpr int kPassedOver = 8;
 
-constexpr RequestLimits kRequestLimits{limits::kRedisRequestBytesMax, limits::kRedisWordsMax};
+constexpr RequestLimits kRequestLimits{limits::kRedisCommandBytesMax, limits::kRedisWordsMax};
 
 }  // namespace
 
 Server::Server(Options options, Gateway& gateway, Ports& ports, Metrics& metrics)
-    : options_(std::move(options)), gateway_(gateway), ports_(ports), metrics_(metrics) {}
+    : options_(std::move(options)),
+      gateway_(gateway),
+      ports_(ports),
+      metrics_(metrics),
+      started_(ports.now().mono),
+      holder_(gateway) {}
 
 void Server::accept(ConnId conn, const Remote& remote) {
   if (conns_.size() >= options_.connections) admit_another(ports_.now());
@@ -51,8 +56,18 @@ void Server::end_of_input(ConnId conn) {
 void Server::ended(ConnId conn) {
   const auto at = conns_.find(conn);
   if (at == conns_.end()) return;
-  buffered_ -= at->second->buffered;
-  unwritten_ -= at->second->unwritten;
+  Conn& one = *at->second;
+  buffered_ -= one.buffered;
+  unwritten_ -= one.unwritten;
+  if (one.is_busy && one.group.front().unit.waiter) {
+    orphans_.emplace(conn, *one.group.front().unit.waiter);
+  } else if (one.blocked && one.blocked->task.unit.waiter) {
+    holder_.end_wait(*one.blocked->task.unit.waiter, false);
+  }
+  for (const Waiter& waiter : one.undelivered) holder_.end_wait(waiter, false);
+  unblock(conn, one);
+  unwatch(conn, one);
+  end_subscriptions(conn, one, ports_.now());
   conns_.erase(at);
   room_.remove(conn);
   metrics_.redis_connections = conns_.size();
@@ -71,7 +86,9 @@ void Server::touch(ConnId conn, Conn& one) {
 }
 
 void Server::recount(Conn& one) {
-  size_t bytes = one.reader.buffered_bytes() + one.transaction.bytes();
+  size_t bytes = one.reader.buffered_bytes() + one.transaction.bytes() + one.watched_bytes;
+  if (one.blocked) bytes += one.blocked->task.bytes;
+  if (one.listing) bytes += one.listing->bytes();
   for (const Task& task : one.tasks) bytes += task.bytes;
   for (const Task& task : one.group) bytes += task.bytes;
   buffered_ += bytes - one.buffered;
@@ -80,6 +97,9 @@ void Server::recount(Conn& one) {
 
 void Server::flush(Now now) {
   for_reads_.renew();
+  announced_ = 0;
+  follow_holder(now);
+  wake_blocked(now);
   while (!for_reads_.is_spent()) {
     std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
     if (!read) break;
@@ -89,6 +109,26 @@ void Server::flush(Now now) {
   for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
   if (unwritten_ > options_.unwritten_bytes)
     free_memory(&Conn::unwritten, unwritten_, "replies that clients do not read", now);
+  if (buffered_ > options_.input_bytes)
+    free_memory(&Conn::buffered, buffered_, "commands that are under way", now);
+  holder_.flush(now, [this] { return !channels_.empty() || !blocked_.empty() || has_pops(); });
+}
+
+Instant Server::deadline() const {
+  if (!touched_.empty() || !postponed_.empty() || !to_offer_.empty()) return Instant{};
+  Instant next = holder_.deadline();
+  const auto idle =
+      std::ranges::find_if(blocked_, [&](const auto& one) { return !conns_.at(one.second)->is_busy; });
+  if (idle != blocked_.end()) next = std::min(next, idle->first);
+  for (const auto& [name, stall] : stalls_) next = std::min(next, stall.until);
+  return next;
+}
+
+bool Server::has_pops() const {
+  return std::ranges::any_of(conns_, [](const auto& conn) {
+    const Conn& one = *conn.second;
+    return !one.undelivered.empty() || (one.is_busy && one.group.front().unit.waiter);
+  });
 }
 
 void Server::flush_one(ConnId conn, Now now) {
@@ -96,6 +136,7 @@ void Server::flush_one(ConnId conn, Now now) {
   if (at == conns_.end()) return;
   Conn& one = *at->second;
   one.is_touched = false;
+  if (one.is_overrun) return disconnect(conn, "a subscriber has not read its messages", now);
   work(conn, one, now);
   if (!one.output.empty()) {
     const size_t size = one.output.size();
@@ -105,13 +146,16 @@ void Server::flush_one(ConnId conn, Now now) {
     const bool has_more = !one.tasks.empty() || one.reader.buffered_bytes() > 0;
     if (has_more && one.unwritten == 0) touch(conn, one);
   }
-  const bool is_idle = !one.is_busy && !one.is_touched && one.unwritten == 0;
+  if (one.unwritten == 0) {
+    for (const Waiter& waiter : std::exchange(one.undelivered, {})) holder_.end_wait(waiter, true);
+  }
+  const bool is_idle = !one.is_busy && !one.subscribing && !one.is_touched && one.unwritten == 0;
   if ((one.closes && one.unwritten == 0) || (is_idle && (one.input_ended || is_draining_))) {
     ports_.close(conn);
     return ended(conn);
   }
-  const bool waits = one.is_busy || one.unwritten > 0 || one.is_touched;
-  const bool pause = waits && one.buffered > limits::kRedisInputEnough;
+  const bool waits = one.is_occupied() || one.unwritten > 0 || one.is_touched;
+  const bool pause = waits && one.reader.buffered_bytes() > limits::kRedisInputEnough;
   if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(conn, pause);
 }
 
@@ -129,7 +173,7 @@ void Server::admit_another(Now now) {
   std::optional<ConnId> last;
   for (int i = 0; i < kPassedOver; ++i) {
     last = room_.first_to_go();
-    if (!last || !conns_.at(*last)->is_busy) break;
+    if (!last || !conns_.at(*last)->is_occupied()) break;
     room_.touch(*last);
   }
   if (last) disconnect(*last, "all connections for Redis clients are in use", now);

@@ -1,4 +1,4 @@
-// Limits of the Redis protocol.
+// Limits of the Redis protocol. Those of commands are in core/base/limits.h.
 #pragma once
 
 #include <cstddef>
@@ -9,29 +9,24 @@
 
 namespace patronus::limits {
 
-inline constexpr size_t kRedisRequestBytesMax =
-    kWideValueBytesMax + 64 * kKiB;                          // all words of a command together
-inline constexpr size_t kRedisWordsMax = 2 * kEditsMax + 1;  // MSET with as many keys as possible
-// Commands that a client sends at once are handled in groups, each with one request to the core.
-inline constexpr size_t kRedisGroupMax = 1'024;
-// Values of one group that APPEND, EXPIRE and others store again, though the client doesn't send them.
-inline constexpr size_t kRedisKeptBytesMax = 8 * kMiB;
-inline constexpr size_t kRedisOutputEnough = kMiB;  // then the next command waits until the client reads
-inline constexpr size_t kRedisReplyBytesMax = 16 * kMiB;   // the values of one MGET
-inline constexpr size_t kRedisInputEnough = 64 * kKiB;     // then the node stops reading while a command runs
-inline constexpr size_t kRedisInputBytesMax = 128 * kMiB;  // unfinished commands of all clients
+inline constexpr size_t kRedisWordsMax = 200'002;       // of a command
+inline constexpr size_t kRedisOutputEnough = kMiB;      // then the next command waits until the client reads
+inline constexpr size_t kRedisInputEnough = 64 * kKiB;  // then the node stops reading while a command runs
+inline constexpr size_t kRedisInputBytesMax = 128 * kMiB;      // unfinished commands of all clients
 inline constexpr size_t kRedisUnwrittenBytesMax = 128 * kMiB;  // replies that clients haven't read yet
+inline constexpr size_t kRedisKeysBytesMax = 96 * kMiB;        // the reply of KEYS
 inline constexpr size_t kRedisNameBytesMax = 128;              // of CLIENT SETNAME
 
-// SCAN.
-inline constexpr size_t kRedisScanMax = 10'000;           // keys that one call looks at
-inline constexpr size_t kRedisMatchCostMax = 50'000'000;  // characters that it compares with its pattern
-inline constexpr size_t kRedisCursorsMax = 1'024;         // that a node remembers
-inline constexpr size_t kRedisCursorSearchMax =
-    20'000;  // keys, and latest changes, that it looks at to find another node's cursor
+inline constexpr size_t kRedisSubscriptionsMax = 65'536;       // of one connection
+inline constexpr size_t kRedisSentinelChannelsMax = 32;        // of one without a login
+inline constexpr size_t kRedisSubscriberBytesMax = 32 * kMiB;  // unread; then it is disconnected
+inline constexpr Duration kRedisHolderRenewal = 1'500ms;
+inline constexpr Duration kRedisHolderRetry = 100ms;
+// A waiting client takes an element that those before it have left for so long: their node may be dead.
+inline constexpr Duration kRedisOvertaking = 250ms;
 
-static_assert(kEntryBytesMax >= kRedisRequestBytesMax + kEditsMax * 28 + 4 * kKiB,
-              "any command fits an entry");
-static_assert(kRedisRequestBytesMax >= kWideValueBytesMax + kWideKeyBytesMax + kKiB);
+static_assert(kRedisCommandBytesMax >= kWideValueBytesMax + kWideKeyBytesMax + kKiB);
+static_assert(kRedisKeysBytesMax < kRedisUnwrittenBytesMax);
+static_assert(3 * in_ms(kRedisHolderRenewal) < kRedisHolderMs);
 
 }  // namespace patronus::limits

@@ -1,16 +1,18 @@
+// Groups of commands: on their way to the core, and their replies.
 #include "io/redis/server.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "io/base/text.h"
-#include "io/gateway/version_one.h"
+#include "core/state/redis/run.h"
 
 namespace patronus::redis {
 namespace {
 
 constexpr std::string_view kBusy = "TRYAGAIN too many commands are under way; nothing was done";
+constexpr std::string_view kOutdated = "TRYAGAIN what the script reads has kept changing; nothing was done";
 
 // Why the core did nothing, or may have done nothing.
 std::string_view failure_of(const WriteResult& result) {
@@ -20,7 +22,7 @@ std::string_view failure_of(const WriteResult& result) {
     case Outcome::kOk:
       return {};
     case Outcome::kUnauthorized:
-      return "NOAUTH Authentication required.";
+      return kNoAuthentication;
     case Outcome::kForbidden:
       return "NOPERM this API token no longer permits writes";
     case Outcome::kNoLeader:
@@ -34,87 +36,53 @@ std::string_view failure_of(const WriteResult& result) {
   }
 }
 
+// No command of the same group can follow it, or come before.
+bool stands_alone(const Task& task) {
+  return task.blocks() || task.lists() || task.selects || task.unit.is_transaction ||
+         !std::ranges::all_of(task.edits, may_share_entry);
+}
+
+// The client's next commands are those of the group from this one on.
+void put_back(Connection& one, std::vector<Task>& group, size_t first) {
+  one.tasks.insert(one.tasks.begin(),
+                   std::make_move_iterator(group.begin() + static_cast<std::ptrdiff_t>(first)),
+                   std::make_move_iterator(group.end()));
+}
+
 }  // namespace
 
-StoredAgain Server::stored_again(const Edit& edit, const std::string& ns) const {
-  StoredAgain again;
-  if (edit.kind == EditKind::kSet) again.longest = edit.value.size();
-  if (edit.kind != EditKind::kAppend && edit.kind != EditKind::kKeep) return again;
-  const std::optional<KeyView> record = gateway_.store().get(ns, edit.key);
-  again.count = 1;
-  again.bytes = record ? record->value.size() : 0;
-  again.appended = edit.value.size();
-  return again;
-}
-
-Task Server::understand(Request&& request, Session& session, Now now) const {
-  Task task;
-  task.info = find_command(request.words[0]);
-  if (request.is_too_large) {
-    task.error = "ERR a command has at most " + std::to_string(limits::kRedisRequestBytesMax) +
-                 " bytes and " + std::to_string(limits::kRedisWordsMax) + " words; this one was ignored";
-  } else if (task.info == nullptr) {
-    task.error = unknown_command(request.words);
-  } else if (!task.info->takes(request.words.size())) {
-    task.error = wrong_word_count(task.info->name);
-  } else if (std::optional<std::string> refusal = obstacle(gateway_, session, *task.info, now)) {
-    task.error = std::move(*refusal);
-  } else {
-    for (const std::string& word : request.words) task.bytes += word.size();
-    if (task.info->kind != CommandKind::kWrite) {
-      task.words = std::move(request.words);
-      return task;
-    }
-    std::variant<Write, std::string> read =
-        read_write(*task.info, std::move(request.words), gateway_.cluster_stamp(now).wall_ms);
-    if (auto* error = std::get_if<std::string>(&read)) {
-      task.error = std::move(*error);
-    } else if (version_one::lacks_room_for_edits(gateway_.store()) &&
-               std::ranges::any_of(std::get<Write>(read).edits, stores_value)) {
-      task.error = kOutOfMemory;
-    } else {
-      task.write = std::move(std::get<Write>(read));
-      task.edits = task.write.edits.size();
-      for (const Edit& edit : task.write.edits) task.again.add(stored_again(edit, session.ns()));
-    }
-  }
-  return task;
-}
-
-std::optional<Task> Server::next_task(Conn& one, Now now) const {
-  if (!one.tasks.empty()) {
-    Task task = std::move(one.tasks.front());
-    one.tasks.pop_front();
-    return task;
-  }
-  std::optional<Request> request = one.reader.next();
-  if (!request) return std::nullopt;
-  return one.transaction.take(understand(std::move(*request), one.session, now));
-}
-
 void Server::work(ConnId conn, Conn& one, Now now) {
+  if (one.listing) {
+    const size_t reply_at = one.output.size();
+    if (!for_reads_.is_spent() && one.listing->step(gateway_.store(), one.out())) {
+      one.listing.reset();
+      ++metrics_.redis_commands[{"keys", one.output[reply_at] == '-'}];
+    }
+    for_reads_.spend(limits::kTurnBytesMax / 4);
+    touch(conn, one);
+  }
   const auto may_begin = [&] {
-    return !one.is_busy && !one.closes && one.unwritten == 0 &&
+    return !one.is_occupied() && !one.closes && one.unwritten == 0 &&
            one.output.size() < limits::kRedisOutputEnough;
   };
   while (may_begin()) {
-    std::optional<Task> task = next_task(one, now);
+    std::optional<Task> task = next_task(conn, one, now);
     if (!task) {
       one.refusal = {};
       if (one.reader.fault().empty()) break;
-      ReplyWriter(one.output, one.session.protocol).error(one.reader.fault());
+      one.out().error(one.reader.fault());
       one.closes = true;
-    } else if (task->kind() == CommandKind::kLocal) {
+    } else if (task->kind == TaskKind::kLocal) {
       run(conn, one, std::move(*task), false, now);
     } else if (!one.refusal.empty()) {
       std::vector<Task> refused;
       refused.push_back(std::move(*task));
-      refuse_all(one, refused, one.refusal);
+      refuse_all(conn, one, refused, one.refusal);
     } else {
-      const bool lists = task->lists();
-      begin_group(conn, one, std::move(*task), now);
       // Stale reads are answered at once. Other clients must not wait for many lists.
-      if (lists) {
+      const bool may_be_long = task->lists() || (task->kind == TaskKind::kRead && for_reads_.is_spent());
+      begin_group(conn, one, std::move(*task), now);
+      if (may_be_long) {
         touch(conn, one);
         break;
       }
@@ -124,26 +92,21 @@ void Server::work(ConnId conn, Conn& one, Now now) {
 }
 
 void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
-  const CommandKind kind = first.kind();
+  const TaskKind kind = first.kind;
+  const size_t count_max = kind == TaskKind::kScript ? limits::kScriptsAtOnceMax : limits::kRedisUnitsMax;
   size_t bytes = first.bytes;
-  size_t edits = first.edits;
-  StoredAgain again = first.again;
   one.group.push_back(std::move(first));
-  while (one.group.size() < limits::kRedisGroupMax && !one.group.back().returns_old() &&
-         !one.group.back().lists()) {
-    std::optional<Task> more = next_task(one, now);
+  while (one.group.size() < count_max && !stands_alone(one.group.front())) {
+    std::optional<Task> more = next_task(conn, one, now);
     if (!more) break;
     bytes += more->bytes;
-    edits += more->edits;
-    again.add(more->again);
-    if (more->kind() != kind || bytes > limits::kRedisRequestBytesMax || edits > limits::kEditsMax ||
-        again.bytes > limits::kRedisKeptBytesMax || more->lists()) {
+    if (more->kind != kind || bytes > limits::kRedisCommandBytesMax || stands_alone(*more)) {
       one.tasks.push_front(std::move(*more));
       break;
     }
     one.group.push_back(std::move(*more));
   }
-  kind == CommandKind::kWrite ? begin_writes(conn, one, now) : begin_reads(conn, true, now);
+  kind == TaskKind::kRead ? begin_reads(conn, true, now) : begin_writes(conn, one, now);
 }
 
 void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
@@ -158,23 +121,31 @@ void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
 
 void Server::begin_writes(ConnId conn, Conn& one, Now now) {
   // A node whose disk hangs holds back what it would send to the leader, for as long as that takes.
-  if (!gateway_.vouches(now)) return refuse_all(one, std::exchange(one.group, {}), kNoLeader);
-  EditOp op{one.session.ns(), {}};
+  if (!gateway_.vouches(now)) return refuse_all(conn, one, std::exchange(one.group, {}), kNoLeader);
+  Task& first = one.group.front();
+  if (first.blocks() && !first.unit.waiter) first.unit.waiter = Waiter{holder_.id(now), ++last_ticket_};
+  const Session& session = one.session;
+  RedisOp commands{session.first_namespace, first.kind == TaskKind::kScript,
+                   static_cast<uint8_t>(session.protocol)};
+  EditOp edits;
   size_t bytes = 0;
-  for (Task& task : one.group) {
+  for (const Task& task : one.group) {
     bytes += task.bytes;
-    std::move(task.write.edits.begin(), task.write.edits.end(), std::back_inserter(op.edits));
+    if (task.edits.empty()) commands.units.push_back(task.unit);
+    for (const Write& write : task.edits)
+      edits.edits.insert(edits.edits.end(), write.edits.begin(), write.edits.end());
   }
-  const Caller& caller = one.session.caller;
+  if (commands.units.empty()) edits.ns = session.ns();
+  WriteOp op = commands.units.empty() ? WriteOp(std::move(edits)) : WriteOp(std::move(commands));
   // The answer may come at once.
   one.is_busy = true;
   ++unanswered_;
-  if (gateway_.submit_counted({this, RequestId{conn}}, write_by(caller, std::move(op)), caller.user, bytes,
-                              now))
+  if (gateway_.submit_counted({this, RequestId{conn}}, write_by(session.caller, std::move(op)),
+                              session.caller.user, bytes, now))
     return;
   one.is_busy = false;
   --unanswered_;
-  refuse_all(one, std::exchange(one.group, {}), kBusy);
+  refuse_all(conn, one, std::exchange(one.group, {}), kBusy);
 }
 
 void Server::answered(RequestId request, const Answer& answer, Now now) {
@@ -189,160 +160,107 @@ void Server::finish(RequestId request, const Answer& answer, Now now) {
   const ConnId conn = request.value;
   --unanswered_;
   const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;  // the client is gone; its writes were done all the same
+  if (at == conns_.end()) {
+    // The client is gone; its writes were done all the same. What was popped for it returns.
+    if (const auto orphan = orphans_.extract(conn)) holder_.end_wait(orphan.mapped(), false);
+    return;
+  }
   Conn& one = *at->second;
   one.is_busy = false;
   std::vector<Task> group = std::exchange(one.group, {});
   if (const auto* write = std::get_if<WriteResult>(&answer)) {
-    finish_writes(one, group, *write);
+    finish_writes(conn, one, std::move(group), *write, now);
   } else if (const auto* read = std::get_if<ReadResult>(&answer)) {
-    const size_t before = one.output.size();
-    // A list looks at many keys, however few it returns.
-    const bool lists = !group.empty() && group.back().lists();
     finish_reads(conn, one, std::move(group), *read, now);
-    for_reads_.spend(one.output.size() - before + (lists ? limits::kTurnBytesMax / 16 : 0));
   }
   touch(conn, one);
 }
 
-void Server::finish_writes(Conn& one, const std::vector<Task>& group, const WriteResult& result) {
+void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result,
+                           Now now) {
   if (const std::string_view failure = failure_of(result); !failure.empty())
-    return refuse_all(one, group, failure);
-  std::span<const EditResult> results = result.edits;
-  for (const Task& task : group) {
-    const size_t reply_at = one.output.size();
-    ReplyWriter out(one.output, one.session.protocol);
-    if (!task.parts.empty()) out.array(task.parts.size());
-    for (const Task& part : task.parts.empty() ? std::span(&task, 1) : std::span(task.parts)) {
-      answer_write(part.write.shape, results.first(part.edits), out);
-      results = results.subspan(part.edits);
+    return refuse_all(conn, one, group, failure);
+  if (group.front().kind == TaskKind::kEdits) {
+    std::span<const EditResult> results = result.edits;
+    for (const Task& task : group) {
+      const size_t reply_at = one.output.size();
+      answer_edits(task.edits, task.unit.is_transaction, results, one.out());
+      count(one, task.info, reply_at);
     }
-    count(one, task.info, reply_at);
+    return;
   }
+  if (!result.units.empty() || one.repeats_since == Instant::never())
+    one.repeats_since = result.units.empty() ? now.mono : Instant::never();
+  if (result.units.empty() && now.mono - one.repeats_since >= gateway_.request_timeout()) {
+    one.repeats_since = Instant::never();
+    return refuse_all(conn, one, group, kOutdated);
+  }
+  for (size_t i = 0; i < result.units.size(); ++i)
+    finish_unit(conn, one, std::move(group[i]), result.units[i], now);
+  put_back(one, group, result.units.size());
+}
+
+void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now) {
+  if (result.wait) return block(conn, one, std::move(task), result, now);
+  if (result.lacks_holder) holder_.lose(task.unit.waiter->holder);
+  // An error, such as that of a full quota, may have left it in the queues.
+  if (one.blocked && task.unit.waiter && result.reply.starts_with('-'))
+    holder_.end_wait(*task.unit.waiter, false);
+  if (result.is_held) one.undelivered.push_back(*task.unit.waiter);
+  unblock(conn, one);
+  const size_t reply_at = one.output.size();
+  result.lacks_holder ? one.out().error(kNoLeader) : one.out().raw(result.reply);
+  if (task.selects && result.reply.starts_with('*') && !result.reply.starts_with("*-"))
+    one.session.database = *task.selects;
+  count(one, task.info, reply_at);
 }
 
 void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read,
                           Now now) {
-  if (read.failure) return refuse_all(one, group, *read.failure == ReadFailure::kBusy ? kBusy : kNoLeader);
-  const std::string ns = one.session.ns();
-  for (size_t i = 0; i < group.size(); ++i) {
-    Task& task = group[i];
-    if (one.output.size() >= limits::kRedisOutputEnough) {
-      one.tasks.insert(one.tasks.begin(),
-                       std::make_move_iterator(group.begin() + static_cast<std::ptrdiff_t>(i)),
-                       std::make_move_iterator(group.end()));
-      return;
-    }
-    // The token may have been revoked since the command came.
-    const CommandInfo& info = task.parts.empty() ? *task.info : *task.parts.front().info;
-    if (std::optional<std::string> refusal = obstacle(gateway_, one.session, info, now))
-      task.error = std::move(*refusal);
-    if (task.kind() == CommandKind::kLocal) {
-      run(conn, one, std::move(task), true, now);
-      continue;
-    }
-    const size_t reply_at = one.output.size();
-    const ReadView view{gateway_.store(), ns, read.lease_ms, cursors_};
-    if (task.parts.empty()) {
-      ReplyWriter out(one.output, one.session.protocol);
-      answer_read(*task.info, task.words, view, out);
-    } else {
-      answer_reads(task.parts, view, one);
-    }
-    count(one, task.info, reply_at);
-  }
-}
-
-void Server::answer_reads(const std::vector<Task>& parts, const ReadView& view, Conn& one) const {
-  const size_t reply_at = one.output.size();
-  ReplyWriter out(one.output, one.session.protocol);
-  out.array(parts.size());
-  for (const Task& part : parts) {
-    answer_read(*part.info, part.words, view, out);
-    if (one.output.size() - reply_at <= limits::kRedisReplyBytesMax) continue;
-    one.output.resize(reply_at);
-    return out.error("ERR the replies of a transaction have at most " +
-                     std::to_string(limits::kRedisReplyBytesMax) + " bytes together; read less at once");
-  }
-}
-
-void Server::refuse_all(Conn& one, const std::vector<Task>& group, std::string_view error) {
-  if (error == kNoLeader || error == kBusy) one.refusal = error;
-  for (const Task& task : group) {
-    const size_t reply_at = one.output.size();
-    ReplyWriter(one.output, one.session.protocol).error(error);
-    count(one, task.info, reply_at);
-  }
-}
-
-void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
-  const size_t reply_at = one.output.size();
-  ReplyWriter out(one.output, one.session.protocol);
-  if (!task.error.empty()) {
-    if (task.error == kNoLeader) one.refusal = kNoLeader;
-    out.error(task.error);
-  } else if (!task.reply.empty()) {
-    out.simple(task.reply);
-  } else if (task.info->command == Command::kExec) {
-    out.array(0);  // an empty transaction
-  } else if (task.info->command == Command::kAuth || task.info->command == Command::kHello) {
-    if (!greet(one, task, caught_up, now)) {
-      one.group.push_back(std::move(task));
-      return begin_reads(conn, false, now);
-    }
-  } else if (task.info->command == Command::kQuit) {
-    out.ok();
-    one.closes = true;
-  } else {
-    answer_local(*task.info, task.words, one.session, {gateway_, options_.version, conns_.size(), now}, out);
-  }
-  count(one, task.info, reply_at);
-}
-
-bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
-  Session& session = one.session;
-  const auto refuse = [&](std::string_view error) {
-    ReplyWriter(one.output, session.protocol).error(error);
-    return true;
+  if (read.failure)
+    return refuse_all(conn, one, group, *read.failure == ReadFailure::kBusy ? kBusy : kNoLeader);
+  if (group.front().kind == TaskKind::kLocal) return run(conn, one, std::move(group.front()), true, now);
+  // The token may have been revoked since the commands came. Each checks its own rights.
+  if (!gateway_.confirm(one.session.caller, now)) return refuse_all(conn, one, group, kNoAuthentication);
+  const Store& store = gateway_.store();
+  Context context = context_of(one, now);
+  context.now.lease_ms = read.lease_ms;
+  Overlay keys(&store.kv());
+  const size_t before = one.output.size();
+  uint64_t work = 0;
+  size_t done = 0;
+  const auto has_done_enough = [&] {
+    return done > 0 && (one.output.size() >= limits::kRedisOutputEnough || work >= limits::kRedisEntryWork);
   };
-  std::variant<Greeting, std::string> read = read_greeting(task.info->command, task.words);
-  if (const auto* error = std::get_if<std::string>(&read)) return refuse(*error);
-  const auto& greeting = std::get<Greeting>(read);
-  if (greeting.credentials) {
-    const auto& [name, secret] = *greeting.credentials;
-    // A token from a file often has a line end.
-    shown::Password password{std::nullopt, trimmed(secret)};
-    if (name != "default") password.name = name;
-    Identification who = gateway_.identify(password, now, caught_up);
-    if (std::holds_alternative<NotYet>(who)) return false;
-    auto* caller = std::get_if<Caller>(&who);
-    if (caller == nullptr) return refuse(kWrongPassword);
-    const ApiToken& token = gateway_.token_of(*caller);
-    session.caller = std::move(*caller);
-    session.user = token.name;
-    session.first_namespace = token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
-    one.reader.trust();
+  for (; done < group.size() && !has_done_enough(); ++done) {
+    Task& task = group[done];
+    if (task.words.empty()) {
+      ++context.seed;
+      Ran ran = run_unit(keys, context, task.unit);
+      work += ran.work;
+      if (ran.scanned) cursors_.remember(std::move(*ran.scanned));
+      finish_unit(conn, one, std::move(task), ran.result, now);
+    } else if (const auto refusal = obstacle(gateway_, one.session, *task.info, one.session.database, now)) {
+      run(conn, one, Task::failed(task.info, *refusal), true, now);
+    } else if (task.is(Handling::kWatch)) {
+      watch(conn, one, task);
+    } else {
+      one.listing.emplace(store, one.session.ns(), std::move(task.words[1]));
+    }
   }
-  if (task.info->command == Command::kAuth) {
-    ReplyWriter(one.output, session.protocol).ok();
-    return true;
-  }
-  if (!session.is_known()) {
-    return refuse(
-        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
-        "<user> "
-        "<pass> option can be used to authenticate the client and select the RESP protocol version at the "
-        "same time");
-  }
-  session.protocol = greeting.protocol.value_or(session.protocol);
-  ReplyWriter out(one.output, session.protocol);
-  answer_hello(greeting, session, out);
-  return true;
+  put_back(one, group, done);
+  for_reads_.spend(std::max<size_t>(one.output.size() - before, work * limits::kRedisBytesPerWork / 4));
 }
 
-void Server::count(const Conn& one, const CommandInfo* info, size_t reply_at) {
-  const std::string_view name = info == nullptr ? "unknown" : info->name;
-  ++metrics_.redis_commands[{name, one.output[reply_at] == '-'}];
+void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error) {
+  if (error == kNoLeader || error == kBusy || error == kOutdated) one.refusal = error;
+  unblock(conn, one);
+  for (const Task& task : group) {
+    if (task.unit.waiter) holder_.end_wait(*task.unit.waiter, false);
+    const size_t reply_at = one.output.size();
+    one.out().error(error);
+    count(one, task.info, reply_at);
+  }
 }
 
 }  // namespace patronus::redis

@@ -2,31 +2,33 @@
 // command.
 //
 // A client may send many commands at once. Those that follow each other and only read are a group, and so are
-// those that write. A group is one request to the core: one round for all reads, or one entry of the log for
-// all writes. The next group begins when the last one is answered. So commands take effect in the order in
-// which they were sent.
+// those that write, and scripts. A group is one request to the core: one round for all reads, or one entry of
+// the log. The next group begins when the last one is answered. So commands take effect in the order in which
+// they were sent.
 #pragma once
 
-#include <deque>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "core/state/redis/news.h"
+#include "core/state/redis/scans.h"
 #include "io/auth/remote.h"
 #include "io/clients/client_room.h"
 #include "io/clients/turn.h"
 #include "io/gateway/gateway.h"
 #include "io/metrics/metrics.h"
 #include "io/ports.h"
+#include "io/redis/connection.h"
+#include "io/redis/holder.h"
 #include "io/redis/limits.h"
-#include "io/redis/protocol/request_reader.h"
-#include "io/redis/reads.h"
-#include "io/redis/session.h"
-#include "io/redis/task.h"
-#include "io/redis/transaction.h"
 
 namespace patronus::redis {
 
@@ -37,6 +39,7 @@ struct Options {
   size_t connections = limits::kRedisConnectionsMax;
   size_t input_bytes = limits::kRedisInputBytesMax;
   size_t unwritten_bytes = limits::kRedisUnwrittenBytesMax;
+  Address address = {};  // at which clients reach this node
 };
 
 class Server final : private Gateway::Codec {
@@ -52,46 +55,55 @@ class Server final : private Gateway::Codec {
   void end_of_input(ConnId conn);
   void ended(ConnId conn);
   void written(ConnId conn, size_t bytes);
+  // Passes what an entry has published to this node's subscribers.
+  void announce(const std::vector<News>& all, Now now);
 
   // Writes out the replies since the last flush, and begins what clients have sent meanwhile.
   void flush(Now now);
   // Accepts no more connections, and closes each one once its commands are answered, so that clients connect
   // to other nodes.
   void close_listener();
-  // After close_listener(): true if all connections are closed.
-  bool may_end() const { return conns_.empty(); }
+  // After close_listener(): true if all connections are closed, and the cluster knows.
+  bool may_end() const { return conns_.empty() && orphans_.empty() && holder_.is_quiet(); }
 
   // Unanswered requests to the core; and bytes of commands and of unread replies.
   size_t unanswered() const { return unanswered_; }
   size_t held_bytes() const { return buffered_ + unwritten_; }
-  Instant deadline() const { return touched_.empty() && postponed_.empty() ? Instant::never() : Instant{}; }
+  Instant deadline() const;
   // Why clients were disconnected within the last limits::kShortageShown; empty if none were.
   std::string shortage(Now now) const;
 
  private:
-  struct Conn {
-    explicit Conn(const RequestLimits& limits) : reader(limits) {}
-    RequestReader reader;
-    Session session;
-    std::string output;
-    Transaction transaction;
-    std::deque<Task> tasks;   // understood, but not begun
-    std::vector<Task> group;  // the core works on them
-    // Clients repeat a whole pipeline if one command is refused with such an error. So everything that was
-    // sent with it is refused too, or it would be done twice. Empty: nothing is refused.
-    std::string_view refusal;
-    bool is_busy = false;  // there is a group
-    bool is_paused = false;
-    bool is_touched = false;
-    bool input_ended = false;
-    bool closes = false;   // once the output is written
-    size_t buffered = 0;   // bytes of its commands, when last counted
-    size_t unwritten = 0;  // bytes given to the port that are not sent yet
-  };
+  using Conn = Connection;
+  using KeyName = std::pair<std::string, std::string>;  // namespace and key
+  struct Interest {
+    std::map<ConnId, Index> watchers;    // and since when
+    std::map<uint64_t, ConnId> blocked;  // in the order of arrival
 
-  StoredAgain stored_again(const Edit& edit, const std::string& ns) const;
-  Task understand(Request&& request, Session& session, Now now) const;
-  std::optional<Task> next_task(Conn& one, Now now) const;
+    [[nodiscard]] bool empty() const { return watchers.empty() && blocked.empty(); }
+  };
+  // An element waits for a client of another node.
+  struct Stall {
+    Instant until;
+    Waiter first;
+  };
+  using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name
+
+  // tasks.cpp: from words to tasks, and those that need no other node.
+  Task understand(Request&& request, Conn& one, Now now);
+  std::optional<Task> next_task(ConnId conn, Conn& one, Now now);
+  void make_unit(Conn& one, Task& task, Now now);
+  void make_transaction(Conn& one, Task& task, Now now);
+  Context context_of(const Conn& one, Now now) const;
+  void answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, Now now);
+  // `caught_up`: this node knows all tokens that existed when the client sent the command.
+  void run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now);
+  // AUTH and HELLO. Returns false if this node must catch up first.
+  [[nodiscard]] bool greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now now);
+  // Counts the command. Its reply begins at this position of the output.
+  void count(const Conn& one, const CommandInfo* info, size_t reply_at);
+
+  // server.cpp: groups.
   // Begins the client's next commands, as far as possible.
   void work(ConnId conn, Conn& one, Now now);
   void begin_group(ConnId conn, Conn& one, Task&& first, Now now);
@@ -101,19 +113,39 @@ class Server final : private Gateway::Codec {
   void answered(RequestId request, const Answer& answer, Now now) override;
   void finish(RequestId request, const Answer& answer, Now now);
   void finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read, Now now);
-  void finish_writes(Conn& one, const std::vector<Task>& group, const WriteResult& result);
-  // `caught_up`: this node knows all tokens that existed when the client sent the command.
-  void run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now);
-  // AUTH and HELLO. Returns false if this node must catch up first.
-  [[nodiscard]] bool greet(Conn& one, const Task& task, bool caught_up, Now now);
-  void refuse_all(Conn& one, const std::vector<Task>& group, std::string_view error);
-  // Answers a transaction that only reads.
-  void answer_reads(const std::vector<Task>& parts, const ReadView& view, Conn& one) const;
-  // Counts the command. Its reply begins at this position of the output.
-  void count(const Conn& one, const CommandInfo* info, size_t reply_at);
+  void finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result, Now now);
+  void finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now);
+  void refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error);
 
+  // waits.cpp: WATCH, and blocking commands.
+  void watch(ConnId conn, Conn& one, const Task& task);
+  void unwatch(ConnId conn, Conn& one);
+  void block(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now);
+  void unblock(ConnId conn, Conn& one);
+  // Its time is over.
+  void give_up(ConnId conn, Conn& one);
+  // Finds those that the entries since the last call concern.
+  void follow_changes();
+  void wake_blocked(Now now);
+  void offer(const KeyName& name, Now now);
+  void try_again(ConnId conn, bool overtakes, Now now);
+
+  // channels.cpp
+  void change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now);
+  void confirm_subscriptions(ConnId conn, Conn& one);
+  // Returns the number of the note.
+  uint64_t set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now);
+  void end_subscriptions(ConnId conn, Conn& one, Now now);
+  // `ns` is what the receivers must be allowed to read.
+  void deliver(const Channel& channel, std::string_view message, std::string_view ns, Now now);
+  void announce_key_event(const News& news, Now now);
+  void follow_holder(Now now);
+
+  // connections.cpp
   void touch(ConnId conn, Conn& one);
   void recount(Conn& one);
+  // True if a pop is under way, or not delivered yet.
+  bool has_pops() const;
   void flush_one(ConnId conn, Now now);
   void admit_another(Now now);
   void free_memory(size_t Conn::* held, size_t total, std::string_view what, Now now);
@@ -124,6 +156,7 @@ class Server final : private Gateway::Codec {
   Gateway& gateway_;
   Ports& ports_;
   Metrics& metrics_;
+  const Instant started_;
   ScanCursors cursors_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
   ClientRoom room_;        // all of conns_
@@ -136,6 +169,18 @@ class Server final : private Gateway::Codec {
   bool is_draining_ = false;
   std::string shortage_;
   Instant shortage_at_;
+
+  Holder holder_;
+  uint64_t last_ticket_ = 0;
+  std::map<KeyName, Interest> interests_;
+  Index followed_;              // by follow_changes()
+  std::set<KeyName> to_offer_;  // to those that are blocked
+  std::map<KeyName, Stall> stalls_;
+  std::set<std::pair<Instant, ConnId>> blocked_;  // by the end of their time
+  std::map<ConnId, Waiter> orphans_;              // whose client has left during a pop
+  std::map<Channel, std::set<ConnId>> channels_;
+  std::set<ConnId> subscribing_;
+  size_t announced_ = 0;  // bytes since the last flush
 };
 
 }  // namespace patronus::redis

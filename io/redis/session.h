@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
+#include "io/config/address.h"
 #include "io/gateway/caller.h"
 #include "io/gateway/gateway.h"
 #include "io/redis/command_table.h"
@@ -34,10 +36,13 @@ struct Session {
 inline constexpr std::string_view kNoLeader =
     "CLUSTERDOWN the cluster has no leader now, so nothing was done; try again";
 
-// Why the client may not use this command; nullopt if it may. A client whose token has ended is unknown from
-// then on.
-[[nodiscard]] std::optional<std::string> obstacle(Gateway& gateway, Session& session, const CommandInfo& info,
-                                                  Now now);
+inline constexpr std::string_view kNoAuthentication = "NOAUTH Authentication required.";
+// Clients choose what they use by the version. This is the one whose commands and errors nodes have.
+inline constexpr std::string_view kRedisVersion = "7.0.0";
+
+// Why the client may not use this command in this database; nullopt if it may.
+[[nodiscard]] std::optional<std::string> obstacle(const Gateway& gateway, const Session& session,
+                                                  const CommandInfo& info, int64_t database, Now now);
 
 // AUTH, or HELLO.
 struct Greeting {
@@ -51,24 +56,26 @@ struct Greeting {
   std::optional<std::string> client_name;
 };
 // Returns an error if the words have no meaning.
-[[nodiscard]] std::variant<Greeting, std::string> read_greeting(Command command,
+[[nodiscard]] std::variant<Greeting, std::string> read_greeting(bool is_auth,
                                                                 const std::vector<std::string>& words);
 
 inline constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
-// For HELLO and INFO.
+// For the commands that a node answers by itself.
 struct ServerView {
   const Gateway& gateway;
   std::string_view version;
+  const Address& address;
   size_t clients = 0;
-  Now now;
+  size_t clients_max = 0;
+  size_t blocked = 0;
+  Duration uptime{};
+  bool serves = false;  // clients should use this node
+  std::function<std::vector<const Session*>()> sessions;
 };
 
 // Answers HELLO of a known client.
 void answer_hello(const Greeting& greeting, Session& session, ReplyWriter& out);
-// Answers the commands of the kind kLocal, without AUTH, HELLO and QUIT.
-void answer_local(const CommandInfo& info, const std::vector<std::string>& words, Session& session,
-                  const ServerView& server, ReplyWriter& out);
 
 }  // namespace patronus::redis

@@ -1,54 +1,62 @@
 // A client's command that was read, and waits for its turn.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/state/redis/redis_ops.h"
 #include "io/redis/command_table.h"
 #include "io/redis/writes.h"
 
 namespace patronus::redis {
 
-// Values that are stored again although the client doesn't send them: APPEND and EXPIRE are short themselves.
-struct StoredAgain {
-  size_t count = 0;
-  size_t bytes = 0;     // an upper bound
-  size_t longest = 0;   // value that is set
-  size_t appended = 0;  // to values
-
-  // Adds those of the commands that follow. What came before may have made their values longer.
-  void add(const StoredAgain& next) {
-    bytes += next.bytes + next.count * (longest + appended);
-    count += next.count;
-    longest = std::max(longest, next.longest);
-    appended += next.appended;
-  }
+enum class TaskKind : uint8_t {
+  kLocal,  // needs no other node
+  kRead,
+  kWrite,
+  kScript,
+  kEdits,  // a write while the cluster has protocol version 1
 };
 
 struct Task {
-  const CommandInfo* info = nullptr;    // null if there is no such command
+  const CommandInfo* info = nullptr;  // null if there is no such command
+  const NodeCommand* own = nullptr;   // null for those of the core
+  TaskKind kind = TaskKind::kLocal;
   std::string error = {};               // not empty: the reply, and nothing else happens
   std::string_view reply = {};          // the same, for a short text such as QUEUED
-  std::vector<std::string> words = {};  // unless it writes
-  Write write = {};
-  size_t edits = 0;        // of the write
-  size_t bytes = 0;        // of all words
-  StoredAgain again = {};  // by the write
-  // For EXEC: the commands of the transaction. `write` has the edits of all.
-  std::vector<Task> parts = {};
+  std::vector<std::string> words = {};  // until it is packed; the node's own commands keep them
+  Unit unit = {};
+  std::vector<Write> edits = {};        // for each command of the unit
+  std::optional<int64_t> selects = {};  // the database after a transaction
+  size_t bytes = 0;
 
-  CommandKind kind() const {
-    if (!error.empty() || !reply.empty()) return CommandKind::kLocal;
-    if (parts.empty()) return info->kind;
-    return edits == 0 ? CommandKind::kRead : CommandKind::kWrite;
+  [[nodiscard]] static Task failed(const CommandInfo* info, std::string_view error) {
+    return {.info = info, .error = std::string(error)};
   }
-  // Returns the value from before. An entry of the log returns one at most.
-  bool returns_old() const;
-  // Looks at many keys.
-  bool lists() const;
+  [[nodiscard]] bool is(Handling handling) const { return own != nullptr && own->handling == handling; }
+  [[nodiscard]] bool blocks() const { return info->has(kBlocks); }
+  // It looks at many keys.
+  [[nodiscard]] bool lists() const { return info->name == "keys" || info->name == "scan"; }
 };
+
+// What a command with these flags is, or a transaction with those of all its commands.
+[[nodiscard]] constexpr TaskKind kind_of(uint8_t flags) {
+  if ((flags & kRunsScripts) != 0) return TaskKind::kScript;
+  return (flags & kWrites) != 0  ? TaskKind::kWrite
+         : (flags & kReads) != 0 ? TaskKind::kRead
+                                 : TaskKind::kLocal;
+}
+
+// The database, if the command is a SELECT that succeeds.
+[[nodiscard]] std::optional<int64_t> selected_by(Words words);
+
+// Valid as long as the strings.
+[[nodiscard]] inline std::vector<std::string_view> views_of(const std::vector<std::string>& words) {
+  return {words.begin(), words.end()};
+}
 
 }  // namespace patronus::redis

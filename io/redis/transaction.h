@@ -1,9 +1,12 @@
-// MULTI, EXEC and DISCARD. The commands between MULTI and EXEC are kept, and then done as one: nothing else
-// happens between them, and no client sees only some of them. If one of them is wrong, none is done.
+// MULTI, EXEC and DISCARD. The commands between MULTI and EXEC are kept, and then done as one unit: nothing
+// else happens between them, and no client sees only some of them. If one is refused when it comes, none is
+// done.
 #pragma once
 
 #include <cstddef>
-#include <vector>
+#include <cstdint>
+#include <optional>
+#include <string>
 
 #include "io/redis/task.h"
 
@@ -11,22 +14,23 @@ namespace patronus::redis {
 
 class Transaction {
  public:
-  // Takes the client's next command. Returns what to do now: the command itself, or what stands for it.
+  // Takes the client's next command. Returns what to do now: the command itself, or what stands for it. For
+  // EXEC, the unit has the commands as the client has sent them.
   [[nodiscard]] Task take(Task&& task);
+  [[nodiscard]] bool is_open() const { return is_open_; }
+  // The database that its commands have selected so far.
+  [[nodiscard]] std::optional<int64_t> database() const { return database_; }
   // Memory held for commands that wait for EXEC.
-  [[nodiscard]] size_t bytes() const { return bytes_; }
+  [[nodiscard]] size_t bytes() const { return commands_.size(); }
 
  private:
   [[nodiscard]] Task queue(Task&& task);
-  [[nodiscard]] Task execute(Task&& exec);
-  [[nodiscard]] Task refuse(const Task& task, std::string why);
-  void end();
 
   bool is_open_ = false;
   bool is_broken_ = false;  // a command was refused
-  std::vector<Task> parts_;
-  size_t bytes_ = 0;
-  StoredAgain again_;
+  std::string commands_;    // packed
+  uint8_t flags_ = 0;       // of all of them
+  std::optional<int64_t> database_;
 };
 
 }  // namespace patronus::redis

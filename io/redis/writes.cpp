@@ -8,13 +8,17 @@
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
 #include "core/state/kv/key_ops.h"
-#include "io/redis/protocol/words.h"
-#include "io/redis/reads.h"
+#include "core/state/redis/text.h"
 
 namespace patronus::redis {
 namespace {
 
 constexpr int64_t kMsPerSecond = 1'000;
+constexpr int64_t kNoKey = -2;
+constexpr std::string_view kOldWrites =
+    " append decr decrby del expire expireat getdel getex getset incr incrby mset persist pexpire pexpireat "
+    "psetex "
+    "set setex setnx unlink ";
 
 // What is wrong with a command, as its client is told; nullopt if nothing is.
 using Error = std::optional<std::string>;
@@ -34,14 +38,14 @@ std::string bad_expiry(const CommandInfo& info) {
 }
 
 // A time as a client gives it: in seconds or milliseconds, from now on or since 1970.
-struct TimeUnit {
+struct EditTimeUnit {
   bool is_seconds = true;
   bool is_absolute = false;
 };
 
 // Reads a time into `edit`. Times of the past become 0. Unless `may_be_past`, negative ones are an error.
 // Keys live for ten years at most, so later times become that.
-Error read_time(const CommandInfo& info, std::string_view text, TimeUnit unit, int64_t wall_ms,
+Error read_time(const CommandInfo& info, std::string_view text, EditTimeUnit unit, int64_t wall_ms,
                 bool may_be_past, Edit& edit) {
   const std::optional<int64_t> number = exact_number(text);
   if (!number) return std::string(kNoInteger);
@@ -57,23 +61,23 @@ Error read_time(const CommandInfo& info, std::string_view text, TimeUnit unit, i
   return std::nullopt;
 }
 
-std::optional<TimeUnit> time_option(std::string_view word) {
-  if (is_word(word, "ex")) return TimeUnit{true, false};
-  if (is_word(word, "px")) return TimeUnit{false, false};
-  if (is_word(word, "exat")) return TimeUnit{true, true};
-  if (is_word(word, "pxat")) return TimeUnit{false, true};
+std::optional<EditTimeUnit> time_option(std::string_view word) {
+  if (is_word(word, "ex")) return EditTimeUnit{true, false};
+  if (is_word(word, "px")) return EditTimeUnit{false, false};
+  if (is_word(word, "exat")) return EditTimeUnit{true, true};
+  if (is_word(word, "pxat")) return EditTimeUnit{false, true};
   return std::nullopt;
 }
 
 // The options of SET and GETEX, from words[at] on.
 Error read_options(const CommandInfo& info, const std::vector<std::string>& words, size_t at, int64_t wall_ms,
                    Edit& edit) {
-  const bool is_set = info.command == Command::kSet;
+  const bool is_set = info.name == "set";
   bool has_life = false;
-  std::optional<std::pair<std::string_view, TimeUnit>> time;
+  std::optional<std::pair<std::string_view, EditTimeUnit>> time;
   for (; at < words.size(); ++at) {
     const std::string& word = words[at];
-    const std::optional<TimeUnit> unit = time_option(word);
+    const std::optional<EditTimeUnit> unit = time_option(word);
     const bool is_missing = is_set && is_word(word, "nx") && edit.condition != EditIf::kExists;
     const bool is_there = is_set && is_word(word, "xx") && edit.condition != EditIf::kMissing;
     if (is_missing || is_there) {
@@ -124,8 +128,8 @@ Error read_expire(const CommandInfo& info, const std::vector<std::string>& words
                   Edit& edit) {
   edit.kind = EditKind::kKeep;
   if (Error error = read_expire_options(words, edit)) return error;
-  const bool is_seconds = info.command == Command::kExpire || info.command == Command::kExpireat;
-  const bool is_absolute = info.command == Command::kExpireat || info.command == Command::kPexpireat;
+  const bool is_seconds = info.name == "expire" || info.name == "expireat";
+  const bool is_absolute = info.name == "expireat" || info.name == "pexpireat";
   return read_time(info, words[2], {is_seconds, is_absolute}, wall_ms, true, edit);
 }
 
@@ -134,7 +138,7 @@ Error read_sum(const CommandInfo& info, const std::vector<std::string>& words, E
   edit.life = EditLife::kKeep;
   const std::optional<int64_t> number = words.size() == 2 ? 1 : exact_number(words[2]);
   if (!number) return std::string(kNoInteger);
-  const bool subtracts = info.command == Command::kDecr || info.command == Command::kDecrby;
+  const bool subtracts = info.name == "decr" || info.name == "decrby";
   if (subtracts && *number == std::numeric_limits<int64_t>::min()) return "ERR decrement would overflow";
   edit.number = subtracts ? -*number : *number;
   return std::nullopt;
@@ -155,14 +159,15 @@ Error read_getex(const CommandInfo& info, const std::vector<std::string>& words,
 Error read_look(const CommandInfo& info, size_t words, Edit& edit, ReplyShape& shape) {
   edit.kind = EditKind::kKeep;
   edit.condition = EditIf::kMissing;
-  edit.returns_old = info.command == Command::kGet;
-  shape = info.command == Command::kGet    ? ReplyShape::kOld
-          : info.command == Command::kTtl  ? ReplyShape::kTtl
-          : info.command == Command::kPttl ? ReplyShape::kPttl
-                                           : ReplyShape::kExists;
-  const bool is_possible = shape != ReplyShape::kExists || (info.command == Command::kExists && words == 2);
+  edit.returns_old = info.name == "get";
+  shape = info.name == "get"    ? ReplyShape::kOld
+          : info.name == "ttl"  ? ReplyShape::kTtl
+          : info.name == "pttl" ? ReplyShape::kPttl
+                                : ReplyShape::kExists;
+  const bool is_possible = shape != ReplyShape::kExists || (info.name == "exists" && words == 2);
   if (is_possible) return std::nullopt;
-  return "ERR a transaction that writes can read only with GET, TTL, PTTL and EXISTS of one key, not with '" +
+  return "ERR a transaction that writes can read only with GET, TTL, PTTL and EXISTS of one key until all "
+         "nodes are upgraded, not with '" +
          std::string(info.name) + "'; nothing was done";
 }
 
@@ -171,50 +176,35 @@ Error read_edit(const CommandInfo& info, std::vector<std::string>& words, int64_
                 ReplyShape& shape) {
   Error error;
   size_t value_at = 2;
-  if (info.kind == CommandKind::kRead) return read_look(info, words.size(), edit, shape);
-  switch (info.command) {
-    case Command::kSet:
-      error = read_options(info, words, 3, wall_ms, edit);
-      shape = edit.returns_old ? ReplyShape::kOld : ReplyShape::kOkOrNull;
-      break;
-    case Command::kGetset:
-      edit.returns_old = true;
-      shape = ReplyShape::kOld;
-      break;
-    case Command::kSetnx:
-      edit.condition = EditIf::kMissing;
-      shape = ReplyShape::kCount;
-      break;
-    case Command::kSetex:
-    case Command::kPsetex:
-      value_at = 3;
-      error = read_time(info, words[2], {info.command == Command::kSetex, false}, wall_ms, false, edit);
-      break;
-    case Command::kAppend:
-      edit.kind = EditKind::kAppend;
-      edit.life = EditLife::kKeep;
-      shape = ReplyShape::kNumber;
-      break;
-    case Command::kGetdel:
-    case Command::kGetex:
-      edit.kind = EditKind::kDelete;
-      edit.returns_old = true;
-      shape = ReplyShape::kOld;
-      return info.command == Command::kGetex ? read_getex(info, words, wall_ms, edit) : std::nullopt;
-    case Command::kPersist:
-      edit.kind = EditKind::kKeep;
-      edit.condition = EditIf::kEnding;
-      shape = ReplyShape::kCount;
-      return std::nullopt;
-    case Command::kExpire:
-    case Command::kExpireat:
-    case Command::kPexpire:
-    case Command::kPexpireat:
-      shape = ReplyShape::kCount;
-      return read_expire(info, words, wall_ms, edit);
-    default:
-      shape = ReplyShape::kNumber;
-      return read_sum(info, words, edit);
+  const std::string_view name = info.name;
+  shape = ReplyShape::kCount;
+  if (name == "set") {
+    error = read_options(info, words, 3, wall_ms, edit);
+    shape = edit.returns_old ? ReplyShape::kOld : ReplyShape::kOkOrNull;
+  } else if (name == "setnx") {
+    edit.condition = EditIf::kMissing;
+  } else if (name.ends_with("setex")) {
+    value_at = 3;
+    shape = ReplyShape::kOk;
+    error = read_time(info, words[2], {name == "setex", false}, wall_ms, false, edit);
+  } else if (name == "append") {
+    edit.kind = EditKind::kAppend;
+    edit.life = EditLife::kKeep;
+    shape = ReplyShape::kNumber;
+  } else if (name.starts_with("get")) {
+    edit.returns_old = true;
+    shape = ReplyShape::kOld;
+    if (name != "getset") edit.kind = EditKind::kDelete;
+    if (name != "getset") return name == "getex" ? read_getex(info, words, wall_ms, edit) : std::nullopt;
+  } else if (name == "persist") {
+    edit.kind = EditKind::kKeep;
+    edit.condition = EditIf::kEnding;
+    return std::nullopt;
+  } else if (name.find("expire") != std::string_view::npos) {
+    return read_expire(info, words, wall_ms, edit);
+  } else {
+    shape = ReplyShape::kNumber;
+    return read_sum(info, words, edit);
   }
   if (!error) error = value_error(words[value_at]);
   if (!error) edit.value = Blob(std::move(words[value_at]));
@@ -256,14 +246,19 @@ std::string_view error_of(EditOutcome outcome) {
 }
 static_assert(limits::kWideValueBytesMax == 1'572'864, "an error above names it");
 
-}  // namespace
-
 std::variant<Write, std::string> read_write(const CommandInfo& info, std::vector<std::string>&& words,
                                             int64_t wall_ms) {
   Write write;
   Error error;
-  const bool deletes = info.command == Command::kDel || info.command == Command::kUnlink;
-  if (deletes || info.command == Command::kMset) {
+  const bool deletes = info.name == "del" || info.name == "unlink";
+  if (info.has(kReads) && !info.has(kRunsScripts)) {
+    Edit& edit = write.edits.emplace_back();
+    error = read_look(info, words.size(), edit, write.shape);
+    if (!error) error = key_error(words[1]);
+    if (!error) edit.key = std::move(words[1]);
+  } else if (kOldWrites.find(' ' + std::string(info.name) + ' ') == std::string_view::npos) {
+    error = kNeedsUpgrade;
+  } else if (deletes || info.name == "mset") {
     if (!deletes && words.size() % 2 == 0) return wrong_word_count(info.name);
     write.shape = deletes ? ReplyShape::kCount : ReplyShape::kOk;
     error = read_edits(words, !deletes, write.edits);
@@ -297,9 +292,54 @@ void answer_write(ReplyShape shape, std::span<const EditResult> results, ReplyWr
     case ReplyShape::kPttl:
       return out.number(first.number);
     case ReplyShape::kTtl:
-      return out.number(in_seconds(first.number));
+      return out.number(first.number < 0 ? first.number : (first.number + kMsPerSecond / 2) / kMsPerSecond);
     case ReplyShape::kExists:
       return out.number(first.number == kNoKey ? 0 : 1);
+  }
+}
+
+}  // namespace
+
+std::variant<std::vector<Write>, std::string> edits_of(const Unit& unit, int64_t wall_ms, bool lacks_room) {
+  if (!unit.watched.empty()) return std::string(kNeedsUpgrade);
+  std::vector<Write> writes;
+  size_t edits = 0;
+  int64_t returned = 0;
+  Unpacker commands(unit.commands.view());
+  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
+    std::variant<Write, std::string> read =
+        read_write(*find_command(words), {words.begin(), words.end()}, wall_ms);
+    if (auto* error = std::get_if<std::string>(&read)) return std::move(*error);
+    const Write& write = writes.emplace_back(std::get<Write>(std::move(read)));
+    if (lacks_room && std::ranges::any_of(write.edits, stores_value)) return std::string(kOutOfMemory);
+    edits += write.edits.size();
+    returned += std::ranges::count_if(write.edits, &Edit::returns_old);
+  }
+  if (returned > 1) {
+    return "ERR a transaction that writes can return only one value until all nodes are upgraded, by GET, "
+           "GETDEL, "
+           "GETEX, GETSET or SET with GET; nothing was done";
+  }
+  if (edits > limits::kEditsMax)
+    return "ERR a transaction changes at most " + std::to_string(limits::kEditsMax) +
+           " keys; nothing was done";
+  return writes;
+}
+
+bool may_share_entry(const Write& write) {
+  const auto is_plain = [](const Edit& edit) {
+    return !edit.returns_old && edit.kind != EditKind::kAppend && edit.kind != EditKind::kKeep;
+  };
+  return write.edits.size() <= limits::kEditsMax / limits::kRedisUnitsMax &&
+         std::ranges::all_of(write.edits, is_plain);
+}
+
+void answer_edits(const std::vector<Write>& writes, bool is_transaction, std::span<const EditResult>& results,
+                  ReplyWriter out) {
+  if (is_transaction) out.array(writes.size());
+  for (const Write& write : writes) {
+    answer_write(write.shape, results.first(write.edits.size()), out);
+    results = results.subspan(write.edits.size());
   }
 }
 

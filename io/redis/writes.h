@@ -1,4 +1,5 @@
-// Commands that write: each becomes edits of the replicated state, whose results give the reply.
+// Commands that write while the cluster has protocol version 1: each becomes edits of the replicated state,
+// whose results give the reply. That version has only these commands, and nothing new is built on them.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,8 @@
 #include <vector>
 
 #include "core/state/kv/edit_ops.h"
-#include "io/redis/command_table.h"
+#include "core/state/redis/commands.h"
+#include "core/state/redis/reply_writer.h"
 
 namespace patronus::redis {
 
@@ -30,17 +32,20 @@ struct Write {
   ReplyShape shape = ReplyShape::kOk;
 };
 
-// Reads a command of the kind kWrite, whose number of words is right. Returns an error if the words have no
-// meaning, or if the state can't hold the key or value. `wall_ms` is the cluster's time.
+inline constexpr std::string_view kNeedsUpgrade =
+    "ERR not every node knows this command yet; finish the upgrade of all nodes first";
+
+// One for each command of the unit, whose numbers of words are right. Returns an error if the words have no
+// meaning, or if this version can't do it. `wall_ms` is the cluster's time.
 //
 // Some commands that read become edits that change nothing, for transactions that also write: GET, TTL, PTTL,
-// and EXISTS with one key. Other reads return an error.
-[[nodiscard]] std::variant<Write, std::string> read_write(const CommandInfo& info,
-                                                          std::vector<std::string>&& words, int64_t wall_ms);
-
-inline constexpr std::string_view kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
-
-// `results` has one result for each of the command's edits.
-void answer_write(ReplyShape shape, std::span<const EditResult> results, ReplyWriter& out);
+// and EXISTS with one key.
+[[nodiscard]] std::variant<std::vector<Write>, std::string> edits_of(const Unit& unit, int64_t wall_ms,
+                                                                     bool lacks_room);
+// False if it returns a value, stores one again, or has many edits: an entry has limits for those.
+[[nodiscard]] bool may_share_entry(const Write& write);
+// Takes one of `results` for each edit.
+void answer_edits(const std::vector<Write>& writes, bool is_transaction, std::span<const EditResult>& results,
+                  ReplyWriter out);
 
 }  // namespace patronus::redis

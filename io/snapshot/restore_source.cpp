@@ -7,6 +7,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/mutant.h"
 #include "core/state/command.h"
+#include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/quota.h"
 #include "core/state/rows.h"
@@ -30,6 +31,7 @@ std::optional<std::string> RestoreSource::finish() {
 std::optional<std::string> RestoreSource::add(std::string_view key, std::string_view value) {
   if (key.empty()) return "a row of it has no key";
   if (is_key_row(key)) return add_key(key, value);
+  if (collections_.contains(ElementName::of(key).collection)) return put({kStagedElements, key, {}, value});
   if (!is_staged_table_row(key)) return std::nullopt;
   if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return fault;
   return put({kStagedTables, key, {}, value});
@@ -49,7 +51,8 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
     return "a key in it makes no sense";
   if (const auto at = cleared_.find(name.ns); at != cleared_.end() && row->mod_revision <= at->second)
     return std::nullopt;
-  if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes)
+  if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes ||
+      (row->is_collection() && target_.version < protocol::kCollections))
     return "it has keys that this cluster can store only once all its nodes are upgraded";
   const int64_t ttl_ms =
       row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;
@@ -64,8 +67,10 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
   }
   ++keys_;
   if (row->lease) ++leased_;
-  if (MUTANT(kRestoreExpiring)) return put({name.ns, row->key, row->content_type, row->value});
-  return put({name.ns, row->key, row->content_type, row->value, ttl_ms, row->lease});
+  if (row->is_collection()) collections_.insert(CollectionHead::of(row->head).id);
+  if (MUTANT(kRestoreExpiring))
+    return put({name.ns, row->key, row->content_type, row->stored(), 0, {}, row->type});
+  return put({name.ns, row->key, row->content_type, row->stored(), ttl_ms, row->lease, row->type});
 }
 
 uint64_t* RestoreSource::left_out_as(const KeyView& row) {

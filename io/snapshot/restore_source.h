@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -64,6 +65,7 @@ class RestoreSource {
   uint64_t leased_ = 0;
   KeysLeftOut left_out_;
   std::map<std::string, Index, std::less<>> cleared_;  // namespaces whose keys are deleted up to a revision
+  std::set<uint64_t> collections_;                     // whose keys are staged
   Tables tables_;                                      // checks that the staged rows of tables fit together
 };
 

@@ -51,6 +51,8 @@ std::pair<LogLevel, std::string_view> event_of(NoticeKind kind) {
       return {LogLevel::kWarn, "request_failed"};
     case NoticeKind::kSettings:
       return {LogLevel::kInfo, "settings"};
+    case NoticeKind::kScripts:
+      return {LogLevel::kWarn, "scripts"};
     case NoticeKind::kSlow:
       return {LogLevel::kWarn, "request_slow"};
   }

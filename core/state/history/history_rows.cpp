@@ -87,9 +87,10 @@ Stored take_change(Reader& in) {
   old.version = in.varint();
   old.expires_lease_ms = static_cast<int64_t>(in.varint());
   old.lease = LeaseId{in.varint()};
-  if (in.u8() != static_cast<uint8_t>(ValueType::kBytes)) in.fail();
+  old.type = static_cast<ValueType>(in.u8());
   old.content_type = take_text(in, limits::kContentTypeBytesMax);
-  if (one.replaced == Replaced::kRecord) old.value = take_text(in, limits::kEntryBytesMax);
+  if (one.replaced == Replaced::kRecord) old.set_stored(take_text(in, limits::kEntryBytesMax));
+  if (old.type > kLastValueType || (old.is_collection() && CollectionHead::of(old.head).id == 0)) in.fail();
   if (old.version == 0 || old.create_revision > old.mod_revision || old.mod_revision > one.revision)
     in.fail();
   return one;
@@ -168,7 +169,7 @@ std::optional<RowValue> Histories::row(std::string_view key) const {
   for (size_t i = 0; i < chunk.count; ++i) {
     const Stored one = stored_of(own.changes[chunk.first - own.chunks.front().first + i]);
     put_head(out, one);
-    if (one.replaced == Replaced::kRecord) put_text(out, one.before.value);
+    if (one.replaced == Replaced::kRecord) put_text(out, one.before.stored());
   }
   return value;
 }

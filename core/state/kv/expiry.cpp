@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/state/kv/leases.h"
 #include "core/state/kv/writes.h"
+#include "core/state/redis/holdings.h"
 
 namespace patronus {
 namespace {
@@ -24,6 +25,7 @@ std::vector<Item> expired_in(const std::string& ns, size_t count_max, const Keys
 // Removes a key that has expired. A lease goes after all its keys, so that none is forgotten; that may take
 // more than `count_max`. Returns how many keys it has removed.
 size_t remove_key(const std::string& ns, std::string_view key, size_t count_max, Transaction& keys) {
+  if (ns == redis::kHoldersNamespace) return redis::remove_holder(key, count_max, keys);
   const LeaseId lease =
       ns == kLeaseNamespace && !MUTANT(kKeepKeysOfLeases) ? lease_id(key).value_or(LeaseId{}) : LeaseId{};
   for (size_t removed = 0; removed < count_max; ++removed) {
@@ -73,6 +75,7 @@ void remove_expired(Transaction& keys) {
 }
 
 void tidy_up(Transaction& keys) {
+  keys.reap(limits::kElementsReapedPerApplyMax);
   const std::vector<std::string> due = due_namespaces(keys.keys(), limits::kKeysExpiredPerApplyMax);
   for (const std::string& ns : due) {
     const size_t left = remove_some(ns, limits::kKeysSweptPerApplyMax / due.size(), keys);

@@ -13,8 +13,11 @@ namespace patronus {
 namespace {
 
 // These take one byte.
-constexpr std::array<std::string_view, 3> kUsualTypes{"application/octet-stream", "text/plain; charset=utf-8",
-                                                      "application/json"};
+// The first ones are those of the ValueTypes.
+constexpr std::array<std::string_view, 8> kUsualTypes{
+    "application/octet-stream",  "application/x-redis-hash", "application/x-redis-set",
+    "application/x-redis-list",  "application/x-redis-zset", "application/x-redis-stream",
+    "text/plain; charset=utf-8", "application/json"};
 
 // Like Writer::varint(), in memory that is known to have room.
 char* put_number(char* at, uint64_t number) {
@@ -34,6 +37,8 @@ uint64_t take_number(const char*& at) {
 
 }  // namespace
 
+std::string_view content_type_of(ValueType type) { return kUsualTypes.at(static_cast<size_t>(type)); }
+
 void KeyView::set_value(const Blob& bytes) {
   value = bytes.view();
   blob = &bytes;
@@ -41,12 +46,14 @@ void KeyView::set_value(const Blob& bytes) {
 }
 
 void KeyView::share_value_of(const KeyView& other) {
+  type = other.type;
+  head = other.head;
   value = other.value;
   blob = other.blob;
   known_hash = other.known_hash;
 }
 
-uint64_t KeyView::value_hash() const { return known_hash ? *known_hash : hash64(value); }
+uint64_t KeyView::value_hash() const { return known_hash ? *known_hash : hash64(stored()); }
 
 Blob KeyView::own_value() const {
   if (blob != nullptr) return *blob;
@@ -68,7 +75,7 @@ KeyView view_of(std::string_view key, const Record& record) {
 Item::Item(const KeyView& content) {
   PATRONUS_ASSERT(content.key.size() <= limits::kWideKeyBytesMax, "decoders limit keys");
   const bool is_large = content.value.size() > kInlineBytesMax;
-  const std::string_view small = is_large ? std::string_view() : content.value;
+  const std::string_view small = is_large ? std::string_view() : content.stored();
   const auto usual =
       static_cast<size_t>(std::ranges::find(kUsualTypes, content.content_type) - kUsualTypes.begin());
   const std::string_view type = usual < kUsualTypes.size() ? std::string_view() : content.content_type;
@@ -99,7 +106,7 @@ Item::Large* Item::large() const {
 }
 
 std::string_view Item::content() const {
-  const std::string_view value = view().value;
+  const std::string_view value = view().stored();
   const char* first = reinterpret_cast<const char*>(head_) + head_->key_at;
   return {first, static_cast<size_t>(value.data() + value.size() - first)};
 }
@@ -156,7 +163,7 @@ KeyView Item::view() const {
   const size_t small = take_number(at);
   const size_t type_size = type - std::min(type, kUsualTypes.size());
   view.content_type = type < kUsualTypes.size() ? kUsualTypes[type] : std::string_view(at, type_size);
-  view.value = {at + type_size, small};
+  view.set_stored({at + type_size, small});
   if (const Large* own = large()) {
     view.set_value(own->value);
     view.known_hash = own->hash;

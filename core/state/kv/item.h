@@ -16,7 +16,10 @@
 namespace patronus {
 
 // What the value of a key is. The numbers are permanent, and rows have room for 16.
-enum class ValueType : uint8_t { kBytes = 0 };
+enum class ValueType : uint8_t { kBytes = 0, kHash = 1, kSet = 2, kList = 3, kSortedSet = 4, kStream = 5 };
+inline constexpr ValueType kLastValueType = ValueType::kStream;
+// What clients of HTTP see as the type of a collection; for kBytes, of a value that was given none.
+[[nodiscard]] std::string_view content_type_of(ValueType type);
 
 // A key as readers see it, and as writers describe it. It owns nothing: what the state returns is valid until
 // the key changes. Record explains the fields.
@@ -30,6 +33,7 @@ struct KeyView {
   Index mod_revision{};
   uint64_t version = 0;
   ValueType type = ValueType::kBytes;
+  std::string_view head = {};  // of a collection, whose value is empty (collection.h)
   // If they are set, a large value is neither copied nor hashed again.
   const Blob* blob = nullptr;
   std::optional<uint64_t> known_hash = {};
@@ -37,6 +41,10 @@ struct KeyView {
   // The blob must outlive the view.
   void set_value(const Blob& bytes);
   void share_value_of(const KeyView& other);
+  [[nodiscard]] bool is_collection() const { return type != ValueType::kBytes; }
+  // What is stored: the value, or the head. The type is set before.
+  [[nodiscard]] std::string_view stored() const { return is_collection() ? head : value; }
+  void set_stored(std::string_view bytes) { (is_collection() ? head : value) = bytes; }
   [[nodiscard]] bool is_temporary() const { return expires_lease_ms != 0 || lease; }
   [[nodiscard]] uint64_t value_hash() const;
   [[nodiscard]] Blob own_value() const;

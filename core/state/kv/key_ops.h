@@ -43,6 +43,8 @@ void serialize_value(auto& ar, Blob& value) {
 inline constexpr std::string_view kConfigNamespace = "_config";
 inline constexpr std::string_view kGroupNamespace = "_groups";
 inline constexpr std::string_view kSettingsNamespace = "_namespaces";
+// For each application of Redis clients, the letters of notify-keyspace-events.
+inline constexpr std::string_view kKeyEventsNamespace = "_redis_events";
 
 struct PutOp {
   static constexpr uint8_t kTag = 0;

@@ -52,7 +52,7 @@ RowValue encode_key_row(const KeyView& one) {
   if (is_shared) {
     value.tail = *one.blob;
   } else {
-    out.raw(one.value);
+    out.raw(one.stored());
   }
   return value;
 }
@@ -73,9 +73,11 @@ std::optional<KeyView> decode_key_row(std::string_view row_key, std::string_view
   one.create_revision = Index{in.u64()};
   one.mod_revision = Index{in.u64()};
   get_version(in, one);
-  if (one.version >> kTypeShift != static_cast<uint8_t>(ValueType::kBytes)) in.fail();
+  one.type = static_cast<ValueType>(one.version >> kTypeShift);
+  one.version &= (uint64_t{1} << kTypeShift) - 1;
   one.content_type = in.bytes(limits::kContentTypeBytesMax);
-  one.value = in.raw(in.remaining());
+  one.set_stored(in.raw(in.remaining()));
+  if (one.type > kLastValueType || (one.is_collection() && CollectionHead::of(one.head).id == 0)) in.fail();
   return in.ok() ? std::optional(one) : std::nullopt;
 }
 

@@ -1,6 +1,7 @@
 // A key as a row of the state (core/state/rows.h). The row's key is the namespace and the key, separated by a
 // zero byte, which no namespace contains. The row's value is the revisions, the version with the type of the
-// value, the time at which the key expires, its lease, the content type, and the value.
+// value, the time at which the key expires, its lease, the content type, and the value or a collection's
+// head.
 //
 // A key that is too long for LMDB has a row of another kind, named by a hash, whose value begins with the
 // key. While a namespace is being cleared, the row with the empty key says how far that is.
@@ -13,6 +14,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/types.h"
+#include "core/state/kv/collection.h"
 #include "core/state/kv/item.h"
 #include "core/state/rows.h"
 
@@ -30,7 +32,8 @@ constexpr size_t key_cost(size_t key, size_t value, size_t content_type) {
 
 inline size_t cost_of(const KeyView& one) {
   const size_t ends = (one.expires_lease_ms == 0 ? 0U : 1U) + (one.lease ? 1U : 0U);
-  return key_cost(one.key.size(), one.value.size(), one.content_type.size()) + ends * kExpiryOverheadBytes;
+  const size_t value = one.is_collection() ? CollectionHead::of(one.head).bytes : one.value.size();
+  return key_cost(one.key.size(), value, one.content_type.size()) + ends * kExpiryOverheadBytes;
 }
 
 // What a key adds to the hash of the state; it covers every field. `scratch` saves an allocation.

@@ -34,9 +34,15 @@ SortedList<Item, Space::ByKey>::Position Keys::position_of(const Space& space, s
   return space.items.lower_bound(key, places_[hash64(key) & (places_.size() - 1)]);
 }
 
-std::optional<KeyView> Keys::find_in(const Space& space, std::string_view key) const {
+const Item* Keys::find_item(const Space& space, std::string_view key) const {
+  if (space.items.empty()) return nullptr;
   const auto at = position_of(space, key);
-  return at != space.items.end() && at->key() == key ? std::optional(at->view()) : std::nullopt;
+  return at != space.items.end() && at->key() == key ? &*at : nullptr;
+}
+
+std::optional<KeyView> Keys::find_in(const Space& space, std::string_view key) const {
+  const Item* item = find_item(space, key);
+  return item != nullptr ? std::optional(item->view()) : std::nullopt;
 }
 
 std::optional<KeyView> Keys::find(std::string_view ns, std::string_view key) const {
@@ -95,9 +101,10 @@ uint64_t Keys::evicted(std::string_view ns) const {
 }
 
 std::optional<NextExpiry> Keys::next_expiry() const {
-  if (due_.empty()) return std::nullopt;
-  return NextExpiry{due_.begin()->first,
-                    std::max<size_t>(expiring_count_ + attachments_.size() + cleared_count_, 1)};
+  if (due_.empty() && !elements_.has_garbage()) return std::nullopt;
+  return NextExpiry{
+      elements_.has_garbage() ? 1 : due_.begin()->first,
+      std::max<size_t>(expiring_count_ + attachments_.size() + cleared_count_ + elements_.count(), 1)};
 }
 
 Keys::Spaces::iterator Keys::make_space(std::string_view ns) {
@@ -157,6 +164,7 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
     adjust<size_t>(keys.cleared_count, 1, adds);
     adjust<size_t>(cleared_count_, 1, adds);
   }
+  if (one.is_collection()) elements_.refer(CollectionHead::of(one.head).id, one.type, adds);
   if (one.lease && adds) attachments_.insert({ns, item});
   if (one.lease && !adds) attachments_.erase(attachments_.lower_bound({one.lease, ns, one.key}));
   if (is_long_key(one.key)) {
@@ -182,13 +190,16 @@ void Keys::follow_system_key(std::string_view ns, const KeyView& one, bool adds)
   for (const auto& [name, settings] : registry_.configured()) settle(name);
 }
 
-void Keys::set_clearing(std::string_view ns, const Clearing& clearing) {
+void Keys::set_clearing(std::string_view ns, const Clearing& clearing, const std::vector<KeyView>& later) {
   const auto space = make_space(ns);
   Space& keys = space->second;
   if (!keys.clearing || keys.clearing->revision != clearing.revision) {
     cleared_count_ += keys.count();
     keys.cleared_count = keys.items.size();
     keys.cleared_bytes = keys.bytes;
+    cleared_count_ -= later.size();
+    keys.cleared_count -= later.size();
+    for (const KeyView& one : later) keys.cleared_bytes -= cost_of(one);
   }
   store_clearing(space, keys.cleared_count == 0 ? std::nullopt : std::optional(clearing));
   settle(space);

@@ -17,6 +17,7 @@
 
 #include "core/raft/entry.h"
 #include "core/state/component.h"
+#include "core/state/kv/elements.h"
 #include "core/state/kv/item.h"
 #include "core/state/kv/key_range.h"
 #include "core/state/kv/key_rows.h"
@@ -79,7 +80,7 @@ class LongKeys : public CustomComponent {
 class Keys : public CustomComponent {
  public:
   static constexpr RowKinds kRows{RowKind::kKey, RowKind::kKey};
-  static auto tables(auto& keys) { return std::tie(keys, keys.long_keys_); }
+  static auto tables(auto& keys) { return std::tie(keys, keys.long_keys_, keys.elements_); }
   using Spaces = std::map<std::string, Space, std::less<>>;
   using Attachments = SortedList<Attachment, Attachment>;
   using Due = std::set<std::pair<int64_t, std::string>>;
@@ -94,6 +95,9 @@ class Keys : public CustomComponent {
   const Space& space(std::string_view ns) const;
   const Spaces& spaces() const { return spaces_; }
   std::optional<KeyView> find(std::string_view ns, std::string_view key) const;
+  // Null if there is none.
+  const Item* find_item(const Space& space, std::string_view key) const;
+  const Elements& elements() const { return elements_; }
   const Attachments& attachments() const { return attachments_; }
   // The namespaces by Space::due_lease_ms.
   const Due& due() const { return due_; }
@@ -124,7 +128,7 @@ class Keys : public CustomComponent {
   uint64_t evicted(std::string_view ns) const;
 
   size_t quota_bytes() const { return bytes_; }
-  uint64_t hash() const { return hash_; }
+  uint64_t hash() const { return hash_ + elements_.hash(); }
 
   // Rows (keys_rows.cpp).
   std::optional<RowValue> row(std::string_view key) const;
@@ -143,8 +147,9 @@ class Keys : public CustomComponent {
 
   // Gives the key this content in the entry `at`, or removes it if `after` is empty. Returns what it had.
   Item exchange(std::string_view ns, std::string_view key, Item after, Index at);
-  // Begins or continues to clear a namespace. It ends when nothing is left to remove.
-  void set_clearing(std::string_view ns, const Clearing& clearing);
+  // Begins or continues to clear a namespace. It ends when nothing is left to remove. `later`: all its keys
+  // that are newer than a clearing that begins.
+  void set_clearing(std::string_view ns, const Clearing& clearing, const std::vector<KeyView>& later = {});
   // True if another key has the row that this one would get.
   bool is_row_taken(std::string_view ns, std::string_view key) const;
 
@@ -164,6 +169,7 @@ class Keys : public CustomComponent {
 
   Spaces spaces_;
   LongKeys long_keys_;
+  Elements elements_;
   Attachments attachments_;
   Due due_;
   Registry registry_;
@@ -185,5 +191,8 @@ class Keys : public CustomComponent {
   // Where keys were found lately, by their hash. A search misses the processor's cache at most of its steps.
   mutable std::vector<uint32_t> places_;
 };
+
+// True if any application has asked for notifications about keys. Otherwise no News is made of them.
+[[nodiscard]] inline bool wants_key_events(const Keys& keys) { return keys.count(kKeyEventsNamespace) > 0; }
 
 }  // namespace patronus

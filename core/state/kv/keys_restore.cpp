@@ -17,9 +17,11 @@ void for_each_staged(const Staging& staging, const Transaction& keys, const auto
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
       const bool is_orphan = row->lease && !Leases(keys.keys()).lives(row->lease);
-      if (row->ns == kStagedTables || (is_orphan && !MUTANT(kRestoreWithoutLease))) continue;
-      visit(row->ns,
-            KeyView{row->key, row->value, row->content_type, keys.expiry_after(row->ttl_ms), row->lease});
+      if (!row->is_key() || (is_orphan && !MUTANT(kRestoreWithoutLease))) continue;
+      KeyView one{row->key, {}, row->content_type, keys.expiry_after(row->ttl_ms), row->lease};
+      one.type = row->type;
+      one.set_stored(row->value);
+      visit(row->ns, one);
     }
   }
 }
@@ -53,14 +55,59 @@ uint64_t remove_others(const Staging& staging, Transaction& keys) {
   return deleted;
 }
 
+// Gives a staged collection the id of the key's present one if they are equal, and else a new one. Returns
+// its head.
+std::string restore_collection(const KeyView& one, const Collection& staged,
+                               const std::optional<KeyView>& old, Transaction& keys) {
+  CollectionHead head = CollectionHead::of(one.head);
+  head.size = staged.size();
+  head.bytes = staged.cost();
+  bool is_equal = old && old->type == one.type;
+  if (is_equal) {
+    head.id = CollectionHead::of(old->head).id;
+    Tree::diff(keys.keys().elements().of(head.id).rows, staged.rows, [&](auto&&...) { is_equal = false; });
+  }
+  if (is_equal) return head.encoded();
+  head.id = keys.keys().elements().next_id();
+  keys.overwrite_elements(head.id, staged);
+  return head.encoded();
+}
+
 }  // namespace
 
-RestoreCounts restore_keys(const Staging& staging, Transaction& keys) {
+std::optional<StagedCollections> staged_collections(const Staging& staging) {
+  StagedCollections all;
+  std::map<uint64_t, ValueType> types;
+  for (const auto& [number, piece] : staging.pieces()) {
+    StagedReader in(piece.view());
+    while (const std::optional<StagedRow> row = in.next()) {
+      if (row->type != ValueType::kBytes &&
+          !types.emplace(CollectionHead::of(row->value).id, row->type).second)
+        return std::nullopt;
+      if (row->ns != kStagedElements) continue;
+      const ElementName name = ElementName::of(row->key);
+      const auto type = types.find(name.collection);
+      if (type == types.end() || !all[name.collection].add_row(type->second, {name.name, row->value}))
+        return std::nullopt;
+    }
+  }
+  for (const auto& [id, type] : types) {
+    if (all[id].empty() && type != ValueType::kStream) return std::nullopt;
+  }
+  return all;
+}
+
+RestoreCounts restore_keys(const Staging& staging, const StagedCollections& collections, Transaction& keys) {
   RestoreCounts counts;
   if (!MUTANT(kRestoreKeepsOthers)) counts.deleted = remove_others(staging, keys);
   for_each_staged(staging, keys, [&](std::string_view ns, KeyView one) {
     const std::optional<KeyView> old = keys.keys().find(ns, one.key);
-    if (old && old->content_type == one.content_type && old->value == one.value &&
+    const std::string head =
+        one.is_collection()
+            ? restore_collection(one, collections.at(CollectionHead::of(one.head).id), old, keys)
+            : "";
+    one.head = head;
+    if (old && old->content_type == one.content_type && old->value == one.value && old->head == one.head &&
         old->expires_lease_ms == one.expires_lease_ms && old->lease == one.lease) {
       ++counts.unchanged;
       return;

@@ -85,6 +85,7 @@ std::optional<std::string> Keys::key_after(std::string_view key) const {
 }
 
 std::optional<std::string> Keys::load_row(std::string_view key, std::string_view value, const Loading& how) {
+  if (Elements::kRows.has(static_cast<RowKind>(key.front()))) return elements_.load_row(key, value, how);
   const std::string_view ns = key_name(key).ns;
   if (is_clearing_row(key)) {
     std::optional<Clearing> clearing = deserialized<Clearing>(value);

@@ -44,6 +44,12 @@ class SortedList {
   [[nodiscard]] size_t size() const { return size_; }
   [[nodiscard]] const T& back() const { return leaves_.back().back(); }
 
+  // The position after so many elements, or the end.
+  [[nodiscard]] Position after(size_t count) const {
+    size_t leaf = 0;
+    for (; leaf < leaves_.size() && count >= leaves_[leaf].size(); ++leaf) count -= leaves_[leaf].size();
+    return {&leaves_, leaf, leaf < leaves_.size() ? count : 0};
+  }
   // The first element that isn't less than the key.
   [[nodiscard]] Position lower_bound(const Key& key) const {
     const auto is_less = [&](const T& element) { return Order::of(element) < key; };

@@ -8,6 +8,12 @@
 #include "core/base/mutant.h"
 
 namespace patronus {
+namespace {
+
+constexpr std::string_view kExpiredEvent = "expired";
+constexpr std::string_view kEvictedEvent = "evicted";
+
+}  // namespace
 
 Room Transaction::room() const {
   return Room::of(terms_.others_bytes + bytes_before_, keys_.registry().quota(), terms_.version);
@@ -52,8 +58,20 @@ void Transaction::remove(std::string_view ns, std::string_view key) {
   PATRONUS_ASSERT(item != nullptr, "only a key that is stored is removed");
   step.before = *item;
   step.is_news = !space.is_cleared(item->view());
+  if (const int64_t end = item->expires_lease_ms(); end != 0 && end <= keys_.lease_ms())
+    step.event = kExpiredEvent;
   keys_.exchange(step.ns, step.before.key(), {}, terms_.at);
   steps_.push_back(std::move(step));
+}
+
+void Transaction::put_elements(uint64_t id, Collection after) {
+  replaced_.emplace_back(id, keys_.elements_.exchange(id, std::move(after)));
+}
+
+void Transaction::reap(size_t count_max) {
+  PATRONUS_ASSERT(steps_.empty() && replaced_.empty(), "no key that is brought back names the garbage");
+  keys_.work_ += keys_.elements_.reap(count_max) * limits::kLookedKeyWork;
+  reaped_for_ = keys_.elements().changed();
 }
 
 size_t Transaction::growth_of(std::string_view ns) const {
@@ -67,7 +85,7 @@ size_t Transaction::growth_of(std::string_view ns) const {
   return growth(freed, added);
 }
 
-std::optional<WriteResult> Transaction::commit(std::string_view ns, Share share) {
+std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share share) {
   const NamespaceSettings& settings = keys_.registry().settings(ns);
   const std::optional<size_t> quota = keys_.registry().quota_of(settings);
   const auto cluster_lacks = [&] {
@@ -83,14 +101,14 @@ std::optional<WriteResult> Transaction::commit(std::string_view ns, Share share)
   };
   if (settings.eviction == Eviction::kExpiring)
     evict(ns, std::max(cluster_lacks(), namespace_lacks()), limits::kEvictedPerWriteMax);
+  if (has_clash_) return refused(Outcome::kRefused);
+  if (namespace_lacks() > 0) return namespace_is_full(ns, *quota);
+  return cluster_lacks() > 0 ? std::optional(refused(Outcome::kQuotaExceeded)) : std::nullopt;
+}
+
+std::optional<WriteResult> Transaction::commit(std::span<const std::string_view> grown, Share share) {
   std::optional<WriteResult> refusal;
-  if (has_clash_) {
-    refusal = refused(Outcome::kRefused);
-  } else if (namespace_lacks() > 0) {
-    refusal = namespace_is_full(ns, *quota);
-  } else if (cluster_lacks() > 0) {
-    refusal = refused(Outcome::kQuotaExceeded);
-  }
+  for (auto ns = grown.begin(); ns != grown.end() && !refusal; ++ns) refusal = make_room(*ns, share);
   if (refusal && !MUTANT(kKeepRefusedChanges)) roll_back();
   commit();
   return refusal;
@@ -102,14 +120,20 @@ void Transaction::commit() {
       const std::string_view ns = (step.after ? step.after : step.before).key();
       log_.set_budget(ns, keys_.registry().settings(ns).history_bytes);
     }
+    if (step.event == kEvictedEvent) ++keys_.evicted_[step.ns];
     if (!step.is_news || is_system_namespace(step.ns)) continue;
+    if (!step.event.empty() && terms_.news != nullptr && wants_key_events(keys_)) {
+      terms_.news->push_back({News::Kind::kKeyEvent, step.ns, std::string(step.before.key()),
+                              std::string(step.event), step.event == kEvictedEvent ? 'e' : 'x'});
+    }
     has_changed_keys_ = true;
     if (!step.after && MUTANT(kForgetDeletion)) continue;
     log_.add(step.ns, {terms_.at, std::move(step.before), std::move(step.after)}, keys_.registry());
   }
-  if (evicted_) keys_.evicted_[evicted_->first] += evicted_->second;
-  evicted_.reset();
   steps_.clear();
+  replaced_.clear();
+  if (keys_.elements().has_garbage())
+    reap(limits::kElementsReapedPerCommit + 2 * (keys_.elements().changed() - reaped_for_));
   bytes_before_ = keys_.quota_bytes();
 }
 
@@ -118,7 +142,8 @@ void Transaction::roll_back() {
     const Step& step = steps_.back();
     keys_.exchange(step.ns, (step.after ? step.after : step.before).key(), step.before, terms_.at);
   }
-  evicted_.reset();
+  for (; !replaced_.empty(); replaced_.pop_back())
+    keys_.elements_.exchange(replaced_.back().first, std::move(replaced_.back().second));
   has_clash_ = false;
 }
 
@@ -135,8 +160,10 @@ size_t Transaction::evict(std::string_view ns, size_t bytes, size_t count_max) {
     chosen.push_back(item);
     freed += space.is_cleared(one) ? 0 : cost_of(one);
   }
-  for (const Item& item : chosen) remove(ns, item.key());
-  if (!chosen.empty()) evicted_.emplace(ns, chosen.size());
+  for (const Item& item : chosen) {
+    remove(ns, item.key());
+    steps_.back().event = kEvictedEvent;
+  }
   return chosen.size();
 }
 
@@ -144,6 +171,13 @@ void Transaction::clear(std::string_view ns) {
   PATRONUS_ASSERT(steps_.empty(), "the history ends after all earlier changes");
   if (keys_.count(ns) == 0) return;
   keys_.set_clearing(ns, {terms_.at, ""});
+  log_.end(ns, terms_.at, keys_.registry());
+}
+
+void Transaction::clear_earlier(std::string_view ns, const std::vector<KeyView>& later) {
+  PATRONUS_ASSERT(steps_.empty(), "the history ends after all earlier changes");
+  if (keys_.count(ns) == later.size()) return;
+  keys_.set_clearing(ns, {terms_.at.prev(), ""}, later);
   log_.end(ns, terms_.at, keys_.registry());
 }
 

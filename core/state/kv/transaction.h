@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "core/state/history/change_log.h"
 #include "core/state/kv/keys.h"
 #include "core/state/quota.h"
+#include "core/state/redis/news.h"
 #include "core/state/result.h"
 
 namespace patronus {
@@ -28,12 +30,17 @@ struct Terms {
   size_t returned_max = 0;  // an operation that would return more bytes does nothing
   // For whom it is done; nullopt for the system, and in version 1.
   std::optional<Principal> caller = {};
+  std::vector<News>* news = nullptr;  // gets what subscribers are told
 };
 
 class Transaction {
  public:
   Transaction(Keys& keys, ChangeLog& log, const Terms& terms)
-      : keys_(keys), log_(log), terms_(terms), bytes_before_(keys.quota_bytes()) {}
+      : keys_(keys),
+        log_(log),
+        terms_(terms),
+        bytes_before_(keys.quota_bytes()),
+        reaped_for_(keys.elements().changed()) {}
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
   ~Transaction() { roll_back(); }
@@ -56,10 +63,17 @@ class Transaction {
   bool erase(std::string_view ns, std::string_view key);
   // The key must be stored, but needn't be visible.
   void remove(std::string_view ns, std::string_view key);
+  // Replaces the elements of a collection. Before the commit, a key gets a head that describes them.
+  void put_elements(uint64_t id, Collection after);
+  // Counts what an operation has done besides changing keys, as in Keys::work().
+  void add_work(uint64_t bytes) { keys_.work_ += bytes; }
 
   // Commits if the changes fit the quotas, or if they don't make anything grow. Otherwise it rolls back, and
   // returns the refusal. `ns` is the namespace that may have grown.
-  [[nodiscard]] std::optional<WriteResult> commit(std::string_view ns, Share share);
+  [[nodiscard]] std::optional<WriteResult> commit(std::string_view ns, Share share) {
+    return commit({&ns, 1}, share);
+  }
+  [[nodiscard]] std::optional<WriteResult> commit(std::span<const std::string_view> grown, Share share);
   // For changes whose room is checked in another way.
   void commit();
   void roll_back();
@@ -71,10 +85,15 @@ class Transaction {
   size_t evict(std::string_view ns, size_t bytes, size_t count_max);
   // These can't be undone. All changes before them must be committed.
   void clear(std::string_view ns);
+  // The same for the keys of earlier entries. `later` has all that this entry has written there.
+  void clear_earlier(std::string_view ns, const std::vector<KeyView>& later);
+  // Removes at most so many elements of collections that no key names. Each commit removes some too.
+  void reap(size_t count_max);
   // Removes keys of a namespace that is being cleared; it looks at no more than `count_max`.
   void sweep(std::string_view ns, size_t count_max);
   // Stores or removes a key and tells no history, for a restore that ends all of them.
   void overwrite(std::string_view ns, std::string_view key, Item item);
+  void overwrite_elements(uint64_t id, Collection after) { keys_.elements_.exchange(id, std::move(after)); }
 
  private:
   struct Step {
@@ -82,7 +101,11 @@ class Transaction {
     Item before;
     Item after;
     bool is_news = true;  // false: the key was deleted when its namespace was cleared
+    std::string_view event = {};  // for subscribers, if no command has told them
   };
+
+  // Evicts. Returns the refusal if the changes still don't fit.
+  [[nodiscard]] std::optional<WriteResult> make_room(std::string_view ns, Share share);
 
   // What the steps have added to the namespace, less what they have freed.
   [[nodiscard]] size_t growth_of(std::string_view ns) const;
@@ -91,9 +114,11 @@ class Transaction {
   ChangeLog& log_;
   Terms terms_;
   std::vector<Step> steps_;                                // that aren't committed
+  std::vector<std::pair<uint64_t, Collection>> replaced_;  // by put_elements()
   size_t bytes_before_;                                    // of all keys, without these steps
-  std::optional<std::pair<std::string, size_t>> evicted_;  // by these steps
-  bool has_clash_ = false;                                 // a long key would get the row of another one
+  // Twice as much garbage is removed as elements are changed, so that no client can pile it up.
+  uint64_t reaped_for_;     // Elements::changed() up to which that is done
+  bool has_clash_ = false;  // a long key would get the row of another one
   bool has_changed_keys_ = false;
 };
 

@@ -2,11 +2,15 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
 
 #include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
 #include "core/state/kv/transaction.h"
+#include "core/state/redis/redis_ops.h"
 #include "core/state/restore/staging.h"
 #include "core/state/result.h"
 
@@ -20,6 +24,9 @@ WriteResult run(const ClearOp& op, Transaction& keys);
 WriteResult run(const BatchOp& op, Transaction& keys);
 // edits.cpp
 WriteResult run(const EditOp& op, Transaction& keys);
+// core/state/redis/run.cpp and holdings.cpp
+WriteResult run(const RedisOp& op, Transaction& keys);
+WriteResult run(const RedisHolderOp& op, Transaction& keys);
 // lease_writes.cpp
 WriteResult run(const LeaseOp& op, Transaction& keys);
 // This cluster continues a lost one. So it may lack the latest locks, and must not use their tokens again.
@@ -27,11 +34,13 @@ void skip_lost_tokens(Transaction& keys);
 
 // expiry.cpp: removes some of the keys that have expired, or whose lease has ended.
 void remove_expired(Transaction& keys);
-// Removes more of them, and keys of namespaces that are cleared or above their quota.
+// Removes more of them, keys of namespaces that are cleared or above their quota, and deleted collections.
 void tidy_up(Transaction& keys);
 
-// keys_restore.cpp: replaces all keys but the system's own by the staged ones. Equal keys keep their
-// revisions.
-RestoreCounts restore_keys(const Staging& staging, Transaction& keys);
+// keys_restore.cpp: the staged collections by their staged ids; nullopt if their rows don't fit their keys.
+using StagedCollections = std::map<uint64_t, Collection>;
+std::optional<StagedCollections> staged_collections(const Staging& staging);
+// Replaces all keys but the system's own by the staged ones. Equal keys keep their revisions.
+RestoreCounts restore_keys(const Staging& staging, const StagedCollections& collections, Transaction& keys);
 
 }  // namespace patronus

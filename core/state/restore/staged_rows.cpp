@@ -6,6 +6,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
 
@@ -13,9 +14,12 @@ namespace patronus {
 namespace {
 
 constexpr uint32_t kLifetimeMark = 0xffffffff;
+constexpr uint32_t kCollectionMark = 0xfffffffe;
 
 // As in a snapshot, long keys come last, in the order of their rows.
 bool is_before(const StagedRow& a, const StagedRow& b) {
+  if (a.ns == kStagedElements || b.ns == kStagedElements)
+    return std::pair(a.ns, a.key) < std::pair(b.ns, b.key);
   if (!is_long_key(b.key)) return !is_long_key(a.key) && std::pair(a.ns, a.key) < std::pair(b.ns, b.key);
   std::string first;
   std::string second;
@@ -27,8 +31,10 @@ bool is_before(const StagedRow& a, const StagedRow& b) {
 }  // namespace
 
 size_t StagedRow::cost() const {
+  if (ns == kStagedElements) return kElementOverheadBytes + ElementName::of(key).name.size() + value.size();
   const size_t ends = (ttl_ms == 0 ? 0U : 1U) + (lease ? 1U : 0U);
-  return key_cost(key.size(), value.size(), content_type.size()) + ends * kExpiryOverheadBytes;
+  return key_cost(key.size(), type == ValueType::kBytes ? value.size() : 0, content_type.size()) +
+         ends * kExpiryOverheadBytes;
 }
 
 bool is_staged_table_row(std::string_view row_key) {
@@ -43,6 +49,10 @@ void put_staged(std::string& out, const StagedRow& row) {
     writer.u32(kLifetimeMark);
     writer.i64(row.ttl_ms);
     writer.u64(row.lease.value);
+  }
+  if (row.type != ValueType::kBytes) {
+    writer.u32(kCollectionMark);
+    writer.u8(static_cast<uint8_t>(row.type));
   }
   writer.bytes(row.ns);
   writer.bytes(row.key);
@@ -61,12 +71,22 @@ std::optional<StagedRow> StagedReader::next() {
     row.lease = LeaseId{in.u64()};
     if (row.ttl_ms < 0 || row.ttl_ms > limits::kStampMax || (row.ttl_ms == 0 && !row.lease)) in.fail();
   }
+  const bool has_collections = version_ >= protocol::kCollections;
+  if (has_collections && Reader(in).u32() == kCollectionMark) {
+    (void)in.u32();
+    row.type = in.enumerated<ValueType>(static_cast<uint8_t>(kLastValueType));
+  }
   row.ns = in.bytes(limits::kNamespaceBytesMax);
   row.key = in.bytes(key_limits(version_).key_bytes);
   row.content_type = in.bytes(limits::kContentTypeBytesMax);
-  row.value = in.bytes(key_limits(version_).value_bytes);
-  const bool is_sane = row.ns == kStagedTables ? is_staged_table_row(row.key) && !has_lifetime
-                                               : !namespace_fault(row.ns) && !key_fault(row.key, version_);
+  const bool is_element = has_collections && row.ns == kStagedElements;
+  row.value = in.bytes(is_element ? limits::kElementBytesMax : key_limits(version_).value_bytes);
+  const bool is_bytes = row.type == ValueType::kBytes;
+  const bool is_sane = is_element ? ElementName::of(row.key).collection != 0 && !has_lifetime && is_bytes
+                       : row.ns == kStagedTables
+                           ? is_staged_table_row(row.key) && !has_lifetime && is_bytes
+                           : !namespace_fault(row.ns) && !key_fault(row.key, version_) &&
+                                 (is_bytes || CollectionHead::of(row.value).id != 0);
   ok_ = in.ok() && is_sane;
   if (!ok_) return std::nullopt;
   begin_ = at_;

@@ -4,7 +4,9 @@
 // is no length of a namespace, its remaining time and its lease.
 //
 // The dashboard's tables are in a namespace that clients can't write to, after all others: sites, then
-// policies, each with the key and value of its row (core/state/rows.h). Long keys follow them.
+// policies, each with the key and value of its row (core/state/rows.h). Long keys follow them, and
+// the elements of collections come last, in another such namespace. The key of a collection has a second mark
+// and its type, and its head as the value.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +15,13 @@
 #include <string_view>
 
 #include "core/base/protocol.h"
+#include "core/state/kv/item.h"
 #include "core/state/kv/key_ops.h"
 
 namespace patronus {
 
 inline constexpr std::string_view kStagedTables = "~";
+inline constexpr std::string_view kStagedElements = "~~";
 
 // True if the row with this key is staged.
 [[nodiscard]] bool is_staged_table_row(std::string_view row_key);
@@ -29,7 +33,9 @@ struct StagedRow {
   std::string_view value;
   int64_t ttl_ms = 0;  // from the entry that finishes the restore; 0: it doesn't expire
   LeaseId lease{};     // the key is restored only if this lease still lives
+  ValueType type = ValueType::kBytes;
 
+  [[nodiscard]] bool is_key() const { return ns != kStagedTables && ns != kStagedElements; }
   // In the quota.
   [[nodiscard]] size_t cost() const;
 };

@@ -35,7 +35,9 @@ class RequestReader {
   void trust() { is_trusted_ = true; }
 
   // Memory held for commands that next() hasn't returned.
-  [[nodiscard]] size_t buffered_bytes() const { return input_.size() + held_; }
+  [[nodiscard]] size_t buffered_bytes() const {
+    return input_.size() + held_ + request_.words.size() * sizeof(std::string);
+  }
 
  private:
   // The text up to the next '\n', without its end; nullopt if it hasn't arrived. `what` names it in the error

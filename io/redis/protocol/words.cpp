@@ -1,6 +1,5 @@
 #include "io/redis/protocol/words.h"
 
-#include <algorithm>
 #include <charconv>
 
 namespace patronus::redis {
@@ -9,8 +8,6 @@ namespace {
 constexpr std::string_view kBlanks = " \t\r\n\v\f";
 
 bool is_blank(char c) { return c == '\0' || kBlanks.find(c) != std::string_view::npos; }
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 // Reads what follows a backslash in double quotes, and moves `at` behind it.
 char unescape(std::string_view line, size_t& at) {
@@ -61,17 +58,6 @@ std::optional<std::vector<std::string>> split_words(std::string_view line) {
       }
     }
   }
-}
-
-bool is_word(std::string_view text, std::string_view word) {
-  return std::equal(text.begin(), text.end(), word.begin(), word.end(),
-                    [](char a, char b) { return lower(a) == b; });
-}
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), lower);
-  return out;
 }
 
 }  // namespace patronus::redis

@@ -27,6 +27,20 @@ class ReplyWriter {
   void array(size_t size);
   // Pairs of names and values follow.
   void map(size_t size);
+  void set(size_t size);
+  // A message that the client has not asked for.
+  void push(size_t size);
+  void null_array();
+  void real(double value);
+  void boolean(bool value);
+  // So many pairs follow, each after pair(). Version 2 has them in one flat array.
+  void pairs(size_t size);
+  void pair();
+  // A reply that is written already.
+  void raw(std::string_view reply) { out_ += reply; }
+
+  [[nodiscard]] int protocol() const { return protocol_; }
+  void set_protocol(int protocol) { protocol_ = protocol; }
 
  private:
   void header(char type, uint64_t value);

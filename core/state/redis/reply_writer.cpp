@@ -1,4 +1,6 @@
-#include "io/redis/protocol/reply_writer.h"
+#include "core/state/redis/reply_writer.h"
+
+#include "core/state/redis/text.h"
 
 namespace patronus::redis {
 namespace {
@@ -53,6 +55,30 @@ void ReplyWriter::array(size_t size) { header('*', size); }
 void ReplyWriter::map(size_t size) {
   if (protocol_ < 3) return array(2 * size);
   header('%', size);
+}
+
+void ReplyWriter::set(size_t size) { header(protocol_ < 3 ? '*' : '~', size); }
+
+void ReplyWriter::push(size_t size) { header(protocol_ < 3 ? '*' : '>', size); }
+
+void ReplyWriter::null_array() { out_ += protocol_ < 3 ? "*-1\r\n" : "_\r\n"; }
+
+void ReplyWriter::real(double value) {
+  if (protocol_ < 3) return text(real_text(value));
+  out_ += ',';
+  out_ += real_text(value);
+  out_ += kLineEnd;
+}
+
+void ReplyWriter::boolean(bool value) {
+  if (protocol_ < 3) return number(value ? 1 : 0);
+  out_ += value ? "#t\r\n" : "#f\r\n";
+}
+
+void ReplyWriter::pairs(size_t size) { array(protocol_ < 3 ? 2 * size : size); }
+
+void ReplyWriter::pair() {
+  if (protocol_ >= 3) array(2);
 }
 
 }  // namespace patronus::redis

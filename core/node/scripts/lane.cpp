@@ -1,0 +1,237 @@
+#include "core/node/scripts/lane.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "core/base/hash.h"
+#include "core/base/number_text.h"
+#include "core/state/redis/run.h"
+
+namespace patronus::scripts {
+namespace {
+
+// Leaves room for the command's origin and caller.
+constexpr size_t kUnitsBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
+constexpr std::string_view kScriptTooLarge =
+    "ERR a script's calls, and its reply, have at most 1.5 MiB each and 2 MiB together; nothing was done";
+
+RedisOp& op_of(Command& command) { return std::get<RedisOp>(command.op); }
+
+}  // namespace
+
+void Lane::add(const Blob& command) {
+  Request request{decode_command(command.view()).value(), {}, command.size()};
+  if (!origins_.emplace(request.command.origin.incarnation, request.command.origin.sequence).second) return;
+  RedisOp& op = op_of(request.command);
+  request.units.swap(op.units);
+  op.has_scripts = false;
+  op.request_hash = hash64(command.view());
+  bytes_ += request.bytes;
+  requests_.push_back(std::move(request));
+}
+
+void Lane::hold(const Blob& command) {
+  held_.push_back(command);
+  bytes_ += command.size();
+}
+
+std::optional<redis::Context> Lane::context_of(const Command& command) const {
+  redis::Context context{application_, std::nullopt, std::get<RedisOp>(command.op).protocol,
+                         now_,         seed_,        true};
+  if (!command.authority) return context;
+  context.who = node_.store.principal(command.authority->user, command.authority->session.empty());
+  return context.who ? std::optional(context) : std::nullopt;
+}
+
+// The overlay begins again whenever entries were applied, so a wrong guess about one, such as that it fits
+// the quota, doesn't last.
+void Lane::catch_up() {
+  if (applied_ != node_.store.applied()) {
+    applied_ = seen_ = node_.store.applied();
+    keys_.roll_back({});
+    is_behind_ = false;
+  }
+  const Log& log = node_.raft.log();
+  for (uint64_t all_work = 0; seen_ < log.last_index() && !is_behind_;) {
+    const Entry& entry = log.at(seen_ = seen_.next());
+    const std::optional<RedisOp> head =
+        entry.kind == EntryKind::kCommand ? decode_redis_head(entry.payload.view()) : std::nullopt;
+    std::optional<Command> command =
+        head && head->application == application_ ? decode_command(entry.payload.view()) : std::nullopt;
+    std::optional<redis::Context> context = command ? context_of(*command) : std::nullopt;
+    if (!context) continue;
+    context->now = {std::max<int64_t>(entry.stamp.lease_ms, 1), entry.stamp.wall_ms};
+    const std::vector<redis::Unit>& units = op_of(*command).units;
+    uint64_t work = 0;
+    for (size_t i = 0; i < units.size() && work < limits::kRedisEntryWork; ++i) {
+      context->seed = redis::seed_of(entry.index, i);
+      const redis::Ran ran = redis::run_unit(keys_, *context, units[i], entry.index);
+      work += ran.work;
+      if (ran.is_outdated) break;
+    }
+    all_work += work;
+    is_behind_ = all_work > limits::kRedisEntryWork;
+  }
+}
+
+bool Lane::prepare(Now now, Effects& out) {
+  if (is_running() || (is_behind_ && applied_ == node_.store.applied())) return false;
+  // If the log refuses one, its node sends it again or gives up.
+  for (const Blob& command : std::exchange(held_, {})) {
+    bytes_ -= command.size();
+    (void)node_.raft.propose(now, EntryKind::kCommand, command, out, false);
+  }
+  // An entry without units lets apply() judge the caller, and makes its node try again.
+  while (!requests_.empty() && (requests_.front().units.empty() || !context_of(requests_.front().command)))
+    propose_first(now, out);
+  if (requests_.empty()) return false;
+  catch_up();
+  return !is_behind_;
+}
+
+void Lane::add_known_keys(const redis::Unit& unit, Job& job, std::set<std::string_view>& named) {
+  redis::Unpacker commands(unit.commands.view());
+  for (redis::Words words = commands.next(); !words.empty(); words = commands.next()) {
+    const int64_t count = words.size() > 3 ? exact_number(words[2]).value_or(0) : 0;
+    if (count <= 0 || count > std::ssize(words) - 3) continue;
+    for (const std::string_view key : words.subspan(3, static_cast<size_t>(count))) {
+      if (named.size() == limits::kRedisUnitsMax || key_fault(key) || !named.insert(key).second) continue;
+      const redis::Value value = keys_.find(job.open_space, key);
+      const KeyView one = value ? value.item.view() : KeyView{};
+      if (one.lease || one.value.size() + value.elements.rows.bytes() > limits::kScriptValueBytesMax)
+        continue;
+      job.keys.push_back({std::string(key), one.expires_lease_ms, value ? redis::dump_value(value) : ""});
+    }
+  }
+}
+
+Job Lane::begin_job(Now now) {
+  now_ = node_.raft.cluster_stamp(now);
+  now_.lease_ms = std::max<int64_t>(now_.lease_ms, 1);
+  keys_.set_horizon(now_.lease_ms);
+  const Command& first = requests_.front().command;
+  const uint8_t database = requests_.front().units.front().database;
+  Job job{first.authority ? first.authority->user : "", application_, now_};
+  const std::optional<Principal> who = context_of(first).value().who;
+  if (std::string ns = redis_database(application_, database);
+      !namespace_fault(ns) && (!who || node_.store.registry().permits(*who, Action::kWrite, ns)))
+    job.open_space = std::move(ns);
+  std::set<std::string_view> named;
+  size_t bytes = 0;
+  for (Request& request : requests_) {
+    const size_t count = std::min(request.units.size(), limits::kScriptsAtOnceMax);
+    bytes += request.bytes;
+    const bool fits =
+        job.units.size() + count <= limits::kScriptsAtOnceMax && bytes <= limits::kEntryBytesMax;
+    if (count == 0 || request.command.authority != first.authority || (!fits && !job.units.empty())) break;
+    request.in_job = count;
+    for (const redis::Unit& unit : std::span(request.units).first(count)) {
+      job.units.push_back(
+          {op_of(request.command).protocol, unit.database, unit.is_transaction, unit.commands});
+      if (unit.database == database && !job.open_space.empty()) add_known_keys(unit, job, named);
+    }
+  }
+  begin_unit();
+  return job;
+}
+
+void Lane::begin_unit() {
+  seed_ = redis::seed_of(node_.raft.log().last_index(), requests_.front().finished);
+  mark_ = keys_.mark();
+  calls_.clear();
+  call_.reset();
+}
+
+std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
+  const Request& request = requests_.front();
+  std::optional<redis::Context> context = context_of(request.command);
+  if (!context) {
+    why = "NOAUTH Authentication required.";
+    return std::nullopt;
+  }
+  context->database = request.units[request.finished].database;
+  if (!call_) call_.emplace(keys_, *context, reply_);
+  call_->context.who = context->who;  // the last one was valid until the next entry
+  redis::Unpacker calls(question.calls);
+  try {
+    for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
+      const size_t at = calls_.size();
+      redis::pack_with_place(calls_, words, cursors_, redis_database(application_, call_->context.database),
+                             node_.store.kv(), node_.store.change_log());
+      reply_.clear();
+      call_->execute(redis::Unpacker(std::string_view(calls_).substr(at)).next());
+      if (call_->scanned) cursors_.remember(*std::exchange(call_->scanned, std::nullopt));
+    }
+  } catch (const redis::TooMuchWork&) {
+    why = redis::too_much_work();
+    return std::nullopt;
+  }
+  if (calls_.size() <= limits::kRedisCommandBytesMax) return Answer{std::move(reply_)};
+  why = kScriptTooLarge;
+  return std::nullopt;
+}
+
+redis::Unit Lane::unit_with(std::string calls, uint64_t replies_hash, std::string reply) const {
+  redis::Unit unit = requests_.front().units[requests_.front().finished];
+  unit.commands = Blob(std::move(calls));
+  unit.waiter.reset();
+  unit.ran = {now_, seed_, replies_hash, Blob(std::move(reply))};
+  return unit;
+}
+
+redis::Unit Lane::failed_unit(std::string_view error) const {
+  std::string reply;
+  redis::ReplyWriter(reply, 2).error(error);
+  return unit_with({}, 0, std::move(reply));
+}
+
+bool Lane::finish(Now now, Done&& done, Effects& out) {
+  Request& request = requests_.front();
+  keys_.roll_back(mark_);
+  bool is_predicted = true;
+  if (const std::optional<redis::Context> context = context_of(request.command);
+      context && !request.is_closed) {
+    redis::Unit unit = done.is_void
+                           ? unit_with({}, 0, std::move(done.reply))
+                           : unit_with(calls_ + done.calls, done.replies_hash, std::move(done.reply));
+    if (std::max(unit.commands.size(), unit.ran->reply.size()) > limits::kRedisCommandBytesMax ||
+        unit.bytes() > kUnitsBytesMax)
+      unit = failed_unit(kScriptTooLarge);
+    request.entry_bytes += unit.bytes();
+    if (request.entry_bytes <= kUnitsBytesMax) {
+      const redis::Ran ran = redis::run_unit(keys_, *context, unit);
+      is_predicted = !ran.is_outdated;
+      request.work += ran.work;
+      if (is_predicted)
+        op_of(request.command).units.push_back(ran.is_too_much ? failed_unit(redis::too_much_work()) : unit);
+    }
+    request.is_closed =
+        !is_predicted || request.entry_bytes > kUnitsBytesMax || request.work >= limits::kRedisEntryWork;
+  }
+  if (++request.finished == request.in_job) propose_first(now, out);
+  if (is_running()) begin_unit();
+  return is_predicted;
+}
+
+void Lane::abandon(Now now, std::string_view error, Effects& out) {
+  Request& request = requests_.front();
+  keys_.roll_back(mark_);
+  const redis::Unit unit = failed_unit(error);
+  if (!request.is_closed && request.entry_bytes + unit.bytes() <= kUnitsBytesMax)
+    op_of(request.command).units.push_back(unit);
+  propose_first(now, out);
+  for (Request& other : requests_) other.in_job = 0;
+}
+
+void Lane::propose_first(Now now, Effects& out) {
+  const Request& request = requests_.front();
+  const Proposed proposed =
+      node_.raft.propose(now, EntryKind::kCommand, Blob(encode_command(request.command)), out, false);
+  if (proposed != Proposed::kAccepted) applied_.reset();
+  if (request.in_job > 0) seen_ = node_.raft.log().last_index();
+  origins_.erase({request.command.origin.incarnation, request.command.origin.sequence});
+  bytes_ -= request.bytes;
+  requests_.pop_front();
+}
+
+}  // namespace patronus::scripts

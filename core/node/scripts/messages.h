@@ -1,0 +1,112 @@
+// What a leader and a process for scripts (io/scripts) say to each other. The leader sends a job. For each of
+// its units in turn, the process asks any number of questions, each of which the leader answers, and then
+// says that the unit is done.
+//
+// The process runs the calls that need only the job's keys by itself, and tells of them with its next
+// message. That is only a prediction: the leader runs every call again, and compares the replies.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/base/archive.h"
+#include "core/base/limits.h"
+#include "core/raft/entry.h"
+
+namespace patronus::scripts {
+
+// Of an encoded message, in either direction.
+inline constexpr size_t kMessageBytesMax = 80 * limits::kMiB;
+
+struct KnownKey {
+  std::string key;
+  int64_t expires_lease_ms = 0;
+  std::string dump = {};  // redis::dump_value(); empty: there is no such key
+
+  void serialize(auto& ar) {
+    ar(key, limits::kWideKeyBytesMax);
+    ar(expires_lease_ms);
+    ar(dump, kMessageBytesMax);
+  }
+};
+
+// A script, SCRIPT LOAD, or a transaction that has such commands among others.
+struct JobUnit {
+  uint8_t protocol = 2;  // of the client
+  uint8_t database = 0;
+  bool is_transaction = false;
+  Blob commands;  // packed
+
+  void serialize(auto& ar) {
+    ar(protocol);
+    ar(database);
+    ar(is_transaction);
+    ar(commands, limits::kRedisCommandBytesMax);
+  }
+};
+
+struct Job {
+  static constexpr uint8_t kTag = 0;
+  std::string caller;  // the id of a token; scripts of different ones share nothing
+  std::string application;
+  Stamp now;
+  // A prediction was wrong, so the process must not take for granted which scripts are loaded.
+  bool forgets = false;
+  std::string open_space = {};  // redis::Context::open_space, in which the keys are
+  std::vector<KnownKey> keys = {};
+  std::vector<JobUnit> units = {};
+
+  void serialize(auto& ar) {
+    ar(caller, limits::kAccountIdBytesMax);
+    ar(application, limits::kNamespaceBytesMax);
+    ar(now);
+    ar(forgets);
+    ar(open_space, limits::kNamespaceBytesMax);
+    ar(keys, limits::kRedisUnitsMax, 16);
+    ar(units, limits::kScriptsAtOnceMax, 7);
+  }
+};
+
+// The reply to the last call of a question.
+struct Answer {
+  static constexpr uint8_t kTag = 1;
+  std::string reply;
+
+  void serialize(auto& ar) { ar(reply, kMessageBytesMax); }
+};
+
+struct Question {
+  static constexpr uint8_t kTag = 2;
+  std::string calls;  // packed: those since the unit's last question
+
+  void serialize(auto& ar) { ar(calls, kMessageBytesMax); }
+};
+
+struct Done {
+  static constexpr uint8_t kTag = 3;
+  std::string calls;          // packed: those since the unit's last question
+  uint64_t replies_hash = 0;  // redis::with_reply() of all its calls
+  std::string reply;          // for the client
+  bool is_void = false;       // it went beyond a limit: none of its calls counts
+
+  void serialize(auto& ar) {
+    ar(calls, kMessageBytesMax);
+    ar(replies_hash);
+    ar(reply, kMessageBytesMax);
+    ar(is_void);
+  }
+};
+
+template <typename... Kinds>
+struct OneOf {
+  std::variant<Kinds...> body;
+
+  void serialize(auto& ar) { ar(body); }
+};
+using ToProcess = OneOf<Job, Answer>;
+using FromProcess = OneOf<Question, Done>;
+
+}  // namespace patronus::scripts

@@ -1,0 +1,59 @@
+// The leader's duty of running Lua scripts. A write that has scripts isn't appended: its scripts run in a
+// process that can be killed, and the entry has what they did, under the origin of the write. So it takes
+// effect once, even if the next leader gets the write again.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/node/context.h"
+#include "core/node/scripts/lane.h"
+
+namespace patronus {
+
+class ScriptRuns : public Duty {
+ public:
+  explicit ScriptRuns(NodeContext& node) : Duty(node) {}
+
+  // For each valid command that this leader would append. nullopt: append it. kOk: it is done later, or never
+  // if the leadership ends before.
+  [[nodiscard]] std::optional<Outcome> take(const Blob& command, Effects& out);
+  void on_said(Now now, const ScriptSaid& said, Effects& out);
+  void on_ended(Now now, const ScriptsEnded& ended, Effects& out);
+
+  void step(Now now, Effects& out);
+  [[nodiscard]] Instant deadline() const;
+
+ private:
+  struct Process {
+    uint64_t number = 0;                  // 0: there is none
+    std::string application;              // of its latest job
+    Instant deadline = Instant::never();  // of its current unit; never: it has no job
+    bool forgets = false;
+
+    [[nodiscard]] bool is_busy() const { return deadline != Instant::never(); }
+  };
+
+  // Drops everything if this node no longer leads the term that it was for.
+  void follow_term(Effects& out);
+  // Null if there is none.
+  [[nodiscard]] Process* process_numbered(uint64_t number);
+  [[nodiscard]] Process* free_process_for(std::string_view application);
+  void begin_job(Now now, const std::string& application, scripts::Lane& lane, Effects& out);
+  // `error` is for the unit that it runs, if any.
+  void end_process(Now now, Process& process, std::string_view error, Effects& out);
+
+  std::map<std::string, scripts::Lane, std::less<>> lanes_;  // by application
+  std::string last_begun_;  // applications take turns if there are more than processes
+  std::array<Process, limits::kScriptProcessesMax> processes_;
+  uint64_t last_number_ = 0;
+  Term term_;
+  redis::ScanCursors cursors_;
+};
+
+}  // namespace patronus

@@ -1,0 +1,84 @@
+// The value of a key that is a hash, set, list, sorted set or stream. The key has only a head, which names
+// the collection by an id. Each element is a row under that id (elements.h):
+//
+//   type         name of the row                    value
+//   hash         of the field                       the order in which it was added, and its value
+//   set          of the member                      nothing
+//   sorted set   of the member                      the score
+//   list         a position (redis/values.h)        the element
+//   stream       the entry's id                     its fields and values
+//
+// The row name of a field or member begins with four bytes of its hash, so that a scan can continue from a
+// number on any node. One that is too long for LMDB is cut and ends with more of the hash; the row's value
+// then begins with all of it.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/kv/item.h"
+#include "core/state/kv/tree.h"
+
+namespace patronus {
+
+// What an element counts in the quota besides its bytes.
+inline constexpr size_t kElementOverheadBytes = 32;
+inline constexpr size_t kElementHashBytes = 4;
+inline constexpr size_t kScoreBytes = 8;
+inline constexpr size_t kElementNameBytesMax = 420;  // of a row
+
+struct StreamId {
+  uint64_t ms = 0;
+  uint64_t sequence = 0;
+
+  friend auto operator<=>(const StreamId&, const StreamId&) = default;
+};
+
+// KeyView::head, decoded.
+struct CollectionHead {
+  uint64_t id = 0;
+  uint64_t size = 0;
+  uint64_t bytes = 0;  // in the quota
+  uint64_t added = 0;  // fields of a hash, or entries of a stream, since it was created
+  StreamId last = {};
+  StreamId last_deleted = {};
+
+  [[nodiscard]] std::string encoded() const;
+  // The id is 0 if the bytes are no head.
+  [[nodiscard]] static CollectionHead of(std::string_view bytes);
+};
+
+// Copies are cheap.
+struct Collection {
+  // A field or member, with what belongs to it.
+  struct Named {
+    std::string_view name;
+    std::string_view payload;
+  };
+
+  Tree rows;
+  Tree by_score;  // of a sorted set: the keys are score and member. It follows from the rows
+
+  [[nodiscard]] size_t size() const { return rows.size(); }
+  [[nodiscard]] bool empty() const { return rows.empty(); }
+  [[nodiscard]] size_t cost() const {
+    return rows.bytes() + by_score.bytes() + size() * kElementOverheadBytes;
+  }
+
+  [[nodiscard]] static Named named(const Tree::Entry& row);
+  [[nodiscard]] Tree::Value find(std::string_view name) const;
+  // False, and nothing changes, if another name has the same row.
+  [[nodiscard]] bool put(std::string_view name, std::string_view payload);
+  bool erase(std::string_view name);
+  // Adds a row that was read. False if a collection of this type can't have it.
+  [[nodiscard]] bool add_row(ValueType type, const Tree::Entry& row);
+};
+
+// As Redis calls it.
+[[nodiscard]] std::string_view type_name(ValueType type);
+
+}  // namespace patronus

@@ -1,0 +1,73 @@
+// The elements of all collections, by the id in their keys' heads (collection.h). So a key that is renamed or
+// deleted changes one row. A collection that no key names is garbage, which later entries remove in steps.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "core/state/component.h"
+#include "core/state/kv/collection.h"
+
+namespace patronus {
+
+// The key of an element's row.
+struct ElementName {
+  uint64_t collection = 0;
+  std::string_view name;
+
+  // The collection is 0 if it is no such key.
+  [[nodiscard]] static ElementName of(std::string_view row_key);
+};
+
+class Elements : public CustomComponent {
+ public:
+  static constexpr RowKinds kRows{RowKind::kElement, RowKind::kElement};
+
+  // An empty one if there is none.
+  [[nodiscard]] const Collection& of(uint64_t id) const;
+  // No collection has this id or a higher one.
+  [[nodiscard]] uint64_t next_id() const { return all_.empty() ? 1 : all_.rbegin()->first + 1; }
+  [[nodiscard]] bool has_garbage() const { return !garbage_.empty(); }
+  // With the garbage.
+  [[nodiscard]] size_t count() const { return count_; }
+  // How many rows this process has changed. It is not part of the state.
+  [[nodiscard]] uint64_t changed() const { return changed_; }
+  [[nodiscard]] uint64_t hash() const { return hash_; }
+
+  // One more key names the collection, or one less.
+  void refer(uint64_t id, ValueType type, bool adds);
+  // Returns what it replaces.
+  Collection exchange(uint64_t id, Collection after);
+  // Removes garbage, at most so many rows. Returns how many.
+  size_t reap(size_t count_max);
+
+  [[nodiscard]] std::optional<RowValue> row(std::string_view key) const;
+  [[nodiscard]] std::optional<std::string> key_after(std::string_view key) const;
+  // The keys were loaded before.
+  [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
+                                                    const Loading& how);
+
+ private:
+  struct Held {
+    Collection collection;
+    size_t keys = 0;
+    ValueType type = ValueType::kBytes;
+  };
+  using All = std::map<uint64_t, Held>;
+
+  // Updates garbage_, and forgets an empty collection that no key names.
+  void settle(All::iterator held);
+
+  All all_;
+  std::set<uint64_t> garbage_;
+  size_t count_ = 0;
+  uint64_t changed_ = 0;
+  uint64_t hash_ = 0;
+};
+
+}  // namespace patronus

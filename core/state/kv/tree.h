@@ -1,0 +1,54 @@
+// A sorted map of bytes to bytes whose entries can also be found by their rank: a B+ tree with packed leaves.
+// A copy costs nothing, since both share all nodes that neither has changed. So a command changes its own
+// copy of a collection, and diff() finds what it has changed without looking at the rest.
+//
+// Two nodes with the same entries may have trees of different shapes, so no result may depend on the shape.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+namespace patronus {
+
+class Tree {
+ public:
+  // Valid until this tree changes, or as long as a copy of it doesn't.
+  struct Entry {
+    std::string_view key;
+    std::string_view value;
+  };
+  using Visitor = std::function<bool(const Entry& entry)>;
+  using Value = std::optional<std::string_view>;
+  using DiffVisitor = std::function<void(std::string_view key, Value before, Value after)>;
+
+  [[nodiscard]] size_t size() const;
+  [[nodiscard]] bool empty() const { return root_ == nullptr; }
+  // Of all keys and values.
+  [[nodiscard]] size_t bytes() const { return bytes_; }
+
+  [[nodiscard]] Value find(std::string_view key) const;
+  // How many keys are less.
+  [[nodiscard]] size_t rank(std::string_view key) const;
+  // The rank is less than size().
+  [[nodiscard]] Entry at(size_t rank) const;
+  // Visits the ranks from `first` to before `end`, until `visit` returns false.
+  void for_each(size_t first, size_t end, bool backwards, const Visitor& visit) const;
+
+  void put(std::string_view key, std::string_view value);
+  // False if there is no such key.
+  bool erase(std::string_view key);
+
+  // Visits the keys whose values differ, in order.
+  static void diff(const Tree& before, const Tree& after, const DiffVisitor& visit);
+
+  struct Node;
+
+ private:
+  std::shared_ptr<Node> root_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace patronus

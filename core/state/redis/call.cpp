@@ -1,0 +1,234 @@
+#include "core/state/redis/call.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/number_text.h"
+#include "core/state/kv/leases.h"
+#include "core/state/redis/holdings.h"
+
+namespace patronus::redis {
+namespace {
+
+struct CommandFailure {
+  std::string error;
+};
+
+// The letters of notify-keyspace-events, by ValueType.
+constexpr std::string_view kEventGroups = "$hslzt";
+// To store a key, to copy the nodes of a tree that lead to an element, and to throw an exception.
+constexpr uint64_t kStoreWork = 60;
+constexpr uint64_t kFailureWork = 200;
+
+}  // namespace
+
+void fail(std::string_view error) { throw CommandFailure{std::string(error)}; }
+
+void check_size(size_t bytes) {
+  if (bytes > limits::kWideValueBytesMax)
+    fail("ERR string exceeds maximum allowed size (" + std::to_string(limits::kWideValueBytesMax) +
+         " bytes)");
+}
+
+Ranks Ranks::between(int64_t first, int64_t last, size_t size) {
+  const auto count = static_cast<int64_t>(size);
+  first = std::max<int64_t>(first < 0 ? count + first : first, 0);
+  last = std::min(last < 0 ? count + last : last, count - 1);
+  return first > last ? Ranks{} : Ranks{static_cast<size_t>(first), static_cast<size_t>(last) + 1};
+}
+
+Call::Call(Overlay& overlay, const Context& its_context, std::string& reply)
+    : keys(overlay), context(its_context), out(reply, context.protocol), reply_(reply) {
+  // A read shows a key until an entry is past its time, since a later read on another node may.
+  keys.set_horizon(context.is_in_log && !MUTANT(kKeepExpired) ? context.now.lease_ms : 0);
+}
+
+void Call::execute(Words words) {
+  const Overlay::Mark mark = keys.mark();
+  const size_t reply_at = reply_.size();
+  const auto undo = [&] {
+    keys.roll_back(mark);
+    reply_.resize(reply_at);
+  };
+  try {
+    run(words);
+  } catch (const CommandFailure& failure) {
+    undo();
+    spend(kFailureWork);
+    out.error(failure.error);
+  } catch (...) {
+    undo();
+    throw;
+  }
+}
+
+void Call::run(Words words) {
+  words_ = words;
+  command_ = find_command(words);
+  spend(limits::kRedisFindWork + words.size());
+  if (command_ == nullptr) fail(unknown_command(words));
+  if (!command_->takes(words.size())) fail(wrong_word_count(command_->name));
+  if (command_->has(kReads) || command_->has(kWrites)) {
+    ns_ = space(command_->has(kShared) ? 0 : context.database,
+                command_->has(kWrites) ? Action::kWrite : Action::kRead);
+  }
+  adds_ = adds_ || command_->has(kAdds);
+  command_->run(*this);
+}
+
+int64_t Call::integer(size_t at, std::string_view error) const {
+  const std::optional<int64_t> number = exact_number(words_[at]);
+  if (!number) fail(error);
+  return *number;
+}
+
+size_t Call::at_least(int64_t least, size_t at, std::string_view error) const {
+  const int64_t number = integer(at, error);
+  if (number < least) fail(error);
+  return static_cast<size_t>(number);
+}
+
+double Call::real(size_t at, std::string_view error) const {
+  const std::optional<double> number = real_number(words_[at]);
+  if (!number) fail(error);
+  return *number;
+}
+
+int64_t Call::database(size_t at) const {
+  const int64_t number = integer(at);
+  if (number < 0 || number >= limits::kRedisDatabases) fail("ERR DB index is out of range");
+  return number;
+}
+
+bool Call::permits(std::string_view ns, Action action) const {
+  if (!keys.has_state() && ns != context.open_space) throw NeedsState{};
+  if (namespace_fault(ns)) return false;
+  return !context.who || keys.state().registry().permits(*context.who, action, ns) ||
+         (context.is_in_log && MUTANT(kNoGrantCheckAtApply));
+}
+
+std::string Call::space(int64_t database, Action action) const {
+  std::string ns = redis_database(context.application, database);
+  if (!permits(ns, action)) fail(kNoRightToKey);
+  return ns;
+}
+
+Value Call::find(std::string_view ns, std::string_view key) {
+  spend(limits::kRedisFindWork, key.size());
+  return key.empty() ? Value() : keys.find(ns, key);
+}
+
+Item Call::find_string(std::string_view key) {
+  Value value = find(key);
+  if (value && value.item.view().is_collection()) fail(kWrongType);
+  return std::move(value.item);
+}
+
+Object Call::open(std::string_view key, ValueType type, Value value) {
+  if (!value) return {key, type};
+  const KeyView one = value.item.view();
+  if (one.type != type) fail(kWrongType);
+  return {key,      type, true, CollectionHead::of(one.head), std::move(value.elements), one.expires_lease_ms,
+          one.lease};
+}
+
+int64_t Call::end_of(const KeyView& one) const {
+  return one.lease ? Leases(keys.state()).end_of(one) : one.expires_lease_ms;
+}
+
+void Call::put(std::string_view ns, const KeyView& content, Collection elements) {
+  if (const auto fault = new_key_fault(content.key)) fail("ERR this key can't be stored: " + *fault);
+  check_size(content.value.size());
+  spend(kStoreWork, content.key.size() + (content.blob != nullptr ? 0 : content.value.size()));
+  if (keys.has_state() && wants_key_events(keys.state()) && !keys.find(ns, content.key))
+    notify(ns, 'n', "new", content.key);
+  KeyView changed = content;
+  changed.create_revision = changed.mod_revision = {};
+  keys.put(ns, content.key, {Item(changed), std::move(elements)});
+}
+
+bool Call::erase(std::string_view key) {
+  if (!find(key)) return false;
+  spend(kStoreWork);
+  keys.put(ns_, key, {});
+  return true;
+}
+
+void Call::save(Object& object, std::string_view event) {
+  const bool ends = object.empty() && object.type != ValueType::kStream;
+  if (ends) {
+    erase(object.key);
+  } else {
+    if (object.head.id == 0) object.head.id = keys.new_collection_id();
+    object.head.size = object.size();
+    object.head.bytes = object.elements.cost();
+    const std::string head = object.head.encoded();
+    spend(kStoreWork);
+    put({.key = object.key,
+         .content_type = content_type_of(object.type),
+         .expires_lease_ms = object.expires_lease_ms,
+         .lease = object.lease,
+         .type = object.type,
+         .head = head},
+        object.elements);
+  }
+  notify(kEventGroups[static_cast<size_t>(object.type)], event, object.key);
+  if (ends) notify('g', "del", object.key);
+}
+
+void Call::replace(Object& object, std::string_view event) {
+  if (!object.empty()) {
+    save(object, event);
+  } else if (erase(object.key)) {
+    notify('g', "del", object.key);
+  }
+  number(object.size());
+}
+
+void Call::notify(std::string_view ns, char group, std::string_view event, std::string_view key) {
+  if (!keys.has_state() || !wants_key_events(keys.state())) return;
+  keys.news().push_back(
+      {News::Kind::kKeyEvent, std::string(ns), std::string(key), std::string(event), group});
+}
+
+void Call::spend(uint64_t work, size_t bytes) {
+  work_ += std::min(work, limits::kRedisWorkMax + 1) + bytes / limits::kRedisBytesPerWork;
+  if (work_ > limits::kRedisWorkMax) throw TooMuchWork{};
+}
+
+void Call::text(std::string_view bytes) {
+  spend(1, bytes.size());
+  out.text(bytes);
+}
+
+size_t Call::random_below(size_t bound) {
+  // Only the leader knows which numbers earlier commands have drawn.
+  if (!keys.has_state()) throw NeedsState{};
+  if (!random_) random_.emplace(context.seed);
+  return random_->next() % bound;
+}
+
+bool Call::has_turn(const Object& object) {
+  if (object.empty()) return false;
+  if (!context.waiter || context.waiter->overtakes || MUTANT(kPopOutOfTurn)) return true;
+  const std::vector<Waiter> first = first_waiters(keys.state(), ns_, object.key, object.size());
+  spend(first.size() * limits::kRedisFindWork);
+  return first.size() < object.size() || std::ranges::find(first, *context.waiter) != first.end();
+}
+
+Object Call::open_to_pop(std::string_view key, ValueType type) {
+  Value value = find(key);
+  if (value && value.item.view().type != type && context.waiter && is_waiting(keys.state(), *context.waiter))
+    return {key, type};
+  return open(key, type, std::move(value));
+}
+
+void Call::wait_for(Words wanted, int64_t timeout_ms) {
+  if (context.may_wait && wanted.size() > limits::kRedisWaitKeysMax)
+    fail("ERR a command waits for at most " + std::to_string(limits::kRedisWaitKeysMax) + " keys");
+  if (context.may_wait) wait = Wait{{wanted.begin(), wanted.end()}, timeout_ms};
+  out.null_array();
+}
+
+}  // namespace patronus::redis

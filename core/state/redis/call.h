@@ -1,0 +1,165 @@
+// What a command works with: its words, the keys of its database, and its reply. One Call runs all commands
+// of a unit, and counts their work together.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/random.h"
+#include "core/raft/entry.h"
+#include "core/state/redis/commands.h"
+#include "core/state/redis/overlay.h"
+#include "core/state/redis/reply_writer.h"
+#include "core/state/redis/text.h"
+
+namespace patronus::redis {
+
+// Ends the command with this error. What it has changed is undone.
+[[noreturn]] void fail(std::string_view error);
+// Thrown out of Call::execute() if the commands need more than limits::kRedisWorkMax.
+struct TooMuchWork {};
+
+inline constexpr std::string_view kWrongType =
+    "WRONGTYPE Operation against a key holding the wrong kind of value";
+inline constexpr std::string_view kNoFloat = "ERR value is not a valid float";
+inline constexpr std::string_view kNotPositive = "ERR value is out of range, must be positive";
+inline constexpr std::string_view kNoSuchKey = "ERR no such key";
+
+struct Context {
+  std::string_view application;
+  std::optional<Principal> who;  // nullopt: the system
+  int protocol = 2;
+  Stamp now;
+  uint64_t seed = 0;
+  bool is_in_log = false;  // the commands are an entry, or will be one
+  int64_t database = 0;
+  bool may_wait = false;
+  std::optional<Waiter> waiter = {};
+  // For an overlay without a state: the one namespace that the caller is known to have all rights to.
+  std::string_view open_space = {};
+};
+
+// A collection that a command has opened. It changes its own copy, and saves it.
+struct Object {
+  std::string_view key;
+  ValueType type = ValueType::kHash;
+  bool exists = false;
+  CollectionHead head = {};  // the id is 0 for a new one
+  Collection elements = {};
+  int64_t expires_lease_ms = 0;
+  LeaseId lease{};
+
+  [[nodiscard]] size_t size() const { return elements.size(); }
+  [[nodiscard]] bool empty() const { return elements.empty(); }
+};
+
+// Ranks from `first` to before `end`.
+struct Ranks {
+  size_t first = 0;
+  size_t end = 0;
+
+  // Both ends belong to it, and negative ones count from the end.
+  [[nodiscard]] static Ranks between(int64_t first, int64_t last, size_t size);
+  [[nodiscard]] size_t size() const { return end > first ? end - first : 0; }
+};
+
+// Where SCAN has stopped (scans.h).
+struct ScanPlace {
+  uint64_t cursor = 0;
+  std::string after;
+};
+
+class Call {
+ public:
+  // Replies are appended to `reply`.
+  Call(Overlay& overlay, const Context& its_context, std::string& reply);
+
+  // Checks the words and the caller's rights, and runs the command. It throws TooMuchWork or NeedsState, and
+  // has done nothing then.
+  void execute(Words words);
+  [[nodiscard]] uint64_t work() const { return work_; }
+  // True if any command had the flag kAdds.
+  [[nodiscard]] bool adds() const { return adds_; }
+
+  // The words. Those that read a number fail if it is none.
+  [[nodiscard]] std::string_view operator[](size_t at) const { return words_[at]; }
+  [[nodiscard]] size_t count() const { return words_.size(); }
+  [[nodiscard]] Words from(size_t at) const { return words_.subspan(at); }
+  [[nodiscard]] std::string_view name() const { return command_->name; }
+  // False beyond the last word.
+  [[nodiscard]] bool is(size_t at, std::string_view word) const {
+    return at < count() && is_word(words_[at], word);
+  }
+  [[nodiscard]] int64_t integer(size_t at, std::string_view error = kNoInteger) const;
+  [[nodiscard]] size_t at_least(int64_t least, size_t at, std::string_view error) const;
+  [[nodiscard]] double real(size_t at, std::string_view error = kNoFloat) const;
+  [[nodiscard]] int64_t database(size_t at) const;
+
+  // The namespace of a database. Fails unless the caller has the right.
+  [[nodiscard]] std::string space(int64_t database, Action action) const;
+  [[nodiscard]] bool permits(std::string_view ns, Action action) const;
+  // Of the selected database, for a command that reads or writes.
+  [[nodiscard]] const std::string& ns() const { return ns_; }
+
+  [[nodiscard]] Value find(std::string_view key) { return find(ns_, key); }
+  [[nodiscard]] Value find(std::string_view ns, std::string_view key);
+  // These fail if the key has another type.
+  [[nodiscard]] Item find_string(std::string_view key);
+  [[nodiscard]] Object open(std::string_view key, ValueType type) { return open(key, type, find(key)); }
+  [[nodiscard]] static Object open(std::string_view key, ValueType type, Value value);
+  // When the key expires or its lease ends, in lease time; 0: never.
+  [[nodiscard]] int64_t end_of(const KeyView& one) const;
+
+  // They fail if the key or value can't be stored.
+  void put(const KeyView& content, Collection elements = {}) { put(ns_, content, std::move(elements)); }
+  void put(std::string_view ns, const KeyView& content, Collection elements);
+  bool erase(std::string_view key);
+  // Stores the collection and tells subscribers. An empty one is deleted, unless it is a stream.
+  void save(Object& object, std::string_view event);
+  // For the commands that end in STORE: replaces whatever the key has, and returns the size.
+  void replace(Object& object, std::string_view event);
+  void notify(char group, std::string_view event, std::string_view key) { notify(ns_, group, event, key); }
+  void notify(std::string_view ns, char group, std::string_view event, std::string_view key);
+
+  void spend(uint64_t work, size_t bytes = 0);
+  // Replies that count their work.
+  void text(std::string_view bytes);
+  void text_or_null(const std::optional<std::string_view>& bytes) { bytes ? text(*bytes) : out.null(); }
+  void number(size_t count) { out.number(static_cast<int64_t>(count)); }
+  [[nodiscard]] size_t random_below(size_t bound);
+
+  // For blocking commands. False if all elements are due to clients that have waited longer.
+  [[nodiscard]] bool has_turn(const Object& object);
+  // Like open(), but one that has waited already passes over keys of other types.
+  [[nodiscard]] Object open_to_pop(std::string_view key, ValueType type);
+  // There is nothing to pop.
+  void wait_for(Words wanted, int64_t timeout_ms);
+
+  Overlay& keys;
+  Context context;
+  ReplyWriter out;
+  std::optional<Wait> wait;
+  std::optional<ScanPlace> scanned;
+  std::string give_back;  // packed: what undoes a blocking pop
+
+ private:
+  void run(Words words);
+
+  std::string& reply_;
+  Words words_;
+  const CommandInfo* command_ = nullptr;
+  std::string ns_;
+  uint64_t work_ = 0;
+  bool adds_ = false;
+  std::optional<Random> random_;
+};
+
+// Fails if it is larger than a value may be.
+void check_size(size_t bytes);
+
+}  // namespace patronus::redis

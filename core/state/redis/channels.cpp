@@ -1,0 +1,115 @@
+// Commands that publish, and that count the subscribers of all nodes. To subscribe is a matter of the
+// client's node, which reports its subscribers (holdings.h).
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/state/redis/holdings.h"
+#include "core/state/redis/scans.h"
+
+namespace patronus::redis {
+namespace {
+
+// In the order in which Redis lists them. 'A' stands for those up to 'd'.
+constexpr std::string_view kEventLetters = "g$lshzxetdnKEm";
+constexpr std::string_view kAllEventLetters = kEventLetters.substr(0, 10);
+
+ChannelKind kind_named_in(std::string_view command) {
+  return command == "spublish" || command.find("shard") != std::string_view::npos ? ChannelKind::kShard
+                                                                                  : ChannelKind::kChannel;
+}
+
+size_t subscribers_of(Call& c, ChannelKind kind, std::string_view channel) {
+  size_t count = 0;
+  for_each_subscription(c, kind, &channel, [&](std::string_view, size_t clients) { count += clients; });
+  return count;
+}
+
+bool pattern_matches(Call& c, std::string_view text, std::string_view channel) {
+  const Pattern pattern(text);
+  c.spend(pattern.work_for(channel));
+  return pattern.matches(channel);
+}
+
+void publish(Call& c) {
+  if (c[1].size() > limits::kRedisChannelBytesMax)
+    fail("ERR a channel has at most " + std::to_string(limits::kRedisChannelBytesMax) + " bytes");
+  const ChannelKind kind = kind_named_in(c.name());
+  size_t count = subscribers_of(c, kind, c[1]);
+  if (kind == ChannelKind::kChannel) {
+    for_each_subscription(c, ChannelKind::kPattern, nullptr, [&](std::string_view pattern, size_t clients) {
+      if (pattern_matches(c, pattern, c[1])) count += clients;
+    });
+  }
+  c.spend(limits::kRedisChangeWork, c[2].size());
+  if (count > 0) {
+    c.keys.news().push_back({kind == ChannelKind::kShard ? News::Kind::kShardMessage : News::Kind::kMessage,
+                             std::string(c.context.application), std::string(c[1]), std::string(c[2])});
+  }
+  c.number(count);
+}
+
+std::set<std::string_view> names_of(Call& c, ChannelKind kind, std::string_view pattern) {
+  std::set<std::string_view> names;
+  for_each_subscription(c, kind, nullptr, [&](std::string_view name, size_t) {
+    if (pattern_matches(c, pattern, name)) names.insert(name);
+  });
+  return names;
+}
+
+void list_channels(Call& c) {
+  if (c.count() > 3) fail(wrong_word_count(c.name()));
+  const std::set<std::string_view> names = names_of(c, kind_named_in(c.name()), c.count() == 3 ? c[2] : "*");
+  c.out.array(names.size());
+  for (const std::string_view name : names) c.text(name);
+}
+
+void count_subscribers(Call& c) {
+  c.out.array(2 * (c.count() - 2));
+  for (const std::string_view channel : c.from(2)) {
+    c.spend(limits::kRedisFindWork);
+    c.text(channel);
+    c.number(subscribers_of(c, kind_named_in(c.name()), channel));
+  }
+}
+
+// CONFIG SET notify-keyspace-events.
+void set_key_events(Call& c) {
+  std::string wanted(c[1]);
+  if (wanted.find_first_not_of(std::string(kEventLetters) + 'A') != std::string::npos) {
+    fail(
+        "ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - Invalid event class "
+        "character. Use 'Ag$lshzxeKEtmdn'.");
+  }
+  if (wanted.find('A') != std::string::npos) wanted += kAllEventLetters;
+  std::string letters;
+  for (const char letter : kEventLetters) {
+    if (wanted.find(letter) != std::string::npos) letters += letter;
+  }
+  if (letters.starts_with(kAllEventLetters)) letters.replace(0, kAllEventLetters.size(), "A");
+  const std::string_view application = c.context.application;
+  c.keys.put(kKeyEventsNamespace, application,
+             letters.empty() ? Value() : Value{Item(KeyView{application, letters})});
+  c.out.ok();
+}
+
+constexpr uint8_t kReadsShared = kReads | kShared;
+constexpr CommandInfo kChannelCommands[] = {
+    {"publish", publish, 3, kWrites | kShared, kNoKeys, "Sends a message to the subscribers on all nodes"},
+    {"spublish", publish, 3, kWrites | kShared, kOneKey, "Sends a message to those of a shard channel"},
+    {"pubsub|channels", list_channels, -2, kReadsShared, kNoKeys, "Lists the channels with subscribers"},
+    {"pubsub|numpat", [](Call& c) { c.number(names_of(c, ChannelKind::kPattern, "*").size()); }, 2,
+     kReadsShared, kNoKeys, "Counts the patterns with subscribers"},
+    {"pubsub|numsub", count_subscribers, -2, kReadsShared, kNoKeys, "Counts the subscribers of channels"},
+    {"pubsub|shardchannels", list_channels, -2, kReadsShared, kNoKeys,
+     "Lists the shard channels with subscribers"},
+    {"pubsub|shardnumsub", count_subscribers, -2, kReadsShared, kNoKeys,
+     "Counts the subscribers of shard channels"},
+    {"@events", set_key_events, 2, kWrites | kShared, kNoKeys, ""},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> channel_commands() { return kChannelCommands; }
+
+}  // namespace patronus::redis

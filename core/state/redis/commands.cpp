@@ -1,0 +1,135 @@
+#include "core/state/redis/commands.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/state/redis/call.h"
+#include "core/state/redis/text.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr size_t kShownBytesMax = 128;  // of what an unknown command was given
+
+// What Redis has and Patronus leaves out, with the commands between blanks.
+constexpr std::pair<std::string_view, std::string_view> kLeftOut[] = {
+    {"geospatial commands",
+     " geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch "
+     "geosearchstore "},
+    {"HyperLogLog", " pfadd pfcount pfdebug pfmerge pfselftest "},
+    {"bitmaps", " bitcount bitfield bitfield_ro bitop bitpos getbit setbit "},
+    {"functions; use EVAL", " fcall fcall_ro function "},
+    {"consumer groups", " xack xautoclaim xclaim xgroup xpending xreadgroup "},
+    {"commands for replication, since it replicates by itself",
+     " asking cluster failover migrate psync readonly readwrite replconf replicaof slaveof sync "},
+    {"commands for Redis's own operation; use patronusctl",
+     " acl bgrewriteaof bgsave debug lastsave latency module monitor save shutdown slowlog swapdb "}};
+
+const std::vector<const CommandInfo*>& by_name() {
+  static const std::vector<const CommandInfo*> kAll = [] {
+    std::vector<const CommandInfo*> all;
+    for (const Family& family : families()) {
+      for (const CommandInfo& command : family.commands) all.push_back(&command);
+    }
+    std::ranges::sort(all, {}, &CommandInfo::name);
+    return all;
+  }();
+  return kAll;
+}
+
+// The first command whose name isn't less; null if there is none.
+const CommandInfo* first_from(std::string_view name) {
+  const auto at = std::ranges::lower_bound(by_name(), name, {}, &CommandInfo::name);
+  return at == by_name().end() ? nullptr : *at;
+}
+
+void ping(Call& c) {
+  if (c.count() > 2) fail(wrong_word_count("ping"));
+  c.count() == 1 ? c.out.simple("PONG") : c.text(c[1]);
+}
+
+void select(Call& c) {
+  c.context.database = c.database(1);
+  c.out.ok();
+}
+
+void tell_time(Call& c) {
+  c.out.array(2);
+  c.out.text(std::to_string(c.context.now.wall_ms / 1'000));
+  c.out.text(std::to_string(c.context.now.wall_ms % 1'000 * 1'000));
+}
+
+constexpr CommandInfo kConnectionCommands[] = {
+    {"echo", [](Call& c) { c.text(c[1]); }, 2, 0, kNoKeys, "Returns its argument"},
+    {"ping", ping, -1, 0, kNoKeys, "Returns PONG, or its argument"},
+    {"select", select, 2, 0, kNoKeys, "Chooses the database"},
+    {"time", tell_time, 1, 0, kNoKeys, "Returns the cluster's time"},
+    // For a command in a transaction that the client's node has answered.
+    {"@reply", [](Call& c) { c.out.raw(c[1]); }, 2, 0, kNoKeys, ""},
+    // A script's calls have their own version of the protocol.
+    {"@protocol", [](Call& c) { c.out.set_protocol(c[1] == "3" ? 3 : 2); }, 2, 0, kNoKeys, ""},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> connection_commands() { return kConnectionCommands; }
+
+std::span<const Family> families() {
+  static const std::array kFamilies{Family{"generic", key_commands()},
+                                    Family{"generic", expiry_commands()},
+                                    Family{"generic", scan_commands()},
+                                    Family{"generic", sort_commands()},
+                                    Family{"string", string_commands()},
+                                    Family{"hash", hash_commands()},
+                                    Family{"set", set_commands()},
+                                    Family{"list", list_commands()},
+                                    Family{"sorted-set", sorted_set_commands()},
+                                    Family{"sorted-set", sorted_range_commands()},
+                                    Family{"sorted-set", sorted_union_commands()},
+                                    Family{"stream", stream_commands()},
+                                    Family{"pubsub", channel_commands()},
+                                    Family{"scripting", script_commands()},
+                                    Family{"connection", connection_commands()}};
+  return kFamilies;
+}
+
+const CommandInfo* find_command(Words words) {
+  std::string name = lower_case(words[0].substr(0, kShownBytesMax));
+  if (name.find('|') != std::string::npos) return nullptr;
+  const CommandInfo* found = first_from(name);
+  if (found != nullptr && found->name != name && words.size() > 1) {
+    name += '|' + lower_case(words[1].substr(0, kShownBytesMax));
+    found = first_from(name);
+  }
+  return found != nullptr && found->name == name ? found : nullptr;
+}
+
+std::string unknown_command(Words words) {
+  const std::string name = lower_case(words[0].substr(0, kShownBytesMax));
+  if (const CommandInfo* first = first_from(name + '|');
+      first != nullptr && first->name.starts_with(name + '|'))
+    return words.size() == 1 ? wrong_word_count(name) : unknown_subcommand(words);
+  const std::string unknown = "ERR unknown command '" + std::string(words[0].substr(0, kShownBytesMax)) + "'";
+  for (const auto& [what, names] : kLeftOut) {
+    if (name.find(' ') == std::string::npos && names.find(' ' + name + ' ') != std::string_view::npos)
+      return unknown + ": Patronus doesn't support " + std::string(what);
+  }
+  std::string arguments;
+  for (size_t i = 1; i < words.size() && arguments.size() < kShownBytesMax; ++i)
+    arguments += "'" + std::string(words[i].substr(0, kShownBytesMax - arguments.size())) + "' ";
+  return unknown + ", with args beginning with: " + arguments;
+}
+
+std::string unknown_subcommand(Words words) {
+  std::string name = lower_case(words[0]);
+  for (char& c : name) c = static_cast<char>(c - 'a' + 'A');  // only names of commands come here
+  return "ERR unknown subcommand '" + std::string(words[1].substr(0, kShownBytesMax)) + "'. Try " + name +
+         " HELP.";
+}
+
+std::string wrong_word_count(std::string_view name) {
+  return "ERR wrong number of arguments for '" + std::string(name) + "' command";
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,87 @@
+// The commands that run on keys. Each family lists its own in a table at the end of its file.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/redis/redis_ops.h"
+
+namespace patronus::redis {
+
+class Call;
+
+// Flags of a command. One without any needs no state.
+inline constexpr uint8_t kReads = 1;
+inline constexpr uint8_t kWrites = 2;
+inline constexpr uint8_t kAdds = 4 | kWrites;  // it leaves the last part of the quota to others
+inline constexpr uint8_t kBlocks = 8;
+inline constexpr uint8_t kShared = 16;       // all databases share it, so it needs the right to database 0
+inline constexpr uint8_t kRunsScripts = 32;  // in the leader's process for scripts
+inline constexpr uint8_t kNotInScripts = 64;
+
+// Positions of keys among the words, as COMMAND reports them.
+struct KeyPositions {
+  int first = 0;  // 0: it has none, or they have no fixed positions
+  int last = 0;   // if negative, counted from the end
+  int step = 0;
+};
+inline constexpr KeyPositions kNoKeys{};
+inline constexpr KeyPositions kOneKey{1, 1, 1};
+inline constexpr KeyPositions kTwoKeys{1, 2, 1};
+inline constexpr KeyPositions kAllKeys{1, -1, 1};
+
+struct CommandInfo {
+  // In lower case; a subcommand follows after '|'. Those that begin with '@' are not for clients.
+  std::string_view name;
+  void (*run)(Call& call);
+  int words;  // with the name; if negative, at least as many
+  uint8_t flags;
+  KeyPositions keys;
+  std::string_view summary;
+
+  [[nodiscard]] bool has(uint8_t flag) const { return (flags & flag) == flag; }
+  [[nodiscard]] bool is_internal() const { return name.starts_with('@'); }
+  [[nodiscard]] bool takes(size_t count) const {
+    return words >= 0 ? count == static_cast<size_t>(words) : count >= static_cast<size_t>(-words);
+  }
+};
+
+struct Family {
+  std::string_view name;
+  std::span<const CommandInfo> commands;
+};
+[[nodiscard]] std::span<const Family> families();
+
+// Null if there is no such command. The words may be in upper or lower case.
+[[nodiscard]] const CommandInfo* find_command(Words words);
+// The error for such words. It says so if Redis has the command.
+[[nodiscard]] std::string unknown_command(Words words);
+[[nodiscard]] std::string unknown_subcommand(Words words);
+[[nodiscard]] std::string wrong_word_count(std::string_view name);
+
+inline constexpr std::string_view kSyntaxError = "ERR syntax error";
+inline constexpr std::string_view kNoInteger = "ERR value is not an integer or out of range";
+inline constexpr std::string_view kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
+inline constexpr std::string_view kNoRightToKey = "NOPERM No permissions to access a key";
+
+std::span<const CommandInfo> key_commands();
+std::span<const CommandInfo> expiry_commands();
+std::span<const CommandInfo> scan_commands();
+std::span<const CommandInfo> sort_commands();
+std::span<const CommandInfo> string_commands();
+std::span<const CommandInfo> hash_commands();
+std::span<const CommandInfo> set_commands();
+std::span<const CommandInfo> list_commands();
+std::span<const CommandInfo> sorted_set_commands();
+std::span<const CommandInfo> sorted_range_commands();
+std::span<const CommandInfo> sorted_union_commands();
+std::span<const CommandInfo> stream_commands();
+std::span<const CommandInfo> channel_commands();
+std::span<const CommandInfo> script_commands();
+std::span<const CommandInfo> connection_commands();
+
+}  // namespace patronus::redis

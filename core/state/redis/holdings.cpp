@@ -1,0 +1,189 @@
+#include "core/state/redis/holdings.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/base/archive.h"
+#include "core/base/hash.h"
+#include "core/base/mutant.h"
+#include "core/state/kv/writes.h"
+#include "core/state/redis/run.h"
+
+namespace patronus {
+namespace redis {
+namespace {
+
+constexpr std::string_view kHeldNamespace = "_redis_held";
+constexpr std::string_view kIndexNamespace = "_redis_index";
+constexpr size_t kHolderBytes = 8;
+
+struct Held {
+  std::vector<std::string> indexed;
+  std::string application = {};
+  uint8_t database = 0;
+  std::string give_back = {};
+
+  void serialize(auto& ar) {
+    ar(indexed, limits::kRedisWaitKeysMax, 4, limits::kWideKeyBytesMax);
+    ar(application, limits::kNamespaceBytesMax);
+    ar(database);
+    ar(give_back, limits::kRedisCommandBytesMax);
+  }
+};
+
+uint64_t number_of(std::string_view name) { return row_number(" " + std::string(name)).value_or(0); }
+
+std::string held_key(uint64_t holder, uint64_t ticket) { return row_name(holder) + 'w' + row_name(ticket); }
+
+std::string queue_of(std::string_view ns, std::string_view key) {
+  const uint64_t hash = hash64(key, hash64(ns));
+  return 'q' + row_name(hash) + row_name(hash64(key, hash));
+}
+
+std::string subscriptions_of(std::string_view application, ChannelKind kind, const std::string_view* name) {
+  std::string key = 's' + std::string(application) + '\0' + static_cast<char>(kind);
+  if (name != nullptr) Writer(key).bytes(*name);
+  return key;
+}
+
+void put_own(Overlay& keys, std::string_view ns, std::string_view key, std::string_view value) {
+  keys.put(ns, key, {Item(KeyView{key, value})});
+}
+
+// Removes what is held under this key, and returns it.
+Held release(Overlay& keys, std::string_view key) {
+  const Value stored = keys.find(kHeldNamespace, key);
+  if (!stored) return {};
+  Held held = deserialized<Held>(stored.item.view().value).value_or(Held{});
+  for (const std::string& indexed : held.indexed) keys.put(kIndexNamespace, indexed, {});
+  keys.put(kHeldNamespace, key, {});
+  return held;
+}
+
+// It doesn't check the quota: the elements were in it all the time. Returns the work.
+uint64_t end_held(std::string_view key, bool gives_back, Transaction& changes) {
+  Overlay keys(&changes.keys());
+  const Held held = release(keys, key);
+  const Context context{
+      held.application, std::nullopt, 2, {changes.keys().lease_ms(), changes.terms().wall_ms}};
+  uint64_t work = (held.indexed.size() + 1) * limits::kRedisChangeWork;
+  if (gives_back && !held.give_back.empty() && held.database < limits::kRedisDatabases &&
+      !MUTANT(kLoseUndelivered))
+    work += run_unit(keys, context, {held.database, Blob(held.give_back)}).work;
+  write_changes(keys, changes);
+  return work;
+}
+
+void subscribe(uint64_t holder, const Subscription& wanted, Overlay& keys) {
+  const std::string_view name = wanted.name;
+  const std::string subscription = subscriptions_of(wanted.application, wanted.kind, &name);
+  const std::string key = row_name(holder) + subscription;
+  if (wanted.clients == 0) {
+    release(keys, key);
+    return;
+  }
+  const Held held{{subscription + row_name(holder)}};
+  put_own(keys, kHeldNamespace, key, serialized(held));
+  put_own(keys, kIndexNamespace, held.indexed.front(), row_name(wanted.clients));
+}
+
+}  // namespace
+
+bool is_holding(const Keys& keys, uint64_t holder) {
+  return keys.get(kHoldersNamespace, row_name(holder)).has_value();
+}
+
+bool is_waiting(const Keys& keys, const Waiter& waiter) {
+  return keys.get(kHeldNamespace, held_key(waiter.holder, waiter.ticket)).has_value();
+}
+
+std::vector<Waiter> first_waiters(const Keys& keys, std::string_view ns, std::string_view key,
+                                  size_t count_max) {
+  std::vector<Waiter> first;
+  const std::string queue = queue_of(ns, key);
+  const std::string end = end_of_prefix(queue);
+  keys.for_each(kIndexNamespace, {queue, end}, limits::kRedisWaitersSeen, [&](const KeyView& place) {
+    Reader in(place.value);
+    const Waiter waiter{in.u64(), in.u64()};
+    if (is_holding(keys, waiter.holder)) first.push_back(waiter);
+    return first.size() < count_max;
+  });
+  return first;
+}
+
+bool note_waiter(Call& call, Index at) {
+  const Waiter& waiter = *call.context.waiter;
+  const std::string key = held_key(waiter.holder, waiter.ticket);
+  if (call.wait && is_waiting(call.keys.state(), waiter)) return false;
+  release(call.keys, key);
+  Held held{{}, std::string(call.context.application), static_cast<uint8_t>(call.context.database)};
+  if (call.wait) {
+    std::string value;
+    Writer(value).u64(waiter.holder);
+    Writer(value).u64(waiter.ticket);
+    for (const std::string& wanted : call.wait->keys) {
+      held.indexed.push_back(queue_of(call.ns(), wanted) + row_name(at.value) + value);
+      put_own(call.keys, kIndexNamespace, held.indexed.back(), value);
+    }
+  } else if (call.give_back.size() <= limits::kRedisCommandBytesMax) {
+    held.give_back = std::move(call.give_back);
+  }
+  if (call.wait || !held.give_back.empty()) put_own(call.keys, kHeldNamespace, key, serialized(held));
+  return !held.give_back.empty();
+}
+
+void for_each_subscription(Call& call, ChannelKind kind, const std::string_view* name,
+                           const SubscriptionVisitor& visit) {
+  const Keys& keys = call.keys.state();
+  const std::string prefix = subscriptions_of(call.context.application, kind, name);
+  const std::string end = end_of_prefix(prefix);
+  const size_t name_at = subscriptions_of(call.context.application, kind, nullptr).size();
+  keys.for_each(kIndexNamespace, {prefix, end}, SIZE_MAX, [&](const KeyView& one) {
+    call.spend(limits::kRedisFindWork);
+    Reader in(one.key.substr(name_at));
+    const std::string_view found = in.bytes(limits::kRedisChannelBytesMax);
+    if (is_holding(keys, number_of(in.raw(kHolderBytes)))) visit(found, number_of(one.value));
+    return true;
+  });
+}
+
+size_t remove_holder(std::string_view key, size_t count_max, Transaction& keys) {
+  size_t steps = 0;
+  while (steps < count_max) {
+    const auto& held = keys.keys().space(kHeldNamespace).items;
+    const auto first = held.lower_bound(key);
+    if (first == held.end() || !first->key().starts_with(key)) {
+      keys.remove(kHoldersNamespace, key);
+      return steps + 1;
+    }
+    steps += end_held(std::string(first->key()), true, keys) / limits::kRedisChangeWork;
+  }
+  return count_max;
+}
+
+}  // namespace redis
+
+// The result's number says how many of the tickets that have left were dealt with.
+WriteResult run(const RedisHolderOp& op, Transaction& keys) {
+  using namespace redis;
+  WriteResult result;
+  uint64_t work = 0;
+  for (const uint64_t ticket : op.delivered) end_held(held_key(op.holder, ticket), false, keys);
+  for (; result.number < op.left.size() && work < limits::kRedisEntryWork; ++result.number)
+    work += end_held(held_key(op.holder, op.left[result.number]), true, keys);
+  const std::string holder = row_name(op.holder);
+  const bool lives =
+      is_holding(keys.keys(), op.holder) || (op.begins && !keys.keys().find(kHoldersNamespace, holder));
+  if (lives)
+    keys.put(kHoldersNamespace,
+             {.key = holder, .expires_lease_ms = keys.expiry_after(limits::kRedisHolderMs)});
+  keys.commit();
+  if (!lives) return refused(Outcome::kNoSuchLease);
+  Overlay changes(&keys.keys());
+  for (const Subscription& wanted : op.subscriptions) subscribe(op.holder, wanted, changes);
+  write_changes(changes, keys);
+  if (keys.commit(kHeldNamespace, Share::kOrdinary)) result.outcome = Outcome::kQuotaExceeded;
+  return result;
+}
+
+}  // namespace patronus

@@ -1,0 +1,214 @@
+// Commands for keys of any type, and for whole databases.
+#include <string>
+#include <vector>
+
+#include "core/base/hash.h"
+#include "core/state/kv/key_rows.h"
+#include "core/state/redis/call.h"
+#include "core/state/redis/expiries.h"
+#include "core/state/rows.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr std::string_view kSameObjects = "ERR source and destination objects are the same";
+constexpr size_t kRandomKeysSeen = 1'000;
+
+void delete_keys(Call& c) {
+  size_t count = 0;
+  for (const std::string_view key : c.from(1)) {
+    if (!c.erase(key)) continue;
+    c.notify('g', "del", key);
+    ++count;
+  }
+  c.number(count);
+}
+
+void exists(Call& c) {
+  size_t count = 0;
+  for (const std::string_view key : c.from(1)) count += c.find(key) ? 1U : 0U;
+  c.number(count);
+}
+
+void type_of(Call& c) {
+  const Value value = c.find(c[1]);
+  c.out.simple(value ? type_name(value.item.view().type) : "none");
+}
+
+// The lease of a key may be another client's, so the new key only gets its time.
+void put_as(Call& c, std::string_view ns, std::string_view key, const Value& value, bool is_copy) {
+  KeyView content = value.item.view();
+  content.key = key;
+  content.expires_lease_ms = c.end_of(content);
+  content.lease = {};
+  std::string head;
+  if (is_copy && content.is_collection()) {
+    c.spend(value.elements.size() * limits::kRedisChangeWork, value.elements.rows.bytes());
+    CollectionHead own = CollectionHead::of(content.head);
+    own.id = c.keys.new_collection_id();
+    content.head = head = own.encoded();
+  }
+  c.put(ns, content, value.elements);
+}
+
+void rename_key(Call& c) {
+  const bool needs_new = c.name() == "renamenx";
+  const Value value = c.find(c[1]);
+  if (!value) fail(kNoSuchKey);
+  const bool is_done = c[1] != c[2] && !(needs_new && c.find(c[2]));
+  if (is_done) {
+    c.erase(c[2]);
+    c.erase(c[1]);
+    put_as(c, c.ns(), c[2], value, false);
+    c.notify('g', "rename_from", c[1]);
+    c.notify('g', "rename_to", c[2]);
+  }
+  needs_new ? c.number(is_done ? 1 : 0) : c.out.ok();
+}
+
+void move_key(Call& c) {
+  const std::string to = c.space(c.database(2), Action::kWrite);
+  if (to == c.ns()) fail(kSameObjects);
+  const Value value = c.find(c[1]);
+  if (!value || c.find(to, c[1])) return c.number(0);
+  c.erase(c[1]);
+  put_as(c, to, c[1], value, false);
+  c.notify('g', "move_from", c[1]);
+  c.notify(to, 'g', "move_to", c[1]);
+  c.number(1);
+}
+
+void copy_key(Call& c) {
+  std::string to = c.ns();
+  bool replaces = false;
+  for (size_t i = 3; i < c.count(); ++i) {
+    if (c.is(i, "replace")) {
+      replaces = true;
+    } else if (c.is(i, "db") && i + 1 < c.count()) {
+      to = c.space(c.database(++i), Action::kWrite);
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  if (to == c.ns() && c[1] == c[2]) fail(kSameObjects);
+  const Value value = c.find(c[1]);
+  if (!value || (!replaces && c.find(to, c[2]))) return c.number(0);
+  put_as(c, to, c[2], value, true);
+  c.notify(to, 'g', "copy_to", c[2]);
+  c.number(1);
+}
+
+// In the log it is one of the first keys: a rank would depend on which entries are applied when a script
+// runs.
+void random_key(Call& c) {
+  const auto& stored = c.keys.state().space(c.ns()).items;
+  std::vector<std::string_view> found;
+  const auto collect = [&](const KeyView& one, bool is_there) {
+    c.spend(limits::kRedisFindWork);
+    if (is_there) found.push_back(one.key);
+    return found.size() < (c.context.is_in_log ? kRandomKeysSeen : 1);
+  };
+  if (!c.context.is_in_log && !stored.empty())
+    c.keys.for_each(c.ns(), stored.after(c.random_below(stored.size()))->key(), collect);
+  if (found.empty()) c.keys.for_each(c.ns(), "", collect);
+  found.empty() ? c.out.null() : c.text(found[c.random_below(found.size())]);
+}
+
+void database_size(Call& c) {
+  c.spend(c.keys.changes());
+  c.number(c.keys.count(c.ns()));
+}
+
+void flush_databases(Call& c) {
+  if (c.count() > 2 || (c.count() == 2 && !c.is(1, "sync") && !c.is(1, "async"))) fail(kSyntaxError);
+  for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
+    const std::string ns = redis_database(c.context.application, database);
+    if ((ns != c.ns() && c.name() == "flushdb") || !c.permits(ns, Action::kWrite)) continue;
+    c.spend(limits::kRedisEntryWork / 64);
+    c.keys.clear(ns);
+  }
+  c.out.ok();
+}
+
+void dump_key(Call& c) {
+  const Value value = c.find(c[1]);
+  if (!value) return c.out.null();
+  c.spend(value.elements.size() * limits::kRedisVisitWork, value.elements.rows.bytes());
+  const std::string bytes = dump_value(value);
+  c.text(bytes + row_name(hash64(bytes)));
+}
+
+void restore_key(Call& c) {
+  bool replaces = false;
+  bool is_absolute = false;
+  for (size_t i = 4; i < c.count(); ++i) {
+    replaces = replaces || c.is(i, "replace");
+    is_absolute = is_absolute || c.is(i, "absttl");
+    if ((c.is(i, "idletime") || c.is(i, "freq")) && i + 1 < c.count()) {
+      (void)c.integer(++i);  // nothing is evicted by its use
+    } else if (!c.is(i, "replace") && !c.is(i, "absttl")) {
+      fail(kSyntaxError);
+    }
+  }
+  if (!replaces && c.find(c[1])) fail("BUSYKEY Target key name already exists.");
+  if (c.integer(2) < 0) fail("ERR Invalid TTL value, must be >= 0");
+  if (const auto fault = new_key_fault(c[1])) fail("ERR this key can't be stored: " + *fault);
+  const int64_t end_ms = c.integer(2) == 0 ? 0 : read_end(c, 2, {false, is_absolute});
+  const std::string_view bytes = c[3].substr(0, c[3].size() - std::min<size_t>(c[3].size(), 8));
+  c.spend(bytes.size());
+  const std::optional<Value> value =
+      c[3].substr(bytes.size()) == row_name(hash64(bytes))
+          ? undump_value(bytes, {.key = c[1], .expires_lease_ms = end_ms}, c.keys.new_collection_id())
+          : std::nullopt;
+  if (!value) fail("ERR DUMP payload version or checksum are wrong");
+  c.erase(c[1]);
+  if (end_ms == 0 || end_ms > c.context.now.lease_ms) {
+    c.put(value->item.view(), value->elements);
+    c.notify('g', "restore", c[1]);
+  }
+  c.out.ok();
+}
+
+void memory_usage(Call& c) {
+  for (size_t i = 3; i < c.count(); i += 2) {
+    if (!c.is(i, "samples") || i + 1 == c.count() || c.integer(i + 1) < 0) fail(kSyntaxError);
+  }
+  const Value value = c.find(c[2]);
+  value ? c.number(cost_of(value.item.view())) : c.out.null();
+}
+
+void object_fact(Call& c) {
+  if (!c.find(c[2])) return c.out.null();
+  if (c.name() == "object|refcount") return c.number(1);
+  fail("ERR Patronus has no encodings, and doesn't record how keys are used");
+}
+
+constexpr KeyPositions kSecondWord{2, 2, 1};
+constexpr CommandInfo kKeyCommands[] = {
+    {"copy", copy_key, -3, kAdds, kTwoKeys, "Copies a key"},
+    {"dbsize", database_size, 1, kReads, kNoKeys, "Counts the keys"},
+    {"del", delete_keys, -2, kWrites, kAllKeys, "Deletes keys"},
+    {"dump", dump_key, 2, kReads, kOneKey, "Returns a value in a form for RESTORE"},
+    {"exists", exists, -2, kReads, kAllKeys, "Counts those of the keys that exist"},
+    {"flushall", flush_databases, -1, kWrites, kNoKeys, "Empties all databases that the token may write"},
+    {"flushdb", flush_databases, -1, kWrites, kNoKeys, "Empties the database"},
+    {"memory|usage", memory_usage, -3, kReads, kSecondWord, "Returns what a key counts in the quota"},
+    {"move", move_key, 3, kWrites, kOneKey, "Moves a key to another database"},
+    {"object|encoding", object_fact, 3, kReads, kSecondWord, "Says that there are no encodings"},
+    {"object|freq", object_fact, 3, kReads, kSecondWord, "Says that uses aren't counted"},
+    {"object|idletime", object_fact, 3, kReads, kSecondWord, "Says that uses aren't timed"},
+    {"object|refcount", object_fact, 3, kReads, kSecondWord, "Returns 1 for a key that exists"},
+    {"randomkey", random_key, 1, kReads, kNoKeys, "Returns any key"},
+    {"rename", rename_key, 3, kWrites, kTwoKeys, "Renames a key"},
+    {"renamenx", rename_key, 3, kWrites, kTwoKeys, "Renames a key unless the new name is taken"},
+    {"restore", restore_key, -4, kAdds, kOneKey, "Stores what DUMP has returned"},
+    {"touch", exists, -2, kReads, kAllKeys, "Counts those of the keys that exist"},
+    {"type", type_of, 2, kReads, kOneKey, "Returns the type of a value"},
+    {"unlink", delete_keys, -2, kWrites, kAllKeys, "Deletes keys"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> key_commands() { return kKeyCommands; }
+
+}  // namespace patronus::redis

@@ -1,0 +1,130 @@
+#include "core/state/redis/overlay.h"
+
+#include <algorithm>
+
+#include "core/base/bytes.h"
+#include "core/base/limits.h"
+
+namespace patronus::redis {
+
+std::string dump_value(const Value& value) {
+  const KeyView one = value.item.view();
+  std::string bytes(1, static_cast<char>(one.type));
+  if (!one.is_collection()) return bytes.append(one.value);
+  // Ids differ between an overlay and the state.
+  CollectionHead head = CollectionHead::of(one.head);
+  head.id = 1;
+  Writer out(bytes);
+  out.bytes(head.encoded());
+  value.elements.rows.for_each(0, SIZE_MAX, false, [&](const Tree::Entry& row) {
+    out.bytes(row.key);
+    out.bytes(row.value);
+    return true;
+  });
+  return bytes;
+}
+
+std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id) {
+  Reader in(bytes);
+  key.type = static_cast<ValueType>(in.u8());
+  if (!in.ok() || key.type > kLastValueType) return std::nullopt;
+  key.content_type = content_type_of(key.type);
+  if (!key.is_collection()) {
+    key.value = in.raw(in.remaining());
+    return key.value.size() <= limits::kWideValueBytesMax ? std::optional(Value{Item(key)}) : std::nullopt;
+  }
+  CollectionHead head = CollectionHead::of(in.bytes(limits::kKiB));
+  Collection elements;
+  while (in.remaining() > 0) {
+    const Tree::Entry row{in.bytes(kElementNameBytesMax), in.bytes(limits::kElementBytesMax)};
+    if (!in.ok() || row.key.empty() ||
+        (!elements.empty() && elements.rows.at(elements.size() - 1).key >= row.key) ||
+        !elements.add_row(key.type, row))
+      return std::nullopt;
+  }
+  if (head.id == 0 || (elements.empty() && key.type != ValueType::kStream)) return std::nullopt;
+  head = {id, elements.size(), elements.cost(), head.added, head.last, head.last_deleted};
+  const std::string encoded = head.encoded();
+  key.head = encoded;
+  return Value{Item(key), std::move(elements)};
+}
+
+const Keys& Overlay::state() const {
+  if (state_ == nullptr) throw NeedsState{};
+  return *state_;
+}
+
+size_t Overlay::latest(std::string_view ns, std::string_view key) const {
+  const auto at = latest_.find(Name(ns, key));
+  return at == latest_.end() ? 0 : at->second;
+}
+
+Value Overlay::find(std::string_view ns, std::string_view key) const {
+  if (const size_t step = std::max(latest(ns, key), latest(ns, {})); step > 0) {
+    const Value& value = steps_[step - 1].value;
+    return value && !is_over(value.item) ? value : Value();
+  }
+  const Space& space = state().space(ns);
+  const Item* item = state_->find_item(space, key);
+  if (item == nullptr || is_over(*item)) return {};
+  const KeyView one = item->view();
+  if (!state_->is_visible(space, one)) return {};
+  return {*item, one.is_collection() ? state_->elements().of(CollectionHead::of(one.head).id) : Collection()};
+}
+
+void Overlay::for_each(std::string_view ns, std::string_view first, const Visitor& visit) const {
+  const Space& space = state().space(ns);
+  const size_t cleared = latest(ns, {});
+  auto stored = cleared > 0 ? space.items.end() : space.items.lower_bound(first);
+  auto changed = latest_.lower_bound(Name(ns, first));
+  for (bool goes_on = true; goes_on;) {
+    const bool has_changed = changed != latest_.end() && changed->first.first == ns;
+    if (has_changed && (stored == space.items.end() || changed->first.second <= stored->key())) {
+      if (stored != space.items.end() && changed->first.second == stored->key()) ++stored;
+      const auto& [name, step] = *changed++;
+      const Item& item = steps_[step - 1].value.item;
+      if (step > cleared) goes_on = visit(item ? item.view() : KeyView{name.second}, item && !is_over(item));
+    } else if (stored != space.items.end()) {
+      const KeyView one = stored->view();
+      goes_on = visit(one, !is_over(*stored) && state_->is_visible(space, one));
+      ++stored;
+    } else {
+      return;
+    }
+  }
+}
+
+size_t Overlay::count(std::string_view ns) const {
+  const Space& space = state().space(ns);
+  const size_t cleared = latest(ns, {});
+  size_t count = cleared > 0 ? 0 : space.count();
+  for (auto at = latest_.upper_bound(Name(ns, {})); at != latest_.end() && at->first.first == ns; ++at) {
+    if (at->second > cleared && steps_[at->second - 1].value) ++count;
+    const Item* stored = cleared > 0 ? nullptr : state_->find_item(space, at->first.second);
+    if (stored != nullptr && !space.is_cleared(stored->view())) --count;
+  }
+  return count;
+}
+
+void Overlay::put(std::string_view ns, std::string_view key, Value value) {
+  auto at = latest_.lower_bound(Name(ns, key));
+  if (at == latest_.end() || Name(at->first) != Name(ns, key))
+    at = latest_.emplace_hint(at, std::pair<std::string, std::string>(ns, key), 0);
+  steps_.push_back({at, std::move(value), at->second});
+  at->second = steps_.size();
+}
+
+uint64_t Overlay::new_collection_id() {
+  return last_id_ = std::max(last_id_ + 1, has_state() ? state_->elements().next_id() : 1);
+}
+
+void Overlay::roll_back(Mark to) {
+  for (; steps_.size() > to.steps; steps_.pop_back()) {
+    const Step& step = steps_.back();
+    step.name->second = step.previous;
+    if (step.previous == 0) latest_.erase(step.name);
+  }
+  news_.resize(to.news);
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,111 @@
+// The keys of the state, with changes on top that the state doesn't have. All commands run on one. A read
+// leaves it empty; apply() writes its changes to a transaction; a leader keeps it for the entries that aren't
+// applied yet, so that the next script needn't wait for them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/state/kv/collection.h"
+#include "core/state/kv/keys.h"
+#include "core/state/redis/news.h"
+
+namespace patronus::redis {
+
+// It stays valid whatever happens to the key.
+struct Value {
+  Item item;  // empty: there is no such key
+  Collection elements = {};
+
+  explicit operator bool() const { return static_cast<bool>(item); }
+};
+
+// Type and content, for DUMP and for a script's process.
+[[nodiscard]] std::string dump_value(const Value& value);
+// `key` has the name and the lifetime, and `id` is for a collection. nullopt if the bytes are no value.
+[[nodiscard]] std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id);
+
+// Thrown by an overlay without a state, for anything that wasn't put into it.
+struct NeedsState {};
+
+class Overlay {
+ public:
+  struct Mark {
+    size_t steps = 0;
+    size_t news = 0;
+  };
+  struct Change {
+    std::string_view ns;
+    std::string_view key;  // empty: the namespace is cleared
+    const Value& value;
+  };
+  // `exists` is false for a key that is stored but that nobody sees.
+  using Visitor = std::function<bool(const KeyView& one, bool exists)>;
+
+  // The state may be null.
+  explicit Overlay(const Keys* state) : state_(state) {}
+  Overlay(const Overlay&) = delete;
+  Overlay& operator=(const Overlay&) = delete;
+
+  [[nodiscard]] bool has_state() const { return state_ != nullptr; }
+  [[nodiscard]] const Keys& state() const;
+  // Keys that expire up to this lease time are gone, also if the state hasn't reached it.
+  void set_horizon(int64_t lease_ms) { horizon_ms_ = lease_ms; }
+
+  [[nodiscard]] Value find(std::string_view ns, std::string_view key) const;
+  // In order, from this key on, until `visit` returns false.
+  void for_each(std::string_view ns, std::string_view first, const Visitor& visit) const;
+  // Like Keys::count(). It looks at all changes of the namespace.
+  [[nodiscard]] size_t count(std::string_view ns) const;
+
+  // An empty value deletes the key.
+  void put(std::string_view ns, std::string_view key, Value value);
+  void clear(std::string_view ns) { put(ns, {}, {}); }
+  [[nodiscard]] uint64_t new_collection_id();
+  [[nodiscard]] std::vector<News>& news() { return news_; }
+
+  [[nodiscard]] Mark mark() const { return {steps_.size(), news_.size()}; }
+  void roll_back(Mark to);
+  // In the order in which they were made.
+  [[nodiscard]] size_t changes() const { return steps_.size(); }
+  [[nodiscard]] Change change(size_t number) const {
+    const Step& step = steps_[number];
+    return {step.name->first.first, step.name->first.second, step.value};
+  }
+
+ private:
+  using Name = std::pair<std::string_view, std::string_view>;
+  struct ByName {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard library's name
+    bool operator()(const Name& a, const Name& b) const { return a < b; }
+  };
+  // By namespace and key, the latest step, counted from 1.
+  using Latest = std::map<std::pair<std::string, std::string>, size_t, ByName>;
+  struct Step {
+    Latest::iterator name;
+    Value value;
+    size_t previous = 0;  // step of this key
+  };
+
+  // 0 if there is none.
+  [[nodiscard]] size_t latest(std::string_view ns, std::string_view key) const;
+  [[nodiscard]] bool is_over(const Item& item) const {
+    return item.expires_lease_ms() != 0 && item.expires_lease_ms() <= horizon_ms_;
+  }
+
+  const Keys* state_;
+  int64_t horizon_ms_ = 0;
+  Latest latest_;
+  std::vector<Step> steps_;
+  std::vector<News> news_;
+  uint64_t last_id_ = 0;
+};
+
+}  // namespace patronus::redis

@@ -1,0 +1,207 @@
+// Commands of Redis clients as they are in the log, and their results. README.md says how they run.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/limits.h"
+#include "core/base/protocol.h"
+#include "core/base/types.h"
+#include "core/raft/entry.h"
+
+namespace patronus {
+namespace redis {
+
+// A command: its name, then its arguments.
+using Words = std::span<const std::string_view>;
+
+// Appends a command to packed ones: the number of its words, then the size and the bytes of each.
+template <typename All = std::initializer_list<std::string_view>>
+void pack(std::string& packed, const All& words) {
+  Writer out(packed);
+  out.varint(words.size());
+  for (const std::string_view word : words) {
+    out.varint(word.size());
+    out.raw(word);
+  }
+}
+
+// Reads packed commands, up to the first that is malformed. The words point into the bytes.
+class Unpacker {
+ public:
+  explicit Unpacker(std::string_view packed) : in_(packed) {}
+
+  // Empty at the end. Valid until the next call.
+  Words next() {
+    words_.clear();
+    if (in_.remaining() == 0) return {};
+    for (uint64_t left = in_.varint(); left > 0 && in_.ok(); --left) words_.push_back(in_.raw(in_.varint()));
+    return in_.ok() ? Words(words_) : Words();
+  }
+
+ private:
+  Reader in_;
+  std::vector<std::string_view> words_;
+};
+
+struct Watched {
+  uint8_t database = 0;
+  std::string key;
+  Index revision;  // the key's mod_revision; 0: it didn't exist
+
+  void serialize(auto& ar) {
+    ar(database);
+    ar(key, limits::kWideKeyBytesMax);
+    ar(revision);
+  }
+  friend bool operator==(const Watched&, const Watched&) = default;
+};
+
+// A client that waits if there is nothing to pop (holdings.h).
+struct Waiter {
+  uint64_t holder = 0;
+  uint64_t ticket = 0;
+  bool overtakes = false;  // those before it have not taken the element in time
+
+  void serialize(auto& ar) {
+    ar(holder);
+    ar(ticket);
+    ar(overtakes);
+  }
+  friend bool operator==(const Waiter&, const Waiter&) = default;
+};
+
+// What the leader has found when it ran scripts. The commands take effect if they get the same replies again.
+struct ScriptRun {
+  Stamp now;
+  uint64_t seed = 0;
+  uint64_t replies_hash = 0;
+  Blob reply;  // for the client
+
+  void serialize(auto& ar) {
+    ar(now);
+    ar(seed);
+    ar(replies_hash);
+    ar(reply, limits::kRedisCommandBytesMax);
+  }
+  friend bool operator==(const ScriptRun&, const ScriptRun&) = default;
+};
+
+// What is done completely or not at all: a command, or a transaction.
+struct Unit {
+  uint8_t database = 0;
+  Blob commands = {};  // packed; with `ran`, those that its scripts have called
+  bool is_transaction = false;
+  std::vector<Watched> watched = {};
+  std::optional<Waiter> waiter = {};
+  std::optional<ScriptRun> ran = {};
+
+  // An upper bound of its encoding.
+  [[nodiscard]] size_t bytes() const {
+    size_t all = 64 + commands.size() + (ran ? ran->reply.size() : 0);
+    for (const Watched& one : watched) all += 16 + one.key.size();
+    return all;
+  }
+  void serialize(auto& ar) {
+    ar(database);
+    ar.check(database < limits::kRedisDatabases);
+    ar(commands, limits::kRedisCommandBytesMax);
+    ar(is_transaction);
+    ar(watched, limits::kRedisWatchedMax, 13);
+    ar(waiter);
+    ar(ran);
+  }
+  friend bool operator==(const Unit&, const Unit&) = default;
+};
+
+// A blocking command has found nothing.
+struct Wait {
+  std::vector<std::string> keys;
+  int64_t timeout_ms = 0;  // 0: for ever
+  Blob again = {};         // the command to repeat, if it is another one
+
+  friend bool operator==(const Wait&, const Wait&) = default;
+};
+
+struct UnitResult {
+  std::string reply;  // with `wait`, for when the time is over
+  std::optional<Wait> wait = {};
+  bool is_held = false;       // the popped elements return unless the node confirms their delivery
+  bool lacks_holder = false;  // the Waiter's has ended, so nothing was done
+
+  friend bool operator==(const UnitResult&, const UnitResult&) = default;
+};
+
+enum class ChannelKind : uint8_t { kChannel = 1, kPattern = 2, kShard = 3 };
+
+struct Subscription {
+  std::string application;
+  ChannelKind kind = ChannelKind::kChannel;
+  std::string name;
+  uint32_t clients = 0;  // of this node
+
+  void serialize(auto& ar) {
+    ar(application, limits::kNamespaceBytesMax);
+    ar(kind, ChannelKind::kShard);
+    ar(name, limits::kRedisChannelBytesMax);
+    ar(clients);
+  }
+  friend bool operator==(const Subscription&, const Subscription&) = default;
+};
+
+}  // namespace redis
+
+// Units of one client, in order. The entry stops before one whose scripts saw something else, or once it has
+// done enough work; the client's node then sends the rest again.
+struct RedisOp {
+  static constexpr uint8_t kTag = 13;
+  std::string application;  // the namespace of its database 0
+  // The leader doesn't append this, but runs the scripts and appends what they did (core/node/scripts).
+  bool has_scripts = false;
+  uint8_t protocol = 2;  // of the replies
+  std::vector<redis::Unit> units = {};
+  uint64_t request_hash = 0;  // of the encoded command that had the scripts
+
+  void serialize_head(auto& ar) {
+    ar(application, limits::kNamespaceBytesMax);
+    ar(has_scripts);
+  }
+  void serialize(auto& ar) {
+    serialize_head(ar);
+    ar(protocol);
+    ar.check(protocol == 2 || protocol == 3);
+    ar(units, limits::kRedisUnitsMax, 12);
+    ar(request_hash);
+    ar.needs(protocol::kCollections);
+  }
+  friend bool operator==(const RedisOp&, const RedisOp&) = default;
+};
+
+// A node renews what it holds for its clients (holdings.h), and changes it.
+struct RedisHolderOp {
+  static constexpr uint8_t kTag = 14;
+  uint64_t holder = 0;
+  bool begins = false;  // otherwise the result is kNoSuchLease if the holder has ended
+  std::vector<redis::Subscription> subscriptions = {};
+  // Tickets of clients that wait no more. What was popped for those that have left returns.
+  std::vector<uint64_t> delivered = {};
+  std::vector<uint64_t> left = {};
+
+  void serialize(auto& ar) {
+    ar(holder);
+    ar(begins);
+    ar(subscriptions, limits::kRedisUnitsMax, 13);
+    ar(delivered, limits::kRedisUnitsMax, 8);
+    ar(left, limits::kRedisUnitsMax, 8);
+    ar.needs(protocol::kCollections);
+  }
+  friend bool operator==(const RedisHolderOp&, const RedisHolderOp&) = default;
+};
+
+}  // namespace patronus

@@ -1,0 +1,241 @@
+#include "core/state/redis/run.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/hash.h"
+#include "core/base/mutant.h"
+#include "core/state/kv/writes.h"
+#include "core/state/redis/holdings.h"
+
+namespace patronus {
+namespace redis {
+namespace {
+
+bool has_changed(Call& call, const Watched& watched) {
+  const std::string ns = redis_database(call.context.application, watched.database);
+  if (!call.permits(ns, Action::kRead)) return true;
+  // What only the overlay has changed has no revision of its own yet.
+  const Value value = call.find(ns, watched.key);
+  return value ? value.item.view().mod_revision != watched.revision || !watched.revision
+               : static_cast<bool>(watched.revision);
+}
+
+// False if a reply differs.
+bool repeat_calls(Call& call, const Unit& unit, std::string& reply) {
+  uint64_t hash = 0;
+  Unpacker commands(unit.commands.view());
+  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
+    call.execute(words);
+    hash = with_reply(hash, reply);
+    reply.clear();
+  }
+  reply = unit.ran->reply.view();
+  return hash == unit.ran->replies_hash || MUTANT(kTrustScripts);
+}
+
+void run_commands(Call& call, const Unit& unit) {
+  if (unit.is_transaction) {
+    size_t count = 0;
+    for (Unpacker commands(unit.commands.view()); !commands.next().empty();) ++count;
+    call.out.array(count);
+  }
+  Unpacker commands(unit.commands.view());
+  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
+    call.execute(words);
+    if (!unit.is_transaction) break;
+  }
+}
+
+void write_change(const Overlay::Change& change, Transaction& keys) {
+  if (!change.value) {
+    if (keys.keys().find(change.ns, change.key)) keys.remove(change.ns, change.key);
+    return;
+  }
+  const KeyView content = change.value.item.view();
+  if (content.is_collection()) keys.put_elements(CollectionHead::of(content.head).id, change.value.elements);
+  keys.put(change.ns, content);
+}
+
+void pass_news(Overlay& changes, Transaction& keys) {
+  if (keys.terms().news != nullptr) std::ranges::move(changes.news(), std::back_inserter(*keys.terms().news));
+}
+
+// Runs the units of an entry. Each is committed or refused by itself.
+class EntryRun {
+ public:
+  EntryRun(const RedisOp& op, Transaction& keys) : op_(op), keys_(keys), changes_(&keys.keys()) {}
+
+  WriteResult run();
+
+ private:
+  // These return false if the changes don't fit.
+  [[nodiscard]] bool commit_keys(Share share);
+  [[nodiscard]] bool commit_system_keys(Share share);
+  // The keys of the namespace that this entry has written, and that are still there.
+  [[nodiscard]] std::vector<KeyView> written_in(std::string_view ns) const;
+
+  const RedisOp& op_;
+  Transaction& keys_;
+  Overlay changes_;
+  std::vector<std::pair<std::string, Item>> written_;
+  WriteResult result_;
+};
+
+WriteResult EntryRun::run() {
+  const Terms& terms = keys_.terms();
+  Context context{
+      op_.application, terms.caller, op_.protocol, {keys_.keys().lease_ms(), terms.wall_ms}, 0, true};
+  uint64_t work = 0;
+  result_.units.reserve(op_.units.size());
+  for (size_t i = 0; i < op_.units.size() && work < limits::kRedisEntryWork; ++i) {
+    const Unit& unit = op_.units[i];
+    context.seed = seed_of(terms.at, i);
+    Ran ran = run_unit(changes_, context, unit, terms.at);
+    work += ran.work;
+    if (ran.is_outdated) break;
+    bool has_keys = false;
+    for (size_t n = 0; n < changes_.changes(); ++n) has_keys |= !is_system_namespace(changes_.change(n).ns);
+    // A script that has changed keys is done, whether or not there is room to keep its text.
+    const Share own = ran.result.is_held ? Share::kUnlimited
+                      : unit.waiter      ? Share::kLeased
+                                         : Share::kOrdinary;
+    const bool fits = (!has_keys || commit_keys(ran.adds ? Share::kEdits : Share::kOrdinary)) &&
+                      (commit_system_keys(own) || has_keys);
+    if (fits) {
+      pass_news(changes_, keys_);
+    } else {
+      ran.result = {};
+      ReplyWriter(ran.result.reply, op_.protocol).error(kOutOfMemory);
+    }
+    changes_.roll_back({});
+    result_.units.push_back(std::move(ran.result));
+  }
+  keys_.add_work(work * limits::kRedisBytesPerWork);
+  return std::move(result_);
+}
+
+std::vector<KeyView> EntryRun::written_in(std::string_view ns) const {
+  std::set<std::string_view> names;
+  for (const auto& [space, item] : written_) {
+    if (space == ns) names.insert(item.key());
+  }
+  std::vector<KeyView> found;
+  for (const std::string_view name : names) {
+    const std::optional<KeyView> one = keys_.keys().find(ns, name);
+    if (one && one->mod_revision == keys_.terms().at) found.push_back(*one);
+  }
+  return found;
+}
+
+// A clearing can't be undone, so it comes last, and leaves the keys of this entry alone.
+bool EntryRun::commit_keys(Share share) {
+  std::vector<std::string_view> grown;
+  std::set<std::string_view> cleared;
+  for (size_t i = 0; i < changes_.changes(); ++i) {
+    const Overlay::Change change = changes_.change(i);
+    if (is_system_namespace(change.ns)) continue;
+    if (change.key.empty()) {
+      cleared.insert(change.ns);
+      keys_.add_work(written_.size() * limits::kLookedKeyWork);
+      for (const KeyView& one : written_in(change.ns)) keys_.remove(change.ns, one.key);
+      continue;
+    }
+    if (change.value && cleared.contains(change.ns)) {
+      const std::optional<KeyView> old = keys_.keys().find(change.ns, change.key);
+      if (old && old->mod_revision != keys_.terms().at) keys_.remove(change.ns, change.key);
+    }
+    write_change(change, keys_);
+    if (change.value) written_.emplace_back(change.ns, change.value.item);
+    if (std::ranges::find(grown, change.ns) == grown.end()) grown.push_back(change.ns);
+  }
+  if (keys_.commit(grown, share)) return false;
+  for (const std::string_view ns : cleared) {
+    const std::vector<KeyView> later = written_in(ns);
+    if (const size_t count = keys_.keys().count(ns) - later.size(); count > 0) {
+      result_.id = ns;
+      result_.number += count;
+    }
+    keys_.clear_earlier(ns, later);
+  }
+  return true;
+}
+
+bool EntryRun::commit_system_keys(Share share) {
+  std::string_view ns;
+  for (size_t i = 0; i < changes_.changes(); ++i) {
+    const Overlay::Change change = changes_.change(i);
+    if (!is_system_namespace(change.ns)) continue;
+    ns = change.ns;
+    write_change(change, keys_);
+  }
+  return ns.empty() || !keys_.commit(ns, share);
+}
+
+}  // namespace
+
+uint64_t with_reply(uint64_t hash, std::string_view reply) { return hash64(reply, hash); }
+
+std::string_view too_much_work() {
+  return "ERR this is too much at once, so nothing was done: a command, transaction or script can change "
+         "about "
+         "100,000 elements or return 64 MiB; use smaller ranges, or a scan";
+}
+
+Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
+  Ran ran;
+  if (unit.waiter && !is_holding(keys.state(), unit.waiter->holder)) {
+    ran.result.lacks_holder = true;
+    return ran;
+  }
+  context.database = unit.database;
+  context.waiter = unit.waiter;
+  context.may_wait = !unit.is_transaction && !unit.ran;
+  if (unit.ran) {
+    context.now = unit.ran->now;
+    context.seed = unit.ran->seed;
+  }
+  const Overlay::Mark mark = keys.mark();
+  std::string& reply = ran.result.reply;
+  Call call(keys, context, reply);
+  try {
+    const auto is_broken = [&](const Watched& one) { return has_changed(call, one); };
+    if (std::ranges::any_of(unit.watched, is_broken) && !MUTANT(kIgnoreWatched)) {
+      call.out.null_array();
+    } else if (unit.ran) {
+      ran.is_outdated = !repeat_calls(call, unit, reply);
+    } else {
+      run_commands(call, unit);
+      if (unit.waiter) ran.result.is_held = note_waiter(call, at);
+    }
+  } catch (const TooMuchWork&) {
+    ran.is_too_much = true;
+    reply.clear();
+    call.out.error(too_much_work());
+  }
+  if (ran.is_outdated || ran.is_too_much) keys.roll_back(mark);
+  ran.result.wait = std::move(call.wait);
+  ran.scanned = std::move(call.scanned);
+  ran.work = call.work();
+  ran.adds = call.adds();
+  return ran;
+}
+
+void write_changes(Overlay& changes, Transaction& keys) {
+  for (size_t i = 0; i < changes.changes(); ++i) write_change(changes.change(i), keys);
+  pass_news(changes, keys);
+}
+
+}  // namespace redis
+
+// The result names a namespace that was cleared, and the number of its keys.
+WriteResult run(const RedisOp& op, Transaction& keys) {
+  if (namespace_fault(op.application) || op.has_scripts) return refused(Outcome::kRefused);
+  return redis::EntryRun(op, keys).run();
+}
+
+}  // namespace patronus

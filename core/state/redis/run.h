@@ -1,0 +1,35 @@
+// Runs units of commands on an overlay, and writes its changes to the state.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/kv/transaction.h"
+#include "core/state/redis/call.h"
+
+namespace patronus::redis {
+
+struct Ran {
+  UnitResult result;
+  std::optional<ScanPlace> scanned = {};
+  uint64_t work = 0;
+  bool adds = false;         // Call::adds()
+  bool is_outdated = false;  // its scripts saw something else, so it did nothing
+  bool is_too_much = false;  // it did nothing, and the reply says so
+};
+
+// `at` is the unit's entry, if it has one.
+Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at = {});
+
+// What the unit at this position of an entry draws its random numbers from.
+[[nodiscard]] inline uint64_t seed_of(Index at, size_t position) {
+  return at.value * limits::kRedisUnitsMax + position;
+}
+// Chains the reply to a script's call to ScriptRun::replies_hash.
+[[nodiscard]] uint64_t with_reply(uint64_t hash, std::string_view reply);
+[[nodiscard]] std::string_view too_much_work();
+
+// Makes the overlay's changes, among which is no clearing, those of the transaction.
+void write_changes(Overlay& changes, Transaction& keys);
+
+}  // namespace patronus::redis

@@ -1,0 +1,209 @@
+#include "core/state/redis/scans.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/state/rows.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr uint64_t kCursorMask = (uint64_t{1} << 53) - 1;
+constexpr std::string_view kInvalidCursor = "ERR invalid cursor";
+// A place is this and the key after which the list continues; or it says that the cursor is unknown.
+constexpr char kAfterKey = '>';
+constexpr std::string_view kUnknownPlace = "?";
+// Redis returns a collection up to this size at once.
+constexpr size_t kScannedAtOnce = 128;
+
+uint64_t cursor_of(std::string_view ns, std::string_view key) {
+  const uint64_t cursor = hash64(key, hash64(ns)) & kCursorMask;
+  return cursor == 0 ? 1 : cursor;  // 0 means the beginning, and the end
+}
+
+std::optional<uint64_t> read_cursor(std::string_view text) {
+  uint64_t cursor = 0;
+  const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), cursor);
+  return fault == std::errc() && end == text.data() + text.size() ? std::optional(cursor) : std::nullopt;
+}
+
+// Looks at `keys_max` keys after `after` for the one that the cursor names, and returns the key before it.
+std::optional<std::string> key_before(uint64_t cursor, std::string_view ns, std::string_view after,
+                                      size_t keys_max, const Keys& keys) {
+  const auto& items = keys.space(ns).items;
+  auto at = items.lower_bound(std::string(after) + '\0');
+  for (size_t looked = 0; at != items.end() && looked < keys_max; ++at, ++looked) {
+    if (cursor_of(ns, at->key()) == cursor) return std::string(after);
+    after = at->key();
+  }
+  return std::nullopt;
+}
+
+struct ScanOptions {
+  size_t count = 10;
+  Pattern pattern{"*"};
+  std::optional<std::string_view> type = {};
+};
+
+ScanOptions read_scan_options(const Call& c, size_t at) {
+  ScanOptions options;
+  for (; at < c.count(); at += 2) {
+    if (at + 1 == c.count()) fail(kSyntaxError);
+    if (c.is(at, "count")) {
+      if (c.integer(at + 1) < 1) fail(kSyntaxError);
+      options.count = std::min(static_cast<size_t>(c.integer(at + 1)), limits::kRedisScanMax);
+    } else if (c.is(at, "match")) {
+      options.pattern = Pattern(c[at + 1]);
+    } else if (c.is(at, "type") && c.name() == "scan") {
+      options.type = c[at + 1];
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  return options;
+}
+
+void reply_names(Call& c, const std::vector<std::string_view>& names) {
+  c.out.array(names.size());
+  for (const std::string_view name : names) c.text(name);
+}
+
+void scan(Call& c) {
+  if (c[1] == kUnknownPlace)
+    fail("ERR invalid cursor: it is too old, or another node's; begin again with SCAN 0");
+  if (!c[1].starts_with(kAfterKey)) fail(kInvalidCursor);
+  const ScanOptions options = read_scan_options(c, 2);
+  const Pattern& pattern = options.pattern;
+  std::string_view last = c[1].substr(1);
+  std::vector<std::string_view> found;
+  size_t listed = 0;
+  uint64_t next = 0;
+  const uint64_t enough = c.work() + limits::kRedisEntryWork;
+  c.keys.for_each(c.ns(), std::max(pattern.prefix(), std::string(last) + '\0'),
+                  [&](const KeyView& one, bool exists) {
+                    if (!one.key.starts_with(pattern.prefix())) return false;
+                    // The cursor names a key that exists, if possible, so that other nodes find it for
+                    // longer.
+                    if (c.work() >= enough || (exists && listed == options.count)) {
+                      next = cursor_of(c.ns(), one.key);
+                      c.scanned = ScanPlace{next, std::string(last)};
+                      return false;
+                    }
+                    c.spend(limits::kRedisFindWork + pattern.work_for(one.key));
+                    last = one.key;
+                    listed += exists ? 1 : 0;
+                    if (exists && pattern.matches(one.key) &&
+                        (!options.type || is_word(*options.type, type_name(one.type))))
+                      found.push_back(one.key);
+                    return true;
+                  });
+  c.out.array(2);
+  c.text(std::to_string(next));
+  reply_names(c, found);
+}
+
+// Outside of transactions and scripts, the client's node lists any number of keys in steps.
+void all_keys(Call& c) {
+  const Pattern pattern(c[1]);
+  std::vector<std::string_view> found;
+  c.keys.for_each(c.ns(), pattern.prefix(), [&](const KeyView& one, bool exists) {
+    if (!one.key.starts_with(pattern.prefix())) return false;
+    c.spend(pattern.work_for(one.key));
+    if (exists && pattern.matches(one.key)) found.push_back(one.key);
+    return true;
+  });
+  reply_names(c, found);
+}
+
+constexpr CommandInfo kScanCommands[] = {
+    {"keys", all_keys, 2, kReads, kNoKeys, "Lists all keys that match a pattern"},
+    {"scan", scan, -2, kReads, kNoKeys, "Lists keys, some at a time"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> scan_commands() { return kScanCommands; }
+
+void ScanCursors::remember(ScanPlace place) {
+  if (places_.insert_or_assign(place.cursor, std::move(place.after)).second) oldest_.push_back(place.cursor);
+  if (oldest_.size() > limits::kRedisCursorsMax) {
+    places_.erase(oldest_.front());
+    oldest_.pop_front();
+  }
+}
+
+std::string ScanCursors::place_of(std::string_view cursor, std::string_view ns, const Keys& keys,
+                                  const ChangeLog& log) const {
+  const std::optional<uint64_t> number = read_cursor(cursor);
+  if (!number) return {};
+  if (*number == 0) return {kAfterKey};
+  // The place may be from an earlier scan, and another node may since have listed new keys that lie between
+  // it and the cursor's key.
+  if (const auto at = places_.find(*number); at != places_.end())
+    return kAfterKey + key_before(*number, ns, at->second, limits::kRedisScanMax, keys).value_or(at->second);
+  if (const auto before = key_before(*number, ns, "", limits::kRedisCursorSearchMax, keys))
+    return kAfterKey + *before;
+  // The key may have been deleted since.
+  const ChangeList changes = log.of(ns);
+  const auto oldest = changes.begin();
+  size_t left = limits::kRedisCursorSearchMax;
+  for (auto at = changes.end(); at != oldest && left > 0; --left) {
+    const std::string_view key = (--at)->key();
+    if (cursor_of(ns, key) != *number) continue;
+    return keys.get(ns, key) ? std::string(kUnknownPlace) : kAfterKey + std::string(key);
+  }
+  return std::string(kUnknownPlace);
+}
+
+void pack_with_place(std::string& packed, Words words, const ScanCursors& cursors, std::string_view ns,
+                     const Keys& keys, const ChangeLog& log) {
+  if (words.size() < 2 || !is_word(words[0], "scan")) return pack(packed, words);
+  const std::string place = cursors.place_of(words[1], ns, keys, log);
+  std::vector<std::string_view> own(words.begin(), words.end());
+  own[1] = place;
+  pack(packed, own);
+}
+
+// A cursor is one more than the hash with which the next row's name begins.
+void scan_collection(Call& c, ValueType type, std::vector<Named> (*in_order)(Call& c, const Object& object),
+                     void (*reply_payload)(Call& c, std::string_view payload)) {
+  const std::optional<uint64_t> cursor = read_cursor(c[2]);
+  if (!cursor) fail(kInvalidCursor);
+  const Object object = c.open(c[1], type);
+  const ScanOptions options = object.exists ? read_scan_options(c, 3) : ScanOptions{};
+  const Tree& rows = object.elements.rows;
+  std::vector<Named> found;
+  uint64_t next = 0;
+  if (object.size() <= kScannedAtOnce) {
+    found = in_order(c, object);
+  } else {
+    const std::string first = row_name(*cursor == 0 ? 0 : *cursor - 1).substr(8 - kElementHashBytes);
+    std::string_view last;
+    rows.for_each(rows.rank(first), rows.size(), false, [&](const Tree::Entry& row) {
+      const std::string_view hash = row.key.substr(0, kElementHashBytes);
+      if (found.size() >= options.count && hash != last) {
+        for (const char byte : hash) next = next << 8U | static_cast<uint8_t>(byte);
+        ++next;
+        return false;
+      }
+      last = hash;
+      found.push_back(Collection::named(row));
+      return true;
+    });
+  }
+  std::erase_if(found, [&](const Named& one) {
+    c.spend(options.pattern.work_for(one.name));
+    return !options.pattern.matches(one.name);
+  });
+  c.out.array(2);
+  c.text(std::to_string(next));
+  c.out.array(found.size() * (reply_payload == nullptr ? 1 : 2));
+  for (const Named& one : found) {
+    c.text(one.name);
+    if (reply_payload != nullptr) reply_payload(c, one.payload);
+  }
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,135 @@
+// SORT.
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/values.h"
+
+namespace patronus::redis {
+namespace {
+
+struct SortOptions {
+  bool is_descending = false;
+  bool is_alpha = false;
+  bool keeps_order = false;
+  int64_t offset = 0;
+  int64_t count = -1;
+  std::optional<std::string_view> by = {};
+  std::optional<std::string_view> store = {};
+  std::vector<std::string_view> gets = {};
+};
+
+SortOptions read_sort_options(const Call& c) {
+  SortOptions is;
+  for (size_t i = 2; i < c.count(); ++i) {
+    const size_t left = c.count() - 1 - i;
+    if (c.is(i, "asc") || c.is(i, "desc")) {
+      is.is_descending = c.is(i, "desc");
+    } else if (c.is(i, "alpha")) {
+      is.is_alpha = true;
+    } else if (c.is(i, "limit") && left >= 2) {
+      is.offset = c.integer(++i);
+      is.count = c.integer(++i);
+    } else if (c.is(i, "store") && left >= 1 && c.name() == "sort") {
+      is.store = c[++i];
+    } else if (c.is(i, "by") && left >= 1) {
+      is.by = c[++i];
+      is.keeps_order = is.keeps_order || is.by->find('*') == std::string_view::npos;
+    } else if (c.is(i, "get") && left >= 1) {
+      is.gets.push_back(c[++i]);
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  return is;
+}
+
+// The element stands for the '*' of a key's name, and "->" may name a field after it.
+std::optional<std::string> look_up(Call& c, std::string_view pattern, std::string_view element) {
+  c.spend(1, pattern.size() + element.size());
+  if (pattern == "#") return std::string(element);
+  const size_t star = pattern.find('*');
+  if (star == std::string_view::npos) return std::nullopt;
+  const size_t arrow = pattern.find("->", star);
+  const bool has_field = arrow != std::string_view::npos && arrow + 2 < pattern.size();
+  const Value value =
+      c.find(std::string(pattern.substr(0, has_field ? arrow : pattern.size())).replace(star, 1, element));
+  if (!value || value.item.view().type != (has_field ? ValueType::kHash : ValueType::kBytes))
+    return std::nullopt;
+  const Tree::Value payload = has_field ? value.elements.find(pattern.substr(arrow + 2)) : std::nullopt;
+  if (has_field && !payload) return std::nullopt;
+  const std::string_view found = has_field ? Field::of(*payload).value : value.item.view().value;
+  c.spend(limits::kRedisFindWork, found.size());
+  return std::string(found);
+}
+
+std::vector<std::string_view> elements_to_sort(Call& c, const Object& source) {
+  std::vector<std::string_view> elements;
+  if (source.type == ValueType::kList) {
+    for (const Tree::Entry& entry : entries_of(c, source.elements.rows, {0, source.size()}))
+      elements.push_back(entry.value);
+    return elements;
+  }
+  const bool is_set = source.type == ValueType::kSet;
+  for (const Named& member : is_set ? all_named(c, source) : scored_members(c, source, {0, source.size()}))
+    elements.push_back(member.name);
+  return elements;
+}
+
+void sort_elements(Call& c, std::vector<std::string_view>& elements, const SortOptions& is) {
+  c.spend(elements.size() * 2 * limits::kRedisFindWork);
+  std::vector<std::tuple<double, std::optional<std::string>, std::string_view>> keyed;
+  for (const std::string_view element : elements) {
+    std::optional<std::string> weight = look_up(c, is.by.value_or("#"), element);
+    const std::optional<double> score = is.is_alpha || weight.value_or("").empty() ? 0 : real_number(*weight);
+    if (!score) fail("ERR One or more scores can't be converted into double");
+    keyed.emplace_back(*score, is.is_alpha ? std::move(weight) : std::nullopt, element);
+  }
+  std::ranges::sort(keyed);
+  std::ranges::transform(keyed, elements.begin(), [](const auto& one) { return std::get<2>(one); });
+}
+
+void sort_key(Call& c) {
+  SortOptions is = read_sort_options(c);
+  Value value = c.find(c[1]);
+  const ValueType type = value ? value.item.view().type : ValueType::kList;
+  const bool is_sortable = type == ValueType::kSet || type == ValueType::kSortedSet;
+  const Object source = Call::open(c[1], is_sortable ? type : ValueType::kList, std::move(value));
+  std::vector<std::string_view> elements = elements_to_sort(c, source);
+  // A set has no order to keep.
+  if (is.keeps_order && type == ValueType::kSet) {
+    is.keeps_order = false;
+    is.is_alpha = true;
+    is.by.reset();
+  }
+  if (!is.keeps_order) sort_elements(c, elements, is);
+  if (is.is_descending) std::ranges::reverse(elements);
+  const size_t first = std::min(static_cast<size_t>(std::max<int64_t>(is.offset, 0)), elements.size());
+  const size_t count = std::min(static_cast<size_t>(is.count), elements.size() - first);
+  if (is.gets.empty()) is.gets.emplace_back("#");
+  Object made{is.store.value_or(""), ValueType::kList};
+  std::string position;
+  if (!is.store) c.out.array(count * is.gets.size());
+  for (const std::string_view element : std::span(elements).subspan(first, count)) {
+    for (const std::string_view pattern : is.gets) {
+      const std::optional<std::string> found = look_up(c, pattern, element);
+      is.store ? put_row(c, made, position = position_after(position), found.value_or(""))
+               : c.text_or_null(found);
+    }
+  }
+  if (is.store) c.replace(made, "sortstore");
+}
+
+constexpr CommandInfo kSortCommands[] = {
+    {"sort", sort_key, -2, kAdds, kOneKey, "Sorts a list or set, and perhaps stores it"},
+    {"sort_ro", sort_key, -2, kReads, kOneKey, "Sorts a list or set"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> sort_commands() { return kSortCommands; }
+
+}  // namespace patronus::redis

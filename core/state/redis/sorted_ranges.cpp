@@ -1,0 +1,146 @@
+// Commands for ranges of sorted sets: by rank, by score, or by the members' own order.
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/values.h"
+#include "core/state/rows.h"
+
+namespace patronus::redis {
+namespace {
+
+enum class RangeBy : uint8_t { kRank, kScore, kLex };
+
+RangeBy range_named_in(std::string_view command) {
+  if (command.ends_with("score") || command == "zcount") return RangeBy::kScore;
+  return command.find("lex") != std::string_view::npos ? RangeBy::kLex : RangeBy::kRank;
+}
+
+// How many members are before this end of a range.
+size_t rank_of_score(const Tree& by_score, std::string_view bound, bool is_upper) {
+  const bool is_open = bound.starts_with('(');
+  bound.remove_prefix(is_open ? 1 : 0);
+  const std::optional<double> score = bound.empty() ? 0 : real_number(bound);
+  if (!score) fail("ERR min or max is not a float");
+  return by_score.rank(row_name(score_order(*score) + (is_open != is_upper ? 1 : 0)));
+}
+
+// It takes for granted that all members have the same score.
+size_t rank_of_member(const Tree& by_score, std::string_view bound, bool is_upper) {
+  if (bound == "-" || bound == "+") return bound == "-" ? 0 : by_score.size();
+  if (!bound.starts_with('(') && !bound.starts_with('[')) fail("ERR min or max not valid string range item");
+  if (by_score.empty()) return 0;
+  std::string key = std::string(by_score.at(0).key.substr(0, kScoreBytes)).append(bound.substr(1));
+  return by_score.rank(bound.starts_with('(') != is_upper ? key += '\0' : key);
+}
+
+Ranks ranks_in(const Call& c, const Tree& by_score, RangeBy by, size_t low_at, size_t high_at) {
+  if (by == RangeBy::kRank) {
+    const int64_t first = c.integer(low_at);
+    return Ranks::between(first, c.integer(high_at), by_score.size());
+  }
+  const auto rank_of = by == RangeBy::kScore ? rank_of_score : rank_of_member;
+  const size_t first = rank_of(by_score, c[low_at], false);
+  return {first, std::max(first, rank_of(by_score, c[high_at], true))};
+}
+
+struct OpenRange {
+  Object set;
+  Ranks ranks;
+};
+
+// A wrong range is reported before a wrong type.
+OpenRange open_range(Call& c, size_t key_at, RangeBy by, bool is_swapped = false) {
+  Value value = c.find(c[key_at]);
+  c.spend(2 * limits::kRedisFindWork);
+  const Ranks ranks =
+      ranks_in(c, value.elements.by_score, by, key_at + (is_swapped ? 2 : 1), key_at + (is_swapped ? 1 : 2));
+  return {Call::open(c[key_at], ValueType::kSortedSet, std::move(value)), ranks};
+}
+
+struct RangeOptions {
+  RangeBy by = RangeBy::kRank;
+  bool is_reversed = false;
+  bool with_scores = false;
+  int64_t offset = 0;
+  int64_t count = -1;
+};
+
+RangeOptions read_range_options(const Call& c, size_t at) {
+  const bool stores = c.name() == "zrangestore";
+  const bool is_general = stores || c.name() == "zrange";
+  RangeOptions is{range_named_in(c.name()), c.name().starts_with("zrev")};
+  for (; at < c.count(); ++at) {
+    if (!stores && c.is(at, "withscores")) {
+      is.with_scores = true;
+    } else if (c.is(at, "limit") && at + 2 < c.count()) {
+      is.offset = c.integer(++at);
+      is.count = c.integer(++at);
+    } else if (is_general && !is.is_reversed && c.is(at, "rev")) {
+      is.is_reversed = true;
+    } else if (is_general && is.by == RangeBy::kRank && (c.is(at, "byscore") || c.is(at, "bylex"))) {
+      is.by = c.is(at, "byscore") ? RangeBy::kScore : RangeBy::kLex;
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  if (is.count != -1 && is.by == RangeBy::kRank)
+    fail("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
+  if (is.with_scores && is.by == RangeBy::kLex)
+    fail("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
+  return is;
+}
+
+Ranks limited(Ranks all, const RangeOptions& is, size_t size) {
+  if (is.by == RangeBy::kRank) return is.is_reversed ? Ranks{size - all.end, size - all.first} : all;
+  // As unsigned numbers, a negative offset passes all members, and a negative count takes all.
+  const size_t passed = std::min(static_cast<size_t>(is.offset), all.size());
+  const size_t taken = std::min(static_cast<size_t>(is.count), all.size() - passed);
+  const size_t first = is.is_reversed ? all.end - passed - taken : all.first + passed;
+  return {first, first + taken};
+}
+
+void zrange(Call& c) {
+  const bool stores = c.name() == "zrangestore";
+  const size_t key_at = stores ? 2 : 1;
+  const RangeOptions is = read_range_options(c, key_at + 3);
+  const OpenRange range = open_range(c, key_at, is.by, is.is_reversed && is.by != RangeBy::kRank);
+  const std::vector<Named> members =
+      scored_members(c, range.set, limited(range.ranks, is, range.set.size()), is.is_reversed);
+  if (!stores) return reply_scored(c, members, is.with_scores);
+  Object made{c[1], ValueType::kSortedSet};
+  for (const Named& member : members) add_scored(c, made, member.name, score_in(member.payload));
+  c.replace(made, "zrangestore");
+}
+
+void zcount(Call& c) { c.number(open_range(c, 1, range_named_in(c.name())).ranks.size()); }
+
+void zremrange(Call& c) {
+  OpenRange range = open_range(c, 1, range_named_in(c.name()));
+  remove_ranks(c, range.set, range.ranks);
+  if (range.ranks.size() > 0) c.save(range.set, c.name());
+  c.number(range.ranks.size());
+}
+
+constexpr CommandInfo kSortedRangeCommands[] = {
+    {"zcount", zcount, 4, kReads, kOneKey, "Counts the members between two scores"},
+    {"zlexcount", zcount, 4, kReads, kOneKey, "Counts the members between two others"},
+    {"zrange", zrange, -4, kReads, kOneKey, "Returns a range of members"},
+    {"zrangebylex", zrange, -4, kReads, kOneKey, "Returns the members between two others"},
+    {"zrangebyscore", zrange, -4, kReads, kOneKey, "Returns the members between two scores"},
+    {"zrangestore", zrange, -5, kAdds, kTwoKeys, "Stores a range of members"},
+    {"zremrangebylex", zremrange, 4, kWrites, kOneKey, "Removes the members between two others"},
+    {"zremrangebyrank", zremrange, 4, kWrites, kOneKey, "Removes the members between two ranks"},
+    {"zremrangebyscore", zremrange, 4, kWrites, kOneKey, "Removes the members between two scores"},
+    {"zrevrange", zrange, -4, kReads, kOneKey, "Returns a range of members, the highest first"},
+    {"zrevrangebylex", zrange, -4, kReads, kOneKey, "Returns the members between two others, the last first"},
+    {"zrevrangebyscore", zrange, -4, kReads, kOneKey,
+     "Returns the members between two scores, the highest first"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> sorted_range_commands() { return kSortedRangeCommands; }
+
+}  // namespace patronus::redis

@@ -1,0 +1,216 @@
+// Commands for single members of sorted sets, and pops.
+#include "core/state/redis/sorted_sets.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <string>
+
+#include "core/state/redis/scans.h"
+#include "core/state/redis/values.h"
+
+namespace patronus::redis {
+namespace {
+
+struct AddOptions {
+  bool nx = false;
+  bool xx = false;
+  bool gt = false;
+  bool lt = false;
+  bool ch = false;
+  bool incr = false;
+  size_t pairs_at = 2;
+};
+
+AddOptions read_add_options(const Call& c) {
+  AddOptions is{.incr = c.name() == "zincrby"};
+  for (;; ++is.pairs_at) {
+    const auto flag = [&](std::string_view word, bool& value) {
+      return c.is(is.pairs_at, word) && (value = true);
+    };
+    if (!flag("nx", is.nx) && !flag("xx", is.xx) && !flag("gt", is.gt) && !flag("lt", is.lt) &&
+        !flag("ch", is.ch) && !flag("incr", is.incr))
+      break;
+  }
+  const size_t words = c.count() - is.pairs_at;
+  if (words == 0 || words % 2 == 1) fail(kSyntaxError);
+  if (is.nx && is.xx) fail("ERR XX and NX options at the same time are not compatible");
+  if ((is.nx && (is.gt || is.lt)) || (is.gt && is.lt))
+    fail("ERR GT, LT, and/or NX options at the same time are not compatible");
+  if (is.incr && words > 2) fail("ERR INCR option supports a single increment-element pair");
+  return is;
+}
+
+void zadd(Call& c) {
+  const AddOptions is = read_add_options(c);
+  std::vector<double> scores;
+  for (size_t i = is.pairs_at; i < c.count(); i += 2) scores.push_back(c.real(i));
+  Object set = open_sorted(c, c[1]);
+  size_t added = 0;
+  size_t changed = 0;
+  std::optional<double> last;
+  for (size_t i = 0; i < scores.size(); ++i) {
+    const std::string_view member = c[is.pairs_at + 2 * i + 1];
+    const Tree::Value payload = find_named(c, set, member);
+    if (payload ? is.nx : is.xx) continue;
+    const double old = payload ? score_in(*payload) : 0;
+    const double score = is.incr ? old + scores[i] : scores[i];
+    if (std::isnan(score)) fail("ERR resulting score is not a number (NaN)");
+    if (payload && ((is.gt && score <= old) || (is.lt && score >= old))) continue;
+    last = score;
+    if (payload && score == old) continue;
+    if (payload) set.elements.by_score.erase(std::string(*payload).append(member));
+    add_scored(c, set, member, score);
+    ++(payload ? changed : added);
+  }
+  if (added + changed > 0) c.save(set, is.incr ? "zincr" : "zadd");
+  if (!is.incr) return c.number(added + (is.ch ? changed : 0));
+  last ? c.out.real(*last) : c.out.null();
+}
+
+void zrem(Call& c) {
+  Object set = open_sorted(c, c[1]);
+  size_t removed = 0;
+  for (const std::string_view member : c.from(2)) removed += erase_named(c, set, member) ? 1U : 0U;
+  if (removed > 0) c.save(set, "zrem");
+  c.number(removed);
+}
+
+void zscore(Call& c) {
+  const Object set = open_sorted(c, c[1]);
+  if (c.name() == "zmscore") c.out.array(c.count() - 2);
+  for (const std::string_view member : c.from(2)) {
+    const Tree::Value payload = find_named(c, set, member);
+    payload ? c.out.real(score_in(*payload)) : c.out.null();
+  }
+}
+
+void zrank(Call& c) {
+  const Object set = open_sorted(c, c[1]);
+  const Tree::Value payload = find_named(c, set, c[2]);
+  if (!payload) return c.out.null();
+  const size_t rank = set.elements.by_score.rank(std::string(*payload).append(c[2]));
+  c.number(c.name() == "zrank" ? rank : set.size() - 1 - rank);
+}
+
+void zrandmember(Call& c) {
+  const int64_t count = c.count() == 2 ? 1 : read_random_count(c, "withscores");
+  const Object set = open_sorted(c, c[1]);
+  const std::vector<Named> drawn =
+      count >= std::ssize(set) ? scored_members(c, set, {0, set.size()}, true) : random_named(c, set, count);
+  if (c.count() > 2) return reply_scored(c, drawn, c.count() == 4);
+  drawn.empty() ? c.out.null() : c.text(drawn.front().name);
+}
+
+// Removes up to so many members and saves the set. The views are valid as long as `before`.
+std::vector<Named> pop_scored(Call& c, const Object& before, bool lowest, size_t count) {
+  count = std::min(count, before.size());
+  const Ranks ranks = lowest ? Ranks{0, count} : Ranks{before.size() - count, before.size()};
+  Object set = before;
+  remove_ranks(c, set, ranks);
+  if (count > 0) c.save(set, lowest ? "zpopmin" : "zpopmax");
+  return scored_members(c, before, ranks, !lowest);
+}
+
+void reply_member_and_score(Call& c, const Named& member) {
+  c.text(member.name);
+  c.out.real(score_in(member.payload));
+}
+
+void zpop(Call& c) {
+  if (c.count() > 3) fail(kSyntaxError);
+  const size_t count = c.count() == 3 ? c.at_least(0, 2, kNotPositive) : 1;
+  const Object set = open_sorted(c, c[1]);
+  const std::vector<Named> popped = pop_scored(c, set, c.name() == "zpopmin", count);
+  if (c.count() == 3 || popped.empty()) return reply_scored(c, popped, true);
+  c.out.array(2);
+  reply_member_and_score(c, popped.front());
+}
+
+// Pops from the first of the keys that has something for this client, or waits.
+void pop_from_first_set(Call& c, const MultiPop& wanted, bool replies_array,
+                        std::optional<int64_t> timeout_ms) {
+  for (const std::string_view key : wanted.keys) {
+    const Object set = c.open_to_pop(key, ValueType::kSortedSet);
+    if (!c.has_turn(set)) continue;
+    const std::vector<Named> popped = pop_scored(c, set, wanted.is_first_end, wanted.count);
+    c.out.array(replies_array ? 2 : 3);
+    c.text(key);
+    if (replies_array) c.out.array(popped.size());
+    std::vector<std::string> back{"zadd", std::string(key), "nx"};
+    for (const Named& member : popped) {
+      if (replies_array) c.out.array(2);
+      reply_member_and_score(c, member);
+      back.insert(back.end(), {real_text(score_in(member.payload)), std::string(member.name)});
+    }
+    return pack(c.give_back, back);
+  }
+  timeout_ms ? c.wait_for(wanted.keys, *timeout_ms) : c.out.null_array();
+}
+
+void bzpop(Call& c) {
+  pop_from_first_set(c, {c.from(1).first(c.count() - 2), c.name() == "bzpopmin"}, false,
+                     read_timeout(c, c.count() - 1));
+}
+
+void zmpop(Call& c) { pop_from_first_set(c, read_multi_pop(c, 1, "min", "max"), true, std::nullopt); }
+
+void bzmpop(Call& c) {
+  const MultiPop wanted = read_multi_pop(c, 2, "min", "max");
+  pop_from_first_set(c, wanted, true, read_timeout(c, 1));
+}
+
+void zscan(Call& c) {
+  scan_collection(
+      c, ValueType::kSortedSet,
+      [](Call& call, const Object& set) { return scored_members(call, set, {0, set.size()}); },
+      [](Call& call, std::string_view payload) { call.text(real_text(score_in(payload))); });
+}
+
+constexpr CommandInfo kSortedSetCommands[] = {
+    {"bzmpop", bzmpop, -5, kWrites | kBlocks, kNoKeys, "Pops from the first set that has members, or waits"},
+    {"bzpopmax", bzpop, -3, kWrites | kBlocks, {1, -2, 1}, "Pops the highest member, or waits for one"},
+    {"bzpopmin", bzpop, -3, kWrites | kBlocks, {1, -2, 1}, "Pops the lowest member, or waits for one"},
+    {"zadd", zadd, -4, kAdds, kOneKey, "Adds members or changes their scores"},
+    {"zcard", [](Call& c) { c.number(open_sorted(c, c[1]).size()); }, 2, kReads, kOneKey,
+     "Counts the members"},
+    {"zincrby", zadd, 4, kAdds, kOneKey, "Adds to a score"},
+    {"zmpop", zmpop, -4, kWrites, kNoKeys, "Pops from the first set that has members"},
+    {"zmscore", zscore, -3, kReads, kOneKey, "Returns several scores"},
+    {"zpopmax", zpop, -2, kWrites, kOneKey, "Removes and returns the highest members"},
+    {"zpopmin", zpop, -2, kWrites, kOneKey, "Removes and returns the lowest members"},
+    {"zrandmember", zrandmember, -2, kReads, kOneKey, "Returns any members"},
+    {"zrank", zrank, 3, kReads, kOneKey, "Returns how many members are lower"},
+    {"zrem", zrem, -3, kWrites, kOneKey, "Removes members"},
+    {"zrevrank", zrank, 3, kReads, kOneKey, "Returns how many members are higher"},
+    {"zscan", zscan, -3, kReads, kOneKey, "Lists members and scores, some at a time"},
+    {"zscore", zscore, 3, kReads, kOneKey, "Returns a score"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> sorted_set_commands() { return kSortedSetCommands; }
+
+void add_scored(Call& c, Object& set, std::string_view member, double score) {
+  std::string key = encode_score(score);
+  put_named(c, set, member, key);
+  set.elements.by_score.put(key.append(member), {});
+}
+
+std::vector<Named> scored_members(Call& c, const Object& set, Ranks ranks, bool backwards) {
+  std::vector<Named> members;
+  for (const Tree::Entry& entry : entries_of(c, set.elements.by_score, ranks, backwards))
+    members.push_back({entry.key.substr(kScoreBytes), entry.key.substr(0, kScoreBytes)});
+  return members;
+}
+
+void reply_scored(Call& c, const std::vector<Named>& members, bool with_scores) {
+  if (with_scores) c.spend(members.size() * limits::kRedisVisitWork);
+  with_scores ? c.out.pairs(members.size()) : c.out.array(members.size());
+  for (const Named& member : members) {
+    if (with_scores) c.out.pair();
+    with_scores ? reply_member_and_score(c, member) : c.text(member.name);
+  }
+}
+
+}  // namespace patronus::redis

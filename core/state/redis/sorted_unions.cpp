@@ -1,0 +1,150 @@
+// Unions, intersections and differences of sorted sets. A plain set counts as one whose scores are 1.
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/values.h"
+
+namespace patronus::redis {
+namespace {
+
+enum class Aggregate : uint8_t { kSum, kMin, kMax };
+
+struct Source {
+  Object set;
+  double weight = 1;
+
+  [[nodiscard]] double score(std::string_view payload) const {
+    return weight * (set.type == ValueType::kSet ? 1 : score_in(payload));
+  }
+};
+
+struct Combination {
+  std::vector<Source> sources;
+  Aggregate aggregate = Aggregate::kSum;
+  bool with_scores = false;
+  size_t count_max = SIZE_MAX;
+};
+
+using Scored = std::pair<double, std::string_view>;
+
+double zero_if_nan(double score) { return std::isnan(score) ? 0 : score; }
+
+double aggregated(Aggregate how, double so_far, double score) {
+  if (how == Aggregate::kSum) return zero_if_nan(so_far + score);
+  return (how == Aggregate::kMin ? score < so_far : score > so_far) ? score : so_far;
+}
+
+Combination read_combination(Call& c, size_t at) {
+  if (c.integer(at) < 1)
+    fail("ERR at least 1 input key is needed for '" + std::string(c.name()) + "' command");
+  const auto keys = static_cast<size_t>(c.integer(at++));
+  if (keys > c.count() - at) fail(kSyntaxError);
+  Combination is;
+  for (const std::string_view key : c.from(at).first(keys)) {
+    Value value = c.find(key);
+    const bool is_plain = value && value.item.view().type == ValueType::kSet;
+    is.sources.push_back(
+        {Call::open(key, is_plain ? ValueType::kSet : ValueType::kSortedSet, std::move(value))});
+  }
+  at += keys;
+  if (c.name() == "zintercard") {
+    is.count_max = read_count_limit(c, at);
+    return is;
+  }
+  const bool has_weights = !c.name().starts_with("zdiff");
+  for (; at < c.count(); ++at) {
+    if (has_weights && c.is(at, "weights") && at + keys < c.count()) {
+      for (Source& source : is.sources) source.weight = c.real(++at, "ERR weight value is not a float");
+    } else if (has_weights && c.is(at, "aggregate") && at + 1 < c.count()) {
+      ++at;
+      is.aggregate = c.is(at, "min") ? Aggregate::kMin : c.is(at, "max") ? Aggregate::kMax : Aggregate::kSum;
+      if (is.aggregate == Aggregate::kSum && !c.is(at, "sum")) fail(kSyntaxError);
+    } else if (!c.name().ends_with("store") && c.is(at, "withscores")) {
+      is.with_scores = true;
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  return is;
+}
+
+std::vector<Scored> sorted_union(Call& c, const Combination& is) {
+  std::map<std::string_view, double> scores;
+  for (const Source& source : is.sources) {
+    c.spend(source.set.size() * 2 * limits::kRedisFindWork, source.set.elements.rows.bytes());
+    for (const Named& member : all_named(c, source.set)) {
+      const double score = zero_if_nan(source.score(member.payload));
+      if (const auto [at, is_new] = scores.emplace(member.name, score); !is_new)
+        at->second = aggregated(is.aggregate, at->second, score);
+    }
+  }
+  std::vector<Scored> all;
+  for (const auto& [member, score] : scores) all.emplace_back(score, member);
+  return all;
+}
+
+// The members of the first set that all the others have, or that none has.
+std::vector<Scored> sorted_filter(Call& c, const Combination& is, bool is_in_others) {
+  std::vector<Scored> found;
+  const Source& first = is.sources.front();
+  first.set.elements.rows.for_each(0, SIZE_MAX, false, [&](const Tree::Entry& row) {
+    c.spend(limits::kRedisVisitWork);
+    const Named member = Collection::named(row);
+    double score = zero_if_nan(first.score(member.payload));
+    for (auto other = is.sources.begin() + 1; other != is.sources.end(); ++other) {
+      const Tree::Value payload = find_named(c, other->set, member.name);
+      if (payload.has_value() != is_in_others) return true;
+      if (payload) score = aggregated(is.aggregate, score, other->score(*payload));
+    }
+    found.emplace_back(score, member.name);
+    return found.size() < is.count_max;
+  });
+  return found;
+}
+
+void combine_sorted(Call& c) {
+  const bool stores = c.name().ends_with("store");
+  Combination is = read_combination(c, stores ? 2 : 1);
+  const bool is_difference = c.name().starts_with("zdiff");
+  // Redis adds in this order, which shows in the last digit.
+  if (!is_difference)
+    std::ranges::stable_sort(is.sources, {}, [](const Source& one) { return one.set.size(); });
+  std::vector<Scored> all =
+      c.name().starts_with("zunion") ? sorted_union(c, is) : sorted_filter(c, is, !is_difference);
+  if (c.name() == "zintercard") return c.number(all.size());
+  if (stores) {
+    Object made{c[1], ValueType::kSortedSet};
+    for (const auto& [score, member] : all) add_scored(c, made, member, score);
+    return c.replace(made, c.name());
+  }
+  c.spend(all.size() * limits::kRedisFindWork);
+  std::ranges::sort(all);
+  is.with_scores ? c.out.pairs(all.size()) : c.out.array(all.size());
+  for (const auto& [score, member] : all) {
+    if (is.with_scores) c.out.pair();
+    c.text(member);
+    if (is.with_scores) c.out.real(score == 0 ? 0 : score);
+  }
+}
+
+constexpr CommandInfo kSortedUnionCommands[] = {
+    {"zdiff", combine_sorted, -3, kReads, kNoKeys, "Returns the members that only the first set has"},
+    {"zdiffstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members that only the first set has"},
+    {"zinter", combine_sorted, -3, kReads, kNoKeys, "Returns the members that all sets have"},
+    {"zintercard", combine_sorted, -3, kReads, kNoKeys, "Counts the members that all sets have"},
+    {"zinterstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members that all sets have"},
+    {"zunion", combine_sorted, -3, kReads, kNoKeys, "Returns the members of all sets"},
+    {"zunionstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members of all sets"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> sorted_union_commands() { return kSortedUnionCommands; }
+
+}  // namespace patronus::redis

@@ -1,0 +1,344 @@
+// Commands for streams. An entry's value is its fields and their values, packed like a command.
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/state/redis/collections.h"
+#include "core/state/redis/values.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr StreamId kLastId{UINT64_MAX, UINT64_MAX};
+constexpr size_t kTrimmedAtOnce = 10'000;  // with ~, unless a limit is given
+constexpr std::string_view kInvalidId = "ERR Invalid stream ID specified as stream command argument";
+
+Object open_stream(Call& c, std::string_view key) { return c.open(key, ValueType::kStream); }
+
+uint64_t id_part(std::string_view text) {
+  uint64_t number = 0;
+  const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (fault != std::errc() || end != text.data() + text.size()) fail(kInvalidId);
+  return number;
+}
+
+StreamId read_id(std::string_view text, uint64_t missing_sequence = 0) {
+  const size_t dash = text.find('-');
+  return {id_part(text.substr(0, dash)),
+          dash == std::string_view::npos ? missing_sequence : id_part(text.substr(dash + 1))};
+}
+
+// How many entries are before the id, or up to it.
+size_t rank_of_id(const Object& stream, StreamId id, bool includes_it) {
+  return stream.elements.rows.rank(includes_it ? encode_id(id) + '\0' : encode_id(id));
+}
+
+// An end of a range.
+struct IdBound {
+  StreamId id;
+  bool is_open = false;
+};
+
+IdBound read_id_bound(std::string_view text, bool is_upper) {
+  if (text == "-" || text == "+") return {text == "-" ? StreamId{} : kLastId};
+  const bool is_open = text.size() > 1 && text.starts_with('(');
+  return {read_id(text.substr(is_open ? 1 : 0), is_upper ? UINT64_MAX : 0), is_open};
+}
+
+void reply_entry(Call& c, const Tree::Entry& entry) {
+  c.spend(limits::kRedisFindWork);
+  c.out.array(2);
+  c.text(id_text(id_in(entry.key)));
+  Unpacker fields(entry.value);
+  const Words words = fields.next();
+  c.out.array(words.size());
+  for (const std::string_view word : words) c.text(word);
+}
+
+void reply_entries(Call& c, const Object& stream, Ranks ranks, size_t count_max, bool backwards = false) {
+  const size_t count = std::min(count_max, ranks.size());
+  ranks = backwards ? Ranks{ranks.end - count, ranks.end} : Ranks{ranks.first, ranks.first + count};
+  c.out.array(count);
+  for (const Tree::Entry& entry : entries_of(c, stream.elements.rows, ranks, backwards))
+    reply_entry(c, entry);
+}
+
+// The options of XADD and XTRIM.
+struct Trim {
+  std::optional<size_t> size_max = {};
+  std::optional<StreamId> first_kept = {};
+  std::optional<size_t> limit = {};
+  bool is_about = false;
+  bool needs_stream = false;
+  size_t end = 2;  // of the options, among the words
+};
+
+Trim read_trim(const Call& c) {
+  Trim is;
+  for (size_t& at = is.end; at < c.count(); ++at) {
+    const bool has_more = at + 1 < c.count();
+    if ((c.is(at, "maxlen") || c.is(at, "minid")) && has_more) {
+      if (is.size_max || is.first_kept)
+        fail("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
+      const bool is_size = c.is(at, "maxlen");
+      const bool has_sign = at + 2 < c.count() && (c[at + 1] == "~" || c[at + 1] == "=");
+      is.is_about = has_sign && c[at + 1] == "~";
+      at += has_sign ? 2 : 1;
+      if (is_size && c.integer(at) < 0) fail("ERR The MAXLEN argument must be >= 0.");
+      if (is_size) is.size_max = static_cast<size_t>(c.integer(at));
+      if (!is_size) is.first_kept = read_id(c[at]);
+    } else if (c.is(at, "limit") && has_more) {
+      if (c.integer(++at) < 0) fail("ERR The LIMIT argument must be >= 0.");
+      is.limit = static_cast<size_t>(c.integer(at));
+    } else if (c.name() == "xtrim") {
+      fail(kSyntaxError);
+    } else if (c.is(at, "nomkstream")) {
+      is.needs_stream = true;
+    } else {
+      break;
+    }
+  }
+  return is;
+}
+
+void check_trim(const Call& c, const Trim& is) {
+  const bool trims = is.size_max || is.first_kept;
+  if (is.limit.value_or(0) > 0 && !trims)
+    fail("ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
+  if (!trims && c.name() == "xtrim") fail("ERR syntax error, XTRIM must be called with a trimming strategy");
+  if (is.limit && !is.is_about) fail("ERR syntax error, LIMIT cannot be used without the special ~ option");
+}
+
+// Returns how many entries it has removed.
+size_t trim_stream(Call& c, Object& stream, const Trim& is) {
+  size_t count = is.size_max     ? stream.size() - std::min(stream.size(), *is.size_max)
+                 : is.first_kept ? rank_of_id(stream, *is.first_kept, false)
+                                 : 0;
+  if (is.is_about && is.limit != 0U) count = std::min(count, is.limit.value_or(kTrimmedAtOnce));
+  if (count > 0) remove_ranks(c, stream, {0, count});
+  return count;
+}
+
+// What XADD names of the id; the stream chooses the rest.
+struct WantedId {
+  std::optional<uint64_t> ms = {};
+  std::optional<uint64_t> sequence = {};
+
+  static WantedId of(std::string_view text) {
+    if (text == "*") return {};
+    if (text.ends_with("-*")) return {id_part(text.substr(0, text.size() - 2))};
+    const StreamId id = read_id(text);
+    return {id.ms, id.sequence};
+  }
+  [[nodiscard]] StreamId after(StreamId last, uint64_t now_ms) const {
+    const uint64_t own_ms = ms.value_or(std::max(now_ms, last.ms + (last.sequence == UINT64_MAX ? 1 : 0)));
+    return {own_ms, sequence.value_or(own_ms == last.ms ? last.sequence + 1 : 0)};
+  }
+};
+
+void xadd(Call& c) {
+  const Trim trim = read_trim(c);
+  const WantedId wanted = trim.end < c.count() ? WantedId::of(c[trim.end]) : WantedId{};
+  check_trim(c, trim);
+  if (trim.end + 3 > c.count() || (c.count() - trim.end) % 2 == 0) fail(wrong_word_count("xadd"));
+  if (wanted.ms == 0U && wanted.sequence == 0U) fail("ERR The ID specified in XADD must be greater than 0-0");
+  Object stream = open_stream(c, c[1]);
+  if (!stream.exists && trim.needs_stream) return c.out.null();
+  if (stream.head.last == kLastId)
+    fail("ERR The stream has exhausted the last possible ID, unable to add more items");
+  const StreamId id = wanted.after(stream.head.last, static_cast<uint64_t>(c.context.now.wall_ms));
+  if (id <= stream.head.last)
+    fail("ERR The ID specified in XADD is equal or smaller than the target stream top item");
+  std::string fields;
+  pack(fields, c.from(trim.end + 1));
+  put_row(c, stream, encode_id(id), fields);
+  stream.head.last = id;
+  ++stream.head.added;
+  const size_t removed = trim_stream(c, stream, trim);
+  c.save(stream, "xadd");
+  if (removed > 0) c.notify('t', "xtrim", c[1]);
+  c.text(id_text(id));
+}
+
+void xtrim(Call& c) {
+  const Trim trim = read_trim(c);
+  check_trim(c, trim);
+  Object stream = open_stream(c, c[1]);
+  const size_t removed = trim_stream(c, stream, trim);
+  if (removed > 0) c.save(stream, "xtrim");
+  c.number(removed);
+}
+
+void xdel(Call& c) {
+  Object stream = open_stream(c, c[1]);
+  size_t removed = 0;
+  for (const std::string_view text : stream.exists ? c.from(2) : Words()) {
+    const StreamId id = read_id(text);
+    c.spend(limits::kRedisChangeWork);
+    if (!stream.elements.rows.erase(encode_id(id))) continue;
+    stream.head.last_deleted = std::max(stream.head.last_deleted, id);
+    ++removed;
+  }
+  if (removed > 0) c.save(stream, "xdel");
+  c.number(removed);
+}
+
+void xrange(Call& c) {
+  const bool backwards = c.name() == "xrevrange";
+  const IdBound low = read_id_bound(c[backwards ? 3 : 2], false);
+  if (low.is_open && low.id == kLastId) fail("ERR invalid start ID for the interval");
+  const IdBound high = read_id_bound(c[backwards ? 2 : 3], true);
+  if (high.is_open && high.id == StreamId{}) fail("ERR invalid end ID for the interval");
+  size_t count = SIZE_MAX;
+  for (size_t i = 4; i < c.count(); i += 2) {
+    if (!c.is(i, "count") || i + 1 == c.count()) fail(kSyntaxError);
+    count = static_cast<size_t>(std::max<int64_t>(c.integer(i + 1), 0));
+  }
+  const Object stream = open_stream(c, c[1]);
+  if (stream.exists && count == 0) return c.out.null_array();
+  reply_entries(c, stream,
+                {rank_of_id(stream, low.id, low.is_open), rank_of_id(stream, high.id, !high.is_open)}, count,
+                backwards);
+}
+
+struct ReadOptions {
+  size_t count = SIZE_MAX;
+  std::optional<int64_t> timeout_ms = {};
+  size_t keys_at = 0;
+};
+
+ReadOptions read_xread_options(const Call& c) {
+  ReadOptions is;
+  for (size_t at = 1; is.keys_at == 0; at += 2) {
+    if (c.is(at, "noack"))
+      fail("ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.");
+    if (at + 1 >= c.count()) fail(kSyntaxError);
+    if (c.is(at, "count")) {
+      is.count = c.integer(at + 1) > 0 ? static_cast<size_t>(c.integer(at + 1)) : SIZE_MAX;
+    } else if (c.is(at, "block")) {
+      is.timeout_ms = c.integer(at + 1, "ERR timeout is not an integer or out of range");
+      if (*is.timeout_ms < 0) fail("ERR timeout is negative");
+    } else if (c.is(at, "streams")) {
+      is.keys_at = at + 1;
+    } else if (c.is(at, "group") && at + 2 < c.count()) {
+      fail("ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.");
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  if ((c.count() - is.keys_at) % 2 == 1)
+    fail("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+  return is;
+}
+
+void xread(Call& c) {
+  const ReadOptions is = read_xread_options(c);
+  const Words keys = c.from(is.keys_at).first((c.count() - is.keys_at) / 2);
+  // When it is repeated, $ must be what the last id is now.
+  std::vector<std::string> again(c.from(0).begin(), c.from(0).end());
+  std::vector<std::pair<Object, size_t>> found;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    Object stream = open_stream(c, keys[i]);
+    std::string& text = again[is.keys_at + keys.size() + i];
+    if (text == ">")
+      fail(
+          "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> "
+          "option.");
+    if (text == "$") text = id_text(stream.head.last);
+    const size_t first = rank_of_id(stream, read_id(text), true);
+    if (first < stream.size()) found.emplace_back(std::move(stream), first);
+  }
+  if (found.empty()) {
+    is.timeout_ms ? c.wait_for(keys, *is.timeout_ms) : c.out.null_array();
+    std::string packed;
+    pack(packed, again);
+    if (c.wait) c.wait->again = Blob(std::move(packed));
+    return;
+  }
+  c.out.protocol() < 3 ? c.out.array(found.size()) : c.out.map(found.size());
+  for (const auto& [stream, first] : found) {
+    if (c.out.protocol() < 3) c.out.array(2);
+    c.text(stream.key);
+    reply_entries(c, stream, {first, stream.size()}, is.count);
+  }
+}
+
+void xsetid(Call& c) {
+  const StreamId last = read_id(c[2]);
+  std::optional<size_t> added;
+  StreamId deleted;
+  for (size_t i = 3; i < c.count(); i += 2) {
+    if (c.is(i, "entriesadded") && i + 1 < c.count()) {
+      if (c.integer(i + 1) < 0) fail("ERR entries_added must be positive");
+      added = static_cast<size_t>(c.integer(i + 1));
+    } else if (c.is(i, "maxdeletedid") && i + 1 < c.count()) {
+      deleted = read_id(c[i + 1]);
+      if (last < deleted)
+        fail("ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  Object stream = open_stream(c, c[1]);
+  if (!stream.exists) fail(kNoSuchKey);
+  if (rank_of_id(stream, last, true) < stream.size())
+    fail("ERR The ID specified in XSETID is smaller than the target stream top item");
+  if (added && *added < stream.size())
+    fail("ERR The entries_added specified in XSETID is smaller than the target stream length");
+  stream.head.last = last;
+  stream.head.added = added.value_or(stream.head.added);
+  if (deleted != StreamId{}) stream.head.last_deleted = deleted;
+  c.save(stream, "xsetid");
+  c.out.ok();
+}
+
+void xinfo(Call& c) {
+  const Object stream = open_stream(c, c[2]);
+  if (!stream.exists) fail(kNoSuchKey);
+  if (c.name() == "xinfo|groups") return c.out.array(0);
+  const bool is_full = c.count() > 3;
+  if (is_full && (!c.is(3, "full") || (c.count() != 4 && (c.count() != 6 || !c.is(4, "count")))))
+    fail(kSyntaxError);
+  const int64_t count = c.count() == 6 && c.integer(5) >= 0 ? c.integer(5) : 10;
+  const Tree& rows = stream.elements.rows;
+  const auto field = [&](std::string_view name) -> Call& {
+    c.text(name);
+    return c;
+  };
+  c.out.map(is_full ? 7 : 8);
+  field("length").number(stream.size());
+  field("last-generated-id").text(id_text(stream.head.last));
+  field("max-deleted-entry-id").text(id_text(stream.head.last_deleted));
+  field("entries-added").number(stream.head.added);
+  field("recorded-first-entry-id").text(id_text(rows.empty() ? StreamId{} : id_in(rows.at(0).key)));
+  if (is_full) {
+    reply_entries(field("entries"), stream, {0, stream.size()},
+                  count == 0 ? SIZE_MAX : static_cast<size_t>(count));
+    return field("groups").out.array(0);
+  }
+  field("groups").number(0);
+  rows.empty() ? field("first-entry").out.null() : reply_entry(field("first-entry"), rows.at(0));
+  rows.empty() ? field("last-entry").out.null() : reply_entry(field("last-entry"), rows.at(rows.size() - 1));
+}
+
+constexpr CommandInfo kStreamCommands[] = {
+    {"xadd", xadd, -5, kAdds, kOneKey, "Appends an entry"},
+    {"xdel", xdel, -3, kWrites, kOneKey, "Removes entries"},
+    {"xinfo|groups", xinfo, 3, kReads, {2, 2, 1}, "Says that there are no consumer groups"},
+    {"xinfo|stream", xinfo, -3, kReads, {2, 2, 1}, "Describes a stream"},
+    {"xlen", [](Call& c) { c.number(open_stream(c, c[1]).size()); }, 2, kReads, kOneKey,
+     "Counts the entries"},
+    {"xrange", xrange, -4, kReads, kOneKey, "Returns a range of entries"},
+    {"xread", xread, -4, kReads | kBlocks, kNoKeys, "Returns later entries, or waits for them"},
+    {"xrevrange", xrange, -4, kReads, kOneKey, "Returns a range of entries, the last first"},
+    {"xsetid", xsetid, -3, kWrites, kOneKey, "Sets the last id"},
+    {"xtrim", xtrim, -4, kWrites, kOneKey, "Removes the oldest entries"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> stream_commands() { return kStreamCommands; }
+
+}  // namespace patronus::redis

@@ -1,0 +1,298 @@
+// Commands for strings.
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/mutant.h"
+#include "core/base/number_text.h"
+#include "core/state/redis/call.h"
+#include "core/state/redis/collections.h"
+#include "core/state/redis/expiries.h"
+
+namespace patronus::redis {
+namespace {
+
+std::string_view text_of(const Item& item) { return item ? item.view().value : std::string_view(); }
+
+void reply_string(Call& c, const Item& item) { item ? c.text(text_of(item)) : c.out.null(); }
+
+KeyView new_string(std::string_view key, std::string_view value) {
+  return {key, value, content_type_of(ValueType::kBytes)};
+}
+
+// The key keeps its content type and its end.
+void change_string(Call& c, const Item& old, std::string_view value, std::string_view event) {
+  KeyView content = old ? old.view() : new_string(c[1], {});
+  content.share_value_of({.key = {}, .value = value});
+  c.put(content);
+  c.notify('$', event, c[1]);
+}
+
+// Of SET and GETEX.
+struct SetOptions {
+  bool nx = false;
+  bool xx = false;
+  bool get = false;
+  std::string life = {};  // the option that says when the key ends, in lower case
+  size_t time_at = 0;     // the position of its number
+
+  [[nodiscard]] int64_t end_ms(const Call& c) const {
+    return time_at == 0 ? 0 : read_end(c, time_at, {life.starts_with('e'), life.ends_with("at")});
+  }
+};
+
+SetOptions read_set_options(const Call& c, size_t at) {
+  const bool is_set = c.name() == "set";
+  SetOptions is;
+  for (; at < c.count(); ++at) {
+    std::string word = lower_case(c[at].substr(0, 8));
+    const bool has_time =
+        (word == "ex" || word == "px" || word == "exat" || word == "pxat") && at + 1 < c.count();
+    if (is_set && word == "nx" && !is.xx) {
+      is.nx = true;
+    } else if (is_set && word == "xx" && !is.nx) {
+      is.xx = true;
+    } else if (is_set && word == "get") {
+      is.get = true;
+    } else if ((has_time || word == (is_set ? "keepttl" : "persist")) &&
+               (is.life.empty() || is.life == word)) {
+      is.life = std::move(word);
+      if (has_time) is.time_at = ++at;
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  return is;
+}
+
+// False if a condition doesn't hold. With the option GET, it replies.
+bool set_string(Call& c, std::string_view value, const SetOptions& is) {
+  KeyView content = new_string(c[1], value);
+  content.expires_lease_ms = is.end_ms(c);
+  const bool keeps_life = is.life == "keepttl";
+  const Item old = is.get ? c.find_string(c[1]) : is.nx || is.xx || keeps_life ? c.find(c[1]).item : Item();
+  if (is.get) reply_string(c, old);
+  if (old ? is.nx && !MUTANT(kSetExisting) : is.xx) return false;
+  if (old && keeps_life) {
+    content.expires_lease_ms = old.expires_lease_ms();
+    content.lease = old.view().lease;
+  }
+  if (is.time_at != 0 && content.expires_lease_ms <= c.context.now.lease_ms) {
+    if (c.erase(c[1])) c.notify('g', "del", c[1]);
+    return true;
+  }
+  c.put(content);
+  c.notify('$', "set", c[1]);
+  if (is.time_at != 0) c.notify('g', "expire", c[1]);
+  return true;
+}
+
+void set_value(Call& c) {
+  const SetOptions options = read_set_options(c, 3);
+  const bool is_done = set_string(c, c[2], options);
+  if (!options.get) is_done ? c.out.ok() : c.out.null();
+}
+
+void setex(Call& c) {
+  set_string(c, c[3], {.life = c.name() == "setex" ? "ex" : "px", .time_at = 2});
+  c.out.ok();
+}
+
+void getex(Call& c) {
+  const SetOptions options = read_set_options(c, 2);
+  const Item old = c.find_string(c[1]);
+  reply_string(c, old);
+  if (old && (options.time_at != 0 || (options.life == "persist" && old.view().is_temporary())))
+    set_end(c, {old}, options.end_ms(c));
+}
+
+void getdel(Call& c) {
+  reply_string(c, c.find_string(c[1]));
+  if (c.erase(c[1])) c.notify('g', "del", c[1]);
+}
+
+void mget(Call& c) {
+  c.out.array(c.count() - 1);
+  for (const std::string_view key : c.from(1)) {
+    const Item item = c.find(key).item;
+    reply_string(c, item && !item.view().is_collection() ? item : Item());
+  }
+}
+
+void mset(Call& c) {
+  if (c.count() % 2 == 0) fail(wrong_word_count(c.name()));
+  const bool needs_new = c.name() == "msetnx";
+  for (size_t i = 1; needs_new && i < c.count(); i += 2) {
+    if (c.find(c[i])) return c.number(0);
+  }
+  for (size_t i = 1; i < c.count(); i += 2) {
+    c.put(new_string(c[i], c[i + 1]));
+    c.notify('$', "set", c[i]);
+  }
+  needs_new ? c.number(1) : c.out.ok();
+}
+
+void add_to_string(Call& c) {
+  int64_t step = c.count() == 2 ? 1 : c.integer(2);
+  if (c.name().starts_with("decr")) {
+    if (step == std::numeric_limits<int64_t>::min()) fail("ERR decrement would overflow");
+    step = -step;
+  }
+  const Item old = c.find_string(c[1]);
+  const std::optional<int64_t> before = old ? exact_number(text_of(old)) : 0;
+  if (!before) fail(kNoInteger);
+  const int64_t sum = checked_sum(*before, step);
+  change_string(c, old, std::to_string(sum), "incrby");
+  c.out.number(sum);
+}
+
+void incrbyfloat(Call& c) {
+  const Item old = c.find_string(c[1]);
+  const std::string sum = decimal_sum(c, old ? text_of(old) : "0", c[2], kNoFloat);
+  change_string(c, old, sum, "incrbyfloat");
+  c.text(sum);
+}
+
+void append(Call& c) {
+  const Item old = c.find_string(c[1]);
+  const std::string value = std::string(text_of(old)).append(c[2]);
+  change_string(c, old, value, "append");
+  c.number(value.size());
+}
+
+void setrange(Call& c) {
+  if (c.integer(2) < 0) fail("ERR offset is out of range");
+  const auto offset = static_cast<size_t>(c.integer(2));
+  const Item old = c.find_string(c[1]);
+  if (c[3].empty()) return c.number(text_of(old).size());
+  check_size(offset + c[3].size());
+  std::string value(text_of(old));
+  value.resize(std::max(value.size(), offset + c[3].size()));
+  change_string(c, old, value.replace(offset, c[3].size(), c[3]), "setrange");
+  c.number(value.size());
+}
+
+// An end before the value counts as its first byte, as in Redis 7.0.
+void getrange(Call& c) {
+  const int64_t first = c.integer(2);
+  const int64_t last = c.integer(3);
+  const Item item = c.find_string(c[1]);
+  const std::string_view value = text_of(item);
+  const Ranks part = Ranks::between(first, std::max(last, -std::ssize(value)), value.size());
+  c.text(last < 0 && first < 0 && first > last ? "" : value.substr(part.first, part.size()));
+}
+
+// The longest common subsequence of two texts, and its runs from the last to the first.
+struct Common {
+  struct Run {
+    size_t in_a = 0;
+    size_t in_b = 0;
+    size_t size = 0;
+  };
+  std::string text;
+  std::vector<Run> runs;
+};
+
+Common common_of(std::string_view a, std::string_view b) {
+  const size_t width = b.size() + 1;
+  std::vector<uint32_t> longest((a.size() + 1) * width);
+  for (size_t i = 1; i <= a.size(); ++i) {
+    for (size_t j = 1, at = i * width + 1; j <= b.size(); ++j, ++at)
+      longest[at] =
+          a[i - 1] == b[j - 1] ? longest[at - width - 1] + 1 : std::max(longest[at - width], longest[at - 1]);
+  }
+  Common common;
+  for (size_t i = a.size(), j = b.size(); i > 0 && j > 0;) {
+    if (a[i - 1] != b[j - 1]) {
+      --(longest[(i - 1) * width + j] > longest[i * width + j - 1] ? i : j);
+      continue;
+    }
+    if (common.runs.empty() || common.runs.back().in_a != i || common.runs.back().in_b != j)
+      common.runs.emplace_back();
+    common.runs.back() = {--i, --j, common.runs.back().size + 1};
+    common.text += a[i];
+  }
+  std::ranges::reverse(common.text);
+  return common;
+}
+
+void lcs(Call& c) {
+  const Item a = c.find(c[1]).item;
+  const Item b = c.find(c[2]).item;
+  if ((a && a.view().is_collection()) || (b && b.view().is_collection()))
+    fail("ERR The specified keys must contain string values");
+  bool wants_runs = false;
+  bool wants_size = false;
+  bool with_sizes = false;
+  int64_t shortest = 0;
+  for (size_t i = 3; i < c.count(); ++i) {
+    bool* flag = c.is(i, "idx")            ? &wants_runs
+                 : c.is(i, "len")          ? &wants_size
+                 : c.is(i, "withmatchlen") ? &with_sizes
+                                           : nullptr;
+    if (flag != nullptr) {
+      *flag = true;
+    } else if (c.is(i, "minmatchlen") && i + 1 < c.count()) {
+      shortest = c.integer(++i);
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  if (wants_runs && wants_size) fail("ERR If you want both the length and indexes, please just use IDX.");
+  c.spend((text_of(a).size() + 1) * (text_of(b).size() + 1) / 4);
+  Common common = common_of(text_of(a), text_of(b));
+  if (!wants_runs) return wants_size ? c.number(common.text.size()) : c.text(common.text);
+  std::erase_if(common.runs,
+                [&](const Common::Run& run) { return static_cast<int64_t>(run.size) < shortest; });
+  c.out.map(2);
+  c.text("matches");
+  c.out.array(common.runs.size());
+  for (const Common::Run& run : common.runs) {
+    c.out.array(with_sizes ? 3 : 2);
+    for (const size_t first : {run.in_a, run.in_b}) {
+      c.out.array(2);
+      c.number(first);
+      c.number(first + run.size - 1);
+    }
+    if (with_sizes) c.number(run.size);
+  }
+  c.text("len");
+  c.number(common.text.size());
+}
+
+constexpr KeyPositions kEverySecondWord{1, -1, 2};
+constexpr CommandInfo kStringCommands[] = {
+    {"append", append, 3, kAdds, kOneKey, "Appends to a value"},
+    {"decr", add_to_string, 2, kAdds, kOneKey, "Subtracts one from a number"},
+    {"decrby", add_to_string, 3, kAdds, kOneKey, "Subtracts from a number"},
+    {"get", [](Call& c) { reply_string(c, c.find_string(c[1])); }, 2, kReads, kOneKey, "Returns a value"},
+    {"getdel", getdel, 2, kWrites, kOneKey, "Returns a value and deletes the key"},
+    {"getex", getex, -2, kWrites, kOneKey, "Returns a value and changes when the key expires"},
+    {"getrange", getrange, 4, kReads, kOneKey, "Returns a part of a value"},
+    {"getset", [](Call& c) { set_string(c, c[2], {.get = true}); }, 3, kAdds, kOneKey,
+     "Sets a value and returns the old one"},
+    {"incr", add_to_string, 2, kAdds, kOneKey, "Adds one to a number"},
+    {"incrby", add_to_string, 3, kAdds, kOneKey, "Adds to a number"},
+    {"incrbyfloat", incrbyfloat, 3, kAdds, kOneKey, "Adds to a number with a fraction"},
+    {"lcs", lcs, -3, kReads, kTwoKeys, "Finds the longest common subsequence of two values"},
+    {"mget", mget, -2, kReads, kAllKeys, "Returns several values"},
+    {"mset", mset, -3, kAdds, kEverySecondWord, "Sets several values at once"},
+    {"msetnx", mset, -3, kAdds, kEverySecondWord, "Sets several values if none of the keys exists"},
+    {"psetex", setex, 4, kAdds, kOneKey, "Sets a value that expires after milliseconds"},
+    {"set", set_value, -3, kAdds, kOneKey, "Sets a value"},
+    {"setex", setex, 4, kAdds, kOneKey, "Sets a value that expires after seconds"},
+    {"setnx", [](Call& c) { c.number(set_string(c, c[2], {.nx = true}) ? 1 : 0); }, 3, kAdds, kOneKey,
+     "Sets a value if the key doesn't exist"},
+    {"setrange", setrange, 4, kAdds, kOneKey, "Overwrites a part of a value"},
+    {"strlen", [](Call& c) { c.number(text_of(c.find_string(c[1])).size()); }, 2, kReads, kOneKey,
+     "Returns the size of a value"},
+    {"substr", getrange, 4, kReads, kOneKey, "Returns a part of a value"},
+};
+
+}  // namespace
+
+std::span<const CommandInfo> string_commands() { return kStringCommands; }
+
+}  // namespace patronus::redis

@@ -1,0 +1,39 @@
+// How the elements of collections are encoded (core/state/kv/collection.h), for commands that read several
+// types, and for the HTTP API. They accept any bytes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/state/kv/collection.h"
+
+namespace patronus::redis {
+
+// The payload of a hash's field.
+struct Field {
+  uint64_t arrival = 0;
+  std::string_view value;
+
+  [[nodiscard]] std::string encoded() const;
+  [[nodiscard]] static Field of(std::string_view payload);
+};
+
+// A number whose order is that of the scores. Both zeros have the same.
+[[nodiscard]] uint64_t score_order(double score);
+[[nodiscard]] std::string encode_score(double score);
+// Of a payload, or of a key of Collection::by_score.
+[[nodiscard]] double score_in(std::string_view bytes);
+
+// A position in a list is a whole number, and perhaps a fraction. So an element is added anywhere without a
+// change of the others. These return one before the first, after the last, and between two neighbours. The
+// first position of an empty list is position_after("").
+[[nodiscard]] std::string position_before(std::string_view first);
+[[nodiscard]] std::string position_after(std::string_view last);
+[[nodiscard]] std::string position_between(std::string_view before, std::string_view after);
+
+[[nodiscard]] std::string encode_id(StreamId id);
+[[nodiscard]] StreamId id_in(std::string_view row_name);
+[[nodiscard]] std::string id_text(StreamId id);
+
+}  // namespace patronus::redis

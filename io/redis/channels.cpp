@@ -1,0 +1,208 @@
+// Subscribers. Messages are entries of the log, so every node has all of them in the same order, and passes
+// them to its own clients. A client is told of a subscription once the cluster counts it.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/number_text.h"
+#include "io/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+ChannelKind channel_kind_of(std::string_view command) {
+  if (command.starts_with('p')) return ChannelKind::kPattern;
+  return command == "ssubscribe" || command == "sunsubscribe" ? ChannelKind::kShard : ChannelKind::kChannel;
+}
+
+// Shard channels count apart from the others.
+size_t subscriptions_like(const Connection& one, ChannelKind kind) {
+  return kind == ChannelKind::kShard ? one.shard_channels : one.subscriptions.size() - one.shard_channels;
+}
+
+}  // namespace
+
+uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now) {
+  const auto at = channels_.try_emplace(channel).first;
+  std::set<ConnId>& clients = at->second;
+  const bool changes = is_subscribed ? clients.insert(conn).second : clients.erase(conn) > 0;
+  const auto count = static_cast<uint32_t>(clients.size());
+  if (clients.empty()) channels_.erase(at);
+  const auto& [application, kind, name] = channel;
+  return changes ? holder_.note({application, kind, name, count}, now) : 0;
+}
+
+void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) {
+  const bool subscribes = task.is(Handling::kSubscribe);
+  const ChannelKind kind = channel_kind_of(task.info->name);
+  Subscribing change{task.info, {task.words.begin() + 1, task.words.end()}};
+  for (const auto& [own_kind, name] : one.subscriptions) {
+    if (task.words.size() > 1) break;
+    if (own_kind == kind) change.names.push_back(name);
+  }
+  const size_t count_max =
+      one.session.is_known() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
+  const auto is_long = [](const std::string& name) { return name.size() > limits::kRedisChannelBytesMax; };
+  std::string error;
+  if (subscribes && std::ranges::any_of(change.names, is_long))
+    error = "ERR a channel has at most " + std::to_string(limits::kRedisChannelBytesMax) + " bytes";
+  if (subscribes && one.subscriptions.size() + change.names.size() > count_max)
+    error = "ERR a connection has at most " + std::to_string(count_max) + " subscriptions";
+  if (subscribes && one.session.is_known() && gateway_.store().version() < protocol::kCollections)
+    error = kNeedsUpgrade;
+  if (!error.empty()) return run(conn, one, Task::failed(task.info, error), true, now);
+  for (const std::string& name : change.names) {
+    if (subscribes && !one.session.is_known()) break;
+    const uint64_t note = set_subscribed(conn, {one.session.first_namespace, kind, name}, subscribes, now);
+    if (change.first_note == 0) change.first_note = note;
+    change.last_note = std::max(change.last_note, note);
+  }
+  one.subscribing = std::move(change);
+  one.subscribing->last_note == 0 ? confirm_subscriptions(conn, one) : void(subscribing_.insert(conn));
+}
+
+void Server::confirm_subscriptions(ConnId conn, Conn& one) {
+  const Subscribing change = *std::exchange(one.subscribing, std::nullopt);
+  subscribing_.erase(conn);
+  const std::string_view command = change.info->name;
+  const ChannelKind kind = channel_kind_of(command);
+  const size_t reply_at = one.output.size();
+  ReplyWriter out = one.out();
+  const auto reply = [&](const std::string* name) {
+    out.push(3);
+    out.text(command);
+    name != nullptr ? out.text(*name) : out.null();
+    out.number(static_cast<int64_t>(subscriptions_like(one, kind)));
+  };
+  if (change.names.empty()) reply(nullptr);
+  for (const std::string& name : change.names) {
+    const size_t before = one.subscriptions.size();
+    if (command.ends_with("unsubscribe")) {
+      one.subscriptions.erase({kind, name});
+    } else {
+      one.subscriptions.emplace(kind, name);
+    }
+    if (kind == ChannelKind::kShard) one.shard_channels += one.subscriptions.size() - before;
+    reply(&name);
+  }
+  count(one, change.info, reply_at);
+}
+
+void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {
+  const std::string& application = one.session.first_namespace;
+  for (const auto& [kind, name] : std::exchange(one.subscriptions, {}))
+    set_subscribed(conn, {application, kind, name}, false, now);
+  one.shard_channels = 0;
+  if (!one.subscribing) return;
+  for (const std::string& name : one.subscribing->names)
+    set_subscribed(conn, {application, channel_kind_of(one.subscribing->info->name), name}, false, now);
+  one.subscribing.reset();
+  subscribing_.erase(conn);
+}
+
+void Server::follow_holder(Now now) {
+  if (holder_.take_loss(now)) {
+    // They connect again, to a node that the cluster hears.
+    std::set<ConnId> lost = subscribing_;
+    for (const auto& [channel, clients] : std::exchange(channels_, {}))
+      lost.insert(clients.begin(), clients.end());
+    for (const auto& [until, conn] : blocked_) lost.insert(conn);
+    for (const ConnId conn : lost) {
+      ports_.close(conn);
+      ended(conn);
+    }
+  }
+  for (const ConnId conn : std::set(subscribing_)) {
+    Conn& one = *conns_.at(conn);
+    const Subscribing& change = *one.subscribing;
+    if (change.first_note <= holder_.refused() && !change.info->name.ends_with("unsubscribe")) {
+      one.out().error(kOutOfMemory);
+      one.closes = true;
+      end_subscriptions(conn, one, now);
+    } else if (change.last_note <= holder_.confirmed()) {
+      confirm_subscriptions(conn, one);
+    } else {
+      continue;
+    }
+    touch(conn, one);
+  }
+}
+
+void Server::deliver(const Channel& channel, std::string_view message, std::string_view ns, Now now) {
+  const std::string& application = std::get<0>(channel);
+  const std::string& name = std::get<2>(channel);
+  const auto send = [&](const auto& subscribed) {
+    const auto& [own_application, own_kind, own_name] = subscribed.first;
+    const std::pair wanted(own_kind, own_name);
+    for (const ConnId conn : subscribed.second) {
+      Conn& one = *conns_.at(conn);
+      if (one.closes || one.is_overrun || !one.subscriptions.contains(wanted)) continue;
+      touch(conn, one);
+      one.closes = !gateway_.confirm(one.session.caller, now);
+      if (one.closes || gateway_.authorize(one.session.caller, Action::kRead, ns) != Permission::kGiven)
+        continue;
+      one.is_overrun = one.output.size() + one.unwritten > limits::kRedisSubscriberBytesMax ||
+                       announced_ > options_.unwritten_bytes;
+      if (one.is_overrun) continue;
+      announced_ += message.size() + name.size();
+      ReplyWriter out = one.out();
+      out.push(own_kind == ChannelKind::kPattern ? 4 : 3);
+      out.text(own_kind == ChannelKind::kPattern ? "pmessage"
+               : own_kind == ChannelKind::kShard ? "smessage"
+                                                 : "message");
+      if (own_kind == ChannelKind::kPattern) out.text(own_name);
+      out.text(name);
+      out.text(message);
+    }
+  };
+  if (const auto direct = channels_.find(channel); direct != channels_.end()) send(*direct);
+  if (std::get<1>(channel) == ChannelKind::kShard) return;
+  const auto end = channels_.lower_bound({application, ChannelKind::kShard, ""});
+  for (auto at = channels_.lower_bound({application, ChannelKind::kPattern, ""}); at != end; ++at) {
+    if (glob_matches(std::get<2>(at->first), name)) send(*at);
+  }
+}
+
+// The namespace shop-1 is database 1 of shop, and database 0 of shop-1.
+void Server::announce_key_event(const News& news, Now now) {
+  const size_t dash = news.space.rfind('-');
+  const int64_t number =
+      dash == std::string::npos ? 0 : exact_number(news.space.substr(dash + 1)).value_or(0);
+  for (const int64_t database : std::set<int64_t>{0, number}) {
+    const std::string application = database == 0 ? news.space : news.space.substr(0, dash);
+    const std::optional<KeyView> wanted = gateway_.store().get(kKeyEventsNamespace, application);
+    const auto has = [&](char letter) { return wanted->value.find(letter) != std::string_view::npos; };
+    if (!wanted || database >= limits::kRedisDatabases ||
+        !(has(news.group) || (has('A') && news.group != 'n')))
+      continue;
+    const std::string suffix = '@' + std::to_string(database) + "__:";
+    if (has('K'))
+      deliver({application, ChannelKind::kChannel, "__keyspace" + suffix + news.name}, news.text, news.space,
+              now);
+    if (has('E'))
+      deliver({application, ChannelKind::kChannel, "__keyevent" + suffix + news.text}, news.name, news.space,
+              now);
+  }
+}
+
+void Server::announce(const std::vector<News>& all, Now now) {
+  if (channels_.empty()) return;
+  // Those whose subscription an earlier entry has counted get this message.
+  for (const ConnId conn : std::set(subscribing_)) {
+    Conn& one = *conns_.at(conn);
+    if (one.subscribing->first_note <= holder_.refused() || one.subscribing->last_note > holder_.confirmed())
+      continue;
+    confirm_subscriptions(conn, one);
+    touch(conn, one);
+  }
+  for (const News& news : all) {
+    if (news.kind == News::Kind::kKeyEvent) {
+      announce_key_event(news, now);
+    } else {
+      const ChannelKind kind =
+          news.kind == News::Kind::kShardMessage ? ChannelKind::kShard : ChannelKind::kChannel;
+      deliver({news.space, kind, news.name}, news.text, news.space, now);
+    }
+  }
+}
+
+}  // namespace patronus::redis
