@@ -8,7 +8,9 @@
 #include "core/state/kv/lease_ops.h"
 #include "io/api/body.h"
 #include "io/api/call.h"
+#include "io/api/collections.h"
 #include "io/api/key_json.h"
+#include "io/api/key_schemas.h"
 #include "io/api/leases.h"
 #include "io/api/limits.h"
 #include "io/api/operations.h"
@@ -244,7 +246,7 @@ Problem batch_problem(const std::vector<std::string>& compares, const WriteResul
   }
 }
 
-std::string results_json(const WriteResult& result) {
+std::string results_json(const Store& store, std::string_view ns, const WriteResult& result) {
   static constexpr std::array<std::string_view, 5> kNames{"", "put", "get", "delete", "delete_prefix"};
   std::string body;
   json::Writer out(body);
@@ -254,7 +256,8 @@ std::string results_json(const WriteResult& result) {
     put_name(out.begin_object().field("op", kNames[static_cast<size_t>(step.kind)]), step.key);
     if (step.kind == StepKind::kPut && step.record) put_revisions(out, view_of(step.key, *step.record));
     if (step.kind == StepKind::kGet) out.field("found", step.record.has_value());
-    if (step.kind == StepKind::kGet && step.record) put_content(out, view_of(step.key, *step.record), true);
+    if (step.kind == StepKind::kGet && step.record)
+      put_content(out, typed_view(store, ns, step.key, *step.record), true);
     if (step.kind == StepKind::kDelete || step.kind == StepKind::kDeletePrefix)
       out.field("deleted", step.deleted);
     out.end();
@@ -280,10 +283,12 @@ Step run_batch(Services& node, Call& call, Now) {
   ClientWrite write = write_by(caller, std::get<BatchOp>(std::move(batch)));
   const std::string& owner = MUTANT(kKeyOfSession) ? caller.session : caller.user;
   if (!idempotency(request, owner, write.idempotency, problem)) return problem;
-  return Write{std::move(write), [compares = std::move(compares)](const WriteResult& result, Now) -> Step {
-                 if (result.outcome != Outcome::kOk) return batch_problem(compares, result);
-                 return json_response(200, results_json(result));
-               }};
+  auto respond = [&node, ns = request.segments[3], compares = std::move(compares)](const WriteResult& result,
+                                                                                   Now) -> Step {
+    if (result.outcome != Outcome::kOk) return batch_problem(compares, result);
+    return json_response(200, results_json(node.gateway.store(), ns, result));
+  };
+  return Write{std::move(write), std::move(respond)};
 }
 
 const Object kCompare{"",
@@ -317,6 +322,7 @@ const Object kBatchResult{"",
                            {"deleted", optional(kInteger), "How many keys were deleted."},
                            {"value", optional(kText)},
                            {"value_base64", optional(kText)},
+                           {"type", optional(kCollectionType), "Of a collection, which has no value."},
                            {"content_type", optional(kText)},
                            {"create_revision", optional(kInteger)},
                            {"mod_revision", optional(kInteger)},

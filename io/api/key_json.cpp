@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <string>
 
+#include "core/state/kv/collection.h"
 #include "io/json/base64.h"
 #include "io/json/utf8.h"
 
 namespace patronus::api {
-namespace {
 
 void put_bytes(json::Writer& out, std::string_view name, std::string_view coded_name,
                std::string_view bytes) {
@@ -18,8 +18,6 @@ void put_bytes(json::Writer& out, std::string_view name, std::string_view coded_
   }
 }
 
-}  // namespace
-
 void put_name(json::Writer& out, std::string_view key) { put_bytes(out, "key", "key_base64", key); }
 
 void put_revisions(json::Writer& out, const KeyView& one) {
@@ -29,7 +27,12 @@ void put_revisions(json::Writer& out, const KeyView& one) {
 }
 
 void put_content(json::Writer& out, const KeyView& one, bool with_value) {
-  if (with_value) put_bytes(out, "value", "value_base64", one.value);
+  if (one.is_collection()) {
+    out.field("type", type_name(one.type));
+    if (!one.head.empty()) out.field("size", CollectionHead::of(one.head).size);
+  } else if (with_value) {
+    put_bytes(out, "value", "value_base64", one.value);
+  }
   out.field("content_type", one.content_type);
   put_revisions(out, one);
 }

@@ -7,8 +7,10 @@
 #include "core/base/protocol.h"
 #include "io/api/batches.h"
 #include "io/api/call.h"
+#include "io/api/collections.h"
 #include "io/api/conditions.h"
 #include "io/api/key_json.h"
+#include "io/api/key_schemas.h"
 #include "io/api/leases.h"
 #include "io/api/operations.h"
 #include "io/api/parameters.h"
@@ -53,25 +55,6 @@ Problem key_problem(const std::string& key, const WriteResult& result) {
       return write_problem(result);
   }
 }
-
-const Object kKeyContent{"",
-                         {{"value", optional(kText), "If it is valid UTF-8."},
-                          {"value_base64", optional(kText), "Otherwise."},
-                          {"content_type", kText},
-                          {"create_revision", kInteger},
-                          {"mod_revision", kInteger},
-                          {"version", kInteger}}};
-const Object kItem{"Item",
-                   {{"key", optional(kText), "If it is valid UTF-8."},
-                    {"key_base64", optional(kText), "Otherwise."},
-                    {"ttl_seconds", optional(or_null(kInteger)), "With meta=1, like the next."},
-                    {"lease", optional(or_null(kText))}},
-                   &kKeyContent};
-const Object kItemWithLife{"",
-                           {{"key", kText},
-                            {"ttl_seconds", or_null(kInteger), "Until the key expires; null: never."},
-                            {"lease", or_null(kText)}},
-                           &kKeyContent};
 
 std::string record_json(const KeyView& one, int64_t lease_ms) {
   std::string body;
@@ -130,19 +113,28 @@ Step get_key(Services& node, Call& call, Now) {
   if (!revision) return problem;
   const std::string& ns = request.segments[3];
   const std::string& key = request.segments[4];
+  const std::optional<PageWanted> page = page_wanted(request, problem);
+  if (!page) return problem;
+  const auto show = [&node, ns, page = *page, with_meta = *meta](const KeyView& one, int64_t lease_ms) {
+    return one.is_collection() ? collection_response(node.gateway.store(), ns, one, page, lease_ms)
+                               : Step(key_response(one, with_meta, lease_ms));
+  };
   if (!*revision) {
     return read_for(request, GetQuery{ns, key}, Consistency::kLinearizable,
-                    [key, with_meta = *meta](const ReadResult& read, Now) -> Step {
+                    [&node, ns, key, show](const ReadResult& read, Now) -> Step {
                       if (!read.record) return key_not_found(key);
-                      return key_response(view_of(key, *read.record), with_meta, read.lease_ms);
+                      const std::optional<KeyView> one = may_be_collection(*read.record)
+                                                             ? node.gateway.store().get(ns, key)
+                                                             : view_of(key, *read.record);
+                      return one ? show(*one, read.lease_ms) : key_not_found(key);
                     });
   }
-  const auto respond = [&node, ns, key, at = *revision, with_meta = *meta](const ReadResult& read, Now) {
+  const auto respond = [&node, ns, key, at = *revision, show](const ReadResult& read, Now) {
     std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), ns, {key}, at);
     if (auto* wrong = std::get_if<Problem>(&keys)) return Step(std::move(*wrong));
     Step step = key_not_found(key);
     std::get<KeysAt>(keys).for_each(1, [&](const KeyView& one) {
-      step = key_response(one, with_meta, read.lease_ms);
+      step = show(one, read.lease_ms);
       return false;
     });
     return step;
@@ -295,18 +287,16 @@ Step delete_key(Services& node, Call& call, Now) {
                    [key](const WriteResult& result, Now) { return delete_result(key, result); });
 }
 
-const Object kItems{"", {{"items", list_of(kItem)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
-
 // With `lease_ms`, the items say when they end.
-http::Response list_response(const ListPage& page, Index revision, bool keys_only,
-                             std::optional<int64_t> lease_ms) {
+http::Response list_response(const Store& store, std::string_view ns, const ListPage& page, Index revision,
+                             bool keys_only, std::optional<int64_t> lease_ms) {
   std::string body;
   json::Writer out(body);
   out.begin_object().begin_array("items");
-  for (const ListItem& item : page.items) {
-    put_name(out.begin_object(), item.key);
-    put_content(out, view_of(item.key, item.record), !keys_only);
-    if (lease_ms) put_life(out, view_of(item.key, item.record), *lease_ms);
+  for (const KeyView& one : typed_views(store, ns, page, revision)) {
+    put_name(out.begin_object(), one.key);
+    put_content(out, one, !keys_only);
+    if (lease_ms) put_life(out, one, *lease_ms);
     out.end();
   }
   std::string cursor;
@@ -365,17 +355,18 @@ Step list_keys(Services& node, Call& call, Now) {
     return wanted ? std::optional(read.lease_ms) : std::nullopt;
   };
   if (!*revision) {
-    return read_for(request, std::move(query), Consistency::kLinearizable,
-                    [is_short = *keys_only, life](const ReadResult& read, Now) {
-                      return list_response(read.page, read.revision, is_short, life(read));
-                    });
+    const auto respond = [&node, ns = query.ns, is_short = *keys_only, life](const ReadResult& read, Now) {
+      return list_response(node.gateway.store(), ns, read.page, read.revision, is_short, life(read));
+    };
+    return read_for(request, std::move(query), Consistency::kLinearizable, respond);
   }
   const auto respond = [&node, query = std::move(query), at = *revision, life](const ReadResult& read,
                                                                                Now) -> Step {
     const ListRange bounds(query);
     std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), query.ns, bounds.range(), at);
     if (auto* wrong = std::get_if<Problem>(&keys)) return std::move(*wrong);
-    return list_response(std::get<KeysAt>(keys).list(query), at, query.keys_only, life(read));
+    return list_response(node.gateway.store(), query.ns, std::get<KeysAt>(keys).list(query), at,
+                         query.keys_only, life(read));
   };
   return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
 }
@@ -383,16 +374,22 @@ Step list_keys(Services& node, Call& call, Now) {
 const Operation kKeyOperations[] = {
     {.path = "/api/v1/state/{namespace}/{key}",
      .id = "getKey",
-     .summary = "A value",
+     .summary = "A value, or a page of a collection",
      .need = Need::kViewer,
      .query = {kConsistency,
                kMinRevision,
                kMaxStaleness,
                kRevision,
+               kLimit,
+               kCursor,
                {"meta", kFlag, "1: JSON with the value and its revisions."}},
      .headers = {{"If-None-Match", kText, "304 if the value still has this ETag."}},
      .results = {{200, "The value with its content type.", kAnything, "*/*", {kEtag, kStaleness}},
-                 {200, "With meta=1.", object(kItemWithLife), "application/json", {kEtag, kStaleness}},
+                 {200,
+                  "With meta=1, or for a collection.",
+                  object(kItemWithLife),
+                  "application/json",
+                  {kEtag, kStaleness, kTypeHeader}},
                  {304, "The value still has the ETag in If-None-Match."}},
      .errors = {404, 410, 412, 422},
      .handler = get_key},

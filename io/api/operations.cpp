@@ -39,6 +39,7 @@ std::span<const Operation> page_operations();
 std::span<const Operation> password_operations();
 std::span<const Operation> path_operations();
 std::span<const Operation> policy_operations();
+std::span<const Operation> redis_command_operations();
 std::span<const Operation> restore_operations();
 std::span<const Operation> secret_operations();
 std::span<const Operation> session_operations();
@@ -77,7 +78,7 @@ constexpr Resource kResources[] = {
     {"users", group_operations},        {"cluster", config_operations},
     {"cluster", secret_operations},     {"cluster", weight_operations},
     {"sites", import_operations},       {"sites", alarm_operations},
-    {"state", holder_operations}};
+    {"state", holder_operations},       {"state", redis_command_operations}};
 
 constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
 

@@ -50,6 +50,18 @@ class Data(OneNodeCase):
         page.click("a[title='z/']")  # the key, which has the name of its folder
         page.wait_text("Changed at revision")
 
+    def test_a_collection_is_shown_as_text_in_pages_and_has_no_editor(self) -> None:
+        page = self.page
+        words = [b"RPUSH", b"queue", b"<b>bold</b>", b"\xff", *(b"job %d" % number for number in range(100))]
+        command = b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
+        headers = self.node.with_token({"Content-Type": "application/x-resp"})
+        self.assert_status(self.node.ask("POST", "/api/v1/redis/queues/write", command, headers), 200)
+        go(page, "state/queues", "list with 102 elements")
+        self.assertNotIn("Edit", go(page, "state/queues/queue", "List with 102 elements", "<b>bold</b>", "\\xff", "job 97"))
+        page.click("main button:text-is('Next')")
+        page.wait_text("Page 2", "job 99")
+        self.assertEqual(why_not(page, "Next"), "This is the last page.")
+
     def test_the_editor_checks_json_shows_the_difference_and_overwrites_nobody(self) -> None:
         page, node = self.page, self.node
         self.assert_status(node.put("app", "config", b'{"a":1,"b":2,"c":3}', JSON), 201)

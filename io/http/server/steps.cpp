@@ -5,6 +5,7 @@
 #include "core/base/buggify.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "io/api/collections.h"
 #include "io/api/limits.h"
 #include "io/http/server/http_server.h"
 #include "io/limits.h"
@@ -201,7 +202,8 @@ void HttpServer::answered(RequestId request, const Answer& core_answer, Now now)
   if (at == waiting_.end()) return;
   const Waiting& waiting = at->second;
   const bool may_be_large = waiting.reads_state || !read->page.items.empty() ||
-                            (read->record && read->record->value.size() > limits::kTurnBytesEach);
+                            (read->record && (read->record->value.size() > limits::kTurnBytesEach ||
+                                              api::may_be_collection(*read->record)));
   if (for_reads_.is_spent() && may_be_large && !read->failure)
     return postponed_.add(waiting.user, {request, *read, waiting.reads_state, now.mono});
   const size_t before = produced_;

@@ -1,14 +1,15 @@
 // The keys and values of a namespace.
-import { h, visible } from "./view.js";
+import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { session, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { editor, indented, is_json, json_fault } from "./editor.js";
+import { elements_table, line_of, summary } from "./elements.js";
 import { list_folder } from "./folders.js";
 import { ask_live, invalid } from "./forms.js";
 import { all_namespaces, namespace_list, namespace_needs, namespace_summary } from "./namespaces.js";
 import { expire, wake } from "./poll.js";
-import { button, bytes, card, count, duration, empty, facts, pending, quoted, table, title, under } from "./ui.js";
+import { button, bytes, card, count, duration, empty, facts, pending, quoted, sentence, table, title, under } from "./ui.js";
 
 const COMMAND_VALUE_MAX = 200;
 const TYPES = [
@@ -41,12 +42,8 @@ function change(fields) {
   wake();
 }
 
-// A key as one line of text. If it is no UTF-8, all bytes but printable ASCII appear as codes.
 /** @type {(item: { key?: string, key_base64?: string }) => string} */
-const name_of = ({ key, key_base64 }) =>
-  key == null
-    ? atob(key_base64).replace(/[^ -[\]-~]/g, byte => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`)
-    : visible(key).replaceAll("\n", "\\u{a}").replaceAll("\t", "\\u{9}");
+const name_of = ({ key, key_base64 }) => line_of(key, key_base64);
 /** @type {(item: { key?: string }) => boolean} */
 const has_address = ({ key }) => key != null && !key.includes("\0") && key !== "." && key !== "..";
 
@@ -140,8 +137,10 @@ export const keys = {
   needs: () => {
     const { namespace, key, folder } = place();
     if (!namespace) return [all_namespaces];
-    if (key)
-      return [{ name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale`, every: 1, of: app.id }];
+    if (key) {
+      const page = here().cursors.length ? `&cursor=${here().cursors.at(-1)}` : "";
+      return [{ name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale${page}`, every: 1, of: app.id }];
+    }
     const wanted = [namespace, folder, here().start, here().cursors.at(-1)];
     return [
       { name: "keys", path: JSON.stringify(wanted), load: () => list_folder(...wanted), every: 2, of: app.id },
@@ -168,7 +167,9 @@ function breadcrumbs(namespace, name) {
 const preview = row =>
   row.keys
     ? h("span", { class: "soft" }, row.has_more ? `${row.keys} or more keys` : count(row.keys, "key"))
-    : h("code", {}, row.value?.slice(0, 200) ?? `${bytes(atob(row.value_base64).length)} of binary data`);
+    : row.type
+      ? h("span", { class: "soft" }, summary(row))
+      : h("code", {}, row.value?.slice(0, 200) ?? `${bytes(atob(row.value_base64).length)} of binary data`);
 
 function name_view(namespace, row) {
   const name = name_of(row.name) || name_of(row); // a key may have the name of its folder
@@ -196,10 +197,25 @@ const columns = namespace => [
   { name: "Revision", class: "wide end", width: "10%", value: row => row.mod_revision, view: row => row.mod_revision },
 ];
 
+// `next` is the cursor of the next page, if there is one.
+function pager(next, hint = "") {
+  const { cursors } = here();
+  const turn = (label, to, why_not) => button(label, () => change({ cursors: to }), { role: "", why_not });
+  return (
+    (next || cursors.length > 0) &&
+    h(
+      "div",
+      { class: "row", key: "pages" },
+      turn("Previous", cursors.slice(0, -1), cursors.length ? "" : "This is the first page."),
+      turn("Next", [...new Set([...cursors, next])], next ? "" : "This is the last page."),
+      h("span", { class: "soft" }, `Page ${cursors.length + 1}.${hint}`),
+    )
+  );
+}
+
 function list_view(namespace, folder) {
   const found = app.data.keys?.value;
   const { start, cursors } = here();
-  const turn = (label, to, why_not) => button(label, () => change({ cursors: to }), { role: "", why_not });
   return [
     breadcrumbs(namespace, folder),
     title(
@@ -215,14 +231,7 @@ function list_view(namespace, folder) {
       button("Add key", () => add(namespace, folder)),
     ),
     !folder && namespace_summary(),
-    (found?.cursor || cursors.length > 0) &&
-      h(
-        "div",
-        { class: "row", key: "pages" },
-        turn("Previous", cursors.slice(0, -1), cursors.length ? "" : "This is the first page."),
-        turn("Next", [...new Set([...cursors, found?.cursor])], found?.cursor ? "" : "This is the last page."),
-        h("span", { class: "soft" }, `Page ${cursors.length + 1}. Enter how a key begins to jump there.`),
-      ),
+    pager(found?.cursor, " Enter how a key begins to jump there."),
     pending("keys") ??
       h(
         "section",
@@ -272,14 +281,17 @@ function key_view(namespace, key) {
       may_edit(item) && button("Edit", () => change({ draft: { item, text: item.value.replaceAll("\r\n", "\n") } })),
       button("Delete", () => remove(namespace, item)),
     ),
-    card(
-      "Value",
-      h(
-        "pre",
-        { class: "body", tabindex: 0, style: { margin: 0, overflow: "auto", "max-height": "60vh" } },
-        content(item),
-      ),
-    ),
+    item.type && pager(item.cursor),
+    item.type
+      ? card(sentence(summary(item)), elements_table(item))
+      : card(
+          "Value",
+          h(
+            "pre",
+            { class: "body", tabindex: 0, style: { margin: 0, overflow: "auto", "max-height": "60vh" } },
+            content(item),
+          ),
+        ),
     card(
       "Revisions",
       h(

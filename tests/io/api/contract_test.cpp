@@ -234,6 +234,12 @@ void Contract::check_keys() {
         R"({"compare":[{"key":"key","target":"exists","op":"=","value":true}],)"
         R"("then":[{"op":"put","key":"b","value":"x"},{"op":"get","key":"key"},{"op":"delete","key":"c"}],)"
         R"("else":[]})");
+  const std::string resp = "Content-Type: application/x-resp\r\n";
+  check("writeByRedisCommands", "POST /api/v1/redis/app/write", 200,
+        "*4\r\n$4\r\nHSET\r\n$1\r\nh\r\n$1\r\nf\r\n$1\r\nv\r\n", resp);
+  check("readByRedisCommands", "POST /api/v1/redis/app/read", 200, "*1\r\n$6\r\nDBSIZE\r\n", resp);
+  check("getKey", "GET /api/v1/state/app/h", 200);
+  check("listKeys", "GET /api/v1/state/app", 200);
   check("deleteKey", "DELETE /api/v1/state/app/key", 204);
   check("watchKeys", "GET /api/v1/state/app/watch", 200);
   check("watchLists", "POST /api/v1/state/watch", 200, R"({"watches":[{"namespace":"app"}]})");

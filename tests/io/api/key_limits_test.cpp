@@ -52,7 +52,7 @@ TEST_F(KeyLimits, Parameters) {
   for (const std::string& wrong : Texts{"0", "-1", "1.5", "", std::to_string(limits::kKeyTtlSecondsMax + 1)})
     EXPECT_EQ(ask("PUT", "/k?ttl_seconds=" + wrong, "x"), "400 bad_parameter") << wrong;
   EXPECT_EQ(ask("PUT", "/k?ttl_seconds=" + std::to_string(limits::kKeyTtlSecondsMax), "x"), "200");
-  expect_gets("400 unknown_parameter", {"/k?limit=1", "?ttl_seconds=1", "/watch?limit=1"});
+  expect_gets("400 unknown_parameter", {"/k?prefix=a", "?ttl_seconds=1", "/watch?limit=1"});
   for (const char* method : {"PUT", "DELETE"})
     EXPECT_EQ(ask(method, "/k?consistency=stale"), "400 unknown_parameter");
   EXPECT_EQ(ask("POST", "/batch?ttl_seconds=1", then("")), "400 unknown_parameter");

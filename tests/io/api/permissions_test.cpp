@@ -64,6 +64,7 @@ const std::map<std::string, Details>& details() {
   const std::string site = R"({"name":"one","endpoints":[]})";
   const std::string policy = R"({"name":"p","source_site":"{site}","destination_site":"{other site}"})";
   const std::string key = R"({"key":"YQ=="})";
+  const std::string resp = "Content-Type: application/x-resp\r\n";
   const std::string recovery = "Authorization: Recovery {secret}\r\n";
   static const std::map<std::string, Details> kDetails{
       {"POST /api/v1/auth/init-admin", {user + "}"}},
@@ -90,6 +91,8 @@ const std::map<std::string, Details>& details() {
       {"POST /api/v1/tokens", {R"({"name":"t","role":"viewer"})"}},
       {"PUT /api/v1/state/{namespace}/{key}", {"1"}},
       {"POST /api/v1/state/{namespace}/batch", {R"({"then":[{"op":"get","key":"k"}]})"}},
+      {"POST /api/v1/redis/{namespace}/read", {"*1\r\n$6\r\nDBSIZE\r\n", "", resp}},
+      {"POST /api/v1/redis/{namespace}/write", {"*2\r\n$3\r\nDEL\r\n$1\r\nr\r\n", "", resp}},
       {"POST /api/v1/state/watch", {R"({"watches":[{"namespace":"{namespace}"}]})"}},
       {"POST /api/v1/leases", {R"({"ttl_seconds":60})"}},
       {"POST /api/v1/locks/{namespace}/{name}", {R"({"ttl_seconds":60})"}},

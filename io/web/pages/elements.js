@@ -1,0 +1,46 @@
+// A page of the elements of a hash, set, list, sorted set or stream. They can only be read here.
+import { h, visible } from "./view.js";
+import { count, table } from "./ui.js";
+
+const TEXT_MAX = 1000;
+/** @type {Record<string, [string, string, string, string[]]>} */
+const KINDS = {
+  hash: ["hash", "field", "fields", ["Field", "Value"]],
+  set: ["set", "member", "members", ["Member"]],
+  list: ["list", "element", "elements", ["Value"]],
+  zset: ["sorted set", "member", "members", ["Score", "Member"]],
+  stream: ["stream", "entry", "entries", ["ID", "Fields"]],
+};
+
+// Bytes as one line of text. If they are no UTF-8, all but printable ASCII appear as codes.
+/** @type {(text: string | undefined, base64: string) => string} */
+export const line_of = (text, base64) =>
+  text == null
+    ? atob(base64).replace(/[^ -[\]-~]/g, byte => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`)
+    : visible(text).replaceAll("\n", "\\u{a}").replaceAll("\t", "\\u{9}");
+
+/** @type {(item: { type: string, size?: number }) => string} */
+export function summary({ type, size }) {
+  const [name, one, many] = KINDS[type];
+  return size == null ? name : `${name} with ${count(size, one, many)}`;
+}
+
+/** @type {(element: any, name: string) => string} */
+function part(element, name) {
+  const text =
+    name === "fields"
+      ? element.fields.map((/** @type {any} */ pair) => `${part(pair, "field")}: ${part(pair, "value")}`).join(", ")
+      : line_of(element[name]?.slice(0, TEXT_MAX + 1), element[`${name}_base64`]?.slice(0, 2 * TEXT_MAX));
+  return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
+}
+
+/** @type {(item: { type: string, elements: any[] }) => unknown} */
+export const elements_table = ({ type, elements }) =>
+  table(
+    `elements-${type}`,
+    elements.map((element, id) => ({ id, element })),
+    KINDS[type][3].map(name => {
+      const value = (/** @type {any} */ row) => part(row.element, name.toLowerCase());
+      return { name, value, view: (/** @type {any} */ row) => h("code", { title: value(row) }, h("bdi", {}, value(row))) };
+    }),
+  );
