@@ -15,6 +15,7 @@
 #include "io/limits.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/base/files.h"
+#include "io/patronusctl/collection_output.h"
 #include "io/patronusctl/event_stream.h"
 #include "io/patronusctl/verbs.h"
 
@@ -64,11 +65,23 @@ void add_conditions(const KeyGiven& g, Question& question) {
   apply_once(question);
 }
 
+// What stands for the value of a collection: "hash of 3".
+std::string shown_collection(const picojson::value& item) {
+  return text_of(item, "type") + (item.contains("size") ? " of " + text_of(item, "size") : "");
+}
+
+std::string shown_value(const picojson::value& item) {
+  if (item.contains("type")) return "(" + shown_collection(item) + ")";
+  return item.contains("value") ? text_of(item, "value") : "(not text; -o json has it in base64)";
+}
+
 int get_key(Cluster& cluster, const KeyGiven& g) {
   const bool as_json = cluster.format() == Format::kJson;
-  const HttpReply reply = cluster.ask(
-      get(path_of(g) + "?" + consistency_parameter(g) + (as_json ? "&meta=1" : "") + revision_parameter(g)));
+  const std::string path =
+      path_of(g) + "?" + consistency_parameter(g) + (as_json ? "&meta=1" : "") + revision_parameter(g);
+  const HttpReply reply = cluster.ask(get(path));
   if (reply.status != 200) return explain(reply);
+  if (!reply.header("x-patronus-type").empty()) return print_collection(cluster, path, reply);
   if (as_json) {
     print_json(reply);
   } else {
@@ -141,7 +154,7 @@ int list_keys(Cluster& cluster, const KeyGiven& g) {
   return list_pages(cluster, path, {"KEY", "REVISION", "VERSION", "TYPE"},
                     [](const picojson::value& item) -> std::vector<std::string> {
                       return {shown_key(item), text_of(item, "mod_revision"), text_of(item, "version"),
-                              text_of(item, "content_type")};
+                              item.contains("type") ? shown_collection(item) : text_of(item, "content_type")};
                     });
 }
 
@@ -151,7 +164,7 @@ std::string outcome_of(const picojson::value& result) {
   if (op == "put") return "revision " + text_of(result, "mod_revision");
   if (op != "get") return text_of(result, "deleted") + " deleted";
   if (!is_true(result, "found")) return "not found";
-  return result.contains("value") ? text_of(result, "value") : "(not text; -o json has it in base64)";
+  return shown_value(result);
 }
 
 int run_batch(Cluster& cluster, const KeyGiven& g) {
@@ -189,8 +202,7 @@ void print_event(Format format, uint64_t revision, const WatchEvent& event) {
   HttpReply reply;
   reply.body = event.data;
   const picojson::value data = json_of(reply);
-  const bool has_text = data.contains("value");
-  const std::string value = has_text ? text_of(data, "value") : "(not text; -o json has it in base64)";
+  const std::string value = shown_value(data);
   print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + shown_key(data) +
                           (event.name == "put" ? " " + value : "")));
 }
@@ -234,7 +246,8 @@ void add_state_commands(CLI::App& app, const Connection& connection, std::functi
   const auto does = [&](CLI::App* verb, int (*act)(Cluster&, const KeyGiven&)) {
     let_do(verb, connection, run, [given, act](Cluster& cluster) { return act(cluster, *given); });
   };
-  CLI::App* verb = verb_on_key("get", "Prints a value as it is; with -o json its revisions too.");
+  CLI::App* verb = verb_on_key(
+      "get", "Prints a value as it is, or the elements of a collection; with -o json its revisions too.");
   verb->add_flag("--stale", given->stale, "what the node that is asked has, without a quorum");
   verb->add_option("--max-staleness", given->max_staleness, "the same, but not older than this: 2s, 500ms");
   verb->add_option("--revision", given->revision, "the value as it was at this revision");

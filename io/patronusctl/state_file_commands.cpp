@@ -91,8 +91,10 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
   std::string items;
   size_t count = 0;
   size_t leased = 0;
+  size_t collections = 0;
   const int code = read_keys(cluster, given.ns, &revision, [&](const picojson::value& item) {
     if (text_of(item, "lease") != "-") return static_cast<void>(++leased);
+    if (item.contains("type")) return static_cast<void>(++collections);
     items += count++ == 0 ? "\n" : ",\n";
     json::Writer out(items);
     out.begin_object();
@@ -105,6 +107,10 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
   if (code != kOk) return code;
   if (leased > 0)
     print_warning("keys that are left out, since they end with a lease: " + std::to_string(leased));
+  if (collections > 0) {
+    print_warning("keys that are left out, since they are Redis collections: " + std::to_string(collections) +
+                  "; a snapshot has them, and patronusctl redis export copies them");
+  }
   const std::string text =
       R"({"namespace":")" + given.ns + R"(","revision":)" + revision + R"(,"items":[)" + items + "\n]}\n";
   if (given.file == "-") {
@@ -225,7 +231,8 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
     const auto wanted = keys->find(name);
     if (wanted == keys->end()) return;
     const FileKey& key = wanted->second;
-    const bool is_equal = key.value == there.value && key.content_type == there.content_type &&
+    const bool is_equal = !item.contains("type") && key.value == there.value &&
+                          key.content_type == there.content_type &&
                           (key.ttl_seconds == 0) == (there.ttl_seconds == 0) && text_of(item, "lease") == "-";
     if (is_equal) keys->erase(wanted);
     if (!is_equal) ++changed;
@@ -253,7 +260,7 @@ void add_state_file_commands(CLI::App& app, const Connection& connection, Run& r
   CLI::App* verb = state->add_subcommand(
       "export",
       "Writes the keys of a namespace to a JSON file, as they were at one revision. Keys with a lease "
-      "are left out.");
+      "and Redis collections are left out.");
   verb->add_option("NAMESPACE", given->ns)->required();
   verb->add_option("FILE", given->file, "- for standard output")->required();
   let_do(verb, connection, run, [given](Cluster& cluster) { return export_keys(cluster, *given); });

@@ -35,12 +35,21 @@ class Progress {
   std::chrono::steady_clock::time_point printed_ = std::chrono::steady_clock::now();
 };
 
+// Says it once for each process.
+void warn_if_collection(const std::string& ns, const picojson::value& item) {
+  static bool has_warned = false;
+  if (!item.contains("type") || std::exchange(has_warned, true)) return;
+  print_warning("the namespace " + ns +
+                " has Redis collections; their rows have a content type but no value");
+}
+
 // Changes that wait for PostgreSQL. Only the last of each key counts: a statement can't change a row twice.
 class KeyChanges {
  public:
   explicit KeyChanges(Schema& schema) : schema_(schema) {}
 
   void add(const std::string& ns, const picojson::value& item, bool is_deleted) {
+    warn_if_collection(ns, item);
     std::string id = key_id_of(ns, item);
     std::string row = is_deleted ? "" : key_row_of(ns, item);
     bytes_ += id.size() + row.size();
@@ -106,6 +115,7 @@ void copy_namespace(Cluster& cluster, Schema& schema, const std::string& ns, uin
         RowList rows;
         RowList ids;
         for (const picojson::value& item : items) {
+          warn_if_collection(ns, item);
           rows.add(key_row_of(ns, item));
           if (had_keys) ids.add(key_id_of(ns, item));
         }

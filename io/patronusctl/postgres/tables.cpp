@@ -204,7 +204,8 @@ std::string key_row_of(std::string_view ns, const picojson::value& item) {
   json::Writer out(row);
   write_key_id(out.begin_object(), ns, key.bytes);
   write_bytes(out, "key", key);
-  write_bytes(out, "value", bytes_in(item, "value"));
+  // A collection has no value.
+  if (!item.contains("type")) write_bytes(out, "value", bytes_in(item, "value"));
   write_columns(out, kKeysTable.columns.last(kPlainColumns), item);
   out.finish();
   return row;

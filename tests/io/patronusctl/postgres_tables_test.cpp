@@ -46,6 +46,13 @@ TEST(ExportTables, KeysAndValuesAreTextOnlyIfPostgresCanStoreThem) {
   EXPECT_FALSE(bytes.contains("key") || bytes.contains("value"));
 }
 
+TEST(ExportTables, ACollectionHasNoValue) {
+  const std::string item = R"({"key": "h", "type": "hash", "content_type": "application/x-redis-hash"})";
+  const auto row = parsed(key_row_of("n", parsed(item)));
+  EXPECT_EQ(json::text_of(row, "content_type"), "application/x-redis-hash");
+  EXPECT_FALSE(row.contains("value") || row.contains("value_bytes"));
+}
+
 // The hash of "abc" is an example in FIPS 180-2.
 TEST(ExportTables, TheIdOfAKeyIsTheHashOfItsBytes) {
   const std::string id = key_id_of("n", parsed(R"({"key": "abc"})"));
