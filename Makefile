@@ -31,7 +31,7 @@ OTHER_NODE := $(FASTEST)/patronusd
 package test test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-zones bench-failover bench-profile bench-tokens bench-probes bench-image bench-memory bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
+.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-zones bench-failover bench-profile bench-tokens bench-probes bench-image bench-memory bench-redis bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
@@ -264,6 +264,11 @@ bench-image: ## memory, checkpoints, start, expiry and restore with a million ke
 	@$(RELEASE)/patronus-image
 	@$(RELEASE)/patronus-restore
 
+bench-redis: ## collections and a script beside Redis, and their memory; COMMANDS=--help
+	@deploy/deps.sh build bench
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd
+	@bench/redis_commands.py $(COMMANDS)
+
 # Options in MEMORY, such as MEMORY='--keys 10000000 --writes 0'.
 bench-memory: ## memory of three nodes with a million keys, beside Redis and etcd; MEMORY=--help
 	@deploy/deps.sh build bench
@@ -274,8 +279,8 @@ bench-memory: ## memory of three nodes with a million keys, beside Redis and etc
 FUZZ_SECONDS ?= 60
 fuzz: ## run each fuzz target for FUZZ_SECONDS=60
 	@deploy/deps.sh build fuzz
-	@$(BUILD) fuzz codec_fuzz wal_fuzz peer_fuzz http_fuzz json_fuzz jwt_fuzz cookies_fuzz snapshot_fuzz probe_fuzz frames_fuzz redis_fuzz sheet_fuzz
-	@set -e; for target in codec wal peer http json jwt cookies snapshot probe frames redis sheet; do mkdir -p build-fuzz/corpus/$$target; \
+	@$(BUILD) fuzz codec_fuzz wal_fuzz peer_fuzz http_fuzz json_fuzz jwt_fuzz cookies_fuzz snapshot_fuzz probe_fuzz frames_fuzz redis_fuzz script_fuzz sheet_fuzz
+	@set -e; for target in codec wal peer http json jwt cookies snapshot probe frames redis script sheet; do mkdir -p build-fuzz/corpus/$$target; \
 	  echo "== $$target, $(FUZZ_SECONDS) s"; \
 	  build-fuzz/$${target}_fuzz -max_total_time=$(FUZZ_SECONDS) -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
 	    -artifact_prefix=build-fuzz/ build-fuzz/corpus/$$target 2> build-fuzz/$$target.log || { tail -40 build-fuzz/$$target.log; exit 1; }; \

@@ -13,6 +13,11 @@ file(GLOB REDIS_SOURCES CONFIGURE_DEPENDS redis/protocol/*.cpp)
 add_library(patronus_redis STATIC ${REDIS_SOURCES})
 target_link_libraries(patronus_redis PRIVATE patronus_options PUBLIC patronus_base)
 
+# Runs Lua scripts: takes messages, uses no sockets or processes.
+file(GLOB SCRIPTS_SOURCES CONFIGURE_DEPENDS scripts/*.cpp)
+add_library(patronus_scripts STATIC ${SCRIPTS_SOURCES})
+target_link_libraries(patronus_scripts PRIVATE patronus_options lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto PUBLIC patronus_core)
+
 # Strict JSON on picojson.
 file(GLOB JSON_SOURCES CONFIGURE_DEPENDS json/*.cpp)
 add_library(patronus_json STATIC ${JSON_SOURCES})
@@ -117,7 +122,7 @@ file(GLOB UV_SOURCES CONFIGURE_DEPENDS uv/*.cpp)
 list(FILTER UV_SOURCES EXCLUDE REGEX
   "uv/(certificates|line_writer|loop|name_look_up|node_settings|own_addresses|tls_node_issuer|udp|watchdog)\\.cpp$")
 add_library(patronus_uv STATIC ${UV_SOURCES})
-target_link_libraries(patronus_uv PRIVATE patronus_options patronus_process
+target_link_libraries(patronus_uv PRIVATE patronus_options patronus_process patronus_scripts
   PUBLIC patronus_loop patronus_node_settings patronus_secrets patronus_driver patronus_storage patronus_config patronus_tls)
 
 # Off-site backup: the protocol between node and backup process; then the backup process and restore.
@@ -137,7 +142,8 @@ target_link_libraries(patronus_dev PRIVATE patronus_options patronus_node_settin
   PUBLIC patronus_config patronus_storage)
 
 # patronusctl without its main(), so that tests can use it.
-file(GLOB CTL_SOURCES CONFIGURE_DEPENDS patronusctl/*.cpp patronusctl/base/*.cpp patronusctl/certificates/*.cpp)
+file(GLOB CTL_SOURCES CONFIGURE_DEPENDS patronusctl/*.cpp patronusctl/base/*.cpp patronusctl/certificates/*.cpp
+  patronusctl/redis/*.cpp)
 list(FILTER CTL_SOURCES EXCLUDE REGEX "patronusctl/main\\.cpp$")
 file(GLOB CTL_POSTGRES_SOURCES CONFIGURE_DEPENDS patronusctl/postgres/*.cpp)
 add_library(patronus_ctl STATIC ${CTL_SOURCES} ${CTL_POSTGRES_SOURCES})
@@ -163,7 +169,7 @@ patronus_program(patronusctl patronusctl/main.cpp patronus_ctl)
 
 patronus_header_set(driver_headers ${STANDARD_HEADERS} io/driver/driver.h io/api/body.h io/api/call.h io/json/writer.h LIBRARIES lib::picojson)
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} io/patronusctl/commands.h io/patronusctl/verbs.h LIBRARIES lib::picojson lib::cli11)
-patronus_precompile(standard_headers patronus_io_base patronus_http patronus_redis patronus_websocket patronus_json patronus_findings patronus_sheets
+patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_websocket patronus_json patronus_findings patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_config patronus_node_settings patronus_offsite patronus_dev)
 patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
 patronus_precompile(driver_headers patronus_driver patronus_uv)

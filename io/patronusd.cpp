@@ -29,6 +29,7 @@
 #include "io/uv/node_settings.h"
 #include "io/uv/process.h"
 #include "io/uv/process_limits.h"
+#include "io/uv/script_child.h"
 #include "io/uv/server.h"
 #include "io/uv/service_notifier.h"
 
@@ -220,6 +221,7 @@ int run(int argc, char** argv) {
 }  // namespace patronus
 
 int main(int argc, char** argv) {
+  if (argc == 2 && argv[1] == patronus::uv::kScriptChildArgument) patronus::uv::run_script_child();
   patronus::reset_process_state("patronusd");
   patronus::let_writes_fail();
   // A reload before the server runs has nothing to do. The server installs its own handlers.

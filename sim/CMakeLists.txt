@@ -5,6 +5,10 @@
 add_library(patronus_sim_crypto STATIC world/sim_crypto.cpp)
 target_link_libraries(patronus_sim_crypto PRIVATE patronus_options PUBLIC patronus_auth)
 
+# The engine for scripts, without a process of its own. Unit tests use it too.
+add_library(patronus_sim_scripts STATIC world/script_process.cpp)
+target_link_libraries(patronus_sim_scripts PRIVATE patronus_options PUBLIC patronus_scripts)
+
 # The reference model. It links nothing of the product. Unit tests use its table of permissions.
 add_library(patronus_sim_permissions STATIC model/permissions.cpp)
 target_link_libraries(patronus_sim_permissions PRIVATE patronus_options)
@@ -18,7 +22,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_S
 file(READ page/page.html PAGE)
 configure_file(page/page_text.inc.in ${CMAKE_CURRENT_BINARY_DIR}/page_text.inc @ONLY)
 file(GLOB_RECURSE SIM_SOURCES CONFIGURE_DEPENDS *.cpp)
-list(FILTER SIM_SOURCES EXCLUDE REGEX "/sim/(main|world/sim_crypto|model/.*)\\.cpp$")
+list(FILTER SIM_SOURCES EXCLUDE REGEX "/sim/(main|world/sim_crypto|world/script_process|model/.*)\\.cpp$")
 # Lists the function of each file that makes its group of trials.
 set(GROUPS "")
 foreach(FILE ${SIM_SOURCES})
@@ -31,7 +35,7 @@ file(CONFIGURE OUTPUT groups.inc CONTENT "${GROUPS}")
 add_library(patronus_simulation STATIC ${SIM_SOURCES})
 target_include_directories(patronus_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_sim_crypto
-  patronus_sim_model)
+  patronus_sim_scripts patronus_sim_model)
 add_executable(patronus-sim main.cpp)
 target_link_libraries(patronus-sim PRIVATE patronus_options lib::cli11 patronus_simulation Threads::Threads)
 # The simulator allocates much and often: with this allocator it is a quarter faster.

@@ -76,6 +76,10 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.zone = config.zone;
   options.redis.version = options.version;
   options.redis.reads_are_stale = config.redis_reads_stale;
+  options.redis.address = config.listen_redis.value_or(Address{});
+  // Certificates name the advertised host.
+  if (const auto api = parse_address(config.advertised_api); api && !options.redis.address.is_loopback())
+    options.redis.address.host = api->host;
   options.secrets = cluster_secrets_of(config);
   return options;
 }
@@ -109,6 +113,16 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   passwords_done_->on([this] { on_passwords_done(); });
   passwords_ = std::make_unique<auth::PasswordWorkers>(kPasswordThreads,
                                                        [this] { uv_async_send(passwords_done_->get()); });
+  scripts_ = std::make_unique<ScriptProcesses>(
+      loop_.get(),
+      [this](uint64_t process, std::string&& message) {
+        needs_flush_ = true;
+        driver_->script_said(process, std::move(message));
+      },
+      [this](uint64_t process, std::string&& why) {
+        needs_flush_ = true;
+        driver_->scripts_ended(process, std::move(why));
+      });
   TlsStreams::Listener& listener = *this;
   AddressFile addresses(loop_.get(), directory_.path);
   names_ = std::make_unique<AddressBook>(
@@ -221,6 +235,7 @@ int Server::run() {
   database_.reset();
   transfers_of_state_.reset();
   passwords_.reset();
+  scripts_.reset();
   history_.reset();
   reloader_.reset();
   streams_.reset();

@@ -23,6 +23,7 @@
 #include "io/uv/loop.h"
 #include "io/uv/node_settings.h"
 #include "io/uv/prober.h"
+#include "io/uv/script_processes.h"
 #include "io/uv/service_notifier.h"
 #include "io/uv/tls_streams.h"
 #include "io/uv/watchdog.h"
@@ -71,6 +72,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   void note_commit(const EntryId& entry) override { commits_->note(entry); }
   bool ask_backup(const backup::Requests& requests) override;
   bool hash_password(auth::PasswordJob&& job) override { return passwords_->submit(std::move(job)); }
+  void tell_scripts(uint64_t process, std::string&& message) override { scripts_->tell(process, message); }
+  void end_scripts(uint64_t process) override { scripts_->end(process); }
   void write_log(wal::Write&& write) override;
   void compact_log(uint64_t first_kept_segment) override { writer_->cut(first_kept_segment); }
   void checkpoint(Checkpoint&& piece) override;
@@ -171,6 +174,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<DatabaseWriter> database_;  // null without a database
   std::unique_ptr<SnapshotWorker> transfers_of_state_;
   std::unique_ptr<auth::PasswordWorkers> passwords_;
+  std::unique_ptr<ScriptProcesses> scripts_;
   std::unique_ptr<HistoryWorker> history_;
   std::optional<Instant> last_record_;  // in the history
   std::unique_ptr<Driver> driver_;

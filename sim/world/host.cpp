@@ -152,6 +152,7 @@ void Host::crash(bool power_cut) {
   if (!is_up()) return;
   prober_.reset();
   driver_.reset();
+  scripts_.clear();
   ++process_;
   frozen_ = false;
   while_frozen_.clear();
@@ -194,6 +195,7 @@ void Host::end_process(const char* how) {
   trace_.line(events_.now(), name_, how);
   prober_.reset();
   driver_.reset();
+  scripts_.clear();
   ++process_;
   frozen_ = false;
   while_frozen_.clear();

@@ -51,6 +51,7 @@ using SnapshotTerms = std::map<std::pair<Index, uint64_t>, std::vector<Term>>;
 class Files;
 class Lines;
 class Prober;
+class ScriptProcess;
 
 class Host final : private Ports {
  public:
@@ -265,6 +266,9 @@ class Host final : private Ports {
   // host_probes.cpp
   void start_prober();
   void run_prober(uint64_t process, std::function<void()> what);
+  // host_scripts.cpp
+  void tell_scripts(uint64_t number, std::string&& message) override;
+  void end_scripts(uint64_t number) override;
   // host_snapshots.cpp
   void make_transfer_copy() override;
   void read_part(SendPart&& wanted) override;
@@ -335,6 +339,12 @@ class Host final : private Ports {
   std::function<void(const Node&, const ClientWrite&)> on_write_;
   std::unique_ptr<Replay> replay_;  // null: what the node does is not repeated
   Lines* lines_ = nullptr;
+  struct Scripts {
+    std::shared_ptr<ScriptProcess> process;
+    Instant busy_until;
+    bool has_died = false;
+  };
+  std::map<uint64_t, Scripts> scripts_;  // by the driver's number
   std::map<std::string, std::vector<std::string>> history_;                // encoded points, by track
   std::map<std::string, std::pair<SnapshotInfo, std::string>> snapshots_;  // by id, with their bytes
   // Reads the snapshot that is restored. It returns few rows at a time, so that a small state comes in

@@ -104,7 +104,7 @@ file(GLOB E2E CONFIGURE_DEPENDS RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/tes
 # All of a lost cluster twice, with most of the time spent on waiting: in pieces, below.
 list(REMOVE_ITEM E2E test_litestream.py)
 foreach(FILE ${E2E} full_autoscaler.py full_azure.py full_canary.py full_django.py full_kubernetes.py full_minio.py
-    full_pages_data.py full_pages_network.py full_patroni.py full_postgres.py full_spreadsheet.py full_traefik.py full_upgrade.py)
+    full_pages_data.py full_pages_network.py full_patroni.py full_postgres.py full_redis_programs.py full_redis_scripts.py full_spreadsheet.py full_traefik.py full_upgrade.py)
   string(REGEX REPLACE "^test_|\\.py$" "" NAME ${FILE})
   suite_test(waits e2e/${NAME} ${PYTHON} ${ROOT}/tests/e2e/${FILE})
 endforeach()
@@ -118,6 +118,11 @@ endforeach()
 foreach(WAY tarball debian_package)
   suite_test(waits install/${WAY} ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k ${WAY})
 endforeach()
+suite_test(waits e2e/full_redis_differential ${PYTHON} ${ROOT}/tests/e2e/test_redis_differential.py)
+set_property(TEST e2e/full_redis_differential APPEND PROPERTY ENVIRONMENT REDIS_COMMANDS=50000 REDIS_SEED=2)
+only_in_full(e2e/full_redis_scripts e2e/full_redis_differential e2e/full_redis_programs)
+suite_test(waits e2e/full_redis_move ${PYTHON} ${ROOT}/tests/e2e/full_redis_move.py)
+only_in_full(e2e/full_redis_move)
 suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh)
 only_in_full(e2e/full_autoscaler e2e/full_canary e2e/full_pages_data e2e/full_pages_network e2e/full_postgres e2e/full_spreadsheet)
 only_in_full(e2e/divergence e2e/full_azure e2e/full_django e2e/full_kubernetes e2e/full_minio e2e/full_patroni e2e/full_traefik

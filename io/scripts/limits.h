@@ -1,0 +1,18 @@
+// Limits of the process for scripts. Those that the leader knows too are in core/base/limits.h.
+#pragma once
+
+#include <cstddef>
+
+#include "core/base/limits.h"
+
+namespace patronus::limits {
+
+inline constexpr size_t kLuaRunBytesMax = 64 * kMiB;   // that one run of a script adds to its interpreter
+inline constexpr int kLuaDepthMax = 1'000;             // of tables in a reply or in MessagePack
+inline constexpr size_t kLuaInterpretersMax = 32;      // then the least recently used one goes
+inline constexpr size_t kLuaKeptBytesMax = 64 * kMiB;  // of all interpreters, between runs
+inline constexpr size_t kLuaDigestsMax = 16'384;       // of scripts that are taken to be loaded
+// What the process may map beyond its program. It also bounds cjson, which bypasses Lua's allocator.
+inline constexpr size_t kLuaProcessBytesMax = 768 * kMiB;
+
+}  // namespace patronus::limits

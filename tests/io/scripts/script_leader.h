@@ -1,0 +1,118 @@
+// Plays the leader for a process for scripts: it repeats the calls on keys of its own, and compares the
+// replies.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/node/scripts/messages.h"
+#include "core/state/redis/run.h"
+#include "sim/world/script_process.h"
+
+namespace patronus::scripts {
+
+using Command = std::vector<std::string_view>;
+
+class ScriptLeader {
+ public:
+  // Returns the reply of each unit.
+  std::vector<std::string> run_job(std::vector<JobUnit> units) {
+    Job job{caller,      application, {1'000, 2'000},  std::exchange(forgets, false),
+            application, {},          std::move(units)};
+    for (const std::string& key : known) {
+      const redis::Value value = keys_.find(application, key);
+      job.keys.push_back(
+          {key, value ? value.item.expires_lease_ms() : 0, value ? redis::dump_value(value) : ""});
+    }
+    questions = 0;
+    tell(ToProcess{job});
+    std::vector<std::string> replies;
+    for (const JobUnit& unit : job.units) replies.push_back(follow(job, unit));
+    return replies;
+  }
+  JobUnit unit(const std::vector<Command>& commands) const {
+    std::string packed;
+    for (const Command& command : commands) redis::pack(packed, command);
+    return {protocol, 0, commands.size() > 1, Blob(std::move(packed))};
+  }
+  std::string run(const Command& command) { return run_job({unit({command})}).at(0); }
+  std::string transaction(const std::vector<Command>& commands) { return run_job({unit(commands)}).at(0); }
+  std::string eval(std::string_view script) { return run({"EVAL", script, "0"}); }
+
+  std::string caller = "token";
+  std::string application = "app";
+  uint8_t protocol = 2;
+  bool forgets = false;
+  std::vector<std::string> known;  // keys that go with a job
+  size_t questions = 0;            // of the last job
+  bool was_void = false;
+
+ private:
+  void tell(const ToProcess& message) {
+    for (const std::string& said : process_.tell(serialized(message)))
+      said_.push_back(deserialized<FromProcess>(said).value());
+  }
+  std::string follow(const Job& job, const JobUnit& unit) {
+    const redis::Overlay::Mark mark = keys_.mark();
+    std::string reply;
+    uint64_t hash = 0;
+    redis::Call call(keys_, {application, std::nullopt, unit.protocol, job.now, 0, true}, reply);
+    const auto repeat = [&](std::string_view packed) {
+      redis::Unpacker calls(packed);
+      for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
+        reply.clear();
+        call.execute(words);
+        hash = redis::with_reply(hash, reply);
+      }
+    };
+    while (true) {
+      const FromProcess message = said_.at(0);
+      said_.erase(said_.begin());
+      if (const auto* question = std::get_if<Question>(&message.body)) {
+        ++questions;
+        repeat(question->calls);
+        tell(ToProcess{Answer{reply}});
+        continue;
+      }
+      const Done& done = std::get<Done>(message.body);
+      repeat(done.calls);
+      was_void = done.is_void;
+      const bool is_wrong = !was_void && hash != done.replies_hash;
+      if (was_void || is_wrong) keys_.roll_back(mark);
+      return is_wrong ? "mispredicted" : done.reply;
+    }
+  }
+
+  Keys state_;
+  redis::Overlay keys_{&state_};
+  sim::ScriptProcess process_;
+  std::vector<FromProcess> said_;
+};
+
+inline std::string bulk(std::string_view text) {
+  return "$" + std::to_string(text.size()) + "\r\n" + std::string(text) + "\r\n";
+}
+
+// Pairs of a script and its reply.
+using ScriptCases = std::initializer_list<std::pair<std::string_view, std::string>>;
+
+inline void expect_replies(ScriptLeader& leader, ScriptCases cases) {
+  for (const auto& [script, reply] : cases) EXPECT_EQ(leader.eval(script), reply) << script;
+}
+
+// Here the second is a part of the error.
+inline void expect_errors(ScriptLeader& leader, ScriptCases cases) {
+  for (const auto& [script, part] : cases) {
+    const std::string reply = leader.eval(script);
+    EXPECT_TRUE(reply.starts_with('-') && reply.find(part) != std::string::npos)
+        << script << " gave " << reply;
+  }
+}
+
+}  // namespace patronus::scripts
