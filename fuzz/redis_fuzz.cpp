@@ -1,15 +1,16 @@
-// Random bytes from a Redis client. The commands must not depend on how the bytes are split, and no command
-// that writes may become edits that the log can't hold.
+// Random bytes from a Redis client. The commands must not depend on how the bytes are split. Each is applied
+// to a state, whose rows must then give the same state again.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
-#include "core/state/command.h"
+#include "core/raft/configuration.h"
+#include "core/state/store.h"
 #include "io/redis/protocol/request_reader.h"
-#include "io/redis/scan.h"
 #include "io/redis/writes.h"
 
 namespace {
@@ -38,18 +39,39 @@ std::vector<redis::Request> requests_in(std::string_view bytes, size_t piece, bo
   return all;
 }
 
-void try_command(redis::Request request) {
-  const redis::CommandInfo* info = redis::find_command(request.words[0]);
-  if (request.is_too_large || info == nullptr || !info->takes(request.words.size())) return;
-  if (request.words.size() > 2) (void)redis::glob_matches(request.words[1], request.words[2]);
-  if (info->kind != redis::CommandKind::kWrite) return;
-  auto read = redis::read_write(*info, std::move(request.words), kWallMs);
-  auto* write = std::get_if<redis::Write>(&read);
-  if (write == nullptr) return;
-  require(!write->edits.empty());
-  const Command command{{Incarnation{1}, 1, 1}, {}, EditOp{"redis", std::move(write->edits)}};
-  const std::optional<Command> back = decode_command(encode_command(command));
-  require(back && *back == command);
+WriteResult apply_to(Store& store, WriteOp op) {
+  const uint64_t number = store.applied().value;
+  bool is_valid = false;
+  const Blob command(encode_command({{Incarnation{1}, number, number}, {}, std::move(op)}, &is_valid));
+  require(is_valid);
+  const Stamp stamp{static_cast<int64_t>(number) * 100, kWallMs};
+  const Applied applied = store.apply({Index{number + 1}, Term{1}, EntryKind::kCommand, stamp, command});
+  require(!applied.is_malformed);
+  return applied.result;
+}
+
+void try_command(const redis::Request& request, Store& store) {
+  std::string packed;
+  redis::pack(packed, request.words);
+  const redis::Unit unit{0, Blob(packed)};
+  require(apply_to(store, RedisOp{"redis", false, 3, {unit}}).units.size() == 1);
+  const redis::CommandInfo* info = redis::find_command(redis::Unpacker(packed).next());
+  if (info == nullptr || !info->has(redis::kWrites) || !info->takes(request.words.size())) return;
+  const auto edits = redis::edits_of(unit, kWallMs, false);
+  if (const auto* writes = std::get_if<std::vector<redis::Write>>(&edits))
+    require(apply_to(store, EditOp{"redis", writes->at(0).edits}).outcome == Outcome::kOk);
+}
+
+void try_commands(const std::vector<redis::Request>& requests) {
+  Store store;
+  const Configuration alone{{{1, 2}}, {{"a", Incarnation{1}, "a:1", "a:2", MemberState::kVoter}}};
+  store.apply({Index{1}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(alone))});
+  apply_to(store, RaiseVersionOp{protocol::kNewest});
+  for (const redis::Request& request : requests) try_command(request, store);
+  StoreLoader loader(store.base());
+  store.for_each_row(
+      [&](std::string_view key, const RowValue& value) { require(!loader.add(key, value.text())); });
+  require(std::holds_alternative<Store>(std::move(loader).finish(store.hash())));
 }
 
 }  // namespace
@@ -63,6 +85,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   require(whole.size() == cut.size());
   for (size_t i = 0; i < whole.size(); ++i)
     require(whole[i].words == cut[i].words && whole[i].is_too_large == cut[i].is_too_large);
-  for (const redis::Request& request : whole) try_command(request);
+  try_commands(whole);
   return 0;
 }

@@ -13,7 +13,7 @@ namespace {
 // Leaves room for the command's origin and caller.
 constexpr size_t kUnitsBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
 constexpr std::string_view kScriptTooLarge =
-    "ERR a script's calls, and its reply, have at most 1.5 MiB each and 2 MiB together; nothing was done";
+    "ERR a script's calls and its reply have at most 1.5 MiB together; nothing was done";
 
 RedisOp& op_of(Command& command) { return std::get<RedisOp>(command.op); }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -60,6 +61,12 @@ class LoneNode {
     settle();
     return std::exchange(answer_, std::nullopt);
   }
+  // For a test that routes events and effects itself.
+  void send(Event&& event) {
+    step(std::move(event));
+    settle();
+  }
+  std::function<void(const Effect& effect)> on_effect;
   bool holds_writes = false;  // writes don't finish
   // Reports the state of the dashboard's database. Pieces for it are taken at once, unless holds_pieces is
   // set.
@@ -108,6 +115,7 @@ class LoneNode {
     std::optional<PersistId> written;
     std::optional<uint64_t> projected;
     for (Effect& effect : effects) {
+      if (on_effect) on_effect(effect);
       if (const auto* piece = std::get_if<Project>(&effect)) projected = piece->opening;
       if (const auto* persist = std::get_if<Persist>(&effect)) written = persist->id;
       if (const auto* reply = std::get_if<Reply>(&effect)) answer_ = reply->answer;

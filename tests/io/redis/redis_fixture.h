@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -11,6 +13,7 @@
 #include "core/state/accounts/api_token.h"
 #include "io/auth/api_token_text.h"
 #include "io/redis/server.h"
+#include "sim/world/script_process.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/io/driver/idle_ports.h"
@@ -25,11 +28,21 @@ inline std::string number(int64_t value) { return ":" + std::to_string(value) + 
 inline std::string text(const std::string& value) {
   return "$" + std::to_string(value.size()) + "\r\n" + value + "\r\n";
 }
+inline std::string array(const std::vector<std::string>& replies) {
+  std::string all = "*" + std::to_string(replies.size()) + "\r\n";
+  for (const std::string& reply : replies) all += reply;
+  return all;
+}
 inline std::string error(const std::string& what) { return "-" + what + "\r\n"; }
 
 class RedisFixture : public ::testing::Test, private Gateway::Core, private test::IdlePorts {
  protected:
-  RedisFixture() {
+  explicit RedisFixture(protocol::Version version = protocol::kNewest) : node_({}, version) {
+    node_.on_effect = [this](const Effect& effect) {
+      if (std::holds_alternative<Announce>(effect) || std::holds_alternative<TellScripts>(effect) ||
+          std::holds_alternative<Reply>(effect))
+        effects_.push_back(effect);
+    };
     secret_ = make_token("app", UserRole::kOperator);
     connect(kConn);
     EXPECT_EQ(say("AUTH app " + secret_), kOk);
@@ -51,27 +64,45 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
                               {}});
   }
   void connect(ConnId conn) { server_.accept(conn, {"192.0.2.7", true}); }
+  void log_in(ConnId conn, const std::string& secret = "") {
+    connect(conn);
+    EXPECT_EQ(say("AUTH " + (secret.empty() ? secret_ : secret), conn), kOk);
+  }
+  // What the client has got without asking again.
+  std::string heard(ConnId conn) { return send("", conn); }
+  // `serves`: the server runs meanwhile.
+  void pass(Duration time, bool serves = true) {
+    for (constexpr std::chrono::milliseconds kStep(50); time > Duration{0}; time -= kStep) {
+      node_.pass(kStep);
+      if (serves) settle();
+    }
+  }
 
   // Sends lines as people type them, and returns all replies.
   std::string say(const std::string& lines, ConnId conn = kConn) { return send(lines + "\r\n", conn); }
   std::string send(const std::string& bytes, ConnId conn = kConn) {
     server_.received(conn, bytes, node_.now());
-    do {
-      std::vector<CoreRequest> asked = std::exchange(asked_, {});
-      for (CoreRequest& request : asked) answer(std::move(request));
-      server_.flush(node_.now());
-    } while (!asked_.empty() || server_.deadline() == Instant{});
+    settle();
     return std::exchange(output_[conn], {});
+  }
+  void settle() {
+    do {
+      for (CoreRequest& request : std::exchange(asked_, {})) answer(std::move(request));
+      for (; !effects_.empty(); effects_.pop_front()) perform(effects_.front());
+      server_.flush(node_.now());
+    } while (!asked_.empty() || server_.deadline() <= node_.now().mono);
   }
 
  private:
   void on_session_used(const std::string&) override {}
   void on_request(CoreRequest&& request) override { asked_.push_back(std::move(request)); }
   void answer(CoreRequest&& request) {
-    ++core_requests_;
-    if (auto* write = std::get_if<ClientWrite>(&request)) {
-      gateway_.answered(write->request, failure_ ? *failure_ : node_.write(std::move(write->op)).value(),
-                        node_.now());
+    auto* write = std::get_if<ClientWrite>(&request);
+    const bool is_holders = write != nullptr && std::holds_alternative<RedisHolderOp>(write->op);
+    if (!is_holders) ++core_requests_;
+    if (write != nullptr) {
+      if (is_holders && drops_holder_writes_) return;
+      failure_ ? gateway_.answered(write->request, *failure_, node_.now()) : node_.send(std::move(*write));
     } else if (const auto* read = std::get_if<ClientRead>(&request)) {
       consistency_ = read->consistency;
       ReadResult result;
@@ -80,18 +111,33 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
       gateway_.answered(read->request, result, node_.now());
     }
   }
+  void perform(const Effect& effect) {
+    if (const auto* reply = std::get_if<Reply>(&effect))
+      gateway_.answered(reply->request, reply->answer, node_.now());
+    if (const auto* announce = std::get_if<Announce>(&effect)) server_.announce(announce->news, node_.now());
+    const auto* tell = std::get_if<TellScripts>(&effect);
+    if (tell == nullptr || scripts_hang_) return;
+    ++script_messages_;
+    if (during_script_) std::exchange(during_script_, nullptr)();
+    for (std::string& said : scripts_[tell->process].tell(tell->message))
+      node_.send(ScriptSaid{tell->process, std::move(said)});
+  }
   size_t write(ConnId conn, std::string&& bytes) override {
     output_[conn] += bytes;
     return bytes.size();
   }
   void close(ConnId conn) override { closed_.push_back(conn); }
+  void reset(ConnId conn) override { closed_.push_back(conn); }
   Now now() override { return node_.now(); }
+
+  std::deque<Effect> effects_;
+  std::map<uint64_t, sim::ScriptProcess> scripts_;
 
  protected:
   test::LoneNode node_;
   sim::SimCrypto crypto_{"secret", 1};
   Metrics metrics_;
-  Gateway gateway_{{std::chrono::seconds(1)}, *node_, crypto_, *this};
+  Gateway gateway_{{std::chrono::seconds(10)}, *node_, crypto_, *this};
   Server server_{{"1"}, gateway_, *this, metrics_};
   std::string secret_;
   std::map<ConnId, std::string> output_;
@@ -100,6 +146,10 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
   std::optional<WriteResult> failure_;
   size_t core_requests_ = 0;
   std::optional<Consistency> consistency_;  // of the last read
+  bool drops_holder_writes_ = false;
+  bool scripts_hang_ = false;
+  size_t script_messages_ = 0;           // to processes
+  std::function<void()> during_script_;  // once, after the leader has read the keys for a job
 };
 
 }  // namespace patronus::redis::fixture

@@ -25,29 +25,31 @@ using test::TestCaller;
 std::set<std::string> commands() {
   std::string reply;
   ReplyWriter out(reply, 2);
-  answer_command({"command", "list"}, out);
+  answer_command(std::vector<std::string_view>{"command", "list"}, out);
   for (char& c : reply) c = static_cast<char>(std::toupper(c));
   std::set<std::string> all;
   std::istringstream in(reply);
   for (std::string word; in >> word;) {
     if (std::isalpha(word.front()) != 0) all.insert(word);
   }
+  all.erase("CONFIG");
+  all.insert({"CONFIG|GET", "CONFIG|SET"});
   return all;
 }
 
-// A well-formed command. Most take just a key. All values are numbers, so that the order doesn't matter.
-std::string line_of(const std::string& command) {
-  const std::pair<std::string, std::string> arguments[] = {
-      {" DBSIZE DISCARD EXEC HELLO INFO MULTI PING QUIT TIME ", ""},
-      {" APPEND DECRBY GETSET INCRBY MSET SET SETNX EXPIRE PEXPIRE EXPIREAT PEXPIREAT ", " k 1"},
-      {" GETRANGE PSETEX SETEX ", " k 1 1"},
-      {" SCAN SELECT ", " 0"},
-      {" CLIENT ", " ID"},
-      {" COMMAND ", " COUNT"}};
-  for (const auto& [names, words] : arguments) {
-    if (names.find(" " + command + " ") != std::string::npos) return command + words;
+// A command with enough words. Rights are checked before their meaning. No pop waits for this time.
+std::string line_of(std::string command) {
+  if (command == "CONFIG|SET") return "CONFIG SET notify-keyspace-events Ex";
+  std::vector<std::string_view> words{command};
+  if (const size_t bar = command.find('|'); bar != std::string::npos) {
+    command[bar] = ' ';
+    words = {words[0].substr(0, bar), words[0].substr(bar + 1)};
   }
-  return command + " k";
+  const CommandInfo* info = find_command(words);
+  const int count = std::abs((info != nullptr ? *info : find_node_command(words[0])->info).words);
+  std::string line = command;
+  for (auto i = std::ssize(words); i < count; ++i) line += " k";
+  return line;
 }
 
 // The first word of an error; empty for any other reply.
@@ -75,21 +77,29 @@ class RedisPermissions : public ::testing::Test, private Gateway::Core, private 
     server_.received(conn_, line + "\r\n", now());
     do {
       for (CoreRequest& request : std::exchange(asked_, {})) {
-        ++core_requests_;
+        auto* write = std::get_if<ClientWrite>(&request);
+        if (write == nullptr || !std::holds_alternative<RedisHolderOp>(write->op)) ++core_requests_;
+        // There is no process for scripts here, and what they call is checked by itself.
+        if (auto* commands = write != nullptr ? std::get_if<RedisOp>(&write->op) : nullptr)
+          commands->has_scripts = false;
         std::visit([&](auto& one) { gateway_.answered(one.request, api_.node.ask(one).value(), now()); },
                    request);
       }
       server_.flush(now());
-    } while (!asked_.empty() || server_.deadline() == Instant{});
+    } while (!asked_.empty() || server_.deadline() <= now().mono);
     return std::exchange(output_, {});
   }
   // Sends the command. Returns true if the model permits it.
   bool check(const Rights& rights, const std::string& command, const std::string& space) {
-    const bool is_permitted = permits(rights, "redis " + command, space);
+    const bool is_shared =
+        command.find("PUB") != std::string::npos || command.ends_with("SUBSCRIBE") || command == "CONFIG|SET";
+    const bool is_permitted = permits(rights, "redis " + command, is_shared ? "redis" : space);
     const size_t before = core_requests_;
     const std::string reply = say(command == "AUTH" ? "AUTH " + spare_.secret : line_of(command));
     const char* refusal = rights.rank == Rank::kNobody ? "NOAUTH" : "NOPERM";
-    EXPECT_EQ(error_in(reply), is_permitted ? "" : refusal) << command << " in " << space << ": " << reply;
+    const std::string code = error_in(reply);
+    EXPECT_EQ(code.starts_with("NOAUTH") || code == "NOPERM" ? code : "", is_permitted ? "" : refusal)
+        << command << " in " << space << ": " << reply;
     EXPECT_TRUE(is_permitted || core_requests_ == before) << command << " in " << space << " was submitted";
     return is_permitted;
   }

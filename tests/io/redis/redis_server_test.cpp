@@ -80,9 +80,6 @@ TEST_F(RedisServer, GetrangeCountsFromBothEnds) {
 TEST_F(RedisServer, ATransactionIsOneWrite) {
   const std::string queued = "+QUEUED\r\n";
   const size_t before = core_requests_;
-  EXPECT_EQ(say("MULTI\r\nINCR k\r\nEXPIRE k 90 NX\r\nTTL k\r\nPTTL none\r\nGET k\r\nEXISTS k none"),
-            kOk + queued + queued + queued + queued + queued + queued);
-  EXPECT_TRUE(say("EXEC").starts_with("-ERR a transaction that writes can read only with "));
   EXPECT_EQ(say("MULTI\r\nINCR k\r\nEXPIRE k 90 NX\r\nTTL k\r\nPTTL none\r\nGET k\r\nEXISTS k\r\nEXISTS no"),
             kOk + queued + queued + queued + queued + queued + queued + queued);
   EXPECT_EQ((*node_).store().get("redis", "k"), std::nullopt) << "nothing happens before EXEC";
@@ -101,8 +98,8 @@ TEST_F(RedisServer, ATransactionThatReadsSeesOneMoment) {
   const std::string large(limits::kValueBytesMax, 'x');
   EXPECT_EQ(send("*3\r\n" + text("SET") + text("a") + text(large)), kOk);
   EXPECT_EQ(say("MULTI"), kOk);
-  for (size_t i = 0; i < limits::kRedisReplyBytesMax / limits::kValueBytesMax; ++i) (void)say("GET a");
-  EXPECT_TRUE(say("EXEC").starts_with("-ERR the replies of a transaction have at most "));
+  for (size_t i = 0; i < 70; ++i) (void)say("GET a");
+  EXPECT_TRUE(say("EXEC").starts_with("-ERR this is too much at once"));
 }
 
 TEST_F(RedisServer, ATransactionIsDoneCompletelyOrNotAtAll) {
@@ -110,21 +107,21 @@ TEST_F(RedisServer, ATransactionIsDoneCompletelyOrNotAtAll) {
   EXPECT_EQ(say("EXEC\r\nDISCARD"), error("ERR EXEC without MULTI") + error("ERR DISCARD without MULTI"));
   EXPECT_EQ(say("MULTI\r\nEXEC\r\nMULTI\r\nMULTI\r\nSET k 1\r\nDISCARD\r\nGET k"),
             kOk + "*0\r\n" + kOk + error("ERR MULTI calls can not be nested") + "+QUEUED\r\n" + kOk + kNil);
-  for (const char* wrong : {"LPUSH l 1", "SET k", "SET k v ODD", "SELECT 1", "PING", "WATCH k"}) {
+  for (const char* wrong : {"PFADD l 1", "SET k", "SUBSCRIBE c", "@keep a b"}) {
     const std::string replies = say("MULTI\r\nSET k 1\r\n" + std::string(wrong) + "\r\nEXEC\r\nGET k");
     EXPECT_TRUE(replies.starts_with(kOk + "+QUEUED\r\n-ERR ")) << replies;
     EXPECT_TRUE(replies.ends_with("\r\n" + aborted + kNil)) << replies;
   }
-  EXPECT_EQ(
-      say("MULTI\r\nSET k 1\r\nMGET k\r\nEXEC\r\nGET k"),
-      kOk + "+QUEUED\r\n+QUEUED\r\n" +
-          error("ERR a transaction that writes can read only with GET, TTL, PTTL and EXISTS of one key, "
-                "not with 'mget'; nothing was done") +
-          kNil);
-  EXPECT_TRUE(say("MULTI\r\nGETSET k 1\r\nGET k\r\nEXEC").ends_with("; nothing was done\r\n"));
-  std::string many = "MULTI";
-  for (size_t i = 0; i <= limits::kRedisGroupMax; ++i) many += "\r\nSET k 1";
-  EXPECT_TRUE(say(many + "\r\nEXEC\r\nGET k").ends_with(" bytes\r\n" + aborted + kNil));
+  const std::string half =
+      "*3\r\n" + text("SET") + text("k") + text(std::string(limits::kValueBytesMax, 'x'));
+  EXPECT_TRUE(say("MULTI\r\n" + half + half + "EXEC\r\nGET k").ends_with(" bytes\r\n" + aborted + kNil));
+}
+
+TEST_F(RedisServer, ATransactionHasAnyCommands) {
+  EXPECT_TRUE(
+      say("MULTI\r\nSET k 1\r\nSET k v ODD\r\nSELECT 1\r\nRPUSH k a\r\nCLIENT ID\r\nKEYS *\r\nEXEC")
+          .ends_with(array({kOk, error("ERR syntax error"), kOk, number(1), number(1), array({text("k")})})));
+  EXPECT_EQ(say("TYPE k\r\nSELECT 0\r\nTYPE k"), "+list\r\n" + kOk + "+string\r\n");
 }
 
 TEST_F(RedisServer, KeysExpire) {
@@ -177,7 +174,7 @@ TEST_F(RedisServer, WhatIsTooLargeIsRefusedAndTheConnectionContinues) {
   const auto set = [&](size_t bytes) {
     return send("*3\r\n" + text("SET") + text("k") + text(std::string(bytes, 'x')));
   };
-  EXPECT_TRUE(set(limits::kRedisRequestBytesMax).starts_with("-ERR a command has at most "));
+  EXPECT_TRUE(set(limits::kRedisCommandBytesMax).starts_with("-ERR a command has at most "));
   EXPECT_TRUE(set(limits::kWideValueBytesMax + 1).starts_with("-ERR string exceeds "));
   EXPECT_EQ(say("GET k"), kNil);
 }
@@ -237,10 +234,10 @@ TEST_F(RedisServer, ScanListsEachKeyOnce) {
   EXPECT_EQ(say("SCAN x"), error("ERR invalid cursor"));
   EXPECT_TRUE(say("SCAN 12345").starts_with("-ERR invalid cursor"));
   EXPECT_EQ(say("SCAN 0 COUNT 0"), error("ERR syntax error"));
-  EXPECT_EQ(say("SCAN 0 TYPE hash"), "*2\r\n$1\r\n0\r\n*0\r\n");
+  EXPECT_EQ(say("SCAN 0 TYPE hash COUNT 100"), "*2\r\n$1\r\n0\r\n*0\r\n");
 }
 
-TEST_F(RedisServer, KeysListsAllThatMatchUnlessItIsTooMuch) {
+TEST_F(RedisServer, KeysListsAllThatMatchAtOneMoment) {
   for (size_t i = 0; i <= limits::kRedisScanMax; i += 1'000) {
     std::string some = "MSET";
     for (size_t key = i; key < i + 1'000; ++key) some += " m:" + std::to_string(key) + " x";
@@ -253,7 +250,15 @@ TEST_F(RedisServer, KeysListsAllThatMatchUnlessItIsTooMuch) {
         for (int i = 9'990; i < 10'000; ++i) all += text("m:" + std::to_string(i));
         return all;
       }());
-  EXPECT_EQ(say("KEYS *9999"), error("ERR too many keys begin like this pattern for KEYS; use SCAN"));
+  // The last keys change between two steps.
+  server_.received(kConn, "KEYS *9999\r\n", node_.now());
+  gateway_.answered(std::get<ClientRead>(asked_.at(0)).request, ReadResult{}, node_.now());
+  asked_.clear();
+  server_.flush(node_.now());
+  EXPECT_EQ(output_[kConn], "");
+  (void)node_.write(DeleteOp{"redis", "m:9999", {}});
+  (void)node_.write(PutOp{"redis", "z:9999", {}, "", {}});
+  EXPECT_EQ(heard(kConn), array({text("m:9999")}));
 }
 
 // Neither a long pattern nor many lists at once hold up other clients.
@@ -262,7 +267,7 @@ TEST_F(RedisServer, ListsHaveABudget) {
   std::string all = "MSET";
   for (int i = 10; i < 30; ++i) all += " " + std::to_string(i) + std::string(400, 'x') + " v";
   EXPECT_EQ(say(all), kOk);
-  EXPECT_EQ(say("KEYS " + pattern), error("ERR too many keys begin like this pattern for KEYS; use SCAN"));
+  EXPECT_TRUE(say("KEYS " + pattern).starts_with("*20\r\n"));
   std::string cursor = "0";
   size_t found = 0;
   size_t calls = 0;
@@ -276,28 +281,21 @@ TEST_F(RedisServer, ListsHaveABudget) {
   } while (cursor != "0");
   EXPECT_EQ(found, 20U);
   EXPECT_GT(calls, 5U);
-  EXPECT_EQ(say("MULTI\r\nSCAN 0\r\nKEYS *"),
-            kOk + "+QUEUED\r\n" + error("ERR a transaction has at most one SCAN or KEYS"));
 }
 
 // Some commands store a long value again, and are short themselves.
 TEST_F(RedisServer, PipelinesStoreLittleAtATime) {
-  EXPECT_EQ(send("*3\r\n" + text("SET") + text("k") + text(std::string(limits::kValueBytesMax, 'x'))), kOk);
+  const size_t size = limits::kValueBytesMax;
+  EXPECT_EQ(send("*3\r\n" + text("SET") + text("k") + text(std::string(size, 'x'))), kOk);
   const size_t before = core_requests_;
   std::string all;
   std::string replies;
-  for (int i = 0; i < 20; ++i) {
-    all += "EXPIRE k 60\r\n";
-    replies += number(1);
+  for (size_t i = 1; i <= 20; ++i) {
+    all += "APPEND k x\r\n";
+    replies += number(static_cast<int64_t>(size + i));
   }
   EXPECT_EQ(send(all), replies);
   EXPECT_EQ(core_requests_ - before, 3U);
-  // The value may be as new.
-  all = "*3\r\n" + text("SET") + text("new") + text(std::string(limits::kValueBytesMax - 100, 'x'));
-  for (int i = 0; i < 20; ++i) all += "APPEND new x\r\n";
-  (void)send(all);
-  EXPECT_EQ(core_requests_ - before, 6U);
-  EXPECT_EQ(say("STRLEN new"), number(limits::kValueBytesMax - 80));
 }
 
 TEST_F(RedisServer, ClientsAuthenticate) {
@@ -332,13 +330,15 @@ TEST_F(RedisServer, TokensPermitWhatTheyAreFor) {
 }
 
 TEST_F(RedisServer, WhatIsUnknownIsNamed) {
-  EXPECT_EQ(say("LPUSH list a"), error("ERR unknown command 'LPUSH', with args beginning with: 'list' 'a' "));
+  EXPECT_EQ(say("PUSH list a"), error("ERR unknown command 'PUSH', with args beginning with: 'list' 'a' "));
+  EXPECT_EQ(say("GEOPOS a"),
+            error("ERR unknown command 'GEOPOS': Patronus doesn't support geospatial commands"));
   EXPECT_EQ(say("GET"), error("ERR wrong number of arguments for 'get' command"));
   EXPECT_EQ(say("CLIENT KILL x"), error("ERR unknown subcommand 'KILL'. Try CLIENT HELP."));
-  EXPECT_TRUE(say("DEL a \"\"").starts_with("-ERR this key can't be stored: "));
+  EXPECT_TRUE(say("SET \"\" a").starts_with("-ERR this key can't be stored: "));
   EXPECT_TRUE(say("INFO").find("loading:0\r\n") != std::string::npos);
   EXPECT_TRUE(say("COMMAND INFO get none").starts_with("*2\r\n*10\r\n$3\r\nget\r\n:2\r\n"));
-  EXPECT_EQ((metrics_.redis_commands[{"unknown", true}]), 1U);
+  EXPECT_EQ((metrics_.redis_commands[{"unknown", true}]), 2U);
 }
 
 TEST_F(RedisServer, FailuresSayWhatHappened) {
@@ -401,7 +401,7 @@ TEST_F(RedisServer, APrivateDatabaseTellsOthersNothing) {
   const BatchStep step{StepKind::kPut, "redis", Blob(serialized(NamespaceSettings{.is_private = true})), ""};
   (void)node_.write(BatchOp{std::string(kSettingsNamespace), {}, {step}, {}});
   EXPECT_EQ(say("GET k"), error("NOPERM No permissions to access a key"));
-  EXPECT_NE(say("INFO keyspace").find("keys=0,"), std::string::npos);
+  EXPECT_EQ(say("INFO keyspace"), text("# Keyspace\r\n"));
   // A node that is cut off can't know whether there is a grant by now.
   Now later = node_.now();
   later.mono = later.mono + std::chrono::hours(1);

@@ -5,7 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "io/redis/protocol/reply_writer.h"
+#include "core/state/redis/reply_writer.h"
+#include "core/state/redis/text.h"
 #include "io/redis/protocol/request_reader.h"
 #include "io/redis/protocol/words.h"
 
