@@ -54,6 +54,19 @@ Tree::Entry take_entry(std::string_view& rest) {
   return {{at, key}, {at + key, value}};
 }
 
+// Keys are short and differ early, so a call of memcmp() would take longer.
+int order_of(std::string_view a, std::string_view b) {
+  const size_t size = std::min(a.size(), b.size());
+  size_t at = 0;
+  while (at + 8 <= size &&
+         load_little_endian<uint64_t>(a.data() + at) == load_little_endian<uint64_t>(b.data() + at))
+    at += 8;
+  for (; at < size; ++at) {
+    if (a[at] != b[at]) return static_cast<uint8_t>(a[at]) < static_cast<uint8_t>(b[at]) ? -1 : 1;
+  }
+  return a.size() == b.size() ? 0 : a.size() < b.size() ? -1 : 1;
+}
+
 // Where a key is in a leaf, or would be.
 struct Place {
   size_t rank = 0;
@@ -66,7 +79,7 @@ Place place_of(std::string_view packed, std::string_view key) {
   Place place{0, {}, {}, packed};
   for (std::string_view rest = packed; !rest.empty(); ++place.rank, place.after = rest) {
     const Tree::Entry entry = take_entry(rest);
-    const int order = entry.key.compare(key);
+    const int order = order_of(entry.key, key);
     if (order < 0) continue;
     place.before = packed.substr(0, packed.size() - place.after.size());
     if (order == 0) place = {place.rank, place.before, entry, rest};
@@ -78,7 +91,7 @@ Place place_of(std::string_view packed, std::string_view key) {
 
 // The only child that can have the key.
 size_t child_for(const Node& node, std::string_view key) {
-  const auto is_before = [&](const Node::Child& child) { return child.node->last < key; };
+  const auto is_before = [&](const Node::Child& child) { return order_of(child.node->last, key) < 0; };
   return static_cast<size_t>(std::partition_point(node.children.begin(), node.children.end() - 1, is_before) -
                              node.children.begin());
 }
@@ -279,20 +292,36 @@ void drop_shared(Level& before, Level& after) {
 // Reads the entries of leaves.
 class LeafReader {
  public:
-  explicit LeafReader(const Level& leaves) : leaves_(leaves) { next(); }
+  explicit LeafReader(const Level& leaves) : leaves_(leaves) {}
 
-  void next() {
+  // What is left of the current leaf; empty after the last one.
+  std::string_view& rest() {
     if (rest_.empty() && read_ < leaves_.size()) rest_ = leaves_[read_++]->packed;
-    entry = rest_.empty() ? std::nullopt : std::optional(take_entry(rest_));
+    return rest_;
   }
-
-  std::optional<Tree::Entry> entry;
 
  private:
   const Level& leaves_;
   size_t read_ = 0;
   std::string_view rest_;
 };
+
+// Drops the entries with which both begin. False if there are none.
+bool skip_equal(std::string_view& a, std::string_view& b) {
+  constexpr size_t kStep = 64;
+  size_t same = 0;
+  while (same + kStep <= std::min(a.size(), b.size()) && a.substr(same, kStep) == b.substr(same, kStep))
+    same += kStep;
+  while (same < std::min(a.size(), b.size()) && a[same] == b[same]) ++same;
+  size_t skipped = 0;
+  for (std::string_view rest = a; !rest.empty(); skipped = a.size() - rest.size()) {
+    take_entry(rest);
+    if (a.size() - rest.size() > same) break;
+  }
+  a.remove_prefix(skipped);
+  b.remove_prefix(skipped);
+  return skipped > 0;
+}
 
 }  // namespace
 }  // namespace tree_nodes
@@ -377,13 +406,17 @@ void Tree::diff(const Tree& before, const Tree& after, const DiffVisitor& visit)
   }
   LeafReader from(old);
   LeafReader to(made);
-  while (from.entry || to.entry) {
-    const int order = !from.entry ? 1 : !to.entry ? -1 : from.entry->key.compare(to.entry->key);
-    const Value old_value = order <= 0 ? Value(from.entry->value) : std::nullopt;
-    const Value new_value = order >= 0 ? Value(to.entry->value) : std::nullopt;
-    if (old_value != new_value) visit((order <= 0 ? from : to).entry->key, old_value, new_value);
-    if (order <= 0) from.next();
-    if (order >= 0) to.next();
+  while (!from.rest().empty() || !to.rest().empty()) {
+    if (skip_equal(from.rest(), to.rest())) continue;
+    std::string_view old_rest = from.rest();
+    std::string_view new_rest = to.rest();
+    const std::optional<Entry> was = old_rest.empty() ? std::nullopt : std::optional(take_entry(old_rest));
+    const std::optional<Entry> is = new_rest.empty() ? std::nullopt : std::optional(take_entry(new_rest));
+    const int order = !was ? 1 : !is ? -1 : order_of(was->key, is->key);
+    visit((order <= 0 ? was : is)->key, order <= 0 ? Value(was->value) : std::nullopt,
+          order >= 0 ? Value(is->value) : std::nullopt);
+    if (order <= 0) from.rest() = old_rest;
+    if (order >= 0) to.rest() = new_rest;
   }
 }
 
