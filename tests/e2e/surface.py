@@ -101,6 +101,9 @@ def _tables(root: Path) -> Iterator[str]:
     """A running node shows some metrics only when they apply, so these come from the tables in the sources."""
     for subject, name, pattern in (("metric", "io/metrics/metrics.cpp", r'\(\s*all,\s*"(\w+)"'),
                                    ("redis", "io/redis/command_table.cpp", r'\{"([a-z]+)", k'),
+                                   ("redis", "io/redis/command_table.cpp", r'(?:about\(|\{\{)"([a-z]+)",'),
+                                   *(("redis", file, r'\{"([a-z_|]+)",\s+(?:\w+,|\[\])')
+                                     for file in sorted((root / "core/state/redis").glob("*.cpp"))),
                                    ("patronusctl exit", "io/patronusctl/base/exit_codes.h", r"int (k\w+ = \d+);"),
                                    ("patronusd exit", "io/exit_codes.h", r"int (k\w+ = \d+);")):
         if (root / name).exists():
