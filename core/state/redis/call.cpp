@@ -97,6 +97,8 @@ double Call::real(size_t at, std::string_view error) const {
 
 int64_t Call::database(size_t at) const {
   const int64_t number = integer(at);
+  if (number < INT32_MIN || number > INT32_MAX)
+    fail("ERR value is out of range, value must between -2147483648 and 2147483647");
   if (number < 0 || number >= limits::kRedisDatabases) fail("ERR DB index is out of range");
   return number;
 }

@@ -58,7 +58,9 @@ std::set<std::string_view> names_of(Call& c, ChannelKind kind, std::string_view 
 }
 
 void list_channels(Call& c) {
-  if (c.count() > 3) fail(wrong_word_count(c.name()));
+  if (c.count() > 3)
+    fail("ERR unknown subcommand or wrong number of arguments for '" + std::string(c[1]) +
+         "'. Try PUBSUB HELP.");
   const std::set<std::string_view> names = names_of(c, kind_named_in(c.name()), c.count() == 3 ? c[2] : "*");
   c.out.array(names.size());
   for (const std::string_view name : names) c.text(name);

@@ -60,7 +60,26 @@ void tell_time(Call& c) {
   c.out.text(std::to_string(c.context.now.wall_ms % 1'000 * 1'000));
 }
 
+// Errors about subcommands refer to it.
+void list_subcommands(Call& c) {
+  const std::string_view prefix = c.name().substr(0, c.name().find('|') + 1);
+  std::vector<std::string> lines;
+  for (const CommandInfo* command : by_name()) {
+    if (command->name.starts_with(prefix))
+      lines.push_back(std::string(command->name.substr(prefix.size())) + ": " +
+                      std::string(command->summary));
+  }
+  c.out.array(lines.size());
+  for (const std::string& line : lines) c.out.simple(line);
+}
+
+constexpr std::string_view kHelp = "Lists the subcommands";
 constexpr CommandInfo kConnectionCommands[] = {
+    {"memory|help", list_subcommands, 2, 0, kNoKeys, kHelp},
+    {"object|help", list_subcommands, 2, 0, kNoKeys, kHelp},
+    {"pubsub|help", list_subcommands, 2, 0, kNoKeys, kHelp},
+    {"script|help", list_subcommands, 2, 0, kNoKeys, kHelp},
+    {"xinfo|help", list_subcommands, 2, 0, kNoKeys, kHelp},
     {"echo", [](Call& c) { c.text(c[1]); }, 2, 0, kNoKeys, "Returns its argument"},
     {"ping", ping, -1, 0, kNoKeys, "Returns PONG, or its argument"},
     {"select", select, 2, 0, kNoKeys, "Chooses the database"},

@@ -84,6 +84,7 @@ void sort_elements(Call& c, std::vector<std::string_view>& elements, const SortO
   std::vector<std::tuple<double, std::optional<std::string>, std::string_view>> keyed;
   for (const std::string_view element : elements) {
     std::optional<std::string> weight = look_up(c, is.by.value_or("#"), element);
+    if (weight && !is.is_alpha) weight->erase(std::min(weight->find('\0'), weight->size()));  // as in Redis
     const std::optional<double> score = is.is_alpha || weight.value_or("").empty() ? 0 : real_number(*weight);
     if (!score) fail("ERR One or more scores can't be converted into double");
     keyed.emplace_back(*score, is.is_alpha ? std::move(weight) : std::nullopt, element);

@@ -21,18 +21,28 @@ RangeBy range_named_in(std::string_view command) {
 size_t rank_of_score(const Tree& by_score, std::string_view bound, bool is_upper) {
   const bool is_open = bound.starts_with('(');
   bound.remove_prefix(is_open ? 1 : 0);
-  const std::optional<double> score = bound.empty() ? 0 : real_number(bound);
+  const size_t blanks = std::min(bound.find_first_not_of(' '), bound.size());
+  const std::optional<double> score = bound.empty() ? 0 : real_number(bound.substr(blanks));
   if (!score) fail("ERR min or max is not a float");
   return by_score.rank(row_name(score_order(*score) + (is_open != is_upper ? 1 : 0)));
 }
 
-// It takes for granted that all members have the same score.
+// It takes for granted that the order by scores is also that of the members, as it is with equal scores.
 size_t rank_of_member(const Tree& by_score, std::string_view bound, bool is_upper) {
   if (bound == "-" || bound == "+") return bound == "-" ? 0 : by_score.size();
   if (!bound.starts_with('(') && !bound.starts_with('[')) fail("ERR min or max not valid string range item");
-  if (by_score.empty()) return 0;
-  std::string key = std::string(by_score.at(0).key.substr(0, kScoreBytes)).append(bound.substr(1));
-  return by_score.rank(bound.starts_with('(') != is_upper ? key += '\0' : key);
+  const bool passes_equal = bound.starts_with('(') != is_upper;
+  size_t first = 0;
+  for (size_t end = by_score.size(); first < end;) {
+    const size_t middle = first + (end - first) / 2;
+    const int order = by_score.at(middle).key.substr(kScoreBytes).compare(bound.substr(1));
+    if (order < 0 || (order == 0 && passes_equal)) {
+      first = middle + 1;
+    } else {
+      end = middle;
+    }
+  }
+  return first;
 }
 
 Ranks ranks_in(const Call& c, const Tree& by_score, RangeBy by, size_t low_at, size_t high_at) {

@@ -18,6 +18,8 @@ constexpr std::string_view kInvalidId = "ERR Invalid stream ID specified as stre
 Object open_stream(Call& c, std::string_view key) { return c.open(key, ValueType::kStream); }
 
 uint64_t id_part(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
+  if (text.starts_with('+')) text.remove_prefix(1);
   uint64_t number = 0;
   const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (fault != std::errc() || end != text.data() + text.size()) fail(kInvalidId);
@@ -300,7 +302,8 @@ void xinfo(Call& c) {
   if (c.name() == "xinfo|groups") return c.out.array(0);
   const bool is_full = c.count() > 3;
   if (is_full && (!c.is(3, "full") || (c.count() != 4 && (c.count() != 6 || !c.is(4, "count")))))
-    fail(kSyntaxError);
+    fail("ERR unknown subcommand or wrong number of arguments for '" + std::string(c[1]) +
+         "'. Try XINFO HELP.");
   const int64_t count = c.count() == 6 && c.integer(5) >= 0 ? c.integer(5) : 10;
   const Tree& rows = stream.elements.rows;
   const auto field = [&](std::string_view name) -> Call& {
