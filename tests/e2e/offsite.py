@@ -52,7 +52,7 @@ def litestream() -> Path:
 
 def installed(package: str, version: str, *others: str) -> Path:
     """The directory that has node_modules with this package of npm, and with others such as express@4.21.2."""
-    home = PLACE / "+".join([package, *(other.rsplit("@", 1)[0] for other in others)])
+    home = PLACE / "+".join([package, *(other.rsplit("@", 1)[0] for other in others)]).replace("/", "-")
     with alone():
         if not (home / "node_modules" / package).is_dir():
             home.mkdir(exist_ok=True)

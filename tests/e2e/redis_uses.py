@@ -1,0 +1,193 @@
+"""Real programs that use Redis, and what must hold for each while nodes are killed. The processes of a program (redis_programs/)
+append lines such as `@ accepted 7` to one file."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from contextlib import closing
+from pathlib import Path
+from typing import Mapping, Sequence
+
+from case import Case
+from cluster import Node
+from offsite import Program
+from ports import Ports
+from redis_cluster import RedisCluster
+from redis_wire import Wire
+from waiting import wait_for
+
+PROGRAMS = Path(__file__).with_name("redis_programs")
+STEPS = 10  # that each program makes after each kill
+
+
+class Use:
+    """`sign` is the line that shows that the program works."""
+
+    sign = ""
+
+    def __init__(self, name: str, *commands: Sequence[object], **environment: str) -> None:
+        self.name, self.commands, self.environment = name, commands, environment
+        self.processes: list[Program] = []
+
+    def start(self, directory: Path, environment: Mapping[str, str]) -> None:
+        self.journal = directory / f"{self.name}.journal"
+        self.environment.update(environment)
+        for command in self.commands:
+            self.processes.append(Program([str(word) for word in command], self.environment, self.journal, directory))
+
+    def stop(self) -> None:
+        for process in self.processes:
+            process.kill()
+
+    def lines(self) -> list[list[str]]:
+        return [line.split()[1:] for line in self.journal.read_text(errors="replace").split("\n")[:-1] if line.startswith("@ ")]
+
+    def numbers(self, kind: str) -> list[int]:
+        return [int(line[1]) for line in self.lines() if line[0] == kind]
+
+    def steps(self) -> int:
+        for process in self.processes:
+            assert process.alive(), f"{self.name} has ended: {process.tail()}"
+        return sum(line[0] == self.sign for line in self.lines())
+
+    def wait_for_steps(self, count: int) -> None:
+        try:
+            wait_for(f"{self.name} to go on", lambda: self.steps() >= count)
+        except AssertionError:
+            print(self.processes[0].tail())
+            raise
+
+    def check(self) -> None:
+        raise NotImplementedError
+
+
+class Lock(Use):
+    """`held FROM UNTIL`, on the machine's clock: from getting the lock to releasing it, or to its earliest expiry."""
+
+    sign = "held"
+
+    def check(self) -> None:
+        times = sorted((float(line[1]), float(line[2])) for line in self.lines() if line[0] == "held")
+        times = [(began, ended) for began, ended in times if began < ended]
+        assert len(times) >= STEPS, f"{self.name}: {times}"
+        for earlier, later in zip(times, times[1:]):
+            assert earlier[1] <= later[0], f"{self.name} had two holders: {earlier} and {later}"
+
+
+class LockedCount(Use):
+    """`counted N`: a process has read N - 1 and written N under a lock."""
+
+    sign = "counted"
+
+    def check(self) -> None:
+        [(number, times)] = Counter(self.numbers("counted")).most_common(1)
+        assert times == 1, f"{self.name} had two holders, which both counted {number}"
+
+
+class Limit(Use):
+    """`allowed USER`, and `refused USER`, after which the process goes on to the next user."""
+
+    sign = "allowed"
+    POINTS = 7
+
+    def check(self) -> None:
+        assert max(Counter(self.numbers("allowed")).values()) == self.POINTS, f"{self.name}: {Counter(self.numbers('allowed'))}"
+        assert self.numbers("refused"), f"{self.name} has refused nobody"
+
+
+class Store(Use):
+    """`stored N` with rising numbers, and `read N`."""
+
+    sign = "stored"
+
+    def check(self) -> None:
+        stored = 0
+        for kind, number, *_ in self.lines():
+            stored = int(number) if kind == "stored" else stored
+            assert kind != "read" or int(number) >= stored, f"{self.name} read {number} after it had stored {stored}"
+
+
+class Broadcast(Use):
+    """`emitted N` and `heard N`. As with Redis, what is emitted while the subscriber connects again is lost."""
+
+    sign = "heard"
+
+    def check(self) -> None:
+        heard = set(self.numbers("heard"))
+        assert heard <= set(self.numbers("emitted")), f"{self.name} heard what was for others: {heard}"
+
+
+class Queue(Use):
+    """`accepted N` of the producer, and `ran N` of the worker."""
+
+    sign = "ran"
+
+    def safe(self) -> set[int]:
+        return set(self.numbers("ran"))
+
+    def dropped(self) -> int:
+        """How many jobs the worker has got and then thrown away, by its own account."""
+        return 0
+
+    def check(self) -> None:
+        accepted = set(self.numbers("accepted"))
+        try:
+            # BullMQ takes up to 90 s to notice a job whose worker never got the reply.
+            wait_for(f"the jobs of {self.name}", lambda: len(accepted - self.safe()) <= self.dropped(), 150)
+        except AssertionError:
+            raise AssertionError(f"{self.name} has lost the jobs {sorted(accepted - self.safe())}") from None
+
+
+class CeleryQueue(Queue):
+    """A worker pops a job, and then notes it in the hash `unacked` over another connection. If that one breaks, the worker drops
+    the job. Celery runs it an hour later if the note was written, and never if it wasn't."""
+
+    def dropped(self) -> int:
+        return len(re.findall(r'kombu/transport/redis.py", line \d+, in append', self.journal.read_text(errors="replace")))
+
+    def safe(self) -> set[int]:
+        with closing(Wire(int(self.environment["REDIS_PORT"]))) as wire:
+            wire.ask(b"auth", b"app", self.environment["REDIS_PASSWORD"].encode())
+            kept = b"".join(job.value for job in wire.ask(b"hvals", b"unacked").value)
+        return super().safe() | {int(number) for number in re.findall(rb'"argsrepr": "\((\d+),', kept)}
+
+
+class UsesCase(Case):
+    def run_through_kills(self, *uses: Use) -> None:
+        """Kills the leader and then each other node, so also the one that a program is connected to."""
+        ports = Ports()
+        self.addCleanup(ports.release)
+        cluster = RedisCluster(ports)
+        with cluster.start():
+            token = cluster.token(["redis"])
+            environment = {"REDIS_URL": cluster.url(token), "REDIS_PASSWORD": token, "REDIS_PORT": str(cluster.redis_port),
+                           "SENTINEL_PORTS": " ".join(map(str, cluster.node_ports[:2]))}
+            try:
+                for use in uses:
+                    use.start(cluster.directory, environment)
+                self._expect_steps(uses)
+                leader = cluster.leader()
+                for node in (leader, *cluster.others(leader)):
+                    self._kill(cluster, node, uses)
+                for use in uses:
+                    with self.subTest(use.name):
+                        use.check()
+                seen = ", ".join(f"{use.name} {use.sign} {use.steps()}" for use in uses)
+            finally:
+                for use in uses:
+                    use.stop()
+        self.saw(f"each node was killed, the leader first: {seen}")
+
+    def _kill(self, cluster: RedisCluster, node: Node, uses: Sequence[Use]) -> None:
+        node.kill()
+        cluster.leader(cluster.others(node))
+        self._expect_steps(uses)
+        node.start()
+        cluster.wait_ready()
+        cluster.balancer.wait_all_up()
+
+    @staticmethod
+    def _expect_steps(uses: Sequence[Use]) -> None:
+        for use, count in [(use, use.steps() + STEPS) for use in uses]:
+            use.wait_for_steps(count)
