@@ -6,6 +6,7 @@
 #include "core/state/restore/staged_rows.h"
 #include "sim/workload/generator.h"
 #include "sim/workload/http_text.h"
+#include "sim/workload/wire.h"
 
 namespace patronus::sim {
 
@@ -21,6 +22,25 @@ bool has_staged_lifetimes(const Staging& staging) {
     }
   }
   return false;
+}
+
+std::string write_label(const ClientWrite& write) {
+  if (const auto* edit = std::get_if<EditOp>(&write.op))
+    return redis_label(write.authority->user, edit->ns, {"", edit->edits.at(0).key});
+  const auto* op = std::get_if<RedisOp>(&write.op);
+  if (op == nullptr) return write.x_request_id;
+  redis::Unpacker commands(op->units.at(0).commands.view());
+  const redis::Words first = commands.next();
+  return redis_label(write.authority->user, redis_database(op->application, op->units[0].database),
+                     {first.begin(), first.end()});
+}
+
+// For a request with scripts, the log has what they did.
+bool is_entry_of(const WriteOp& request, const WriteOp& logged) {
+  const auto* asked = std::get_if<RedisOp>(&request);
+  const auto* done = std::get_if<RedisOp>(&logged);
+  return asked != nullptr && asked->has_scripts ? done != nullptr && done->request_hash != 0
+                                                : request == logged;
 }
 
 model::Rules rules_of(const Profile& profile) {
@@ -39,21 +59,26 @@ Auditor::Auditor(const Profile& profile) : model_(rules_of(profile)), is_on_(pro
 
 void Auditor::before_write(const Node& node, const ClientWrite& write) {
   if (!is_on_) return;
-  const auto* edit = std::get_if<EditOp>(&write.op);
-  const std::string label = edit == nullptr
-                                ? write.x_request_id
-                                : redis_label(write.authority->user, edit->ns, edit->edits.at(0).key);
-  numbered_.insert_or_assign({node.context().origin(), node.next_sequence()}, Numbered{label, write.op});
+  numbered_.insert_or_assign({node.context().origin(), node.next_sequence()},
+                             Numbered{write_label(write), write.op});
 }
 
 void Auditor::describe_command(const Command& command, const WriteResult& result, model::LogEntry& to) const {
   // If the node refused the write, one of its own may have got the number.
   const auto numbered = numbered_.find({command.origin.incarnation, command.origin.sequence});
-  if (numbered != numbered_.end() && numbered->second.op == command.op) to.label = numbered->second.label;
+  if (numbered != numbered_.end() && is_entry_of(numbered->second.op, command.op))
+    to.label = numbered->second.label;
+  const auto* commands = std::get_if<RedisOp>(&command.op);
+  // What a script has read has changed, so its node sends it again.
+  if (commands != nullptr && result.outcome == patronus::Outcome::kOk && result.units.empty())
+    to.label.clear();
+  if (!result.units.empty() && is_abandoned_script(result.units[0].reply)) to.label.clear();
+  if (!result.units.empty() && commands->units[0].ran) to.script_ms = commands->units[0].ran->now.lease_ms;
   to.origin =
       std::to_string(command.origin.incarnation.value) + " " + std::to_string(command.origin.sequence);
   to.chosen_number = static_cast<int64_t>(result.number);
   to.lacked_quota = result.outcome == patronus::Outcome::kQuotaExceeded ||
+                    (!result.units.empty() && result.units[0].reply.starts_with("-OOM")) ||
                     std::any_of(result.edits.begin(), result.edits.end(), [](const EditResult& edit) {
                       return edit.outcome == EditOutcome::kQuotaFull;
                     });

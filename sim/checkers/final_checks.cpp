@@ -38,6 +38,7 @@ void World::demand_progress() {
   for (auto& user : users_) user->finish();
   restorer_.finish();
   generator_.finish();
+  for (auto& worker : workers_) worker->finish();
   joiner_.finish();
   courier_.finish();
   for (auto& locker : lockers_) locker->stay();
@@ -92,6 +93,7 @@ void World::demand_progress() {
   if (!caught_up())
     throw Violation("liveness", "a node does not apply what is committed after all is healed");
   pass_locks_on();
+  settle_work(limit + 4 * patience);
   demand_right_time(limit + 4 * patience);
   demand_rest(limit + 4 * patience);
   if (profile_.databases) compare_databases(limit + 5 * patience);
@@ -117,6 +119,17 @@ void World::pass_locks_on() {
     throw Violation("liveness", "lock client " + std::to_string(late - lockers_.begin() + 1) +
                                     " still waits for a lock after all others have released it");
   no_lock_outlives_its_lease();
+}
+
+// What was popped is delivered or returns, also if its node has died.
+void World::settle_work(Instant limit) {
+  const auto goes_on = [&] {
+    return work_.holds_elements() ||
+           !std::ranges::all_of(workers_, [](const auto& one) { return one->idle(); });
+  };
+  while (goes_on() && events_.next() <= limit) events_.step();
+  if (goes_on()) throw Violation("liveness", "a popped element is neither delivered nor put back");
+  work_.at_end();
 }
 
 // Whatever the state says about a lock: its lease must be there, and not be over by the leader's clock for

@@ -75,6 +75,7 @@ class EffectBytes {
   void add(const WriteResult& result) {
     out_.bytes(encode_result(result));
     out_.boolean(result.maybe_applied);
+    for (const redis::UnitResult& unit : result.units) out_.bytes(unit.reply);
   }
   void add(const ReadResult& result) {
     out_.u64(result.failure ? 1 + static_cast<uint64_t>(*result.failure) : 0);
@@ -115,6 +116,14 @@ class EffectBytes {
     encode(out_, effect.cluster);
   }
   void add(const Redial& effect) { out_.bytes(effect.peer); }
+  void add(const TellScripts& effect) {
+    out_.u64(effect.process);
+    out_.bytes(effect.message);
+  }
+  void add(const EndScripts& effect) { out_.u64(effect.process); }
+  void add(const Announce& effect) {
+    for (const News& news : effect.news) out_.bytes(news.space + " " + news.name + " " + news.text);
+  }
 
   std::string bytes_;
   Writer out_{bytes_};

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
 #include "io/snapshot/format.h"
@@ -28,6 +29,8 @@ void RestoreChecker::check(const Store& state, Instant now) {
   // The restored part of a row, without the revisions that it gets here. `lease_ms`: the time of its state.
   KeyReader wanted_keys;
   KeyReader found_keys;
+  // The key of each collection, by its id, which a restore changes. Elements follow the keys.
+  std::map<std::pair<const Rows*, uint64_t>, std::string> collections;
   const auto note = [&](Rows& rows, std::string_view key, std::string_view value, int64_t lease_ms) {
     const std::string name(key);
     if (const std::optional<KeyView> read = (&rows == &wanted ? wanted_keys : found_keys).read(key, value)) {
@@ -39,6 +42,12 @@ void RestoreChecker::check(const Store& state, Instant now) {
       rows[name] = {
           std::string(row.content_type) + " " + std::to_string(left_ms) + " " + to_hex(row.lease.value),
           std::string(row.value)};
+      if (row.is_collection()) collections[{&rows, CollectionHead::of(row.head).id}] = name;
+    } else if (const ElementName element = ElementName::of(key); element.collection != 0) {
+      const auto owner = collections.find({&rows, element.collection});
+      if (owner != collections.end())
+        rows[key.front() + owner->second.substr(1) + " " + std::string(element.name)] = {"an element",
+                                                                                         std::string(value)};
     } else if (const std::optional<Site> site = decode_site_row(key, value)) {
       rows[name] = {site->fields.name, site->fields.endpoints.front().address};
     } else if (const std::optional<Policy> policy = decode_policy_row(key, value)) {

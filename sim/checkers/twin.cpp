@@ -53,7 +53,8 @@ void Twin::build(const Store& lasting) {
 void Twin::follow(const Entry& entry, const Store& lasting, const Applied& applied) {
   if (store_) {
     const Applied again = store_->apply(entry);
-    if (encode_result(again.result) != encode_result(applied.result)) {
+    if (encode_result(again.result) != encode_result(applied.result) ||
+        again.result.units != applied.result.units) {
       throw Violation("rows", "a state that was built from its rows does something else with entry " +
                                   std::to_string(entry.index.value));
     }

@@ -15,7 +15,7 @@ int64_t key_bytes(const State& state, const std::string& space) {
   int64_t bytes = 0;
   for (const auto& [name, key] : state.spaces.at(space)) {
     bytes += kItemBytes + std::ssize(name) + std::ssize(key.value) + std::ssize(key.type) +
-             (key.expires_ms != 0 || key.lease != 0 ? 64 : 0);
+             element_bytes(key) + (key.expires_ms != 0 || key.lease != 0 ? 64 : 0);
   }
   return bytes;
 }

@@ -63,14 +63,16 @@ Response get_key(Execution& run) {
   if (!keys.contains(run.arg("key"))) refuse(404, "key_not_found");
   const Key* key = &keys.at(run.arg("key"));
   if (run.number_arg("If-None-Match") == key->modified) return {304, {}, key->modified};
-  if (!run.has_arg("meta"))
+  const bool is_collection = key->kind() != "string";
+  if (!run.has_arg("meta") && !is_collection)
     return {200, object({{"content_type", key->type}, {"value", key->value}}), key->modified};
   // A key that exists has at least a second left.
   Json ttl = key->expires_ms == 0 ? Json() : run.time_left(key->expires_ms, 1000, 999);
   if (key->expires_ms != 0 && number_of(ttl, "(least)") == 0) ttl = with(ttl, {{"(least)", 1}});
   const Json lease = key->lease == 0 ? Json() : Json(lease_text(key->lease));
-  return {200, with(http_item(run.arg("key"), *key), {{"ttl_seconds", ttl}, {"lease", lease}}),
-          key->modified};
+  Json item = with(http_item(run.arg("key"), *key), {{"ttl_seconds", ttl}, {"lease", lease}});
+  if (is_collection) item = with(item, {{"elements", anything()}, {"cursor", Json()}});
+  return {200, item, key->modified};
 }
 
 Response list_keys(Execution& run) {
@@ -112,8 +114,9 @@ Json run_batch_step(Execution& run, const Json& step) {
   }
   if (op == "get") {
     const Key* key = run.find(space, name);
-    return with(key == nullptr ? object({{"key", name}}) : http_item(name, *key),
-                {{"op", op}, {"found", key != nullptr}});
+    Json item = key == nullptr ? object({{"key", name}}) : http_item(name, *key);
+    item.get<picojson::object>().erase("size");
+    return with(item, {{"op", op}, {"found", key != nullptr}});
   }
   int deleted = 0;
   for (const auto& [other, key] : Keys(run.state.spaces.at(space))) {
@@ -150,6 +153,7 @@ constexpr Operation kKeyOperations[] = {
 // The byte 0xff is the generator's only way to write a value that isn't UTF-8.
 Json http_item(const std::string& name, const Key& key, bool with_value) {
   Json item = with(key_revisions(name, key), {{"content_type", key.type}});
+  if (key.kind() != "string") return with(item, {{"type", key.kind()}, {"size", key.elements.size()}});
   if (!with_value) return item;
   return with(item, {{key.value.find('\xff') == std::string::npos ? "value" : "value_base64", key.value}});
 }

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "sim/model/redis.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim::model {
@@ -51,6 +52,7 @@ Rights valid_rights(const State& state, const Call& call, int64_t wall_ms) {
 // A write that protocol version 1 doesn't know.
 bool needs_upgrade(const Request& request) {
   const std::string& action = request.action;
+  if (request.is_redis()) return !is_redis_of_version_one(request);
   const bool is_new_route = action.find("/namespaces") != std::string::npos ||
                             action.find("/groups") != std::string::npos ||
                             action.find("/cluster/config") != std::string::npos;
@@ -111,7 +113,8 @@ std::string stored_name(const Call& call) {
 int64_t bytes_of(const State& state) {
   size_t bytes = 0;
   for (const auto& [space, keys] : state.spaces) {
-    for (const auto& [name, key] : keys) bytes += name.size() + key.value.size();
+    for (const auto& [name, key] : keys)
+      bytes += name.size() + key.value.size() + static_cast<size_t>(element_bytes(key));
   }
   return static_cast<int64_t>(bytes);
 }
@@ -121,8 +124,10 @@ bool may_add_bytes(const Request& request) {
   const std::string& action = request.action;
   const bool deletes = action.starts_with("DELETE") || action.ends_with("/deleterange") ||
                        action.ends_with("/revoke") || action.ends_with("/clear") || action == "redis DEL" ||
-                       action == "redis UNLINK" || action == "redis GETDEL";
-  return !deletes && writes(request);
+                       action == "redis UNLINK" || action == "redis GETDEL" || action == "redis FLUSHDB" ||
+                       action == "redis HDEL" || action == "redis SREM" || action == "redis ZREM" ||
+                       action.ends_with("POP");
+  return !deletes && may_be_logged(request);
 }
 
 [[noreturn]] void mismatch(const Call& call, const std::string& what) {
@@ -133,6 +138,11 @@ bool may_add_bytes(const Request& request) {
 }  // namespace
 
 bool writes(const Request& request) { return refusal_of({Rank::kViewer}, request) != 0; }
+
+bool may_be_logged(const Request& request) {
+  return writes(request) ||
+         std::ranges::any_of(request.commands, [](const Words& one) { return one[0] == "EVAL"; });
+}
 
 std::vector<std::string> modelled_actions() {
   std::vector<std::string> names;
@@ -212,6 +222,7 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
     run.is_entry = true;
     run.chosen_id = entry.chosen_id;
     run.chosen_number = entry.chosen_number;
+    run.script_ms = entry.script_ms;
     call.expected = run_request(run);
     const bool has_room = make_room(entry, run, before, may_lack_quota(call, revision()));
     if (entry.lacked_quota) {
@@ -273,8 +284,10 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
         continue;
       if (key.expires_ms != 0) key.expires_ms += run.lease_ms - snapshot.lease_ms;
       const Key* now = run.find(space, name);
-      const bool is_equal = now != nullptr && std::tie(now->value, now->type, now->expires_ms, now->lease) ==
-                                                  std::tie(key.value, key.type, key.expires_ms, key.lease);
+      const auto content = [](const Key& one) {
+        return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id);
+      };
+      const bool is_equal = now != nullptr && content(*now) == content(key);
       restored[name] = is_equal ? *now : run.put(space, name, key);
     }
     run.state.spaces.at(space) = restored;

@@ -37,6 +37,7 @@ struct LogEntry {
   Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
   // At most so many keys were evicted from each namespace.
   std::map<std::string, int64_t> evicted = {};
+  int64_t script_ms = 0;  // see Execution
 };
 
 // One attempt of a request.
@@ -52,6 +53,8 @@ struct Call {
 
 // True unless a viewer may send it.
 bool writes(const Request& request);
+// True also for a script, whatever it does.
+bool may_be_logged(const Request& request);
 // The actions that the model has, except those of Redis.
 std::vector<std::string> modelled_actions();
 

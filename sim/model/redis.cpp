@@ -1,58 +1,16 @@
-// The commands of Redis (deploy/docs/redis.md). A reply is a number, null, a list, or a text that begins with
-// its type: '+' for a status, '$' for a string, '-' for an error.
+// The commands for strings and keys, and transactions.
+#include "sim/model/redis.h"
+
 #include <fnmatch.h>
 
 #include <algorithm>
 #include <limits>
 
-#include "sim/model/state.h"
-
 namespace patronus::sim::model {
 namespace {
 
-// One command in the selected database.
-struct Redis {
-  Execution& run;
-  const Words& words;
-  std::string space = run.arg("_namespace");
-
-  const Key* key(size_t at = 1) const { return run.find(space, words[at]); }
-  std::string value() const { return key() == nullptr ? "" : key()->value; }
-  Json reply(size_t at = 1) const { return key(at) == nullptr ? Json() : Json("$" + key(at)->value); }
-  int64_t number(size_t at) const { return whole_number(words[at]).value(); }
-  bool has(const char* option) const {
-    return std::find(words.begin() + 2, words.end(), option) != words.end();
-  }
-  // When the key ends, by itself or with its lease; 0: never.
-  int64_t end_ms() const {
-    return key()->lease == 0 ? key()->expires_ms : run.state.leases.at(key()->lease).expires_ms;
-  }
-  // What the option EX or PX says; 0 without them.
-  int64_t wanted_end_ms() const {
-    const auto option = std::find_if(words.begin() + 2, words.end(),
-                                     [](const auto& word) { return word == "EX" || word == "PX"; });
-    return option == words.end()
-               ? 0
-               : run.lease_ms + whole_number(option[1]).value() * (*option == "EX" ? 1000 : 1);
-  }
-  // A change of the value keeps its type and its end.
-  void change(const std::string& value) const {
-    Key changed = key() == nullptr ? Key() : *key();
-    changed.value = value;
-    run.put(space, words[1], changed);
-  }
-  void end_at(int64_t end_ms) const {
-    if (end_ms != 0 && end_ms <= run.lease_ms) {
-      run.erase(space, words[1]);
-    } else {
-      run.put(space, words[1], {key()->value, key()->type, end_ms});
-    }
-  }
-  Json as(const Words& other) const;
-};
-
 Json redis_set(const Redis& r) {
-  const Json old = r.reply();
+  const Json old = r.has("GET") ? r.reply() : Json();
   const bool is_unmet = r.has(r.key() == nullptr ? "XX" : "NX");
   Key key{.value = r.words[2], .expires_ms = r.wanted_end_ms()};
   if (r.has("KEEPTTL") && r.key() != nullptr)
@@ -96,8 +54,7 @@ Json redis_getdel(const Redis& r) {
 Json redis_expire(const Redis& r) {
   if (r.key() == nullptr) return to_json(0);
   const int64_t old = r.end_ms();
-  const int64_t wanted =
-      r.run.lease_ms + std::max<int64_t>(r.number(2), 0) * (r.words[0] == "EXPIRE" ? 1000 : 1);
+  const int64_t wanted = r.now_ms() + std::max<int64_t>(r.number(2), 0) * (r.words[0] == "EXPIRE" ? 1000 : 1);
   const bool is_unmet = (r.has("NX") && old != 0) || (r.has("XX") && old == 0) ||
                         (r.has("GT") && (old == 0 || wanted <= old)) ||
                         (r.has("LT") && old != 0 && wanted >= old);
@@ -125,7 +82,10 @@ Json redis_ttl(const Redis& r) {
 
 Json redis_mget(const Redis& r) {
   List values;
-  for (size_t i = 1; i < r.words.size(); ++i) values.push_back(r.reply(i));
+  for (size_t i = 1; i < r.words.size(); ++i) {
+    const bool is_string = r.key(i) != nullptr && r.key(i)->kind() == "string";
+    values.push_back(is_string ? Json("$" + r.key(i)->value) : Json());
+  }
   return to_json(values);
 }
 
@@ -153,7 +113,7 @@ Json redis_keys(const Redis& r) {
   return to_json(names);
 }
 
-const std::map<std::string, Json (*)(const Redis&)> kRedisCommands = {
+const RedisCommands kRedisCommands = {
     {"GET", [](const Redis& r) { return r.reply(); }},
     {"SET", redis_set},
     {"SETNX",
@@ -181,7 +141,7 @@ const std::map<std::string, Json (*)(const Redis&)> kRedisCommands = {
     {"MGET", redis_mget},
     {"EXISTS", redis_exists},
     {"GETRANGE", redis_getrange},
-    {"TYPE", [](const Redis& r) { return Json(r.key() == nullptr ? "+none" : "+string"); }},
+    {"TYPE", [](const Redis& r) { return Json(r.key() == nullptr ? "+none" : "+" + r.key()->kind()); }},
     {"STRLEN", [](const Redis& r) { return to_json(r.value().size()); }},
     {"DBSIZE", [](const Redis& r) { return to_json(r.run.state.spaces.at(r.space).size()); }},
     {"KEYS", redis_keys},
@@ -189,9 +149,7 @@ const std::map<std::string, Json (*)(const Redis&)> kRedisCommands = {
     {"SCAN", [](const Redis& r) { return to_json(List{Json("$0"), r.as({"KEYS", r.words[3]})}); }},
 };
 
-Json Redis::as(const Words& other) const { return kRedisCommands.at(other[0])({run, other}); }
-
-// A transaction that writes can read only some things, and return one value.
+// In protocol version 1, a transaction that writes can read only some things, and return one value.
 bool is_possible_transaction(const std::vector<Words>& commands) {
   bool writes = false;
   bool reads_more = false;
@@ -210,13 +168,56 @@ bool is_possible_transaction(const std::vector<Words>& commands) {
 
 }  // namespace
 
+std::string Redis::value() const {
+  if (key() != nullptr && key()->kind() != "string") throw WrongType{};
+  return key() == nullptr ? "" : key()->value;
+}
+
+int64_t Redis::wanted_end_ms() const {
+  const auto option = std::find_if(words.begin() + 2, words.end(),
+                                   [](const auto& word) { return word == "EX" || word == "PX"; });
+  return option == words.end() ? 0
+                               : now_ms() + whole_number(option[1]).value() * (*option == "EX" ? 1000 : 1);
+}
+
+void Redis::change(const std::string& value) const {
+  Key changed = key() == nullptr ? Key() : *key();
+  changed.value = value;
+  run.put(space, words[1], changed);
+}
+
+void Redis::end_at(int64_t end_ms) const {
+  Key changed = *key();
+  changed.expires_ms = end_ms;
+  changed.lease = 0;
+  if (end_ms != 0 && end_ms <= now_ms()) {
+    run.erase(space, words[1]);
+  } else {
+    run.put(space, words[1], changed);
+  }
+}
+
+Json Redis::as(const Words& other) const {
+  return (kRedisCommands.contains(other[0]) ? kRedisCommands : later_redis_commands())
+      .at(other[0])({run, other});
+}
+
+bool is_redis_of_version_one(const Request& request) {
+  const auto is_later = [](const Words& words) { return later_redis_commands().contains(words[0]); };
+  return std::ranges::none_of(request.commands, is_later) &&
+         (request.action != "redis EXEC" || is_possible_transaction(request.commands));
+}
+
 Response run_redis(Execution& run) {
-  const std::vector<Words>& commands = run.request.commands;
   const bool is_transaction = run.request.action == "redis EXEC";
-  if (is_transaction && !is_possible_transaction(commands))
-    return {200, beginning_with("-ERR a transaction that writes")};
   List replies;
-  for (const Words& words : commands) replies.push_back(Redis{run, words}.as(words));
+  for (const Words& words : run.request.commands) {
+    try {
+      replies.push_back(Redis{run, words}.as(words));
+    } catch (const WrongType&) {
+      replies.push_back(beginning_with("-WRONGTYPE"));
+    }
+  }
   return {200, is_transaction ? to_json(replies) : replies.front()};
 }
 

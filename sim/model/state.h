@@ -24,6 +24,15 @@ inline constexpr std::array<const char*, 5> kSpaces{"shop", "shop-1", "redis", "
 inline constexpr int64_t kSharedHistoryBytes = 32 << 20;
 inline constexpr const char* kUntyped = "application/octet-stream";
 
+// With the kind, it is the type of a collection.
+inline constexpr const char* kCollectionType = "application/x-redis-";
+
+struct Element {
+  int64_t number = 0;  // the arrival of a field, the position in a list, a score, or the id in a stream
+  std::string name = {};
+  std::string value = {};
+  friend bool operator==(const Element&, const Element&) = default;
+};
 struct Key {
   std::string value = {};
   std::string type = kUntyped;
@@ -32,8 +41,18 @@ struct Key {
   int64_t created = 0;
   int64_t modified = 0;
   int64_t version = 0;
+  std::vector<Element> elements = {};  // of a collection, in order
+  int64_t added = 0;                   // fields or entries, since it was created
+  int64_t last_id = 0;                 // of a stream
+
+  // As TYPE says it.
+  std::string kind() const {
+    return type.starts_with(kCollectionType) ? type.substr(type.rfind('-') + 1) : "string";
+  }
   friend bool operator==(const Key&, const Key&) = default;
 };
+// What the elements count in a quota.
+int64_t element_bytes(const Key& key);
 struct Lease {
   int64_t ttl_ms = 0;
   int64_t expires_ms = 0;
@@ -155,6 +174,7 @@ struct Execution {
   std::string chosen_id = {};
   int64_t chosen_number = 0;
   History done = {};
+  int64_t script_ms = 0;  // the lease time at which the leader ran the request's scripts
 
   bool has_arg(const std::string& name) const { return request.args.contains(name); }
   // Empty or 0 if it is missing. Quotes around a number don't count.
@@ -164,7 +184,7 @@ struct Execution {
   const Key* find(const std::string& space, const std::string& name) const;
   // The keys as they were at an earlier revision, or else as they are; nullopt if that is compacted.
   std::optional<Keys> keys_at(const std::string& space, int64_t wanted) const;
-  // Takes value, type, expiry and lease from `key`, and sets its revisions.
+  // Takes the content, expiry and lease from `key`, and sets its revisions.
   const Key& put(const std::string& space, const std::string& name, Key key);
   bool erase(const std::string& space, const std::string& name);
   void put_row(Rows& rows, const std::string& id, Json fields) const;

@@ -40,6 +40,8 @@ class Exchange {
   using Piece = std::function<void(const std::string& bytes)>;
   void follow(HostId node, std::string request, Duration timeout, Piece piece, Done done,
               ListenPort port = ListenPort::kHttp);
+  // Sends more, after the node has answered something.
+  void say(std::string bytes) { network_.write(id_, conn_, std::move(bytes)); }
   void pause_reading(bool pause) { network_.pause_reading(id_, conn_, pause); }
   // Ends the exchange as if its time was up.
   void stop() { finish(std::nullopt); }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/checkers/worker_checker.h"
+
 namespace patronus::sim {
 
 using namespace std::chrono_literals;
@@ -21,8 +23,10 @@ std::string with_one_character_changed(Track& tape, std::string secret) {
 
 }  // namespace
 
-std::string redis_label(const std::string& token, const std::string& space, const std::string& first_key) {
-  return token + " " + space + " " + first_key;
+std::string redis_label(const std::string& token, const std::string& space, const model::Words& first) {
+  // In protocol version 1, an entry doesn't have the command's name.
+  const size_t key_at = first.size() > 3 && first[0] == "EVAL" ? 3 : 1;
+  return token + " " + space + " " + (first.size() > key_at ? first[key_at] : "");
 }
 
 Generator::Client::Client(uint32_t index, const Profile& profile, Events& events, Tape& whole_tape,
@@ -43,6 +47,7 @@ Generator::Generator(const Profile& profile, Events& events, Tape& tape, Network
                             redis_choices(), namespace_choices()})
     families_.insert(families_.end(), tape.track("generator").choose(3), family);
   if (tape.track("generator").chance(400)) families_.push_back(cluster_choices());
+  if (tape.track("generator").chance(250)) families_.insert(families_.end(), 12, redis_choices());
   if (profile.tables) families_.insert(families_.end(), 3, table_choices());
   if (profile.small_quotas)
     families_.insert(families_.end(), {namespace_choices(), key_choices(), key_choices()});
@@ -77,6 +82,15 @@ const model::Credential* Generator::founder_session() const {
   const auto found =
       std::find_if(credentials_.begin(), credentials_.end(),
                    [&](const model::Credential& one) { return one.principal == model_.founder(); });
+  return found == credentials_.end() ? nullptr : &*found;
+}
+
+const model::Credential* Generator::token_for(const std::string& space) const {
+  const auto found = std::ranges::find_if(credentials_, [&](const model::Credential& one) {
+    return one.kind == model::Credential::Kind::kToken && space.starts_with(one.redis_space) &&
+           model::permits(model::rights_of(model_.state(), one), "redis SET", space) &&
+           model::number_of(model_.state().tokens.at(one.id).fields, "expires_ms") == 0;
+  });
   return found == credentials_.end() ? nullptr : &*found;
 }
 
@@ -116,6 +130,7 @@ void Generator::act(Client& client) {
 }
 
 model::Request Generator::draw_request(Draw& draw) const {
+  if (profile_.workers && token_for(kWorkerSpace) == nullptr && draw.chance(700)) return draw_token(draw);
   const std::span<const Choice> family = draw.pick_of(families_);
   std::vector<const Choice*> lots;
   for (const Choice& choice : family) lots.insert(lots.end(), choice.weight, &choice);
@@ -146,9 +161,8 @@ model::Credential Generator::draw_caller(const Draw& draw, const model::Request&
 
 void Generator::send(Client& client, const model::Request& request, const model::Credential& credential) {
   std::string label = "g-" + std::to_string(++serial_);
-  if (request.is_redis() && model::writes(request)) {
-    const model::Words& first = request.commands[0];
-    label = redis_label(credential.id, request.args.at("_namespace"), first.size() > 1 ? first[1] : "");
+  if (request.is_redis() && model::may_be_logged(request)) {
+    label = redis_label(credential.id, request.args.at("_namespace"), request.commands[0]);
     if (!model_.is_free(label)) return rest(client);
   }
   const std::shared_ptr<model::Call> call = model_.begin(label, request, credential, now_ms());

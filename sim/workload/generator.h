@@ -31,7 +31,7 @@ inline constexpr uint32_t kGeneratorClients = 3;
 
 // How a write of Redis is recognised at its node, where it has no request id. While the result of one is
 // unknown, no other with the same label is sent.
-std::string redis_label(const std::string& token, const std::string& space, const std::string& first_key);
+std::string redis_label(const std::string& token, const std::string& space, const model::Words& first);
 
 class Generator {
  public:
@@ -47,6 +47,8 @@ class Generator {
   const std::vector<model::Credential>& credentials() const { return credentials_; }
   // A session of the first administrator; null if there is none at the moment.
   const model::Credential* founder_session() const;
+  // A token that may write to this Redis database; null if there is none at the moment.
+  const model::Credential* token_for(const std::string& space) const;
   // How often each action got each status.
   const std::map<std::string, uint64_t>& responses() const { return responses_; }
 

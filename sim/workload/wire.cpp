@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <functional>
+#include <iterator>
 #include <vector>
 
 #include "io/base/percent.h"
@@ -81,14 +82,29 @@ std::vector<model::Words> redis_pipeline(const model::Request& request, const mo
   return pipeline;
 }
 
-// Removes one reply from the front of the input; nullopt if it is incomplete.
+WireResult upgrade_pending() {
+  return {WireResult::Kind::kResponse, {409, model::object({{"code", "upgrade_pending"}})}};
+}
+
+WireResult decode_etcd_error(int status, const Json& body) {
+  const std::string message = model::text_of(body, "message");
+  if (model::number_of(body, "code") == 14)
+    return {message == "etcdserver: no leader" ? WireResult::Kind::kNotDone : WireResult::Kind::kUnknown};
+  if (message == "etcdserver: upgrade_pending") return upgrade_pending();
+  if (message == "etcdserver: mvcc: database space exceeded") return {WireResult::Kind::kResponse, {507}};
+  return {WireResult::Kind::kResponse,
+          {status, model::object({{"code", body.get("code")}, {"message", message}})}};
+}
+
+}  // namespace
+
 std::optional<Json> take_redis_reply(std::string_view& input) {
   const size_t end = input.find("\r\n");
   if (end == std::string_view::npos) return std::nullopt;
   const std::string line(input.substr(0, end));
   input.remove_prefix(end + 2);
   const int64_t number = model::whole_number(std::string_view(line).substr(1)).value_or(0);
-  if (line == "$-1") return Json();
+  if (line == "$-1" || line == "*-1") return Json();
   if (line[0] == ':') return Json(number);
   if (line[0] == '$') {
     const auto size = static_cast<size_t>(number);
@@ -107,27 +123,20 @@ std::optional<Json> take_redis_reply(std::string_view& input) {
   return Json(items);
 }
 
-WireResult upgrade_pending() {
-  return {WireResult::Kind::kResponse, {409, model::object({{"code", "upgrade_pending"}})}};
+bool is_abandoned_script(std::string_view reply) {
+  return reply.starts_with("-ERR the process that ran the script") ||
+         reply.starts_with("-ERR the script was ended");
 }
-
-WireResult decode_etcd_error(int status, const Json& body) {
-  const std::string message = model::text_of(body, "message");
-  if (model::number_of(body, "code") == 14)
-    return {message == "etcdserver: no leader" ? WireResult::Kind::kNotDone : WireResult::Kind::kUnknown};
-  if (message == "etcdserver: upgrade_pending") return upgrade_pending();
-  if (message == "etcdserver: mvcc: database space exceeded") return {WireResult::Kind::kResponse, {507}};
-  return {WireResult::Kind::kResponse,
-          {status, model::object({{"code", body.get("code")}, {"message", message}})}};
-}
-
-}  // namespace
 
 std::string encode_request(const model::Request& request, const model::Credential& credential,
                            const std::string& label) {
-  if (!request.is_redis()) return encode_http(request, credential, label);
+  return request.is_redis() ? encode_redis(redis_pipeline(request, credential))
+                            : encode_http(request, credential, label);
+}
+
+std::string encode_redis(const std::vector<model::Words>& commands) {
   std::string bytes;
-  for (const model::Words& words : redis_pipeline(request, credential)) {
+  for (const model::Words& words : commands) {
     bytes += "*" + std::to_string(words.size()) + "\r\n";
     for (const std::string& word : words) bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
   }
@@ -148,7 +157,7 @@ WireResult decode_http(const model::Request& request, const HttpAnswer& response
   if (status == 401 || status == 403) return {kResponse, {status}};
   const auto etag = static_cast<int64_t>(number_after(response.headers, "ETag: \""));
   if (status == 200 && request.action == "GET /api/v1/state/{namespace}/{key}" &&
-      !request.args.contains("meta")) {
+      !request.args.contains("meta") && response.headers.find("X-Patronus-Type") == std::string::npos) {
     const std::string type = text_between(response.headers, "Content-Type: ", "\r\n");
     return {kResponse, {status, model::object({{"content_type", type}, {"value", response.body}}), etag}};
   }
@@ -176,14 +185,20 @@ std::optional<WireResult> decode_redis(const model::Request& request, const mode
     if (!reply) return std::nullopt;
     replies.push_back(std::move(*reply));
   }
-  for (const Json& reply : replies) {
+  // A transaction's commands are refused one by one.
+  model::List all = replies;
+  if (request.action == "redis EXEC" && replies.back().is<model::List>())
+    std::ranges::copy(replies.back().get<model::List>(), std::back_inserter(all));
+  for (const Json& reply : all) {
     const std::string text = reply.to_str();
     if (text.starts_with("-NOAUTH") || text.starts_with("-WRONGPASS")) return WireResult{kResponse, {401}};
     if (text.starts_with("-NOPERM")) return WireResult{kResponse, {403}};
-    if (text.starts_with("-ERR not every node")) return upgrade_pending();
+    if (text.starts_with("-ERR not every node") || text.starts_with("-ERR a transaction that writes"))
+      return upgrade_pending();
     if (text.starts_with("-OOM command")) return WireResult{kResponse, {507}};
     if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-TRYAGAIN") || text.starts_with("-OOM the log"))
       return WireResult{kNotDone};
+    if (is_abandoned_script(text)) return WireResult{kNotDone};
     if (text.starts_with("-UNCERTAIN")) return WireResult{kUnknown};
   }
   return WireResult{kResponse, {200, replies.back()}};

@@ -3,6 +3,8 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "sim/model/request.h"
 #include "sim/workload/http_text.h"
@@ -26,6 +28,11 @@ WireResult decode_http(const model::Request& request, const HttpAnswer& response
 // nullopt until `input` has the replies to all commands that encode_request() has written.
 std::optional<WireResult> decode_redis(const model::Request& request, const model::Credential& credential,
                                        std::string_view input);
+std::string encode_redis(const std::vector<model::Words>& commands);
+// Removes one reply from the front of the input; nullopt if it is incomplete.
+std::optional<model::Json> take_redis_reply(std::string_view& input);
+// The reply says that a script has lost its process, and has done nothing.
+bool is_abandoned_script(std::string_view reply);
 // Parses JSON, and decodes its keys and values from base64. Throws a Violation if it is malformed.
 model::Json decode_json(const std::string& text, bool is_etcd);
 

@@ -251,6 +251,8 @@ Profile draw_profile(Tape& tape) {
     shorten_for_losses(track, profile);
   } else {
     profile.clones = allows_clones(profile) && track.chance(400);
+    // A restore would take their elements and their counter back.
+    profile.workers = !profile.restores && track.chance(350);
   }
   return profile;
 }
@@ -296,6 +298,7 @@ std::string Profile::describe() const {
   name(tables, "tables");
   name(fills_quota, "full-quota");
   name(small_quotas, "small-quotas");
+  name(workers, "workers");
   name(probes, "probes");
   name(few_responses, short_responses ? "short-responses" : "few-responses");
   name(has_wishes(*this), "priorities");

@@ -43,6 +43,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
       checkers_(hosts_, events_, profile_.responses,
                 [this](const Entry& entry, const Applied& applied, const Store& state) {
                   auditor_.after_commit(entry, applied, state, events_.now());
+                  if (!workers_.empty()) work_.after_commit(entry, applied, state.kv());
                 }),
       locks_(profile_, [this]() -> const Keys& { return checkers_.keys(); }),
       changes_(profile_, hosts_),
@@ -103,6 +104,9 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
   for (uint32_t i = 0; i < kWatchers; ++i)
     watchers_.push_back(std::make_unique<Watcher>(i, profile_, events_, tape, network_, trace_,
                                                   auditor_.model(), generator_));
+  for (uint32_t i = 0; profile_.workers && i < kWorkers; ++i)
+    workers_.push_back(
+        std::make_unique<Worker>(i, profile_, events_, tape, network_, trace_, generator_, work_));
   history_.reserve(4096);
 }
 
@@ -161,6 +165,7 @@ void World::start_clients() {
   restorer_.start();
   generator_.start();
   for (auto& watcher : watchers_) watcher->start();
+  for (auto& worker : workers_) worker->start();
   joiner_.start();
   courier_.start();
 }
@@ -310,6 +315,8 @@ void World::report_counts(Outcome& outcome) const {
     outcome.faults["lock acquired"] += locker->acquired();
     outcome.faults["lease lost"] += locker->lost();
   }
+  for (const auto& worker : workers_) outcome.faults["message heard"] += worker->messages();
+  work_.report(outcome.faults);
   if (locks_.handovers() > 0) outcome.faults["lock passed on at the end"] = locks_.handovers();
   if (checkers_.restores() > 0) outcome.faults["restored"] = checkers_.restores();
   for (const auto& host : hosts_) {

@@ -31,6 +31,7 @@
 #include "sim/workload/restorer.h"
 #include "sim/workload/session_client.h"
 #include "sim/workload/watcher.h"
+#include "sim/workload/workers.h"
 #include "sim/world/events.h"
 #include "sim/world/host.h"
 #include "sim/world/lines.h"
@@ -213,6 +214,7 @@ class World final : private Network::Hosts {
   std::string describe_members() const;
   void demand_progress();
   void pass_locks_on();
+  void settle_work(Instant limit);
   void no_lock_outlives_its_lease() const;
   void demand_rest(Instant limit);
   void compare_databases(Instant limit);
@@ -233,6 +235,7 @@ class World final : private Network::Hosts {
     if (host == kScenarioHost) return scenario_client_;
     if (host == kOperatorHost) return operator_.exchange();
     if (host == kRestorerHost) return restorer_.exchange();
+    if (host >= kWorkerHost) return workers_[host - kWorkerHost]->exchange();
     if (host >= kGeneratorHost) return generator_.exchange(host - kGeneratorHost);
     if (host >= kWatcherHost) return watchers_[host - kWatcherHost]->exchange();
     if (host >= kExaminerHost && host < kExaminerHost + kExaminerHands)
@@ -271,6 +274,8 @@ class World final : private Network::Hosts {
   Auditor auditor_;
   Generator generator_;
   std::vector<std::unique_ptr<Watcher>> watchers_;
+  WorkerChecker work_;
+  std::vector<std::unique_ptr<Worker>> workers_;
   Joiner joiner_;
   Courier courier_;
   Examiner examiner_;

@@ -134,6 +134,11 @@ CAUGHT = [
     ("ignore-staleness-bound", "a read with max_staleness gets an older state"),
     ("accept-retired-secret", "who has stolen a retired cluster secret still makes sessions"),
     ("forget-kept-keys", "programs and sites are locked out when the cluster secret is replaced"),
+    ("forget-erased-element", "elements that were removed are back after a restart"),
+    ("trust-scripts", "a script writes what it has computed from an outdated value"),
+    ("ignore-watched", "a transaction overwrites a watched key that another client has changed"),
+    ("lose-undelivered", "an element is lost with the node or the client that has popped it"),
+    ("pop-out-of-turn", "who waits longest for an element may never get one"),
     ("fail-key-requests", "a node answers every request for keys with 500"),
 ]
 

@@ -1,0 +1,63 @@
+// One command of Redis (deploy/docs/redis.md). A reply is a number, null, a list, or a text that begins with
+// its type: '+' for a status, '$' for a string, '-' for an error.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "sim/model/state.h"
+
+namespace patronus::sim::model {
+
+// Thrown by a command that meets a value of another type, before it changes anything.
+struct WrongType {};
+
+// In the selected database.
+struct Redis {
+  Execution& run;
+  const Words& words;
+  std::string space = run.arg("_namespace");
+
+  const Key* key(size_t at = 1) const { return run.find(space, words[at]); }
+  // Empty if there is no such key.
+  std::string value() const;
+  Json reply() const { return key() == nullptr ? Json() : Json("$" + value()); }
+  int64_t number(size_t at) const { return whole_number(words[at]).value(); }
+  bool has(const char* option) const {
+    return std::find(words.begin() + 2, words.end(), option) != words.end();
+  }
+  // From which expiries count.
+  int64_t now_ms() const { return run.script_ms != 0 ? run.script_ms : run.lease_ms; }
+  // When the key ends, by itself or with its lease; 0: never.
+  int64_t end_ms() const {
+    return key()->lease == 0 ? key()->expires_ms : run.state.leases.at(key()->lease).expires_ms;
+  }
+  // What the option EX or PX says; 0 without them.
+  int64_t wanted_end_ms() const;
+  // A change of the value keeps its type and its end.
+  void change(const std::string& value) const;
+  void end_at(int64_t end_ms) const;
+  // Runs another command.
+  Json as(const Words& other) const;
+};
+
+using RedisCommands = std::map<std::string, Json (*)(const Redis&)>;
+// redis_collections.cpp: the commands that protocol version 1 lacks.
+const RedisCommands& later_redis_commands();
+// False if the request needs a later protocol version.
+bool is_redis_of_version_one(const Request& request);
+
+// The scripts that the model knows. Each has one key.
+inline constexpr const char* kCountScript =
+    "local n = redis.call('STRLEN', KEYS[1]) redis.call('SET', KEYS[1], string.rep('x', (n + 1) % 9)) return "
+    "n";
+inline constexpr const char* kSwapScript =
+    "if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end "
+    "return redis.call('SET', KEYS[1], ARGV[2], 'EX', 1000)";
+inline constexpr const char* kRotateScript =
+    "if redis.call('RPUSH', KEYS[1], ARGV[1]) > 2 then redis.call('LPOP', KEYS[1]) end "
+    "return redis.call('LRANGE', KEYS[1], 0, -1)";
+
+}  // namespace patronus::sim::model
