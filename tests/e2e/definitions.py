@@ -12,7 +12,7 @@ USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/no
 # These only concern reads, or a node's own work.
 FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "kLookedKeyWork", "kChangedKeyWork",
         "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kKeyPlacesMax", "kPlacesPerKey",
-        "kMessageKinds", "kDigits"}
+        "kMessageKinds", "kDigits", "kLeafBytes", "kChildrenMax", "kRedisCursorsMax", "kRedisCursorSearchMax"}
 NEVER_ENCODED = {"EditOutcome"}
 
 COMMENT = re.compile(r"//.*")

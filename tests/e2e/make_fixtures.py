@@ -79,7 +79,11 @@ def store_namespaces(node: Node, content: dict[str, Any]) -> list[str]:
     made(node.put("shop", "cart", b"latest"))
     made(node.put("shop", "k" * 4096, b"the longest key"))
     content["tail"][path] = items_of(node, path)
-    return ["/api/v1/state/shop", "/api/v1/namespaces/shop", "/api/v1/groups", "/api/v1/cluster/config"]
+    commands = ("HSET hash field value", "SADD set a b", "RPUSH list a b", "ZADD zset 1.5 a", "XADD stream 1-1 field value")
+    packed = "".join(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words) for words in map(str.split, commands))
+    assert node.ask("POST", "/api/v1/redis/shop/write", packed.encode(), {"Content-Type": "application/x-resp"}).status == 200
+    collections = [f"/api/v1/state/shop/{command.split()[1]}" for command in commands]
+    return ["/api/v1/state/shop", "/api/v1/namespaces/shop", "/api/v1/groups", "/api/v1/cluster/config", *collections]
 
 
 def now_text() -> str:

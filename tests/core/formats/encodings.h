@@ -40,6 +40,7 @@ class Story {
     restore("second", false);
 #ifdef HAS_VERSION_2
     if (version >= 2) namespaces();
+    if (version >= 2) collections();
 #endif
     write(MemberOp{AdmitNodeOp{"d", {}, "d:1", "d:2", "admin", {}}});
     write(MemberOp{RemoveNodeOp{"c", true}});
@@ -133,12 +134,39 @@ class Story {
     write(PutOp{"ns", "audited", {}, "", {}}, {}, person);
     write(LeaseOp{GrantLeaseOp{LeaseId{7}, 700'000}}, {}, person);
   }
+  void collections() {
+    const auto run = [&](std::initializer_list<std::string_view> words,
+                         std::optional<redis::Waiter> waiter = {}) {
+      std::string packed;
+      redis::pack(packed, words);
+      write(RedisOp{"app", false, 2, {{0, Blob(packed), false, {}, waiter}}});
+    };
+    run({"HSET", "hash", "field", "value", std::string(401, 'f'), "long"});
+    run({"HINCRBYFLOAT", "hash", "sum", "0.1"});
+    run({"SADD", "set", "a", "b", "c", "d"});
+    run({"SPOP", "set"});
+    run({"LPUSH", "list", "a", "b", "c", "d"});
+    run({"LINSERT", "list", "BEFORE", "a", "between"});
+    run({"ZADD", "sorted", "-1.5", "a", "inf", "b"});
+    run({"XADD", "stream", "*", "field", "value"});
+    run({"XADD", "stream", "MAXLEN", "1", "*", "field", "other"});
+    run({"@keep", std::string(40, 'a'), "return 1"});
+    run({"@events", "KEA"});
+    write(RedisHolderOp{9, true, {{"app", redis::ChannelKind::kChannel, "news", 2}}});
+    run({"BLPOP", "list", "0"}, redis::Waiter{9, 1});
+    run({"BLPOP", "empty", "0"}, redis::Waiter{9, 2});
+  }
 #endif
   void restore(const std::string& id, bool finishes) {
     std::string rows;
     put_staged(rows, {"ns", "restored", "type", "value"});
 #ifdef HAS_VERSION_2
     if (store.version() >= 2) put_staged(rows, {"ns", "with-time", "", "value", 500'000});
+    if (store.version() >= 2) {
+      const std::string head = CollectionHead{8, 1, 40}.encoded();
+      put_staged(rows, {"ns", "with-type", content_type_of(ValueType::kList), head, 0, {}, ValueType::kList});
+      put_staged(rows, {kStagedElements, row_key(RowKind::kElement, 8) + "\x81\x01", "", "element"});
+    }
 #endif
     StagedSum sum;
     (void)sum.add(rows);

@@ -108,6 +108,16 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
                      TableOp{ImportPoliciesOp{
                          "id", {{"policy", "one", "two", true, PathPreference::kCost, 145U, 146U, 147U}}}});
     all.emplace_back("ForgetReplicaOp", ReplicaOp{ForgetReplicaOp{"id", Index{140}}});
+    const redis::Unit unit{3,
+                           Blob("commands"),
+                           true,
+                           {{4, "watched", Index{150}}},
+                           redis::Waiter{151, 152, true},
+                           redis::ScriptRun{{153, 154}, 155, 156, Blob("reply")}};
+    all.emplace_back("RedisOp", RedisOp{"ns", true, 3, {unit}, 157});
+    all.emplace_back(
+        "RedisHolderOp",
+        RedisHolderOp{158, true, {{"ns", redis::ChannelKind::kPattern, "name", 159}}, {160}, {161}});
   }
 #endif
   return all;

@@ -152,9 +152,35 @@ EditOp edit_op() {
   return op;
 }
 
+RedisOp redis_op() {
+  RedisOp op{text().substr(0, limits::kNamespaceBytesMax), coin(), static_cast<uint8_t>(coin() ? 2 : 3),
+             std::vector<redis::Unit>(few()), number()};
+  for (redis::Unit& unit : op.units) {
+    unit = {*rc::gen::inRange<uint8_t>(0, limits::kRedisDatabases), blob(), coin()};
+    if (coin()) unit.watched = {{unit.database, text(), Index{number()}}};
+    if (coin()) unit.waiter = {number(), number(), coin()};
+    if (coin()) unit.ran = {{ttl_ms(), ttl_ms()}, number(), number(), blob()};
+  }
+  return op;
+}
+
+RedisHolderOp redis_holder_op() {
+  RedisHolderOp op{number(), coin(), std::vector<redis::Subscription>(few()),
+                   std::vector<uint64_t>(few(), number()), std::vector<uint64_t>(few(), number())};
+  for (redis::Subscription& one : op.subscriptions) {
+    one = {text().substr(0, limits::kNamespaceBytesMax),
+           static_cast<redis::ChannelKind>(*rc::gen::inRange(1, 4)), text(), *rc::gen::arbitrary<uint32_t>()};
+  }
+  return op;
+}
+
 WriteOp write_op() {
   const std::string ns = text().substr(0, limits::kNamespaceBytesMax);
-  switch (*rc::gen::inRange(0, 9)) {
+  switch (*rc::gen::inRange(0, 11)) {
+    case 10:
+      return redis_holder_op();
+    case 9:
+      return redis_op();
     case 8:
       return edit_op();
     case 7:
@@ -298,6 +324,9 @@ TEST(CommandCodec, RefusesNumbersAndIdsOutOfRange) {
   expect_range(1, 4, [](int64_t n) -> WriteOp {
     return CreateUserOp{"u", "e", "", static_cast<UserRole>(n), "p", false};
   });
+  expect_range(2, 3, [](int64_t n) -> WriteOp { return RedisOp{"r", false, static_cast<uint8_t>(n)}; });
+  expect_range(0, 15,
+               [](int64_t n) -> WriteOp { return RedisOp{"r", false, 2, {{static_cast<uint8_t>(n)}}}; });
   expect_range(0, 1'000'000, [](int64_t n) -> WriteOp {
     return VerdictsOp{{}, {{{}, PathStatus::kUp, 0, 0, static_cast<uint32_t>(n), 0}}};
   });
@@ -322,6 +351,8 @@ TEST(CommandCodec, BeginsWithTheVersionThatKnowsIt) {
   const std::pair<WriteOp, protocol::Version> writes[] = {{DeleteOp{"n", "k", {}}, 1},
                                                           {MemberOp{ReinitNodeOp{"n"}}, 1},
                                                           {MemberOp{ReinitNodeOp{"n", Incarnation{3}}}, 2},
+                                                          {RedisOp{"r"}, 2},
+                                                          {RedisHolderOp{1}, 2},
                                                           {RaiseVersionOp{2}, 2},
                                                           {RaiseVersionOp{9}, 9}};
   for (const auto& [op, version] : writes) {

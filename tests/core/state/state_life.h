@@ -13,6 +13,7 @@
 #include "core/base/random.h"
 #include "core/raft/leader_record.h"
 #include "core/state/store.h"
+#include "tests/core/state/redis_units.h"
 
 namespace patronus::state_life {
 
@@ -91,7 +92,17 @@ class Life {
     return command;
   }
   WriteOp op() {
-    switch (pick(15)) {
+    switch (pick(18)) {
+      case 15:
+      case 16:
+        return commands();
+      case 17:
+        return RedisHolderOp{
+            pick(2),
+            pick(2) == 0,
+            {{"ns0", redis::ChannelKind::kChannel, name("c", 2), static_cast<uint32_t>(pick(2))}},
+            {pick(3)},
+            {pick(3)}};
       case 14:
         return ReplicaOp{AdmitReplicaOp{name("r", 3), Incarnation{100 + pick(2)}, "r:8443"}};
       case 12:
@@ -148,6 +159,22 @@ class Life {
              static_cast<int64_t>(pick(60'000))};
     }
     return op;
+  }
+  RedisOp commands() {
+    const std::string key = " " + name("key", 6) + " ";
+    const std::string element = name("e", 9) + std::string(pick(9) == 0 ? 500 : 0, 'e');
+    const std::string all[] = {"HSET" + key + element + " v",
+                               "SADD" + key + element,
+                               "SPOP" + key,
+                               "RPUSH" + key + element,
+                               "ZADD" + key + name("", 3) + " " + element,
+                               "XADD" + key + "MAXLEN 2 * f " + element,
+                               "RENAME" + key + name("key", 6),
+                               "EXPIRE" + key + "9",
+                               "BLPOP" + key + "0"};
+    redis::Unit unit = test::unit_of(all[pick(std::size(all))]);
+    if (pick(2) == 0) unit.waiter = {pick(2), pick(3)};
+    return {name("ns", 3), false, 2, {unit}};
   }
   // With few leases and locks, so that clients wait for each other.
   WriteOp lease() {

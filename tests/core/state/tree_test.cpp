@@ -1,0 +1,148 @@
+#include "core/state/kv/tree.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "core/base/random.h"
+#include "core/state/rows.h"
+
+namespace patronus::tree_test {
+namespace {
+
+using Map = std::map<std::string, std::string>;
+using Pairs = std::vector<std::pair<std::string, std::string>>;
+using Differences =
+    std::vector<std::tuple<std::string, std::optional<std::string>, std::optional<std::string>>>;
+
+struct Both {
+  Tree tree;
+  Map map;
+
+  void put(const std::string& key, const std::string& value) {
+    tree.put(key, value);
+    map[key] = value;
+  }
+  void erase(const std::string& key) { ASSERT_EQ(tree.erase(key), map.erase(key) == 1); }
+};
+
+Pairs visited(const Tree& tree, size_t first, size_t end, bool backwards, size_t count_max = SIZE_MAX) {
+  Pairs all;
+  tree.for_each(first, end, backwards, [&](const Tree::Entry& entry) {
+    all.emplace_back(entry.key, entry.value);
+    return all.size() < count_max;
+  });
+  return all;
+}
+
+void expect_equal(const Both& both, Random& random) {
+  const auto& [tree, map] = both;
+  const Pairs all(map.begin(), map.end());
+  ASSERT_EQ(tree.size(), all.size());
+  ASSERT_EQ(tree.empty(), all.empty());
+  ASSERT_TRUE(visited(tree, 0, SIZE_MAX, false) == all);
+  size_t bytes = 0;
+  for (const auto& [key, value] : all) bytes += key.size() + value.size();
+  ASSERT_EQ(tree.bytes(), bytes);
+  for (int i = 0; i < 20 && !all.empty(); ++i) {
+    const size_t rank = random.below(all.size());
+    const auto& [key, value] = all[rank];
+    ASSERT_TRUE(tree.at(rank).key == key && tree.at(rank).value == value && tree.find(key) == value);
+    ASSERT_EQ(tree.rank(key), rank);
+    ASSERT_EQ(tree.rank(key + '\0'), rank + 1);
+    ASSERT_EQ(tree.find(key + '\0').has_value(), map.contains(key + '\0'));
+    const size_t end = std::min(all.size(), rank + random.below(100));
+    Pairs part(all.begin() + static_cast<std::ptrdiff_t>(rank),
+               all.begin() + static_cast<std::ptrdiff_t>(end));
+    const bool backwards = i % 2 == 1;
+    if (backwards) std::ranges::reverse(part);
+    const size_t count_max = 1 + random.below(100);
+    part.resize(std::min(part.size(), count_max));
+    ASSERT_TRUE(visited(tree, rank, end, backwards, count_max) == part);
+  }
+}
+
+void expect_diff(const Both& before, const Both& after) {
+  const auto value_in = [](const Map& map, const std::string& key) {
+    return map.contains(key) ? std::optional(map.at(key)) : std::nullopt;
+  };
+  Map all = before.map;
+  all.insert(after.map.begin(), after.map.end());
+  Differences wanted;
+  for (const auto& [key, unused] : all) {
+    if (value_in(before.map, key) != value_in(after.map, key))
+      wanted.emplace_back(key, value_in(before.map, key), value_in(after.map, key));
+  }
+  Differences found;
+  Tree::diff(before.tree, after.tree, [&](std::string_view key, Tree::Value old, Tree::Value made) {
+    found.emplace_back(key, old, made);
+  });
+  ASSERT_TRUE(found == wanted) << found.size() << " differences, not " << wanted.size();
+}
+
+// A few values are larger than a leaf.
+void change(Both& both, Random& random, uint64_t percent_puts) {
+  const std::string key = random.below(500) == 0 ? "" : std::to_string(random.below(3'000));
+  if (random.below(100) < percent_puts) {
+    const size_t size = random.below(random.below(50) == 0 ? 6'000 : 300);
+    both.put(key, std::string(size, static_cast<char>(random.below(256))));
+  } else {
+    const auto next = both.map.lower_bound(key);
+    both.erase(next == both.map.end() || random.below(10) == 0 ? key : std::string(next->first));
+  }
+}
+
+TEST(Tree, IsLikeAMapWhileItGrowsAndShrinksAndItsCopiesStay) {
+  for (uint64_t seed = 1; seed <= 2; ++seed) {
+    Random random(seed);
+    Both now;
+    std::vector<Both> copies{now};
+    for (uint64_t round = 0; round < 24; ++round) {
+      for (uint64_t left = round % 3 == 0 ? 1 + random.below(3) : random.below(700); left > 0; --left)
+        change(now, random, round < 12 ? 85 : 5);
+      expect_equal(now, random);
+      expect_diff(copies.back(), now);
+      expect_diff(now, copies[random.below(copies.size())]);
+      copies.push_back(now);
+    }
+    for (const Both& copy : copies) expect_equal(copy, random);
+  }
+}
+
+TEST(Tree, GrowsAndEmptiesAtEitherEnd) {
+  Random random(1);
+  for (const bool at_front : {false, true}) {
+    Both now;
+    for (uint64_t i = 0; i < 3'000; ++i) now.put(row_name(at_front ? 5'000 - i : i), std::string(900, 'v'));
+    const Both full = now;
+    while (!now.map.empty()) {
+      now.erase(std::string(at_front ? now.map.rbegin()->first : now.map.begin()->first));
+      if (now.map.size() % 1'000 > 1) continue;
+      expect_equal(now, random);
+    }
+    expect_equal(full, random);
+    expect_diff(full, now);
+  }
+}
+
+TEST(Tree, EqualTreesOfOtherShapesHaveNoDifference) {
+  Both rising;
+  Both falling;
+  for (uint64_t i = 0; i < 2'000; ++i) {
+    rising.put(row_name(i), std::string(100, 'v'));
+    falling.put(row_name(1'999 - i), std::string(100, 'v'));
+  }
+  expect_diff(rising, falling);
+  falling.put(row_name(77), "");
+  expect_diff(rising, falling);
+}
+
+}  // namespace
+}  // namespace patronus::tree_test
