@@ -19,16 +19,50 @@ size_t subscriptions_like(const Connection& one, ChannelKind kind) {
   return kind == ChannelKind::kShard ? one.shard_channels : one.subscriptions.size() - one.shard_channels;
 }
 
+size_t subscription_bytes(std::string_view name) {
+  return 2 * name.size() + limits::kRedisSubscriptionOverheadBytes;
+}
+
 }  // namespace
 
 uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now) {
-  const auto at = channels_.try_emplace(channel).first;
+  const auto [at, is_new] = channels_.try_emplace(channel);
   std::set<ConnId>& clients = at->second;
   const bool changes = is_subscribed ? clients.insert(conn).second : clients.erase(conn) > 0;
   const auto count = static_cast<uint32_t>(clients.size());
-  if (clients.empty()) channels_.erase(at);
   const auto& [application, kind, name] = channel;
+  Listening& all = listening_[application];
+  const size_t more =
+      (is_new ? subscription_bytes(name) : 0) - (clients.empty() ? subscription_bytes(name) : 0);
+  all.bytes += more;
+  all.pattern_bytes += kind == ChannelKind::kPattern ? more : 0;
+  if (all.bytes == 0) listening_.erase(application);
+  if (clients.empty()) channels_.erase(at);
   return changes ? holder_.note({application, kind, name, count}, now) : 0;
+}
+
+std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
+                                          const std::vector<std::string>& names) const {
+  const Session& session = one.session;
+  const size_t count_max =
+      session.is_known() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
+  if (one.subscriptions.size() + names.size() > count_max)
+    return "ERR a connection has at most " + std::to_string(count_max) + " subscriptions";
+  size_t more = 0;
+  for (const std::string& name : names) {
+    if (name.size() > limits::kRedisChannelBytesMax)
+      return "ERR a channel has at most " + std::to_string(limits::kRedisChannelBytesMax) + " bytes";
+    if (!channels_.contains({session.first_namespace, kind, name})) more += subscription_bytes(name);
+  }
+  if (!session.is_known()) return {};
+  if (gateway_.store().version() < protocol::kCollections) return std::string(kNeedsUpgrade);
+  const auto found = listening_.find(session.first_namespace);
+  const Listening all = found == listening_.end() ? Listening{} : found->second;
+  if (all.bytes + more > limits::kRedisSubscriptionBytesMax)
+    return "ERR the application has too many different channels at this node";
+  if (kind == ChannelKind::kPattern && all.pattern_bytes + more > limits::kRedisPatternBytesMax)
+    return "ERR the application has too many different patterns at this node";
+  return {};
 }
 
 void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) {
@@ -39,16 +73,7 @@ void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) 
     if (task.words.size() > 1) break;
     if (own_kind == kind) change.names.push_back(name);
   }
-  const size_t count_max =
-      one.session.is_known() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
-  const auto is_long = [](const std::string& name) { return name.size() > limits::kRedisChannelBytesMax; };
-  std::string error;
-  if (subscribes && std::ranges::any_of(change.names, is_long))
-    error = "ERR a channel has at most " + std::to_string(limits::kRedisChannelBytesMax) + " bytes";
-  if (subscribes && one.subscriptions.size() + change.names.size() > count_max)
-    error = "ERR a connection has at most " + std::to_string(count_max) + " subscriptions";
-  if (subscribes && one.session.is_known() && gateway_.store().version() < protocol::kCollections)
-    error = kNeedsUpgrade;
+  const std::string error = subscribes ? subscription_obstacle(one, kind, change.names) : "";
   if (!error.empty()) return run(conn, one, Task::failed(task.info, error), true, now);
   for (const std::string& name : change.names) {
     if (subscribes && !one.session.is_known()) break;
@@ -105,6 +130,7 @@ void Server::follow_holder(Now now) {
     std::set<ConnId> lost = subscribing_;
     for (const auto& [channel, clients] : std::exchange(channels_, {}))
       lost.insert(clients.begin(), clients.end());
+    listening_.clear();
     for (const auto& [until, conn] : blocked_) lost.insert(conn);
     for (const ConnId conn : lost) {
       ports_.close(conn);
@@ -130,6 +156,7 @@ void Server::follow_holder(Now now) {
 void Server::deliver(const Channel& channel, std::string_view message, std::string_view ns, Now now) {
   const std::string& application = std::get<0>(channel);
   const std::string& name = std::get<2>(channel);
+  Announced& announced = announced_[application];
   const auto send = [&](const auto& subscribed) {
     const auto& [own_application, own_kind, own_name] = subscribed.first;
     const std::pair wanted(own_kind, own_name);
@@ -141,9 +168,9 @@ void Server::deliver(const Channel& channel, std::string_view message, std::stri
       if (one.closes || gateway_.authorize(one.session.caller, Action::kRead, ns) != Permission::kGiven)
         continue;
       one.is_overrun = one.output.size() + one.unwritten > limits::kRedisSubscriberBytesMax ||
-                       announced_ > options_.unwritten_bytes;
+                       announced.bytes > options_.unwritten_bytes;
       if (one.is_overrun) continue;
-      announced_ += message.size() + name.size();
+      announced.bytes += message.size() + name.size();
       ReplyWriter out = one.out();
       out.push(own_kind == ChannelKind::kPattern ? 4 : 3);
       out.text(own_kind == ChannelKind::kPattern ? "pmessage"
@@ -157,8 +184,23 @@ void Server::deliver(const Channel& channel, std::string_view message, std::stri
   if (const auto direct = channels_.find(channel); direct != channels_.end()) send(*direct);
   if (std::get<1>(channel) == ChannelKind::kShard) return;
   const auto end = channels_.lower_bound({application, ChannelKind::kShard, ""});
+  for (auto at = channels_.lower_bound({application, ChannelKind::kPattern, ""});
+       at != end && announced.work <= limits::kRedisWorkMax; ++at) {
+    const Pattern pattern(std::get<2>(at->first));
+    announced.work += pattern.work_for(name);
+    if (announced.work <= limits::kRedisWorkMax && pattern.matches(name)) send(*at);
+    if (announced.work > limits::kRedisWorkMax) drop_pattern_subscribers(application);
+  }
+}
+
+// They miss messages, and must learn of it.
+void Server::drop_pattern_subscribers(const std::string& application) {
+  const auto end = channels_.lower_bound({application, ChannelKind::kShard, ""});
   for (auto at = channels_.lower_bound({application, ChannelKind::kPattern, ""}); at != end; ++at) {
-    if (glob_matches(std::get<2>(at->first), name)) send(*at);
+    for (const ConnId conn : at->second) {
+      conns_.at(conn)->is_overrun = true;
+      touch(conn, *conns_.at(conn));
+    }
   }
 }
 

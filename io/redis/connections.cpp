@@ -97,7 +97,7 @@ void Server::recount(Conn& one) {
 
 void Server::flush(Now now) {
   for_reads_.renew();
-  announced_ = 0;
+  announced_.clear();
   follow_holder(now);
   wake_blocked(now);
   while (!for_reads_.is_spent()) {
@@ -136,7 +136,8 @@ void Server::flush_one(ConnId conn, Now now) {
   if (at == conns_.end()) return;
   Conn& one = *at->second;
   one.is_touched = false;
-  if (one.is_overrun) return disconnect(conn, "a subscriber has not read its messages", now);
+  if (one.is_overrun)
+    return disconnect(conn, "messages for subscribers are more than they read or the node can pass on", now);
   work(conn, one, now);
   if (!one.output.empty()) {
     const size_t size = one.output.size();
@@ -155,7 +156,8 @@ void Server::flush_one(ConnId conn, Now now) {
     return ended(conn);
   }
   const bool waits = one.is_occupied() || one.unwritten > 0 || one.is_touched;
-  const bool pause = waits && one.reader.buffered_bytes() > limits::kRedisInputEnough;
+  const size_t enough = one.unwritten > 0 ? limits::kRedisPipelineBytesMax : limits::kRedisInputEnough;
+  const bool pause = waits && one.reader.buffered_bytes() > enough;
   if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(conn, pause);
 }
 

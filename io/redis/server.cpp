@@ -202,7 +202,10 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
 
 void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now) {
   if (result.wait) return block(conn, one, std::move(task), result, now);
-  if (result.lacks_holder) holder_.lose(task.unit.waiter->holder);
+  if (result.lacks_holder) {
+    holder_.lose(task.unit.waiter->holder);
+    one.refusal = kNoLeader;
+  }
   // An error, such as that of a full quota, may have left it in the queues.
   if (one.blocked && task.unit.waiter && result.reply.starts_with('-'))
     holder_.end_wait(*task.unit.waiter, false);

@@ -87,6 +87,16 @@ class Server final : private Gateway::Codec {
     Instant until;
     Waiter first;
   };
+  // Of one application's subscribers.
+  struct Listening {
+    size_t bytes = 0;
+    size_t pattern_bytes = 0;
+  };
+  // What they have got since the last flush.
+  struct Announced {
+    size_t bytes = 0;
+    uint64_t work = 0;
+  };
   using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name
 
   // tasks.cpp: from words to tasks, and those that need no other node.
@@ -132,12 +142,16 @@ class Server final : private Gateway::Codec {
 
   // channels.cpp
   void change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now);
+  // Why the client can't have these subscriptions too; empty if it can.
+  std::string subscription_obstacle(const Conn& one, ChannelKind kind,
+                                    const std::vector<std::string>& names) const;
   void confirm_subscriptions(ConnId conn, Conn& one);
   // Returns the number of the note.
   uint64_t set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now);
   void end_subscriptions(ConnId conn, Conn& one, Now now);
   // `ns` is what the receivers must be allowed to read.
   void deliver(const Channel& channel, std::string_view message, std::string_view ns, Now now);
+  void drop_pattern_subscribers(const std::string& application);
   void announce_key_event(const News& news, Now now);
   void follow_holder(Now now);
 
@@ -180,7 +194,8 @@ class Server final : private Gateway::Codec {
   std::map<ConnId, Waiter> orphans_;              // whose client has left during a pop
   std::map<Channel, std::set<ConnId>> channels_;
   std::set<ConnId> subscribing_;
-  size_t announced_ = 0;  // bytes since the last flush
+  std::map<std::string, Listening> listening_;
+  std::map<std::string, Announced> announced_;
 };
 
 }  // namespace patronus::redis

@@ -217,9 +217,9 @@ void Lane::abandon(Now now, std::string_view error, Effects& out) {
   Request& request = requests_.front();
   keys_.roll_back(mark_);
   const redis::Unit unit = failed_unit(error);
-  if (!request.is_closed && request.entry_bytes + unit.bytes() <= kUnitsBytesMax)
+  if (!error.empty() && !request.is_closed && request.entry_bytes + unit.bytes() <= kUnitsBytesMax)
     op_of(request.command).units.push_back(unit);
-  propose_first(now, out);
+  if (!error.empty() || request.finished > 0) propose_first(now, out);
   for (Request& other : requests_) other.in_job = 0;
 }
 

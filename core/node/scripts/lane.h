@@ -40,7 +40,8 @@ class Lane {
   [[nodiscard]] std::optional<Answer> answer(const Question& question, std::string& why);
   // False if the process has predicted a reply wrongly.
   [[nodiscard]] bool finish(Now now, Done&& done, Effects& out);
-  // Ends the job. The current unit does nothing and gets this error; the others wait for another job.
+  // Ends the job. The current unit does nothing and gets this error; without one it waits for another job,
+  // like the others.
   void abandon(Now now, std::string_view error, Effects& out);
 
  private:

@@ -1,6 +1,7 @@
 #include "core/node/scripts/script_runs.h"
 
 #include <algorithm>
+#include <chrono>
 #include <tuple>
 #include <utility>
 #include <variant>
@@ -8,6 +9,7 @@
 namespace patronus {
 namespace {
 
+constexpr Duration kJobTime = std::chrono::milliseconds(250);
 constexpr std::string_view kProcessEnded = "ERR the process that ran the script has ended; nothing was done";
 
 }  // namespace
@@ -55,6 +57,7 @@ void ScriptRuns::begin_job(Now now, const std::string& application, scripts::Lan
   if (process->number == 0) process->number = ++last_number_;
   process->application = last_begun_ = application;
   process->deadline = now.mono + limits::kScriptTimeMax;
+  process->job_ends = now.mono + kJobTime;
   scripts::Job job = lane.begin_job(now);
   job.forgets = std::exchange(process->forgets, false);
   out.emplace_back(TellScripts{process->number, serialized(scripts::ToProcess{std::move(job)})});
@@ -76,6 +79,7 @@ void ScriptRuns::on_said(Now now, const ScriptSaid& said, Effects& out) {
   if (auto* done = std::get_if<scripts::Done>(&message->body)) {
     if (!lane.finish(now, std::move(*done), out)) process->forgets = true;
     process->deadline = lane.is_running() ? now.mono + limits::kScriptTimeMax : Instant::never();
+    if (lane.is_running() && now.mono >= process->job_ends) end_process(now, *process, {}, out);
     return;
   }
   std::string why;

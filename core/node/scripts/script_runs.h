@@ -34,6 +34,7 @@ class ScriptRuns : public Duty {
     uint64_t number = 0;                  // 0: there is none
     std::string application;              // of its latest job
     Instant deadline = Instant::never();  // of its current unit; never: it has no job
+    Instant job_ends;                     // after the current unit, so that the other writes get their turn
     bool forgets = false;
 
     [[nodiscard]] bool is_busy() const { return deadline != Instant::never(); }

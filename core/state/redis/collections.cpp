@@ -131,6 +131,19 @@ MultiPop read_multi_pop(const Call& c, size_t at, std::string_view first_end, st
   return pop;
 }
 
+size_t count_to_pop(Call& c, const Object& object, const MultiPop& wanted) {
+  if (!c.context.waiter || wanted.count == 1) return wanted.count;
+  const Tree& tree = object.type == ValueType::kSortedSet ? object.elements.by_score : object.elements.rows;
+  size_t count = 0;
+  size_t bytes = 0;
+  tree.for_each(0, tree.size(), !wanted.is_first_end, [&](const Tree::Entry& entry) {
+    c.spend(1);
+    bytes += entry.key.size() + entry.value.size() + kElementOverheadBytes;
+    return (count == 0 || bytes <= limits::kWideValueBytesMax) && ++count < wanted.count;
+  });
+  return count;
+}
+
 int64_t read_timeout(const Call& c, size_t at) {
   const double ms = std::ceil(c.real(at, "ERR timeout is not a float or out of range") * 1'000);
   if (ms < 0) fail("ERR timeout is negative");

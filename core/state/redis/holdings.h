@@ -39,6 +39,6 @@ void for_each_subscription(Call& call, ChannelKind kind, const std::string_view*
 
 // Removes a holder that has ended, after all that it has held; that may take more than `count_max` steps.
 // Returns how many it has taken.
-size_t remove_holder(std::string_view key, size_t count_max, Transaction& keys);
+size_t remove_holder(std::string_view key, size_t count_max, patronus::Transaction& keys);
 
 }  // namespace patronus::redis

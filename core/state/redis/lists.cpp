@@ -68,7 +68,8 @@ void pop_from_first(Call& c, const MultiPop& wanted, bool replies_array, std::op
   for (const std::string_view key : wanted.keys) {
     const Object list = c.open_to_pop(key, ValueType::kList);
     if (!c.has_turn(list)) continue;
-    const std::vector<Tree::Entry> popped = pop_elements(c, list, wanted.is_first_end, wanted.count);
+    const std::vector<Tree::Entry> popped =
+        pop_elements(c, list, wanted.is_first_end, count_to_pop(c, list, wanted));
     c.out.array(2);
     c.text(key);
     replies_array ? reply_elements(c, popped) : c.text(popped.front().value);

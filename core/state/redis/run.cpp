@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -135,12 +136,15 @@ std::vector<KeyView> EntryRun::written_in(std::string_view ns) const {
 // A clearing can't be undone, so it comes last, and leaves the keys of this entry alone.
 bool EntryRun::commit_keys(Share share) {
   std::vector<std::string_view> grown;
-  std::set<std::string_view> cleared;
+  std::map<std::string_view, size_t> cleared;  // by which change last
+  for (size_t i = 0; i < changes_.changes(); ++i) {
+    if (changes_.change(i).key.empty()) cleared[changes_.change(i).ns] = i;
+  }
   for (size_t i = 0; i < changes_.changes(); ++i) {
     const Overlay::Change change = changes_.change(i);
     if (is_system_namespace(change.ns)) continue;
     if (change.key.empty()) {
-      cleared.insert(change.ns);
+      if (cleared.at(change.ns) != i) continue;
       keys_.add_work(written_.size() * limits::kLookedKeyWork);
       for (const KeyView& one : written_in(change.ns)) keys_.remove(change.ns, one.key);
       continue;
@@ -154,7 +158,7 @@ bool EntryRun::commit_keys(Share share) {
     if (std::ranges::find(grown, change.ns) == grown.end()) grown.push_back(change.ns);
   }
   if (keys_.commit(grown, share)) return false;
-  for (const std::string_view ns : cleared) {
+  for (const auto& [ns, last] : cleared) {
     const std::vector<KeyView> later = written_in(ns);
     if (const size_t count = keys_.keys().count(ns) - later.size(); count > 0) {
       result_.id = ns;
@@ -162,6 +166,8 @@ bool EntryRun::commit_keys(Share share) {
     }
     keys_.clear_earlier(ns, later);
   }
+  if (!cleared.empty())
+    std::erase_if(written_, [&](const auto& one) { return !keys_.keys().find(one.first, one.second.key()); });
   return true;
 }
 

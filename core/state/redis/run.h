@@ -30,6 +30,6 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at = {});
 [[nodiscard]] std::string_view too_much_work();
 
 // Makes the overlay's changes, among which is no clearing, those of the transaction.
-void write_changes(Overlay& changes, Transaction& keys);
+void write_changes(Overlay& changes, patronus::Transaction& keys);
 
 }  // namespace patronus::redis

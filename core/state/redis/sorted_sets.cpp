@@ -133,7 +133,7 @@ void pop_from_first_set(Call& c, const MultiPop& wanted, bool replies_array,
   for (const std::string_view key : wanted.keys) {
     const Object set = c.open_to_pop(key, ValueType::kSortedSet);
     if (!c.has_turn(set)) continue;
-    const std::vector<Named> popped = pop_scored(c, set, wanted.is_first_end, wanted.count);
+    const std::vector<Named> popped = pop_scored(c, set, wanted.is_first_end, count_to_pop(c, set, wanted));
     c.out.array(replies_array ? 2 : 3);
     c.text(key);
     if (replies_array) c.out.array(popped.size());

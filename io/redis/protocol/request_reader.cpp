@@ -22,7 +22,7 @@ constexpr uint64_t kLineEndBytes = 2;  // "\r\n"
 
 void RequestReader::feed(std::string_view bytes) {
   if (!fault_.empty()) return;
-  if (at_ > 0) input_.erase(0, std::exchange(at_, 0));
+  if (at_ > input_.size() / 4) input_.erase(0, std::exchange(at_, 0));
   input_.append(bytes);
 }
 

@@ -52,6 +52,18 @@ TEST_F(RedisScripts, AScriptThatTakesTooLongDoesNothingAndHoldsUpOnlyItsApplicat
   EXPECT_EQ(say(kDoubles, 2), kOk + number(2));
 }
 
+TEST_F(RedisScripts, ASlowPipelineOfScriptsLetsOtherWritesIn) {
+  EXPECT_EQ(say("SET k 1"), kOk);
+  log_in(2);
+  during_script_ = [&] {
+    server_.received(2, "INCR k\r\n", node_.now());
+    node_.send(std::get<ClientWrite>(std::exchange(asked_, {}).at(0)));
+    pass(std::chrono::milliseconds(300), false);
+  };
+  EXPECT_EQ(say(kDoubles + "\r\n" + kDoubles), number(2) + number(6));
+  EXPECT_EQ(heard(2), number(3));
+}
+
 TEST_F(RedisScripts, AScriptHasOnlyItsCallersRights) {
   log_in(2, make_token("reader", UserRole::kViewer));
   log_in(3, make_token("narrow", UserRole::kOperator, {"redis"}));

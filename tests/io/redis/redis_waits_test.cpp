@@ -155,6 +155,24 @@ TEST_F(RedisWaits, ChangesOfKeysAreAnnouncedOnRequest) {
   EXPECT_EQ(heard(2), array({text("pmessage"), text("__key*"), text("__keyevent@2__:expired"), text("k")}));
 }
 
+TEST_F(RedisWaits, OneApplicationsPatternsTakeLimitedMemoryAndTime) {
+  const std::string long_name(2'000, 'a');
+  size_t count = 0;
+  while (say("PSUBSCRIBE *b" + long_name + std::to_string(count), 2).starts_with("*3")) ++count;
+  EXPECT_EQ(count, 231U);
+  (void)say("SUBSCRIBE __keyevent@0__:set", 3);
+  EXPECT_EQ(say("CONFIG SET notify-keyspace-events KEA\r\nSET " + long_name + " v"), kOk + kOk);
+  EXPECT_TRUE(is_closed(2));
+  EXPECT_TRUE(heard(3).ends_with(text(long_name)));
+  EXPECT_TRUE(say("PSUBSCRIBE *b" + long_name, 3).starts_with("*3"));
+}
+
+TEST_F(RedisWaits, APopTakesNoMoreThanCanBeHeld) {
+  const std::string large = text(std::string(limits::kValueBytesMax, 'x'));
+  for (int i = 0; i < 2; ++i) (void)send("*3\r\n" + text("RPUSH") + text("q") + large);
+  EXPECT_TRUE(say("BLMPOP 0 1 q LEFT COUNT 2") == array({text("q"), array({large})}));
+}
+
 TEST_F(RedisWaits, ClientsOfASentinelNeedNoLogin) {
   connect(4);
   EXPECT_TRUE(say("SENTINEL get-master-addr-by-name any", 4).starts_with("*2\r\n"));
