@@ -395,6 +395,11 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   // Without an entry, the call is refused, repeats a stored response, or reads one of the states that it may
   // see.
   if (admissions(call, now_ms).contains(response.status)) return;
+  // A node refuses a later Redis command without asking the leader, so its time may be that of an old entry.
+  const State& known = *at(oldest_known(call)).state;
+  if (call.request.is_redis() && response.status == 409 && !known.is_upgraded &&
+      needs_upgrade(call.request) && refusal_of(valid_rights(known, call, 0), call.request) == 0)
+    return;
   check_admission(call, 0, now_ms);
   if (text_of(response.body, "code") == "upgrade_pending" && !at(oldest_known(call)).state->is_upgraded &&
       (needs_upgrade(call.request) || names_wide_key(call.request)))
