@@ -103,10 +103,11 @@ std::optional<std::string> Elements::load_row(std::string_view key, std::string_
   const ElementName name = ElementName::of(key);
   if (name.collection == 0 || value.size() > limits::kEntryBytesMax) return kFault;
   hash_ += element_hash(name.collection, name.name, value);
-  if (!how.keeps_rows) return std::nullopt;
   const auto held = all_.try_emplace(name.collection).first;
-  if (!held->second.collection.add_row(held->second.type, {name.name, value})) return kFault;
-  ++count_;
+  Collection unkept;
+  if (!(how.keeps_rows ? held->second.collection : unkept).add_row(held->second.type, {name.name, value}))
+    return kFault;
+  count_ += how.keeps_rows ? 1 : 0;
   settle(held);
   return std::nullopt;
 }

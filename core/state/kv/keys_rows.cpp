@@ -99,6 +99,7 @@ std::optional<std::string> Keys::load_row(std::string_view key, std::string_view
   if (!one || !is_sane(ns, *one, how.applied) || stored_namespace_fault(ns)) return "a key makes no sense";
   if (!how.keeps_rows) {
     hash_ += hash_of(ns, *one, scratch_);
+    if (one->is_collection()) elements_.refer(CollectionHead::of(one->head).id, one->type, true);
     return std::nullopt;
   }
   const auto space = make_space(ns);
