@@ -128,7 +128,13 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
   if (task.unit.commands.size() > limits::kRedisCommandBytesMax ||
       task.bytes > limits::kRedisCommandBytesMax + limits::kRedisInputEnough) {
     task = Task::failed(task.info, too_large());
-  } else if (store.version() < protocol::kCollections && task.kind != TaskKind::kRead) {
+  } else if (store.version() >= protocol::kCollections || (task.kind == TaskKind::kRead && !task.blocks())) {
+    return;
+  } else if (!gateway_.vouches(now)) {
+    task = Task::failed(task.info, kNoLeader);  // it may not have applied the upgrade yet
+  } else if (task.kind == TaskKind::kRead) {
+    task = Task::failed(task.info, kNeedsUpgrade);
+  } else {
     auto edits =
         edits_of(task.unit, gateway_.cluster_stamp(now).wall_ms, version_one::lacks_room_for_edits(store));
     if (const auto* error = std::get_if<std::string>(&edits)) {
@@ -137,8 +143,6 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
     }
     task.kind = TaskKind::kEdits;
     task.edits = std::get<std::vector<Write>>(std::move(edits));
-  } else if (task.blocks() && store.version() < protocol::kCollections) {
-    task = Task::failed(task.info, kNeedsUpgrade);
   }
 }
 

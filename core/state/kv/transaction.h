@@ -100,7 +100,7 @@ class Transaction {
     std::string ns;
     Item before;
     Item after;
-    bool is_news = true;  // false: the key was deleted when its namespace was cleared
+    bool is_news = true;          // false: the key was deleted when its namespace was cleared
     std::string_view event = {};  // for subscribers, if no command has told them
   };
 
