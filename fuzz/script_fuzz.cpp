@@ -26,8 +26,7 @@ constexpr std::string_view kScripts[] = {
     "return {redis.pcall('type', 'known'), redis.pcall('dump', 'known')}",
     "return cmsgpack.pack(cmsgpack.unpack(ARGV[1]))",
     "return {cmsgpack.unpack_limit(ARGV[1]:sub(3), ARGV[1]:byte(1, 2))}",
-    "local format, data = ARGV[1]:match('^(%Z*)%z(.*)') return struct.pack(format, struct.unpack(format, "
-    "data))",
+    "local f, data = ARGV[1]:match('^(%Z*)%z(.*)') return struct.pack(f, struct.unpack(f, data))",
     "return struct.size(ARGV[1])",
     "return cjson.encode(cjson.decode(ARGV[1]))",
     "return loadstring(ARGV[1]) ~= nil"};

@@ -213,9 +213,8 @@ void Server::announce_key_event(const News& news, Now now) {
     const std::string application = database == 0 ? news.space : news.space.substr(0, dash);
     const std::optional<KeyView> wanted = gateway_.store().get(kKeyEventsNamespace, application);
     const auto has = [&](char letter) { return wanted->value.find(letter) != std::string_view::npos; };
-    if (!wanted || database >= limits::kRedisDatabases ||
-        !(has(news.group) || (has('A') && news.group != 'n')))
-      continue;
+    const bool is_wanted = wanted && (has(news.group) || (has('A') && news.group != 'n'));
+    if (!is_wanted || database >= limits::kRedisDatabases) continue;
     const std::string suffix = '@' + std::to_string(database) + "__:";
     if (has('K'))
       deliver({application, ChannelKind::kChannel, "__keyspace" + suffix + news.name}, news.text, news.space,

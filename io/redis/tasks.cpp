@@ -160,6 +160,7 @@ void Server::answer_own(Conn& one, const NodeCommand& command, Words words, Repl
   if (command.answer == nullptr) return out.ok();
   const auto sessions = [this] {
     std::vector<const Session*> all;
+    all.reserve(conns_.size());
     for (const auto& [conn, other] : conns_) all.push_back(&other->session);
     std::ranges::sort(all, {}, &Session::id);
     return all;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <limits>
 #include <string>
+#include <utility>
 
 #include "io/scripts/limits.h"
 #include "io/scripts/lua.h"
@@ -97,7 +98,7 @@ class MessagePacker {
     size < 16 ? put((is_array ? kShortArray : kShortMap) + size)
               : put_shortest(is_array ? kArray16 : kMap16, 2, size, size);
     if (is_array) {
-      for (int i = 1; i <= static_cast<int>(size); ++i) {
+      for (int i = 1; std::cmp_less_equal(i, size); ++i) {
         lua_rawgeti(lua_, -1, i);
         pop(depth + 1);
       }

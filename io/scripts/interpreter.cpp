@@ -46,7 +46,7 @@ int describe_error(lua_State* lua) {
     text += lua_isstring(lua, 1) != 0 ? text_at(lua, 1) : luaL_typename(lua, 1);
   }
   lua_createtable(lua, 2, 0);
-  push_text(lua, text.c_str());
+  push_text(lua, text.substr(0, text.find('\0')));
   lua_rawseti(lua, -2, 1);
   lua_Debug frame{};
   const auto look_at = [&](int level) {

@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <system_error>
 #include <utility>
 
 #include "core/node/scripts/messages.h"
@@ -33,6 +34,7 @@ constexpr uint64_t kReapEveryMs = 5;
 std::vector<std::string> script_environment() {
   std::vector<std::string> all{"MALLOC_CONF=background_thread:false,narenas:1,dirty_decay_ms:1000"};
   for (const char* name : {"LD_LIBRARY_PATH", "ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
     if (const char* value = std::getenv(name)) all.push_back(std::string(name) + '=' + value);
   }
   return all;
@@ -126,7 +128,7 @@ void ScriptProcesses::start(uint64_t process, Child& child) {
   }
   if (error != 0) {
     child.pid = 0;
-    child.failure = std::string("it can't start: ") + std::strerror(error);
+    child.failure = std::string("it can't start: ") + std::generic_category().message(error);
     return;
   }
   child.poll = std::make_unique<Handle<uv_poll_t>>();

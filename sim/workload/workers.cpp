@@ -51,7 +51,7 @@ void Worker::act() {
   listen({{"SUBSCRIBE", kWorkerChannel}}, "");
 }
 
-void Worker::ask(Commands commands, Then then) {
+void Worker::ask(const Commands& commands, Then then) {
   if (exchange_.idle()) {
     // Without the database, the commands would go to the model's keys.
     return connect([this, commands, then](const std::optional<model::Json>& reply) {
@@ -131,8 +131,8 @@ void Worker::count_watched() {
   });
 }
 
-void Worker::listen(Commands commands, const std::string& before) {
-  ask(std::move(commands), [this, before](const std::optional<model::Json>& reply) {
+void Worker::listen(const Commands& commands, const std::string& before) {
+  ask(commands, [this, before](const std::optional<model::Json>& reply) {
     if (!reply || !reply->is<model::List>()) return;
     if (reply->get(0) != model::Json("$message")) return listen({}, before);
     const std::string message = reply->get(2).to_str().substr(1);

@@ -41,13 +41,13 @@ class Worker {
   void rest();
   void act();
   // Uses the open connection, if there is one. Closes it afterwards, unless `then` asks for more.
-  void ask(Commands commands, Then then);
+  void ask(const Commands& commands, Then then);
   void connect(Then then);
   void take(const std::string& bytes);
   void pop();
   void count_by(model::Words command);
   void count_watched();
-  void listen(Commands commands, const std::string& before);
+  void listen(const Commands& commands, const std::string& before);
   std::string name() const { return "worker " + std::to_string(index_); }
   std::string new_text() { return "w" + std::to_string(index_) + "-" + std::to_string(++serial_); }
 

@@ -27,6 +27,8 @@ class ScriptRuns : public Duty {
   void on_ended(Now now, const ScriptsEnded& ended, Effects& out);
 
   void step(Now now, Effects& out);
+  // Node calls each duty by its own type.
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method)
   [[nodiscard]] Instant deadline() const;
 
  private:

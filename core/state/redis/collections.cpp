@@ -139,7 +139,8 @@ size_t count_to_pop(Call& c, const Object& object, const MultiPop& wanted) {
   tree.for_each(0, tree.size(), !wanted.is_first_end, [&](const Tree::Entry& entry) {
     c.spend(1);
     bytes += entry.key.size() + entry.value.size() + kElementOverheadBytes;
-    return (count == 0 || bytes <= limits::kWideValueBytesMax) && ++count < wanted.count;
+    if (count > 0 && bytes > limits::kWideValueBytesMax) return false;
+    return ++count < wanted.count;
   });
   return count;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "core/state/redis/call.h"
 #include "core/state/redis/text.h"

@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 #include "core/state/redis/redis_ops.h"
 
@@ -46,7 +46,7 @@ struct CommandInfo {
   [[nodiscard]] bool has(uint8_t flag) const { return (flags & flag) == flag; }
   [[nodiscard]] bool is_internal() const { return name.starts_with('@'); }
   [[nodiscard]] bool takes(size_t count) const {
-    return words >= 0 ? count == static_cast<size_t>(words) : count >= static_cast<size_t>(-words);
+    return words >= 0 ? std::cmp_equal(count, words) : std::cmp_greater_equal(count, -words);
   }
 };
 

@@ -85,6 +85,7 @@ std::vector<Scored> sorted_union(Call& c, const Combination& is) {
     }
   }
   std::vector<Scored> all;
+  all.reserve(scores.size());
   for (const auto& [member, score] : scores) all.emplace_back(score, member);
   return all;
 }

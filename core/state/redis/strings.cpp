@@ -3,6 +3,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/mutant.h"
@@ -244,8 +245,7 @@ void lcs(Call& c) {
   c.spend((text_of(a).size() + 1) * (text_of(b).size() + 1) / 4);
   Common common = common_of(text_of(a), text_of(b));
   if (!wants_runs) return wants_size ? c.number(common.text.size()) : c.text(common.text);
-  std::erase_if(common.runs,
-                [&](const Common::Run& run) { return static_cast<int64_t>(run.size) < shortest; });
+  std::erase_if(common.runs, [&](const Common::Run& run) { return std::cmp_less(run.size, shortest); });
   c.out.map(2);
   c.text("matches");
   c.out.array(common.runs.size());

@@ -30,7 +30,8 @@ bool has_only_digits(std::string_view text) {
 // Reads a set such as [^a-c] whose '[' is at `at`, and moves `at` behind it. A set without an end reaches to
 // the end of the pattern.
 bool set_has(std::string_view pattern, size_t& at, char c) {
-  const bool excludes = ++at < pattern.size() && pattern[at] == '^';
+  ++at;
+  const bool excludes = at < pattern.size() && pattern[at] == '^';
   if (excludes) ++at;
   bool has = false;
   const auto code = [](char one) { return static_cast<unsigned char>(one); };

@@ -99,6 +99,7 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
     print_error(*fault);
     return kUsage;
   }
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   if (const char* password = std::getenv("REDISCLI_AUTH"); password != nullptr && url->password.empty())
     url->password = password;
   CopyReport report;

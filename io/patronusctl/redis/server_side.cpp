@@ -118,7 +118,7 @@ class ServerSide : public Side {
   }
 
   void receive(std::string& buffer) {
-    std::array<char, 16 * limits::kKiB> part;
+    std::array<char, 16 * limits::kKiB> part{};
     size_t size = 0;
     CURLcode code = CURLE_OK;
     while ((code = curl_easy_recv(curl_.get(), part.data(), part.size(), &size)) == CURLE_AGAIN)

@@ -33,6 +33,7 @@ class ScriptLeader {
     questions = 0;
     tell(ToProcess{job});
     std::vector<std::string> replies;
+    replies.reserve(job.units.size());
     for (const JobUnit& unit : job.units) replies.push_back(follow(job, unit));
     return replies;
   }

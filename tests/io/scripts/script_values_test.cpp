@@ -65,9 +65,9 @@ TEST(ScriptValues, MessagePack) {
        {"for _, v in ipairs{0, -32, -33, -128, 2^32, -2^31-1, -2^63, 0.5, 0.1, 1/0, ('x'):rep(70000)} do "
         "assert(cmsgpack.unpack(cmsgpack.pack(v)) == v) end return 1",
         ":1\r\n"},
-       {"return {cmsgpack.unpack_limit('\\1\\2\\3', 1, 1)}", "*2\r\n:2\r\n:2\r\n"},
+       {R"lua(return {cmsgpack.unpack_limit('\1\2\3', 1, 1)})lua", "*2\r\n:2\r\n:2\r\n"},
        {"local t = {} t[1] = t return #cmsgpack.pack(t)", ":17\r\n"}});
-  expect_errors(leader, {{"cmsgpack.unpack('\\221\\255\\255\\255\\255')", "Missing bytes"},
+  expect_errors(leader, {{R"lua(cmsgpack.unpack('\221\255\255\255\255'))lua", "Missing bytes"},
                          {"cmsgpack.unpack('\\193')", "Bad data format"},
                          {"cmsgpack.unpack(('\\145'):rep(100000))", "Too deeply nested"},
                          {"cmsgpack.unpack_one('a', 2)", "greater than input length"}});
@@ -80,7 +80,7 @@ TEST(ScriptValues, Struct) {
       {{"return struct.pack('>H<hc2s', 258, -2, 'abc', 'd')", bulk(std::string("\1\2\xfe\xff"
                                                                                "abd\0",
                                                                                8))},
-       {"return {struct.unpack('>i3Bc0', '\\255\\255\\254\\2abc')}", "*3\r\n:-2\r\n$2\r\nab\r\n:7\r\n"},
+       {R"lua(return {struct.unpack('>i3Bc0', '\255\255\254\2abc')})lua", "*3\r\n:-2\r\n$2\r\nab\r\n:7\r\n"},
        {"return struct.unpack('d', struct.pack('d', 0.25)) * 8", ":2\r\n"},
        {"return struct.size('!4bi')", ":8\r\n"}});
   expect_errors(leader, {{"struct.unpack('i', 'abc')", "data string too short"},
