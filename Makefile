@@ -279,8 +279,8 @@ bench-memory: ## memory of three nodes with a million keys, beside Redis and etc
 FUZZ_SECONDS ?= 60
 fuzz: ## run each fuzz target for FUZZ_SECONDS=60
 	@deploy/deps.sh build fuzz
-	@$(BUILD) fuzz codec_fuzz wal_fuzz peer_fuzz http_fuzz json_fuzz jwt_fuzz cookies_fuzz snapshot_fuzz probe_fuzz frames_fuzz redis_fuzz script_fuzz sheet_fuzz
-	@set -e; for target in codec wal peer http json jwt cookies snapshot probe frames redis script sheet; do mkdir -p build-fuzz/corpus/$$target; \
+	@$(BUILD) fuzz codec_fuzz wal_fuzz peer_fuzz http_fuzz json_fuzz jwt_fuzz cookies_fuzz snapshot_fuzz probe_fuzz frames_fuzz redis_fuzz script_fuzz sheet_fuzz grpc_fuzz
+	@set -e; for target in codec wal peer http json jwt cookies snapshot probe frames redis script sheet grpc; do mkdir -p build-fuzz/corpus/$$target; \
 	  echo "== $$target, $(FUZZ_SECONDS) s"; \
 	  build-fuzz/$${target}_fuzz -max_total_time=$(FUZZ_SECONDS) -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
 	    -artifact_prefix=build-fuzz/ build-fuzz/corpus/$$target 2> build-fuzz/$$target.log || { tail -40 build-fuzz/$$target.log; exit 1; }; \
@@ -293,7 +293,7 @@ fuzz-tapes: build-mutants ## let libFuzzer drive whole simulated clusters; TAPES
 	@$(BUILD) fuzz-tapes tape_fuzz
 	@fuzz/tapes.py build-fuzz-tapes/tape_fuzz $(MUTANTS)/patronus-sim $(TAPES)
 
-run: deps ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, DEMO=1
+run: deps ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, ETCD=1, DEMO=1
 	@$(call provide,quick,$(NODES),build/ has the programs with light optimisation. For production use make package or make dist.)
 	@deploy/deps.sh run
 	@deploy/local.sh run

@@ -1,19 +1,9 @@
 # Built only with -DPATRONUS_BENCH=ON; `make bench` does that and runs bench/cluster.py.
 find_package(PkgConfig REQUIRED)
 
-add_executable(patronus-load client.cpp http1.cpp load.cpp nats.cpp options.cpp protocol.cpp redis.cpp runner.cpp
+add_executable(patronus-load client.cpp grpc.cpp http1.cpp load.cpp nats.cpp options.cpp protocol.cpp redis.cpp runner.cpp
                sources.cpp value.cpp zookeeper.cpp)
-target_link_libraries(patronus-load PRIVATE patronus_options)
-
-# The gRPC measurements need an HTTP/2 library. Without it they are left out, and the report says so.
-pkg_check_modules(NGHTTP2 IMPORTED_TARGET libnghttp2)
-if(NGHTTP2_FOUND)
-  target_sources(patronus-load PRIVATE grpc.cpp)
-  target_compile_definitions(patronus-load PRIVATE PATRONUS_LOAD_GRPC=1)
-  target_link_libraries(patronus-load PRIVATE PkgConfig::NGHTTP2)
-else()
-  message(WARNING "libnghttp2-dev is missing: the benchmark will have no rows of etcd over gRPC")
-endif()
+target_link_libraries(patronus-load PRIVATE patronus_options lib::nghttp2)
 
 # The cost of a checkpoint store with a million keys.
 add_executable(patronus-image image.cpp)

@@ -11,7 +11,6 @@ import argparse
 import json
 import os
 import shutil
-import subprocess
 import time
 from pathlib import Path
 from typing import Any, Optional
@@ -33,6 +32,7 @@ OTHER_BUILDS = ("usual", "before")
 OPS = ("write", "insert", "read")
 # New keys fill the state, whose size is limited. So only this many clients write them, and they use all nodes.
 INSERTING_CLIENTS = 64
+GRPC_SETTING = "PATRONUS_ETCD_ADDR"
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -93,24 +93,19 @@ class Bench:
     def pick_columns(self) -> list[str]:
         columns = []
         if "patronus" in self.arguments.systems:
-            columns += ["patronus", "patronus-leader"]
+            columns += ["patronus", "patronus-leader", "patronus-grpc"]
         columns += [other for other in OTHER_BUILDS if getattr(self.arguments, other)]
         columns += [way for way in WAYS if way in self.arguments.systems]
         if "etcd" in self.arguments.systems:
-            columns.append("etcd-json")
-            features = subprocess.run([self.load, "--features"], capture_output=True, text=True, check=True).stdout
-            if "grpc" in features.split():
-                columns.append("etcd-grpc")
-            else:
-                self.result["notes"].append("etcd over gRPC was not measured: patronus-load was built without "
-                                            "libnghttp2-dev")
+            columns += ["etcd-json", "etcd-grpc"]
         return columns
 
     def build_clusters(self, build: Path) -> None:
         arguments = self.arguments
         if "patronus" in arguments.systems:
             binary = find(arguments.patronusd or str(build / "patronusd"), "run `make`")
-            settings = [*([redis_clients.SETTING] if "redis" in arguments.systems else []), *arguments.patronus_env]
+            settings = [GRPC_SETTING + "=127.0.0.1:{port}", *([redis_clients.SETTING] if "redis" in arguments.systems else []),
+                        *arguments.patronus_env]
             self.clusters["patronus"] = Patronus(binary, self.directory / "patronus", settings,
                                                  arguments.patronus_login, arguments.patronus_header)
         for other in OTHER_BUILDS:
@@ -153,7 +148,9 @@ class Bench:
         self.result["about"] = self.describe()
         self.start()
         for name in self.clusters.keys() - {"redis", *WAYS}:
-            self.preload(name)
+            self.preload(name, "etcd-json" if name == "etcd" else "patronus", self.clusters[name].addresses)
+        if "patronus" in self.clusters:
+            self.preload("patronus", "etcd-grpc", self.grpc_addresses())
         total = self.count_runs()
         done = 0
         for round_number in range(self.arguments.rounds):
@@ -181,11 +178,12 @@ class Bench:
         for name, cluster in self.clusters.items():
             self.result["memory"][name] = {"at_rest": cluster.rss_mb()}
 
-    def preload(self, name: str) -> None:
+    def grpc_addresses(self) -> list[str]:
+        return [node.environment[GRPC_SETTING] for node in self.clusters["patronus"].nodes]
+
+    def preload(self, name: str, protocol: str, addresses: list[str]) -> None:
         say(f"filling {name} with {self.arguments.keys:,} keys")
-        workload = "etcd-json-write" if name == "etcd" else "patronus-write"
-        outcome = self.run_load(workload, self.clusters[name], self.clusters[name].addresses,
-                                ["--clients", "64", "--each-key-once"], 120)
+        outcome = self.run_load(f"{protocol}-write", self.clusters[name], addresses, ["--clients", "64", "--each-key-once"], 120)
         if outcome["total_requests"] != self.arguments.keys or outcome["objections"]:
             raise BenchError(f"{name} could not be filled: {outcome['errors_by_status']} {outcome['objections']}")
         if outcome["errors"]:
@@ -201,7 +199,8 @@ class Bench:
         cluster = self.clusters[name]
         # Rotate the nodes each round, so that a single client doesn't always use the same one, perhaps the leader.
         turn = round_number % len(cluster.addresses)
-        addresses = cluster.addresses[turn:] + cluster.addresses[:turn]
+        addresses = self.grpc_addresses() if column == "patronus-grpc" else cluster.addresses
+        addresses = addresses[turn:] + addresses[:turn]
         if column == "patronus-leader":
             addresses = [cluster.leader()]
         revision = cluster.revision() if isinstance(cluster, Etcd) else 0
@@ -213,7 +212,7 @@ class Bench:
             extra += ["--new-keys", str(self.next_new_key[name])]
         if isinstance(cluster, Floor):
             extra.append("--no-verify")  # It keeps no values.
-        protocol = column if name == "etcd" else "patronus"
+        protocol = "etcd-grpc" if column == "patronus-grpc" else column if name == "etcd" else "patronus"
         outcome = self.run_load(f"{protocol}-{'read' if op == 'read' else 'write'}", cluster, addresses, extra,
                                 arguments.seconds + arguments.warmup + 60)
         if op == "insert":

@@ -39,6 +39,10 @@ class Figures:
         both = [p99 for p99 in (self.of(one, op, "p99") for one in ("etcd-json", "etcd-grpc")) if p99]
         return lambda column: over(self.of(column, op, "p99"), min(both, default=None))
 
+    def of_grpc(self, op: str, name: str, peer: str) -> Figure:
+        """Of the same client that measures etcd."""
+        return lambda column: over(self.of(f"{column}-grpc", op, name), self.of(peer, op, name))
+
     def cpu(self, op: str) -> Figure:
         return lambda column: self.of(column, op, "cpu")
 
@@ -67,6 +71,10 @@ def goals_of(figures: Figures) -> list[Goal]:
             Goal("64 clients, reads per second over etcd JSON's", figures.throughput("read"), 10, is_minimum=True),
             Goal("64 clients, existing keys, p99 over that of etcd's faster interface", figures.tail("write"), 1 / 3),
             Goal("64 clients, new keys, p99 over that of etcd's faster interface", figures.tail("insert"), 1 / 3),
+            Goal("64 gRPC clients, writes per second over ours by HTTP", figures.of_grpc("write", "rps", "patronus"), 0.7, is_minimum=True),
+            Goal("64 gRPC clients, reads per second over ours by HTTP", figures.of_grpc("read", "rps", "patronus"), 0.7, is_minimum=True),
+            Goal("64 gRPC clients, p99 of writes over etcd's", figures.of_grpc("write", "p99", "etcd-grpc"), 1 / 3),
+            Goal("64 gRPC clients, p99 of reads over etcd's", figures.of_grpc("read", "p99", "etcd-grpc"), 1 / 3),
             Goal("redis-benchmark SET per second over Redis's", figures.redis_sets, 0.5, is_minimum=True),
             Goal("one client, p50 of a write over three syncs at once", figures.one_client, 1.5),
             Goal("64 clients, p50 over three syncs at once or the CPU time of 64 writes", figures.many_clients, 1.3),

@@ -5,6 +5,8 @@
 #include <iterator>
 #include <optional>
 #include <stdexcept>
+#include <utility>
+#include <vector>
 
 #include "bench/protocol.h"
 
@@ -82,8 +84,13 @@ nghttp2_nv header(std::string_view name, std::string_view value) {
 // gRPC as etcd's own clients use it: HTTP/2 without TLS, one connection, one stream at a time.
 class GrpcProtocol final : public Protocol {
  public:
-  GrpcProtocol(const Target& target, const Values& values)
-      : values_(values), authority_(target.authority()) {}
+  GrpcProtocol(const Options& options, const Target& target, const Values& values)
+      : values_(values), authority_(target.authority()) {
+    for (const std::string& line : options.headers) {
+      const std::size_t colon = line.find(':');
+      metadata_.emplace_back(line.substr(0, colon), line.substr(std::min(line.find_first_not_of(' ', colon + 1), line.size())));
+    }
+  }
 
   void connected(std::string& out) override {
     nghttp2_session_callbacks* raw = nullptr;
@@ -109,17 +116,18 @@ class GrpcProtocol final : public Protocol {
     http_status_.clear();
     closed_ = false;
     const bool write = operation.kind == Kind::kWrite;
-    const nghttp2_nv headers[] = {header(":method", "POST"),
+    std::vector<nghttp2_nv> headers = {header(":method", "POST"),
                                   header(":scheme", "http"),
                                   header(":path", write ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range"),
                                   header(":authority", authority_),
                                   header("content-type", "application/grpc"),
                                   header("user-agent", "patronus-load"),
                                   header("te", "trailers")};
+    for (const auto& [name, value] : metadata_) headers.push_back(header(name, value));
     nghttp2_data_provider provider{};
     provider.read_callback = read_message;
     stream_ =
-        nghttp2_submit_request(session_.get(), nullptr, headers, std::size(headers), &provider, nullptr);
+        nghttp2_submit_request(session_.get(), nullptr, headers.data(), headers.size(), &provider, nullptr);
     check(stream_);
     flush(out);
   }
@@ -244,6 +252,7 @@ class GrpcProtocol final : public Protocol {
 
   const Values& values_;
   std::string authority_;
+  std::vector<std::pair<std::string, std::string>> metadata_;  // nghttp2 writes the names in lower case
   std::unique_ptr<nghttp2_session, SessionDeleter> session_;
   Operation operation_;
   std::string message_;
@@ -257,8 +266,8 @@ class GrpcProtocol final : public Protocol {
 
 }  // namespace
 
-std::unique_ptr<Protocol> make_etcd_grpc(const Target& target, const Values& values) {
-  return std::make_unique<GrpcProtocol>(target, values);
+std::unique_ptr<Protocol> make_etcd_grpc(const Options& options, const Target& target, const Values& values) {
+  return std::make_unique<GrpcProtocol>(options, target, values);
 }
 
 }  // namespace patronus::bench

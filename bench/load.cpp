@@ -92,19 +92,7 @@ Report run(const Options& options) {
   return report;
 }
 
-void print_features() {
-#ifdef PATRONUS_LOAD_GRPC
-  std::puts("http1 grpc");
-#else
-  std::puts("http1");
-#endif
-}
-
 int main_of(int argc, const char* const* argv) {
-  if (argc == 2 && std::string_view(argv[1]) == "--features") {
-    print_features();
-    return 0;
-  }
   const ParsedOptions parsed = parse_options(argc, argv);
   if (parsed.help) {
     std::fputs(usage(), stdout);

@@ -156,12 +156,11 @@ const char* usage() {
          "  --keys N         size of the keyspace (10000)\n"
          "  --value-size N   bytes of a value (256)\n"
          "  --seed N         of the choice of keys (1)\n"
-         "  --header LINE    extra header of the HTTP/1.1 workloads; may be repeated\n"
+         "  --header LINE    extra header of HTTP/1.1, or metadata of gRPC; may be repeated\n"
          "  --each-key-once  write every key once and stop: fills the keyspace for reads\n"
          "  --new-keys N     write the keys N, N+1 and so on, which must not exist yet, instead of random "
          "ones\n"
          "  --no-verify      do not read keys back after writing\n"
-         "  --features       alone: say which wires this program was built with\n"
          "A report in JSON goes to stdout. Exit: 0 no error, 1 errors or a failed verification, 2 usage.\n";
 }
 

@@ -32,7 +32,7 @@ struct Options {
   Wire wire = Wire::kPatronus;
   Kind kind = Kind::kWrite;
   std::vector<Target> targets;
-  std::vector<std::string> headers;  // additional header lines for the HTTP/1.1 workloads, such as a token
+  std::vector<std::string> headers;  // additional header lines for HTTP/1.1 and gRPC, such as a token
   std::size_t clients = 64;
   std::size_t keys = 10'000;
   std::size_t value_size = 256;

@@ -10,12 +10,7 @@ std::unique_ptr<Protocol> make_protocol(const Options& options, const Target& ta
     case Wire::kEtcdJson:
       return make_etcd_json(options, target, values);
     case Wire::kEtcdGrpc:
-#ifdef PATRONUS_LOAD_GRPC
-      return make_etcd_grpc(target, values);
-#else
-      error = "built without gRPC: install libnghttp2-dev, then run cmake and make bench again";
-      return nullptr;
-#endif
+      return make_etcd_grpc(options, target, values);
     case Wire::kRedis:
       return make_redis(values);
     case Wire::kZooKeeper:

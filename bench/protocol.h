@@ -47,7 +47,7 @@ class Protocol {
   virtual Progress consume(std::string_view bytes, std::string& out, Reply& reply) = 0;
 };
 
-// Returns null and sets `error` if the program was built without a library that the protocol needs.
+// Returns null and sets `error` for a protocol that it does not know.
 std::unique_ptr<Protocol> make_protocol(const Options& options, const Target& target, const Values& values,
                                         std::string& error);
 
@@ -57,8 +57,6 @@ std::unique_ptr<Protocol> make_redis(const Values& values);
 // Without `syncs`, and with `direct`, reads may return an old value.
 std::unique_ptr<Protocol> make_zookeeper(const Values& values, bool syncs);
 std::unique_ptr<Protocol> make_nats(const Values& values, bool direct);
-#ifdef PATRONUS_LOAD_GRPC  // only if libnghttp2 was found
-std::unique_ptr<Protocol> make_etcd_grpc(const Target& target, const Values& values);
-#endif
+std::unique_ptr<Protocol> make_etcd_grpc(const Options& options, const Target& target, const Values& values);
 
 }  // namespace patronus::bench

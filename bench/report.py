@@ -7,7 +7,7 @@ from typing import Any, Iterable, Optional
 
 Run = dict[str, Any]
 LABELS = {"patronus": "patronus, all nodes", "patronus-leader": "patronus, leader only", "usual": "usual build, all nodes",
-          "before": "before, all nodes",
+          "patronus-grpc": "patronus gRPC, all", "before": "before, all nodes",
           "etcd-json": "etcd JSON, all nodes", "etcd-grpc": "etcd gRPC, all nodes", "floor": "floor, all nodes",
           "floor_direct": "floor, direct writes", "floor_loop": "floor, sync on loop", "floor_uring": "floor, io_uring",
           "floor_uring_direct": "floor, io_uring direct"}
@@ -56,11 +56,10 @@ def cell_table(runs: list[Run], op: str, clients: int) -> list[str]:
                     [f"{summary['cpu']:,.0f}", f"{summary['load']:.0%}", f"{summary['steal']:.0%}",
                      f"{summary['errors']:,.0f}"])
     lines = text_table(rows)
-    ours = summaries["patronus"]
-    for column in ("etcd-json", "etcd-grpc"):
-        theirs = summaries[column]
+    for own, column in (("patronus", "etcd-json"), ("patronus", "etcd-grpc"), ("patronus-grpc", "etcd-grpc")):
+        ours, theirs = summaries[own], summaries[column]
         if ours and theirs:
-            lines.append(f"  patronus (all nodes) / {LABELS[column].split(',')[0]}: requests/s x "
+            lines.append(f"  {LABELS[own].split(',')[0]} / {LABELS[column].split(',')[0]}: requests/s x "
                          f"{ratio(ours['rps'], theirs['rps'])}, p50 x {ratio(ours['p50'], theirs['p50'])}, "
                          f"p99 x {ratio(ours['p99'], theirs['p99'])}, CPU per request x "
                          f"{ratio(ours['cpu'], theirs['cpu'])}")

@@ -2,6 +2,7 @@
 # Three nodes and HAProxy in front of them on this machine, all under .run/: local.sh run|start [NODE]|restart NODE|stop
 #   DETACH=1  run returns once all nodes are ready        FRESH=1  run begins with empty data
 #   PLAIN=1   run also opens plain HTTP on 8081-8083      REDIS=1  run also serves Redis clients: 6380, and nodes on 6381-6383
+#   ETCD=1    run also serves etcd's gRPC clients: 2390, and nodes on 2391-2393
 #   ADMIN_EMAIL, ADMIN_PASSWORD  run makes the first administrator
 #   DEMO=1  run also makes sites and policies, with responders behind simulated lines
 #   FORCE=1  restart takes a node down although another one is not ready
@@ -105,6 +106,7 @@ ports_of() {
   echo $((8442 + number)) $((7442 + number))
   if [ -e .run/plain ]; then echo $((8080 + number)); fi
   if [ -e .run/redis ]; then echo $((6380 + number)); fi
+  if [ -e .run/etcd ]; then echo $((2390 + number)); fi
 }
 
 # Two commands at once must not start the same one twice.
@@ -130,31 +132,35 @@ launch() {
 }
 
 launch_node() {
-  local node=$1 number plain=off redis=off
+  local node=$1 number plain=off redis=off etcd=off
   is_running "$node" && return 0
   number=$(number_of "$node")
   mkdir -p ".run/$node"
   if [ -e .run/plain ]; then plain="127.0.0.1:$((8080 + number))"; fi
   if [ -e .run/redis ]; then redis="127.0.0.1:$((6380 + number))"; fi
+  if [ -e .run/etcd ]; then etcd="127.0.0.1:$((2390 + number))"; fi
   launch "$node" ".run/$node/log" env -u PATRONUS_CONFIG -u PATRONUS_CLUSTER_SECRET PATRONUS_NODE_ID="$node" \
     PATRONUS_NODE_ADDR="127.0.0.1:$((8442 + number))" PATRONUS_LISTEN_PLAIN="$plain" PATRONUS_REDIS_ADDR="$redis" \
     PATRONUS_TLS_CERT=".run/tls/$node.crt" PATRONUS_TLS_KEY=".run/tls/$node.key" \
     PATRONUS_PEER_ADDR="127.0.0.1:$((7442 + number))" PATRONUS_PEERS="$peers" PATRONUS_PEER_CA=.run/tls/ca.crt PATRONUS_TLS_CRL=.run/tls/ca.crl \
     PATRONUS_CLUSTER_SECRET_FILE=.run/tls/cluster-secret PATRONUS_DATA_DIR=".run/$node/raft" PATRONUS_DB_PATH=".run/$node/dashboard.db" \
-    PATRONUS_CTL_COMMAND="$ctl_command" build/patronusd
+    PATRONUS_ETCD_ADDR="$etcd" PATRONUS_CTL_COMMAND="$ctl_command" build/patronusd
 }
 
 launch_haproxy() {
-  local redis=()
+  local redis=() etcd=()
   is_running haproxy && return 0
   if [ -e .run/redis ]; then
     redis=(FRONT_REDIS=127.0.0.1:6380 "FRONT_REDIS_NODE1=127.0.0.1:6381 no-ssl" "FRONT_REDIS_NODE2=127.0.0.1:6382 no-ssl"
       "FRONT_REDIS_NODE3=127.0.0.1:6383 no-ssl")
   fi
+  if [ -e .run/etcd ]; then
+    etcd=(FRONT_ETCD=127.0.0.1:2390 FRONT_ETCD_NODE1=127.0.0.1:2391 FRONT_ETCD_NODE2=127.0.0.1:2392 FRONT_ETCD_NODE3=127.0.0.1:2393)
+  fi
   launch haproxy .run/haproxy.log env PATH="$PATH:/usr/sbin" FRONT_BIND=127.0.0.1:8440 FRONT_STATS=127.0.0.1:8404 \
     FRONT_CERT=.run/tls/localhost.pem FRONT_CA=.run/tls/ca.crt FRONT_CRL=.run/tls/ca.crl FRONT_NODE1=127.0.0.1:8443 FRONT_NODE2=127.0.0.1:8444 \
     FRONT_NODE3=127.0.0.1:8445 FRONT_PORT2=8444 FRONT_PORT3=8445 \
-    FRONT_DNS=127.0.0.1:53 FRONT_LOG=notice "${redis[@]}" haproxy -W -S unix@.run/haproxy.sock -f deploy/haproxy/haproxy.cfg
+    FRONT_DNS=127.0.0.1:53 FRONT_LOG=notice "${redis[@]}" "${etcd[@]}" haproxy -W -S unix@.run/haproxy.sock -f deploy/haproxy/haproxy.cfg
 }
 
 # What copies a node's database off site; it brings Litestream along, and ends it with itself.
@@ -320,6 +326,10 @@ EOT
     echo "  Redis        redis://NAME:TOKEN@127.0.0.1:6380, nodes on 6381 to 6383"
     echo "  Redis token  build/patronusctl token add NAME --role operator --redis NAME --private"
   fi
+  if [ -e .run/etcd ]; then
+    echo "  etcd         etcdctl --endpoints 127.0.0.1:2390 --user NAME:TOKEN, nodes on 2391 to 2393"
+    echo "  etcd token   build/patronusctl token add NAME --role operator --etcd NAME --private"
+  fi
   if [ -e .run/backup-targets ]; then echo "  copies       $(cat .run/backup-targets), by Litestream; build/patronusctl backup status"; fi
   if [ -e .run/demo/password ]; then echo "  demo login   $demo_admin, with the password in .run/demo/password"; fi
   if [ -e .run/setup-token ]; then echo "  setup token  .run/setup-token, to make the first administrator"; fi
@@ -377,7 +387,7 @@ run_in_foreground() {
 check_all_ports() {
   local node
   # shellcheck disable=SC2046
-  check_ports haproxy 8440 8404 $([ -e .run/redis ] && echo 6380)
+  check_ports haproxy 8440 8404 $([ -e .run/redis ] && echo 6380) $([ -e .run/etcd ] && echo 2390)
   # shellcheck disable=SC2046 # the ports are words
   for node in "${nodes[@]}"; do check_ports "$node" $(ports_of "$node"); done
 }
@@ -394,6 +404,7 @@ run() {
   if [ -d .run/dashboard1/raft ]; then had_data=1; fi
   if [ -n "${PLAIN:-}" ]; then touch .run/plain; else rm -f .run/plain; fi
   if [ -n "${REDIS:-}" ]; then touch .run/redis; else rm -f .run/redis; fi
+  if [ -n "${ETCD:-}" ]; then touch .run/etcd; else rm -f .run/etcd; fi
   check_all_ports
   if [ -n "${DETACH:-}" ]; then start_cluster "$had_data"; else run_in_foreground "$had_data"; fi
 }

@@ -13,6 +13,11 @@ file(GLOB REDIS_SOURCES CONFIGURE_DEPENDS redis/protocol/*.cpp)
 add_library(patronus_redis STATIC ${REDIS_SOURCES})
 target_link_libraries(patronus_redis PRIVATE patronus_options PUBLIC patronus_base)
 
+# gRPC connections and protobuf: takes bytes, uses no sockets.
+file(GLOB GRPC_SOURCES CONFIGURE_DEPENDS grpc/*.cpp)
+add_library(patronus_grpc STATIC ${GRPC_SOURCES})
+target_link_libraries(patronus_grpc PRIVATE patronus_options lib::protozero PUBLIC lib::nghttp2 patronus_io_base)
+
 # Runs Lua scripts: takes messages, uses no sockets or processes.
 file(GLOB SCRIPTS_SOURCES CONFIGURE_DEPENDS scripts/*.cpp)
 add_library(patronus_scripts STATIC ${SCRIPTS_SOURCES})
@@ -92,13 +97,13 @@ add_library(patronus_process STATIC process_state.cpp)
 target_link_libraries(patronus_process PRIVATE patronus_options)
 
 # The driver and everything it runs, shared by production and the simulator.
-file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS api/*.cpp clients/*.cpp driver/*.cpp etcd/*.cpp gateway/*.cpp
+file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS api/*.cpp clients/*.cpp driver/*.cpp etcd/*.cpp etcd/rpc/*.cpp gateway/*.cpp
   http/server/*.cpp metrics/*.cpp peer/*.cpp redis/*.cpp status/*.cpp streams/*.cpp web/*.cpp)
 list(FILTER DRIVER_SOURCES EXCLUDE REGEX "peer/session\\.cpp$")
 add_library(patronus_driver STATIC ${DRIVER_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
 target_include_directories(patronus_driver PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(patronus_driver PRIVATE patronus_options lib::prometheus-cpp
-  PUBLIC patronus_core patronus_peer patronus_http patronus_redis patronus_websocket patronus_json patronus_auth patronus_config patronus_sdwan patronus_findings
+  PUBLIC patronus_core patronus_peer patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_auth patronus_config patronus_sdwan patronus_findings
   patronus_offsite patronus_snapshot patronus_history patronus_sheets)
 
 file(GLOB CONFIG_SOURCES CONFIGURE_DEPENDS config/*.cpp)
@@ -143,13 +148,13 @@ target_link_libraries(patronus_dev PRIVATE patronus_options patronus_node_settin
 
 # patronusctl without its main(), so that tests can use it.
 file(GLOB CTL_SOURCES CONFIGURE_DEPENDS patronusctl/*.cpp patronusctl/base/*.cpp patronusctl/certificates/*.cpp
-  patronusctl/redis/*.cpp)
+  patronusctl/etcd/*.cpp patronusctl/redis/*.cpp)
 list(FILTER CTL_SOURCES EXCLUDE REGEX "patronusctl/main\\.cpp$")
 file(GLOB CTL_POSTGRES_SOURCES CONFIGURE_DEPENDS patronusctl/postgres/*.cpp)
 add_library(patronus_ctl STATIC ${CTL_SOURCES} ${CTL_POSTGRES_SOURCES})
 target_link_libraries(patronus_ctl PRIVATE patronus_options patronus_process lib::curl lib::libpq ${CMAKE_DL_LIBS}
   PUBLIC lib::cli11 patronus_sheets patronus_tls patronus_json patronus_findings patronus_config patronus_secrets patronus_storage patronus_loop patronus_node_settings
-  patronus_sdwan patronus_backup patronus_dev)
+  patronus_sdwan patronus_backup patronus_dev patronus_grpc)
 
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
 function(patronus_program NAME MAIN)
@@ -169,7 +174,7 @@ patronus_program(patronusctl patronusctl/main.cpp patronus_ctl)
 
 patronus_header_set(driver_headers ${STANDARD_HEADERS} io/driver/driver.h io/api/body.h io/api/call.h io/json/writer.h LIBRARIES lib::picojson)
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} io/patronusctl/commands.h io/patronusctl/verbs.h LIBRARIES lib::picojson lib::cli11)
-patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_websocket patronus_json patronus_findings patronus_sheets
+patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_findings patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_config patronus_node_settings patronus_offsite patronus_dev)
 patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
 patronus_precompile(driver_headers patronus_driver patronus_uv)

@@ -38,6 +38,8 @@ patronus_library(lmdb HEADER lmdb.h LIBRARY lmdb ARCHIVES liblmdb.a PACKAGE libl
 patronus_library(sqlite HEADER sqlite3.h LIBRARY sqlite3 ARCHIVES libsqlite3.a PACKAGE libsqlite3-dev)
 patronus_library(argon2 HEADER argon2.h LIBRARY argon2 ARCHIVES libargon2.a PACKAGE libargon2-dev)
 patronus_library(wslay HEADER wslay/wslay.h LIBRARY wslay ARCHIVES libwslay.a PACKAGE libwslay-dev)
+patronus_library(nghttp2 HEADER nghttp2/nghttp2.h LIBRARY nghttp2 ARCHIVES libnghttp2.a PACKAGE libnghttp2-dev)
+patronus_library(protozero HEADER protozero/pbf_reader.hpp PACKAGE libprotozero-dev)
 patronus_library(curl HEADER curl/curl.h LIBRARY curl ARCHIVES libcurl.a PACKAGE libcurl4-openssl-dev)
 patronus_library(jemalloc HEADER jemalloc/jemalloc.h LIBRARY jemalloc ARCHIVES libjemalloc_pic.a PACKAGE libjemalloc-dev)
 patronus_library(prometheus-cpp HEADER prometheus/text_serializer.h LIBRARY prometheus-cpp-core

@@ -45,12 +45,13 @@ inline constexpr Duration kBootstrapPatience = 3s;  // then a silent address doe
 // File descriptors. The reserved ones are for the node's own files and for links to other nodes.
 inline constexpr size_t kDescriptorsReserved = 320;
 inline constexpr size_t kDescriptorsSpare = 16;      // with fewer left, /health/ready?verbose reports it
-inline constexpr size_t kClientSocketsMax = 12'288;  // in use, in a TLS handshake, or closing
+inline constexpr size_t kClientSocketsMax = 14'336;  // in use, in a TLS handshake, or closing
 
 // HTTP.
 inline constexpr size_t kHttpConnectionsMax = 8'192;
 inline constexpr size_t kRedisConnectionsMax =
     2'048;                                       // other limits of that protocol are in io/redis/limits.h
+inline constexpr size_t kGrpcConnectionsMax = 2'048;  // and in io/grpc/limits.h
 inline constexpr Duration kShortageShown = 10s;  // after a client was disconnected to admit another one
 inline constexpr size_t kProxyWeight = 8;  // a trusted proxy may have this many times a client's connections
 inline constexpr size_t kHttpTargetBytesMax = 8 * kKiB;
@@ -86,6 +87,7 @@ inline constexpr Duration kRelaySilenceMax =
 // Streams: watches and WebSockets.
 inline constexpr size_t kStreamsMax = 4'096;              // through one node
 inline constexpr size_t kStreamUnwrittenMax = 64 * kKiB;  // a client with more unread bytes is sent nothing
+inline constexpr size_t kStreamMessagesPerTurn = 64;      // from a gRPC client
 inline constexpr size_t kWatchesMax = 50'000;             // of all streams
 inline constexpr size_t kWatchesPerStream = 256;
 inline constexpr size_t kWatchListBytesMax = 256 * kKiB;

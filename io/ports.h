@@ -25,13 +25,16 @@ namespace patronus {
 // Identifies a byte stream. The driver assigns the number and never reuses it.
 using ConnId = uint64_t;
 
-enum class ListenPort : uint8_t { kPeer, kHttp, kRedis };
+enum class ListenPort : uint8_t { kPeer, kHttp, kRedis, kEtcd };
 
 // The other end of an accepted stream.
 struct Remote {
   std::string ip;          // without a port; empty if there is no network
   bool secure = false;     // the stream is encrypted
   bool lacks_tls = false;  // it isn't, although it came to the port for HTTPS
+  // Of a certificate that a client of etcd has shown: the token that it names, and the name of its key.
+  std::string token = {};
+  std::string key = {};
 };
 
 class Ports {

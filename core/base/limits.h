@@ -322,6 +322,8 @@ inline constexpr size_t kLockWaitersShown = 1'000;  // counted for a list of loc
 // Tokens of programs.
 inline constexpr size_t kApiTokenNameBytesMax = 128;
 inline constexpr size_t kApiTokenNamespacesMax = 32;
+inline constexpr size_t kApiTokenKeysMax = 32;  // client certificates of one token
+inline constexpr size_t kKeyNameBytes = 64;     // a SHA-256 in hexadecimal
 inline constexpr int64_t kRedisDatabases = 16;  // for SELECT, as Redis has by default
 
 // Comparison of states.

@@ -173,7 +173,9 @@ enum class Mutant {
   kIgnoreWatched,             // EXEC runs although a watched key has changed
   kLoseUndelivered,           // what a blocking pop took is lost if its node dies before the client has it
   kPopOutOfTurn,              // a blocking pop takes an element although others have waited longer
-  kFailKeyRequests,           // every request for keys is answered with 500
+  kProgressTooEarly,          // an etcd client is told of progress while one of its watches lacks changes
+  kWithdrawRepeated,  // a client that has left takes the key of its repeated request for an etcd lock along
+  kFailKeyRequests,   // every request for keys is answered with 500
 };
 
 #ifdef PATRONUS_MUTANTS

@@ -31,5 +31,6 @@ inline constexpr Version kSiteDetails = 2;        // tags, coordinates and maint
 inline constexpr Version kPathSelection = 2;      // apply() selects the path of each policy
 inline constexpr Version kClusterSettings = 2;    // settings, weights and secrets that the cluster shares
 inline constexpr Version kCollections = 2;        // collections, and Redis commands as they are in the log
+inline constexpr Version kEtcdClients = 2;        // compaction; tokens with an etcd namespace or certificates
 
 }  // namespace patronus::protocol

@@ -51,6 +51,7 @@ inline constexpr std::tuple kOperations = [] {
       Operation<PutOp>{kOperator},
       Operation<DeleteOp>{kOperator},
       Operation<BatchOp>{kOperator, audit_batch},
+      Operation<CompactOp>{kOperator},
       Operation<ClearOp>{kOperator,
                          [](const auto& op, auto& result) {
                            return audited(op.drops_settings ? "namespace.delete" : "namespace.clear", op.ns,

@@ -25,7 +25,7 @@ namespace patronus {
 // In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
 // follows.
 using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
-                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp>;
+                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>

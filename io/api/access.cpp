@@ -45,8 +45,14 @@ Problem only_for_its_namespaces(const Gateway& gateway, const Caller& caller) {
   if (const ApiToken* token = gateway.store().api_token(caller.user)) {
     std::ranges::for_each(token->namespaces, add);
     if (!token->redis_namespace.empty()) add(token->redis_namespace + " and its Redis databases");
+    if (!token->etcd_namespace.empty()) add(token->etcd_namespace);
   }
   return Problem::forbidden("forbidden", "this token is only for keys and locks in the namespaces " + names);
+}
+
+std::string_view namespace_in_path(const Operation& operation, const http::Request& request) {
+  const bool is_in_path = operation.path.find("/{namespace}") != std::string_view::npos;
+  return is_in_path && operation.need != Need::kAdmin ? request.segments[3] : std::string_view();
 }
 
 }  // namespace
@@ -96,6 +102,10 @@ Who identify_at_application(Gateway& gateway, auth::Crypto& crypto, const http::
   return who_of(gateway.identify(shown::Sessions{ids}, now, stale_will_do));
 }
 
+Who identify_by_certificate(Gateway& gateway, const Remote& remote, Now now, bool stale_will_do) {
+  return who_of(gateway.identify(shown::Certificate{remote.token, remote.key}, now, stale_will_do));
+}
+
 std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& request, Now now) {
   const std::string* header = request.header("authorization");
   if (header == nullptr) return std::nullopt;
@@ -106,14 +116,14 @@ std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& req
   return std::nullopt;
 }
 
-std::string_view namespace_in(const Operation& operation, const http::Request& request) {
-  if (operation.need == Need::kAdmin) return {};
-  const bool is_in_path = operation.path.find("/{namespace}") != std::string_view::npos;
-  return is_in_path ? std::string_view(request.segments[3]) : operation.ns;
+std::string_view namespace_in(const Gateway& gateway, const Caller& caller, const Operation& operation,
+                              const http::Request& request) {
+  return operation.in_etcd_namespace ? gateway.etcd_namespace(caller) : namespace_in_path(operation, request);
 }
 
 bool depends_on_grants(const Operation& operation, const http::Request& request) {
-  return operation.programs == Programs::kByAnyNamespace || !namespace_in(operation, request).empty();
+  return operation.programs == Programs::kByAnyNamespace || operation.in_etcd_namespace ||
+         !namespace_in_path(operation, request).empty();
 }
 
 std::optional<Problem> rights_problem(const Gateway& gateway, const Caller* caller,
@@ -121,7 +131,7 @@ std::optional<Problem> rights_problem(const Gateway& gateway, const Caller* call
   if (caller == nullptr && operation.need < Need::kMember) return std::nullopt;
   if (caller == nullptr) return unauthorized("this needs a token: Authorization: Bearer <access_token>");
   const Action action = operation.need >= Need::kOperator ? Action::kWrite : Action::kRead;
-  if (const std::string_view ns = namespace_in(operation, request); !ns.empty())
+  if (const std::string_view ns = namespace_in(gateway, *caller, operation, request); !ns.empty())
     return namespace_problem(gateway, *caller, action, ns);
   if (operation.programs == Programs::kByAnyNamespace && gateway.authorize_anywhere(*caller, action))
     return std::nullopt;

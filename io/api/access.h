@@ -13,6 +13,7 @@
 #include "io/gateway/credentials.h"
 #include "io/gateway/gateway.h"
 #include "io/http/message.h"
+#include "io/ports.h"
 
 namespace patronus::api {
 
@@ -27,12 +28,16 @@ using Who = std::variant<Nobody, Caller, NotYet, Problem>;
 [[nodiscard]] Who identify_at_application(Gateway& gateway, auth::Crypto& crypto,
                                           const http::Request& request, std::string_view host, Now now,
                                           bool stale_will_do);
+// By the certificate that the client has shown.
+[[nodiscard]] Who identify_by_certificate(Gateway& gateway, const Remote& remote, Now now,
+                                          bool stale_will_do);
 // By a session's refresh token ("Session …") or the cluster secret's recovery_token() ("Recovery …"). Nullopt
 // if the request has neither.
 [[nodiscard]] std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& request, Now now);
 
 // The namespace that the operation reads or writes; empty if it has none, or needs an administrator.
-[[nodiscard]] std::string_view namespace_in(const Operation& operation, const http::Request& request);
+[[nodiscard]] std::string_view namespace_in(const Gateway& gateway, const Caller& caller,
+                                            const Operation& operation, const http::Request& request);
 // Why the caller may not make this request; nullopt if it may. `caller` is null if no token was sent.
 [[nodiscard]] std::optional<Problem> rights_problem(const Gateway& gateway, const Caller* caller,
                                                     const Operation& operation, const http::Request& request);

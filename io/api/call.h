@@ -80,6 +80,7 @@ struct Pause {
   };
   Instant until;
   std::function<Step(Reason, Now)> then;
+  std::function<bool()> is_over = nullptr;  // asked when entries were applied; then it continues early
 };
 
 // A response with a write that nobody waits for.

@@ -14,9 +14,8 @@
 namespace patronus::api {
 namespace {
 
-// Where Redis clients without databases of their own, and etcd clients, keep their keys.
+// Where Redis clients without databases of their own keep their keys.
 constexpr std::string_view kOfRedisClients = "redis";
-constexpr std::string_view kOfEtcdClients = "etcd";
 
 NamespaceFigures figures_of_namespace(const Store& store, const std::string& name) {
   const NamespaceSettings& settings = store.registry().settings(name);
@@ -91,10 +90,11 @@ std::vector<std::string> exposed_namespaces(const Store& store) {
     for (int64_t number = 0; number < limits::kRedisDatabases; ++number)
       look_at(redis_database(first, number));
   };
-  look_at(std::string(kOfEtcdClients));
+  look_at(std::string(kSharedEtcdNamespace));
   look_at_databases(kOfRedisClients);
   for (const auto& [id, token] : store.registry().tokens()) {
     if (!token.redis_namespace.empty()) look_at_databases(token.redis_namespace);
+    if (!token.etcd_namespace.empty()) look_at(token.etcd_namespace);
   }
   if (found.empty() || !has_readers_below_admin(store)) return {};
   return {found.begin(), found.end()};

@@ -101,7 +101,7 @@ void put_namespace(json::Writer& out, const Store& store, const NamespaceView& v
   out.field("mod_revision", view.revision.value).begin_object("usage");
   out.field("keys", space.count()).field("bytes", space.used_bytes());
   out.field("history_bytes", store.change_log().bytes(view.name));
-  out.field("oldest_revision", store.change_log().of(view.name).compacted().value).end().end();
+  out.field("oldest_revision", store.change_log().of(view.name).oldest().value).end().end();
 }
 
 http::Response namespace_response(int status, const Store& store, const NamespaceView& view) {

@@ -78,7 +78,7 @@ struct Operation {
   std::string_view description = {};
   Need need = Need::kNobody;
   Programs programs = Programs::kByNamespace;
-  std::string_view ns = {};  // the namespace that it concerns, if the path doesn't name one
+  bool in_etcd_namespace = false;  // it concerns that of the caller, and the path names none
   Freshness freshness = Freshness::kAny;
   bool writes = false;         // to the log; such requests count for the user's share of pending writes
   bool is_exact = false;       // other spellings and methods lead to the next template that matches

@@ -21,6 +21,7 @@ std::span<const Operation> certificate_operations();
 std::span<const Operation> cluster_operations();
 std::span<const Operation> config_operations();
 std::span<const Operation> etcd_cluster_operations();
+std::span<const Operation> etcd_election_operations();
 std::span<const Operation> etcd_key_operations();
 std::span<const Operation> etcd_lease_operations();
 std::span<const Operation> group_operations();
@@ -58,27 +59,47 @@ struct Resource {
   std::string_view tag;  // in openapi.json
   std::span<const Operation> (*operations)();
 };
-constexpr Resource kResources[] = {
-    {"dashboard", page_operations},     {"health", health_operations},
-    {"health", certificate_operations}, {"cluster", cluster_operations},
-    {"cluster", member_operations},     {"cluster", join_operations},
-    {"cluster", upgrade_operations},    {"admin", admin_operations},
-    {"admin", snapshot_operations},     {"admin", restore_operations},
-    {"admin", backup_operations},       {"state", key_operations},
-    {"state", batch_operations},        {"state", watch_operations},
-    {"streams", socket_operations},     {"etcd", etcd_key_operations},
-    {"etcd", etcd_lease_operations},    {"etcd", etcd_cluster_operations},
-    {"state", lease_operations},        {"state", lock_operations},
-    {"auth", login_operations},         {"auth", password_operations},
-    {"auth", session_operations},       {"users", user_operations},
-    {"users", token_operations},        {"applications", application_operations},
-    {"sites", site_operations},         {"policies", policy_operations},
-    {"paths", path_operations},         {"paths", history_operations},
-    {"audit", audit_operations},        {"namespaces", namespace_operations},
-    {"users", group_operations},        {"cluster", config_operations},
-    {"cluster", secret_operations},     {"cluster", weight_operations},
-    {"sites", import_operations},       {"sites", alarm_operations},
-    {"state", holder_operations},       {"state", redis_command_operations}};
+constexpr Resource kResources[] = {{"dashboard", page_operations},
+                                   {"health", health_operations},
+                                   {"health", certificate_operations},
+                                   {"cluster", cluster_operations},
+                                   {"cluster", member_operations},
+                                   {"cluster", join_operations},
+                                   {"cluster", upgrade_operations},
+                                   {"admin", admin_operations},
+                                   {"admin", snapshot_operations},
+                                   {"admin", restore_operations},
+                                   {"admin", backup_operations},
+                                   {"state", key_operations},
+                                   {"state", batch_operations},
+                                   {"state", watch_operations},
+                                   {"streams", socket_operations},
+                                   {"etcd", etcd_key_operations},
+                                   {"etcd", etcd_lease_operations},
+                                   {"etcd", etcd_cluster_operations},
+                                   {"etcd", etcd_election_operations},
+                                   {"state", lease_operations},
+                                   {"state", lock_operations},
+                                   {"auth", login_operations},
+                                   {"auth", password_operations},
+                                   {"auth", session_operations},
+                                   {"users", user_operations},
+                                   {"users", token_operations},
+                                   {"applications", application_operations},
+                                   {"sites", site_operations},
+                                   {"policies", policy_operations},
+                                   {"paths", path_operations},
+                                   {"paths", history_operations},
+                                   {"audit", audit_operations},
+                                   {"namespaces", namespace_operations},
+                                   {"users", group_operations},
+                                   {"cluster", config_operations},
+                                   {"cluster", secret_operations},
+                                   {"cluster", weight_operations},
+                                   {"sites", import_operations},
+                                   {"sites", alarm_operations},
+                                   {"state", holder_operations},
+                                   {"state", redis_command_operations}};
 
 constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
 

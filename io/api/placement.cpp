@@ -29,21 +29,29 @@ bool stands_out(const NodeContext& node, const Member& member) {
   });
 }
 
-}  // namespace
-
-std::string zone_of(const Store& store, const NodeId& id) {
-  const std::optional<KeyView> stored = store.get(kZoneNamespace, id);
+std::string record_of(const Store& store, std::string_view ns, const NodeId& id) {
+  const std::optional<KeyView> stored = store.get(ns, id);
   return stored ? std::string(stored->value) : std::string();
 }
 
-std::optional<BatchOp> missing_zone(const Store& store, const NodeId& id, const std::string& zone) {
-  if (zone_of(store, id) == zone || store.rooms().system < limits::kKiB) return std::nullopt;
-  return settings_batch(kZoneNamespace, id, zone.empty() ? std::nullopt : std::optional(zone), std::nullopt);
+}  // namespace
+
+std::string zone_of(const Store& store, const NodeId& id) { return record_of(store, kZoneNamespace, id); }
+
+std::string etcd_address_of(const Store& store, const NodeId& id) {
+  return record_of(store, kEtcdAddressNamespace, id);
+}
+
+std::optional<BatchOp> missing_record(const Store& store, std::string_view ns, const NodeId& id,
+                                      const std::string& text) {
+  if (record_of(store, ns, id) == text || store.rooms().system < limits::kKiB) return std::nullopt;
+  return settings_batch(ns, id, text.empty() ? std::nullopt : std::optional(text), std::nullopt);
 }
 
 std::optional<BatchOp> outdated_placement(const Store& store) {
-  for (const auto& [ns, prefix] :
-       {std::pair{kZoneNamespace, std::string_view()}, {kConfigNamespace, kWeightKeyPrefix}}) {
+  for (const auto& [ns, prefix] : {std::pair{kZoneNamespace, std::string_view()},
+                                   {kEtcdAddressNamespace, ""},
+                                   {kConfigNamespace, kWeightKeyPrefix}}) {
     const ListQuery all{std::string(ns), std::string(prefix), "", 2 * limits::kMembersMax, false};
     for (const auto& item : store.list(all).items) {
       const NodeId id = item.key.substr(prefix.size());

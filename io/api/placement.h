@@ -1,5 +1,5 @@
-// What the state says about each member besides its membership: its zone, and its share of the clients. And
-// what follows for leadership, and for the loss of a zone.
+// What the state says about each member besides its membership: its zone, its address for gRPC, and its share
+// of the clients. And what follows for leadership, and for the loss of a zone.
 #pragma once
 
 #include <cstdint>
@@ -16,15 +16,18 @@ namespace patronus::api {
 
 // Each member keeps its zone here under its id, so that it is known while the member is down.
 inline constexpr std::string_view kZoneNamespace = "_zones";
+// The same for the address of its listener for etcd's clients.
+inline constexpr std::string_view kEtcdAddressNamespace = "_etcd_addresses";
 // A setting of the cluster. No node can override it, or nodes would pass leadership back and forth.
 inline constexpr std::string_view kLeaderZoneSetting = "leader_zone";
 
 // Empty if it has none.
 [[nodiscard]] std::string zone_of(const Store& store, const NodeId& id);
-// A write that records this zone of the member; nullopt if it is recorded.
-[[nodiscard]] std::optional<BatchOp> missing_zone(const Store& store, const NodeId& id,
-                                                  const std::string& zone);
-// A write that deletes the zone or the weight of a node that was removed; nullopt if there is none.
+[[nodiscard]] std::string etcd_address_of(const Store& store, const NodeId& id);
+// A write that records this text of the member in one of the two namespaces; nullopt if it is recorded.
+[[nodiscard]] std::optional<BatchOp> missing_record(const Store& store, std::string_view ns, const NodeId& id,
+                                                    const std::string& text);
+// A write that deletes a record or the weight of a node that was removed; nullopt if there is none.
 [[nodiscard]] std::optional<BatchOp> outdated_placement(const Store& store);
 
 [[nodiscard]] uint8_t weight_of(const Store& store, const NodeId& id);

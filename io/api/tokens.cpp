@@ -1,5 +1,6 @@
 #include "io/api/tokens.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,8 @@ void put_token(json::Writer& out, std::string_view id, const ApiToken& token) {
       .begin_array("namespaces");
   for (const std::string& ns : token.namespaces) out.value(ns);
   json::text_or_null(out.end(), "redis_namespace", token.redis_namespace);
+  json::text_or_null(out, "etcd_namespace", token.etcd_namespace);
+  out.field("certificates", token.keys.size());
   out.field("created_at", rfc3339(token.created_wall_ms)).field("created_by", token.created_by);
   time_or_null(out, "expires_at", token.expires_wall_ms);
 }
@@ -65,6 +68,7 @@ struct NewToken {
   UserRole role = UserRole::kViewer;
   std::vector<std::string> namespaces;
   std::string redis_namespace;
+  std::string etcd_namespace;
   int64_t expires_ms = 0;
 };
 const Object kNewToken{
@@ -76,8 +80,18 @@ const Object kNewToken{
      {"redis_namespace", optional(text(limits::kRedisNamespaceBytesMax)),
       "Gives the token 16 Redis databases of its own: the namespaces NAME and NAME-1 to NAME-15. It permits "
       "only these, and `namespaces`."},
+     {"etcd_namespace", optional(text(limits::kNamespaceBytesMax)),
+      "Gives the token a namespace of its own for etcd's API. It permits only that, and the others that it "
+      "names."},
      {"expires_at", optional(kTime)}}};
 const Object kCreatedToken{"", {{"token", kText, "For Authorization: Bearer."}}, &kToken};
+
+std::string read_own_namespace(json::Fields& in, std::string_view field, size_t bytes_max) {
+  const std::optional<std::string> name = in.optional_string(field, {.bytes_min = 1, .bytes_max = bytes_max});
+  if (const auto fault = name ? namespace_fault(*name) : std::nullopt)
+    in.error(field, "is '" + *name + "': " + *fault);
+  return name.value_or("");
+}
 
 std::variant<NewToken, Problem> read_new_token(const http::Request& request, int64_t now_ms) {
   return read_body<NewToken>(request, limits::kAccountBodyBytesMax, [&](json::Fields& in, NewToken& token) {
@@ -96,12 +110,8 @@ std::variant<NewToken, Problem> read_new_token(const http::Request& request, int
     for (const std::string& ns : token.namespaces) {
       if (const auto fault = namespace_fault(ns)) in.error("namespaces", "has '" + ns + "': " + *fault);
     }
-    if (const auto first = in.optional_string(
-            "redis_namespace", {.bytes_min = 1, .bytes_max = limits::kRedisNamespaceBytesMax})) {
-      if (const auto fault = namespace_fault(*first))
-        in.error("redis_namespace", "is '" + *first + "': " + *fault);
-      token.redis_namespace = *first;
-    }
+    token.redis_namespace = read_own_namespace(in, "redis_namespace", limits::kRedisNamespaceBytesMax);
+    token.etcd_namespace = read_own_namespace(in, "etcd_namespace", limits::kNamespaceBytesMax);
     const std::optional<std::string> expires = in.optional_string("expires_at", {.bytes_max = 64});
     if (!expires) return;
     const std::optional<int64_t> at = parse_time(*expires);
@@ -127,11 +137,17 @@ Step create_token(Services& node, Call& call, Now now) {
   }
   auto& wanted = std::get<NewToken>(body);
   // A node of version 1 would store such a token, but could not decode it.
-  if (wanted.role == UserRole::kMember || !wanted.redis_namespace.empty()) {
+  if (wanted.role == UserRole::kMember || !wanted.redis_namespace.empty() || !wanted.etcd_namespace.empty()) {
     if (const auto refusal = refuse_version_one(node.gateway.store())) return *refusal;
   }
-  const ApiToken token{std::move(wanted.name), wanted.role,       std::move(wanted.namespaces),     now_ms,
-                       wanted.expires_ms,      call.caller->user, std::move(wanted.redis_namespace)};
+  const ApiToken token{std::move(wanted.name),
+                       wanted.role,
+                       std::move(wanted.namespaces),
+                       now_ms,
+                       wanted.expires_ms,
+                       call.caller->user,
+                       std::move(wanted.redis_namespace),
+                       std::move(wanted.etcd_namespace)};
   const std::string secret = auth::new_api_token(node.crypto);
   const std::string id = auth::api_token_id(secret, node.crypto);
   std::string text;
@@ -147,6 +163,41 @@ Step revoke_token(Services&, Call& call, Now) {
   const std::string& id = call.request.segments[3];
   if (key_fault(id)) return no_such_token();
   return write_token(*call.caller, id, true, {StepKind::kDelete, id, Blob(), ""}, no_content());
+}
+
+const Object kNewCertificate{"",
+                             {{"key", text(limits::kKeyNameBytes),
+                               "The SHA-256 of its public key's bits, in lower-case hexadecimal."}}};
+
+Step add_certificate(Services& node, Call& call, Now) {
+  const std::variant<std::string, Problem> body = read_body<std::string>(
+      call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, std::string& key) {
+        key = in.required_string("key",
+                                 {.bytes_min = limits::kKeyNameBytes, .bytes_max = limits::kKeyNameBytes});
+        if (key.find_first_not_of("0123456789abcdef") != std::string::npos)
+          in.error("key", "is not lower-case hexadecimal");
+      });
+  if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
+  const Store& store = node.gateway.store();
+  if (const auto refusal = refuse_version_one(store)) return *refusal;
+  const std::string& id = call.request.segments[3];
+  const ApiToken* present = store.api_token(id);
+  if (present == nullptr) return no_such_token();
+  ApiToken token = *present;
+  if (std::ranges::find(token.keys, std::get<std::string>(body)) != token.keys.end()) return no_content();
+  if (token.keys.size() == limits::kApiTokenKeysMax) {
+    return Problem::conflict("too_many_certificates",
+                             "the token has " + std::to_string(limits::kApiTokenKeysMax) +
+                                 " certificates; add another token, and revoke this one once nobody uses it");
+  }
+  token.keys.push_back(std::get<std::string>(body));
+  BatchOp op =
+      settings_batch(kApiTokenNamespace, id, encode(token), revision_of_key(store, kApiTokenNamespace, id));
+  return Write{write_by(*call.caller, std::move(op)), [](const WriteResult& result, Now) -> Step {
+                 if (result.outcome == Outcome::kOk) return no_content();
+                 if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
+                 return Problem::conflict("conflict", "the token has just changed; try again").with_retry();
+               }};
 }
 
 const Operation kTokenOperations[] = {
@@ -178,6 +229,19 @@ const Operation kTokenOperations[] = {
      .results = {{204, "Revoked."}},
      .errors = {404},
      .handler = revoke_token},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/tokens/{id}/certificates",
+     .id = "addTokenCertificate",
+     .summary = "Lets a client certificate stand for a token, in etcd's gRPC API",
+     .description =
+         "Its common name must be the token's id. Anybody may have signed it. It ends with the token.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .body = {object(kNewCertificate)},
+     .results = {{204, "Added."}},
+     .errors = {404, 409},
+     .handler = add_certificate},
 };
 
 }  // namespace

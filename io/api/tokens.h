@@ -14,9 +14,11 @@ inline const Object kToken{
     {{"id", kText},
      {"name", kText},
      {"role", kRole},
-     {"namespaces", list_of(kText), "Empty: no limit, unless it has a redis_namespace."},
+     {"namespaces", list_of(kText), "Empty: no limit, unless it has a redis_namespace or etcd_namespace."},
      {"redis_namespace", or_null(kText),
       "The namespace of its Redis database 0, if it has databases of its own."},
+     {"etcd_namespace", or_null(kText), "That of its keys of etcd's API, if it has one of its own."},
+     {"certificates", kInteger, "How many client certificates stand for it."},
      {"created_at", kTime},
      {"created_by", kText, "A user's id."},
      {"expires_at", or_null(kTime)}}};

@@ -187,7 +187,7 @@ namespace {
 
 class EventFormat final : public WatchFormat {
  public:
-  std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) const override {
+  std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override {
     return next_events(watched, log, applied, bytes_max);
   }
   std::string progress(const WatchList& watched) const override { return progress_event(watched); }

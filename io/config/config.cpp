@@ -133,6 +133,9 @@ const std::vector<Setting>& settings() {
        "linearizable: a Redis client reads what any other one wrote before; stale: it may miss the latest "
        "writes, but no "
        "node is asked"},
+      {"ETCD_ADDR", "off",
+       "where etcd's gRPC API is served, with the certificate of HTTPS: such as 0.0.0.0:2379; on a loopback "
+       "address also without TLS"},
       {"ADVERTISE_ADDR", "the address of HTTPS or plain HTTP",
        "host:port under which clients reach this node; the host's name stands for a wildcard"},
       {"PEER_ADDR", "0.0.0.0:7443", "where the other nodes reach this one; without TLS 127.0.0.1:7443"},

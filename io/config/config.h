@@ -47,6 +47,8 @@ struct Config {
   std::optional<Address> listen_plain;
   std::optional<Address> listen_redis;  // uses https_tls, unless it is a loopback address
   bool redis_reads_stale = false;
+  // Uses https_tls if there is one. On a loopback address clients may also do without.
+  std::optional<Address> listen_etcd;
   Address peer_address;
   std::optional<TlsPaths> peer_tls;           // without it nodes use plain text, on loopback only
   std::optional<PathSetting> revocations;     // revocation lists, signed by peer_tls's authority

@@ -89,25 +89,27 @@ void read_plain(Reading& in, Config& config) {
   config.listen_plain = address;
 }
 
+// For the clients of another protocol.
+std::optional<Address> read_client_port(Reading& in, std::string_view name, const std::string& usual_port) {
+  const std::string text = in.text(name, "off");
+  if (in.is_off(name)) return std::nullopt;
+  const bool has_certificate = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
+  std::optional<Address> address =
+      read_address(in, name, (has_certificate ? "0.0.0.0:" : "127.0.0.1:") + usual_port);
+  if (!address || address->is_loopback() || has_certificate) return address;
+  in.wrong(name, text,
+           std::string("is not a loopback address, so clients need TLS; set PATRONUS_TLS_CERT and "
+                       "PATRONUS_TLS_KEY to ") +
+               kHowToGetCertificates + ", or use for example 127.0.0.1:" + std::to_string(address->port));
+  return std::nullopt;
+}
+
 void read_redis(Reading& in, Config& config) {
   const std::string reads = ascii_lower(in.text("REDIS_READS", "linearizable"));
   if (reads != "linearizable" && reads != "stale")
     in.wrong("REDIS_READS", reads, "is neither; use linearizable or stale");
   config.redis_reads_stale = reads == "stale";
-  const std::string text = in.text("REDIS_ADDR", "off");
-  if (in.is_off("REDIS_ADDR")) return;
-  const bool has_certificate = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
-  const std::optional<Address> address =
-      read_address(in, "REDIS_ADDR", has_certificate ? "0.0.0.0:6379" : "127.0.0.1:6379");
-  if (!address) return;
-  if (!address->is_loopback() && !has_certificate) {
-    in.wrong("REDIS_ADDR", text,
-             std::string("is not a loopback address, so clients need TLS; set PATRONUS_TLS_CERT and "
-                         "PATRONUS_TLS_KEY to ") +
-                 kHowToGetCertificates + ", or use for example 127.0.0.1:" + std::to_string(address->port));
-    return;
-  }
-  config.listen_redis = address;
+  config.listen_redis = read_client_port(in, "REDIS_ADDR", "6379");
 }
 
 // True if TLS between nodes is requested, even if the settings have errors.
@@ -210,6 +212,7 @@ void read_listen_ports(Reading& in, Config& config) {
   read_https(in, config);
   read_plain(in, config);
   read_redis(in, config);
+  config.listen_etcd = read_client_port(in, "ETCD_ADDR", "2379");
   read_peer_listen_port(in, config);
   read_revocations(in, config);
   read_node_authority(in, config);

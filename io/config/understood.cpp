@@ -55,6 +55,7 @@ std::vector<std::pair<std::string, std::string>> understood_settings(const Confi
       {"LISTEN_PLAIN", address_or_off(config.listen_plain)},
       {"REDIS_ADDR", address_or_off(config.listen_redis)},
       {"REDIS_READS", config.redis_reads_stale ? "stale" : "linearizable"},
+      {"ETCD_ADDR", address_or_off(config.listen_etcd)},
       {"ADVERTISE_ADDR", config.advertised_api},
       {"PEER_ADDR", config.peer_address.text()},
       {"PEER_CA", peer.authority.path},

@@ -37,7 +37,8 @@ struct DefaultPort {
   uint16_t first;
 };
 // The port for peers isn't the usual one, which `make run` may need.
-constexpr DefaultPort kDefaultPorts[] = {{"LISTEN_PLAIN", 8080}, {"REDIS_ADDR", 6379}, {"PEER_ADDR", 17443}};
+constexpr DefaultPort kDefaultPorts[] = {
+    {"LISTEN_PLAIN", 8080}, {"REDIS_ADDR", 6379}, {"ETCD_ADDR", 2379}, {"PEER_ADDR", 17443}};
 
 int report(const std::string& text, int exit_code = kExitError) {
   std::fprintf(stderr, "patronusd: %s\n", text.c_str());
@@ -122,6 +123,9 @@ void print_welcome(const Config& config, const Directory& directory, const Crede
   if (config.listen_redis)
     text += std::string("  Redis        redis://") + kTokenUser + ":" + token + "@" +
             config.listen_redis->text() + "\n";
+  if (config.listen_etcd)
+    text += "  etcd         etcdctl --endpoints " + config.listen_etcd->text() + " --user " + kTokenUser +
+            ":" + token + "\n";
   text += "  data         " + directory.path() +
           (directory.is_temporary() ? ", deleted at the end; --data-dir DIR keeps it" : "") + "\n\n";
   text += "Try it: patronusctl " +

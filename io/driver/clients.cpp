@@ -14,6 +14,7 @@ namespace patronus {
 void Driver::follow_shortage() {
   std::string shortage = http_.shortage(now_);
   if (shortage.empty()) shortage = redis_.shortage(now_);
+  if (shortage.empty()) shortage = etcd_.shortage(now_);
   if (process_.max_fds > 0 && process_.open_fds + limits::kDescriptorsSpare > process_.max_fds) {
     shortage = std::to_string(static_cast<uint64_t>(process_.open_fds)) + " of " +
                std::to_string(static_cast<uint64_t>(process_.max_fds)) +

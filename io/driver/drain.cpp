@@ -35,16 +35,18 @@ void Driver::drain_if_leaving() {
 }
 
 void Driver::continue_drain() {
+  etcd_.close_listener(now_);
   if (draining_->left || now_.mono < draining_->listener_closes) return;
   http_.close_listener(now_);
   redis_.close_listener();
+  etcd_.refuse_calls();
   if (draining_->until_removed) return;
   // Finish the current checkpoint too, so that the next start has less log to replay. But a large one on a
   // slow disk must not keep the node from stopping (simulator, seed 865).
   const bool is_late = now_.mono >= draining_->listener_closes + limits::kDrainCheckpointPatience;
   const bool checkpointed = !checkpoint_since_ || checkpoint_waits_ || log_is_full_ || is_late;
-  const bool idle = http_.may_end() && redis_.may_end() && !ports_.has_arrivals(ListenPort::kHttp) &&
-                    node_.may_leave(now_) && checkpointed;
+  const bool idle = http_.may_end() && redis_.may_end() && etcd_.may_end() &&
+                    !ports_.has_arrivals(ListenPort::kHttp) && node_.may_leave(now_) && checkpointed;
   if (!idle && now_.mono < draining_->leave_by) return;
   draining_->left = true;
   links_.say_goodbye();

@@ -48,6 +48,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
                 node_, gateway_, secrets_, ports, *this, metrics_),
       http_(options.clients, services_, *this),
       redis_(std::move(options.redis), gateway_, ports, metrics_),
+      etcd_(std::move(options.etcd), services_, http_),
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
                node_.raft().hard_state()),
       segments_(options.log_segments),
@@ -84,6 +85,8 @@ ConnId Driver::accepted(ListenPort listen_port, const Remote& remote) {
   if (listen_port == ListenPort::kPeer) return links_.accept(conn, now_.mono, remote.ip) ? conn : 0;
   if (listen_port == ListenPort::kRedis) {
     redis_.accept(conn, remote);
+  } else if (listen_port == ListenPort::kEtcd) {
+    etcd_.accept(conn, remote, now_);
   } else {
     http_.accept(conn, remote, now_);
   }
@@ -107,6 +110,8 @@ void Driver::received(ConnId conn, std::string_view bytes) {
     links_.received(conn, bytes, now_.mono);
   } else if (redis_.owns(conn)) {
     redis_.received(conn, bytes, now_);
+  } else if (etcd_.owns(conn)) {
+    etcd_.received(conn, bytes, now_);
   } else {
     http_.received(conn, bytes, now_);
   }
@@ -118,6 +123,8 @@ void Driver::end_of_input(ConnId conn) {
     links_.ended(conn, LinkEnd::kEndOfFile, now_.mono);
   } else if (redis_.owns(conn)) {
     redis_.end_of_input(conn);
+  } else if (etcd_.owns(conn)) {
+    etcd_.close(conn);
   } else {
     http_.end_of_input(conn, now_);
   }
@@ -129,6 +136,8 @@ void Driver::ended(ConnId conn, LinkEnd how) {
     links_.ended(conn, how, now_.mono);
   } else if (redis_.owns(conn)) {
     redis_.ended(conn);
+  } else if (etcd_.owns(conn)) {
+    etcd_.ended(conn);
   } else {
     http_.ended(conn);
   }
@@ -137,6 +146,7 @@ void Driver::ended(ConnId conn, LinkEnd how) {
 void Driver::written(ConnId conn, size_t bytes) {
   if (links_.owns(conn)) return;
   now_ = ports_.now();
+  if (etcd_.owns(conn)) return etcd_.written(conn, bytes, now_);
   redis_.owns(conn) ? redis_.written(conn, bytes) : http_.written(conn, bytes, now_);
 }
 
@@ -397,7 +407,9 @@ void Driver::flush() {
   // way to their disks is longer.
   links_.flush(now_.mono);
   write_log();
+  etcd_.prepare(now_);
   http_.flush(now_);
+  etcd_.flush(now_);
   redis_.flush(now_);
   // What clients have asked for since.
   flush_node();
@@ -415,7 +427,7 @@ void Driver::flush() {
     ports_.wake_at(Instant::never());
     return;
   }
-  Instant next = std::min({node_.deadline(), http_.deadline(), redis_.deadline()});
+  Instant next = std::min({node_.deadline(), http_.deadline(), redis_.deadline(), etcd_.deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);

@@ -18,6 +18,7 @@
 #include "io/api/node_status.h"
 #include "io/api/services.h"
 #include "io/driver/gate.h"
+#include "io/etcd/rpc/server.h"
 #include "io/gateway/gateway.h"
 #include "io/history/recorder.h"
 #include "io/http/server/http_server.h"
@@ -47,6 +48,7 @@ struct DriverOptions {
   std::string web_directory;  // Config::web_directory
   std::string ctl_command;    // Config::ctl_command
   redis::Options redis;
+  etcd::ServerOptions etcd;
 };
 
 class Driver final : private PeerLinks::Listener, private HttpServer::Listener, private Gateway::Core {
@@ -148,7 +150,7 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   };
   Kept kept() const {
     return {std::max(node_.unanswered(), gateway_.unanswered()), http_.unanswered() + redis_.unanswered(),
-            http_.held_bytes() + redis_.held_bytes(), gate_.held() + to_write_.size()};
+            http_.held_bytes() + redis_.held_bytes() + etcd_.held_bytes(), gate_.held() + to_write_.size()};
   }
 
   const Node& node() const { return node_; }
@@ -267,6 +269,7 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   api::Services services_;
   HttpServer http_;
   redis::Server redis_;
+  etcd::Server etcd_;
   Gate gate_;
   wal::Encoder encoder_;
   wal::SegmentIndex segments_;

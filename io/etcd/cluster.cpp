@@ -1,7 +1,10 @@
 // What etcd's clients ask of a cluster: versions, nodes, and tokens.
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "io/api/operations.h"
+#include "io/api/placement.h"
 #include "io/base/text.h"
 #include "io/etcd/call.h"
 #include "io/gateway/credentials.h"
@@ -9,8 +12,8 @@
 namespace patronus::etcd {
 namespace {
 
-// Clients choose paths and features by it.
-constexpr std::string_view kVersion = "3.4.0";
+// Clients choose paths and features by it. From this one on, Kubernetes relies on requests for progress.
+constexpr std::string_view kVersion = "3.5.13";
 
 api::Step version(api::Services&, api::Call&, Now) {
   std::string body;
@@ -22,7 +25,7 @@ api::Step version(api::Services&, api::Call&, Now) {
 api::Step authenticate(api::Services& node, api::Call& call, Now now) {
   using Credentials = std::pair<std::string, std::string>;
   const std::variant<Credentials, Error> read = understand<Credentials>(call.request, [](const Message& in) {
-    return Credentials{in.text("name"), std::string(trimmed(in.text("password")))};
+    return Credentials{in.text({1, "name"}), std::string(trimmed(in.text({2, "password"})))};
   });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& [name, secret] = std::get<Credentials>(read);
@@ -30,37 +33,67 @@ api::Step authenticate(api::Services& node, api::Call& call, Now now) {
     return error_response(
         error(Code::kInvalidArgument, "authentication failed, invalid user ID or password"));
   }
-  return respond(node, node.gateway.store().applied(),
-                 [&](json::Writer& out) { out.field("token", secret); });
-}
-
-api::Step list_members(api::Services& node, api::Call&, Now) {
-  return respond(node, node.gateway.store().applied(), [&](json::Writer& out) {
-    out.begin_array("members");
-    for (const NodeView& member : node.control.node_status().nodes) {
-      if (member.address.empty()) continue;
-      out.begin_object();
-      put_number(out, "ID", number_of(member.id));
-      out.field("name", member.id);
-      out.begin_array("clientURLs").value(node.redirect_scheme + member.address).end();
-      put_flag(out, "isLearner", !member.voter);
-      out.end();
-    }
-    out.end();
+  return Client(node, call).respond([&](Out& out) {
+    out.text({2, "token"}, std::get<Credentials>(read).second);
   });
 }
 
-api::Step status(api::Services& node, api::Call&, Now) {
+// Those of the listener that the client has used. A node may have none for gRPC.
+std::vector<std::string> urls_of(const api::Services& node, const api::Call& call, const NodeView& member) {
+  if (!call.request.is_grpc) return {node.redirect_scheme + member.address};
+  const std::string address = api::etcd_address_of(node.gateway.store(), member.id);
+  if (address.empty()) return {};
+  return {(call.remote.secure ? "https://" : "http://") + address};
+}
+
+api::Step list_members(api::Services& node, api::Call& call, Now) {
+  std::vector<NodeView> members = node.control.node_status().nodes;
+  std::erase_if(members, [](const NodeView& member) { return member.address.empty(); });
+  return Client(node, call).respond([&](Out& out) {
+    out.messages({2, "members"}, members, [&](const NodeView& member) {
+      out.number({1, "ID"}, number_of(member.id));
+      out.text({2, "name"}, member.id);
+      out.list_of_texts({4, "clientURLs"}, urls_of(node, call, member));
+      out.flag({5, "isLearner"}, !member.voter);
+    });
+  });
+}
+
+api::Step status(api::Services& node, api::Call& call, Now) {
   const Store& store = node.gateway.store();
-  return respond(node, store.applied(), [&](json::Writer& out) {
-    out.field("version", kVersion);
-    put_number(out, "dbSize", store.bytes());
-    put_number(out, "leader", number_of(node.gateway.leader()));
-    put_number(out, "raftIndex", node.gateway.commit().value);
-    put_number(out, "raftTerm", node.gateway.term().value);
-    put_number(out, "raftAppliedIndex", store.applied().value);
-    put_number(out, "dbSizeInUse", store.bytes());
+  return Client(node, call).respond([&](Out& out) {
+    out.text({2, "version"}, kVersion);
+    out.number({3, "dbSize"}, store.bytes());
+    out.number({4, "leader"}, number_of(node.gateway.leader()));
+    out.number({5, "raftIndex"}, node.gateway.commit().value);
+    out.number({6, "raftTerm"}, node.gateway.term().value);
+    out.number({7, "raftAppliedIndex"}, store.applied().value);
+    out.number({9, "dbSizeInUse"}, store.bytes());
   });
+}
+
+// The only alarm is that of a full quota. It ends by itself.
+api::Step alarm(api::Services& node, api::Call& call, Now) {
+  enum Action : uint8_t { kGet, kActivate };
+  const std::variant<size_t, Error> action = understand<size_t>(call.request, [](const Message& in) {
+    return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"});
+  });
+  if (const auto* error = std::get_if<Error>(&action)) return error_response(*error);
+  if (std::get<size_t>(action) == kActivate)
+    return error_response(error(Code::kInvalidArgument, "only a full quota raises an alarm"));
+  std::vector<uint64_t> alarmed;
+  if (std::get<size_t>(action) == kGet && node.gateway.store().rooms().ordinary < limits::kKiB)
+    alarmed = {number_of(node.self)};
+  return Client(node, call).respond([&](Out& out) {
+    out.messages({2, "alarms"}, alarmed, [&](uint64_t member) {
+      out.number({1, "memberID"}, member);
+      out.choice({2, "alarm"}, 1, "NOSPACE");
+    });
+  });
+}
+
+api::Step defragment(api::Services& node, api::Call& call, Now) {
+  return Client(node, call).respond([](Out&) {});
 }
 
 const api::Object kVersions{"", {{"etcdserver", api::kText}, {"etcdcluster", api::kText}}};
@@ -104,6 +137,29 @@ const api::Operation kClusterOperations[] = {
      .body = {.schema = object(kMessage), .is_optional = true},
      .results = {{200, "A StatusResponse.", object(kMessage)}},
      .handler = status,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/maintenance/alarm",
+     .id = "etcdAlarm",
+     .summary = "Whether the quota is full, like etcd v3",
+     .need = api::Need::kViewer,
+     .programs = api::Programs::kAll,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "An AlarmResponse.", object(kMessage)}},
+     .errors = {400},
+     .handler = alarm,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/maintenance/defragment",
+     .id = "etcdDefragment",
+     .summary = "Has no effect: the nodes use free space again by themselves",
+     .need = api::Need::kViewer,
+     .programs = api::Programs::kAll,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A DefragmentResponse.", object(kMessage)}},
+     .handler = defragment,
      .translate = translate_problem},
 };
 

@@ -21,11 +21,11 @@ int status_of(Code code) {
       return 503;
     case Code::kUnauthenticated:
       return 401;
-    case Code::kInvalidArgument:
-    case Code::kOutOfRange:
-      break;
+    case Code::kUnknown:  // of locks and elections; etcd has 500, which would count as a failure of the node
+      return 409;
+    default:
+      return 400;
   }
-  return 400;
 }
 
 // Every error that will pass is "unavailable". Patroni tries that again, and would stop PostgreSQL's primary
@@ -36,14 +36,14 @@ Error error_of_problem(const http::Response& response) {
     case 401:
       return error(Code::kUnauthenticated, "invalid auth token");
     case 403:
-      return error(Code::kPermissionDenied, "permission denied");
+      return permission_denied();
     case 413:
       return error(Code::kInvalidArgument, "request is too large");
     case 429:
       return error(Code::kUnavailable, "too many requests");
     case 503:
-      return error(Code::kUnavailable,
-                   problem == "no_leader" ? "no leader" : "unavailable: " + std::string(problem));
+      return problem == "no_leader" ? no_leader()
+                                    : error(Code::kUnavailable, "unavailable: " + std::string(problem));
     case 504:
       return error(Code::kUnavailable, "request timed out");
     case 507:
@@ -64,10 +64,13 @@ Error error(Code code, const std::string& text) { return {code, "etcdserver: " +
 Error compacted() { return error(Code::kOutOfRange, "mvcc: required revision has been compacted"); }
 Error future_revision() { return error(Code::kOutOfRange, "mvcc: required revision is a future revision"); }
 Error no_key() { return error(Code::kInvalidArgument, "key is not provided"); }
+Error permission_denied() { return error(Code::kPermissionDenied, "permission denied"); }
+Error no_leader() { return error(Code::kUnavailable, "no leader"); }
 
 http::Response error_response(const Error& error) {
   http::Response response;
   response.status = status_of(error.code);
+  response.rpc = error;
   response.headers.push_back({"Content-Type", "application/json"});
   json::Writer(response.body)
       .begin_object()

@@ -1,4 +1,4 @@
-// Keys of etcd's clients. They are the keys of the namespace `etcd`.
+// Keys of etcd's clients. They are the keys of the namespace `etcd`, or of the one that their token names.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -19,70 +19,76 @@ api::Step range(api::Services& node, api::Call& call, Now) {
   auto& request = std::get<RangeRequest>(read);
   const Consistency consistency = request.is_stale ? Consistency::kStale : Consistency::kLinearizable;
   return read_then(
-      consistency, [&node, caller = *call.caller, request = std::move(request)](Now) -> api::Step {
-        const Store& store = node.gateway.store();
-        std::variant<Found, TooMany, Error> found = find_keys(store, request);
+      consistency, [client = Client(node, call), request = std::move(request)](Now) -> api::Step {
+        std::variant<Found, TooMany, Error> found = find_keys(client.store(), client.ns, request);
         if (const auto* error = std::get_if<Error>(&found)) return error_response(*error);
         if (auto* all = std::get_if<Found>(&found))
-          return respond(node, store.applied(),
-                         [&](json::Writer& out) { put_found(out, request, std::move(*all)); });
-        http::Response response = respond(node, store.applied(), [](json::Writer&) {});
-        response.body.pop_back();  // the stream ends the object
-        return api::BeginStream{std::move(response),
-                                std::make_unique<RangeStream>(store, request, Permit(node.gateway, caller))};
+          return client.respond([&](Out& out) { put_found(out, request, std::move(*all)); });
+        return api::BeginStream{client.response({}), std::make_unique<RangeStream>(client, request)};
       });
-}
-
-using PutResult = std::function<void(json::Writer& out, const WriteResult& result)>;
-
-api::Step run(const api::Services& node, const api::Call& call, BatchOp&& batch, PutResult&& put) {
-  return api::Write{write_by(*call.caller, std::move(batch)),
-                    [&node, put = std::move(put)](const WriteResult& result, Now) -> api::Step {
-                      if (const std::optional<Error> error = error_of(result)) return error_response(*error);
-                      if (result.outcome != Outcome::kOk) return api::write_problem(result);
-                      return respond(node, result.revision, [&](json::Writer& out) { put(out, result); });
-                    }};
 }
 
 api::Step put(api::Services& node, api::Call& call, Now) {
   std::variant<BatchOp, Error> batch = understand<BatchOp>(call.request, read_put);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
-  return run(node, call, std::get<BatchOp>(std::move(batch)),
-             [](json::Writer& out, const WriteResult& result) { put_put(out, result.steps.front()); });
+  return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
+    put_put(out, result.steps.front());
+  });
 }
 
 api::Step delete_range(api::Services& node, api::Call& call, Now) {
   std::variant<BatchOp, Error> batch = understand<BatchOp>(call.request, read_deletion);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
-  return run(node, call, std::get<BatchOp>(std::move(batch)),
-             [](json::Writer& out, const WriteResult& result) { put_deletion(out, result.steps.front()); });
+  return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
+    put_deletion(out, result.steps.front());
+  });
+}
+
+api::Step run_txn(const Client& client, TxnRequest&& request) {
+  std::variant<std::vector<StepResult>, Error> past = read_past(client.store(), request);
+  if (const auto* error = std::get_if<Error>(&past)) return error_response(*error);
+  return client.run(std::move(request.batch),
+                    [txn = std::move(request.txn), past = std::get<0>(std::move(past))](
+                        Out& out, const WriteResult& result) { put_txn(out, txn, past, result); });
 }
 
 api::Step txn(api::Services& node, api::Call& call, Now) {
   std::variant<TxnRequest, Error> read = understand<TxnRequest>(call.request, read_txn);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& request = std::get<TxnRequest>(read);
-  return run(node, call, std::move(request.batch),
-             [txn = std::move(request.txn)](json::Writer& out, const WriteResult& result) {
-               put_txn(out, txn, result);
-             });
+  const Client client(node, call);
+  request.batch.ns = client.ns;
+  if (request.past_reads.empty()) return run_txn(client, std::move(request));
+  return read_then(Consistency::kLinearizable,
+                   [client, request = std::move(request)](Now) mutable -> api::Step {
+                     if (!client.may(Action::kWrite)) return error_response(permission_denied());
+                     return run_txn(client, std::move(request));
+                   });
 }
 
-// The namespace's history has a budget, and compacts itself. So this only says
-// whether etcd would accept the revision.
+// In protocol version 1 all namespaces have one history. So this only says whether the revision is in it.
+api::Step pretend_to_compact(const Client& client, Index revision) {
+  return read_then(Consistency::kLinearizable, [client, revision](Now) -> api::Step {
+    if (revision > client.store().applied()) return error_response(future_revision());
+    if (revision < client.store().change_log().of(client.ns).oldest()) return error_response(compacted());
+    return client.respond([](Out&) {});
+  });
+}
+
 api::Step compact(api::Services& node, api::Call& call, Now) {
-  const std::variant<int64_t, Error> revision =
-      understand<int64_t>(call.request, [](const Message& in) { return in.integer("revision"); });
-  if (const auto* error = std::get_if<Error>(&revision)) return error_response(*error);
-  return read_then(Consistency::kLinearizable,
-                   [&node, wanted = std::get<int64_t>(revision)](Now) -> api::Step {
-                     const Store& store = node.gateway.store();
-                     const Index index{static_cast<uint64_t>(std::max<int64_t>(wanted, 0))};
-                     if (index > store.applied()) return error_response(future_revision());
-                     if (index < store.change_log().of(kNamespace).compacted())
-                       return error_response(compacted());
-                     return respond(node, store.applied(), [](json::Writer&) {});
-                   });
+  const std::variant<int64_t, Error> wanted =
+      understand<int64_t>(call.request, [](const Message& in) { return in.integer({1, "revision"}); });
+  if (const auto* error = std::get_if<Error>(&wanted)) return error_response(*error);
+  const Index revision{static_cast<uint64_t>(std::max<int64_t>(std::get<int64_t>(wanted), 0))};
+  const Client client(node, call);
+  return api::Write{write_by(client.caller, CompactOp{client.ns, revision}),
+                    [client, revision](const WriteResult& result, Now) -> api::Step {
+                      if (result.outcome == Outcome::kTooOld) return pretend_to_compact(client, revision);
+                      if (result.outcome == Outcome::kOutOfOrder) return error_response(future_revision());
+                      if (result.outcome == Outcome::kNotFound) return error_response(compacted());
+                      if (result.outcome != Outcome::kOk) return api::write_problem(result);
+                      return client.respond(result.revision, [](Out&) {});
+                    }};
 }
 
 const api::Operation kOperations[] = {
@@ -91,7 +97,7 @@ const api::Operation kOperations[] = {
      .id = "etcdRange",
      .summary = "Reads keys like etcd v3",
      .need = api::Need::kViewer,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
      .results = {{200, "A RangeResponse.", object(kMessage)}},
@@ -103,7 +109,7 @@ const api::Operation kOperations[] = {
      .id = "etcdPut",
      .summary = "Writes a key like etcd v3",
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true, .is_large = true},
@@ -116,7 +122,7 @@ const api::Operation kOperations[] = {
      .id = "etcdDeleteRange",
      .summary = "Deletes keys like etcd v3",
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
@@ -129,7 +135,7 @@ const api::Operation kOperations[] = {
      .id = "etcdTxn",
      .summary = "Compares keys, then does all operations or none, like etcd v3",
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true, .is_large = true},
@@ -140,9 +146,10 @@ const api::Operation kOperations[] = {
     {.method = http::Method::kPost,
      .path = "/v3/kv/compaction",
      .id = "etcdCompact",
-     .summary = "Has no effect: the nodes compact by themselves",
+     .summary = "Gives up the history before a revision, like etcd v3",
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
+     .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
      .results = {{200, "A CompactionResponse.", object(kMessage)}},
@@ -154,7 +161,7 @@ const api::Operation kOperations[] = {
      .id = "etcdWatch",
      .summary = "A stream of changes like etcd v3",
      .need = api::Need::kViewer,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .freshness = api::Freshness::kCaughtUp,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},

@@ -1,9 +1,6 @@
 // Leases of etcd's clients. They are the same as those of the native API.
-#include "io/api/leases.h"
-
 #include <algorithm>
 #include <deque>
-#include <limits>
 #include <utility>
 
 #include "core/base/limits.h"
@@ -11,16 +8,15 @@
 #include "io/api/operations.h"
 #include "io/etcd/call.h"
 #include "io/etcd/limits.h"
-#include "io/etcd/range.h"
-#include "io/json/base64.h"
 
 namespace patronus::etcd {
 namespace {
 
-// Of a lease; etcd's clients expect a positive number.
-void put_id(json::Writer& out, LeaseId id) {
-  if (id) out.field("ID", std::to_string(static_cast<int64_t>(id.value)));
+// Of a lease, in most responses.
+void put_id(Out& out, LeaseId id, uint32_t number = 2) {
+  out.signed_number({number, "ID"}, static_cast<int64_t>(id.value));
 }
+void put_ttl(Out& out, int64_t seconds) { out.signed_number({3, "TTL"}, seconds); }
 
 struct LeaseRequest {
   LeaseId id{};
@@ -28,127 +24,106 @@ struct LeaseRequest {
   bool wants_keys = false;
 };
 
-std::variant<LeaseRequest, Error> read_request(const http::Request& request) {
-  return understand<LeaseRequest>(request, [](const Message& in) {
-    return LeaseRequest{LeaseId{static_cast<uint64_t>(in.integer("ID"))}, in.integer("TTL"),
-                        in.boolean("keys")};
-  });
+LeaseId read_id(const Message& in, uint32_t number) {
+  return LeaseId{static_cast<uint64_t>(in.integer({number, "ID"}))};
 }
 
-Error no_lease() { return error(Code::kNotFound, "requested lease not found"); }
-
 api::Step grant(api::Services& node, api::Call& call, Now) {
-  std::variant<LeaseRequest, Error> read = read_request(call.request);
+  const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
+      call.request, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  auto [id, ttl, wants_keys] = std::get<LeaseRequest>(read);
-  if (ttl > limits::kKeyTtlSecondsMax) return error_response(error(Code::kOutOfRange, "too large lease TTL"));
-  const int64_t seconds = std::max<int64_t>(ttl, 1);
-  constexpr uint64_t kPositive = std::numeric_limits<int64_t>::max();
-  const LeaseId lease = id ? id : LeaseId{api::new_lease(node.crypto).value & kPositive};
-  return api::Write{write_by(*call.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),
-                    [&node, lease, seconds](const WriteResult& result, Now) -> api::Step {
-                      if (result.outcome == Outcome::kExists)
-                        return error_response(error(Code::kFailedPrecondition, "lease already exists"));
-                      if (result.outcome != Outcome::kOk) return api::write_problem(result);
-                      return respond(node, result.revision, [&](json::Writer& out) {
-                        put_id(out, lease);
-                        put_number(out, "TTL", static_cast<uint64_t>(seconds));
-                      });
-                    }};
+  const auto& request = std::get<LeaseRequest>(read);
+  if (request.ttl > limits::kKeyTtlSecondsMax)
+    return error_response(error(Code::kOutOfRange, "too large lease TTL"));
+  const int64_t seconds = std::max<int64_t>(request.ttl, 1);
+  const LeaseId lease = request.id ? request.id : new_lease(node);
+  return api::Write{
+      write_by(*call.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),
+      [client = Client(node, call), lease, seconds](const WriteResult& result, Now) -> api::Step {
+        if (result.outcome == Outcome::kExists)
+          return error_response(error(Code::kFailedPrecondition, "lease already exists"));
+        if (result.outcome != Outcome::kOk) return api::write_problem(result);
+        return client.respond(result.revision, [&](Out& out) {
+          put_id(out, lease);
+          put_ttl(out, seconds);
+        });
+      }};
 }
 
 api::Step revoke(api::Services& node, api::Call& call, Now) {
-  const std::variant<LeaseRequest, Error> read = read_request(call.request);
+  const std::variant<LeaseId, Error> read =
+      understand<LeaseId>(call.request, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  return api::Write{write_by(*call.caller, LeaseOp{EndLeaseOp{std::get<LeaseRequest>(read).id}}),
-                    [&node](const WriteResult& result, Now) -> api::Step {
-                      if (result.outcome == Outcome::kNoSuchLease) return error_response(no_lease());
-                      if (result.outcome != Outcome::kOk) return api::write_problem(result);
-                      return respond(node, result.revision, [](json::Writer&) {});
+  return api::Write{write_by(*call.caller, LeaseOp{EndLeaseOp{std::get<LeaseId>(read)}}),
+                    [client = Client(node, call)](const WriteResult& result, Now) -> api::Step {
+                      if (result.outcome != Outcome::kOk) return failure_of(result);
+                      return client.respond(result.revision, [](Out&) {});
                     }};
 }
 
-// In etcd this is a stream, so each response is a `result` on a line. Without a TTL the lease has ended.
-// Renews the first lease that has no line yet.
-api::Step renew_next(const api::Services& node, const Caller& caller, std::deque<LeaseId> leases,
-                     std::string lines) {
-  if (leases.empty()) return api::json_response(200, std::move(lines));
+// In etcd this is a stream. Renews the first lease that has no response yet. Without a TTL the lease has
+// ended.
+api::Step renew_next(const Client& client, std::deque<LeaseId> leases, std::string responses) {
+  if (leases.empty()) return client.response(std::move(responses));
   const LeaseId id = leases.front();
   leases.pop_front();
-  return api::Write{write_by(caller, LeaseOp{RenewLeaseOp{id}}),
-                    [&node, caller, id, leases = std::move(leases), lines = std::move(lines)](
-                        const WriteResult& result, Now) -> api::Step {
+  return api::Write{write_by(client.caller, LeaseOp{RenewLeaseOp{id}}),
+                    [client, id, leases = std::move(leases), responses = std::move(responses)](
+                        const WriteResult& result, Now) mutable -> api::Step {
                       if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNoSuchLease)
                         return api::write_problem(result);
-                      const std::optional<LeaseView> lease = node.gateway.store().leases().lease(id);
-                      std::string line;
-                      json::Writer out(line);
-                      out.begin_object().begin_object("result");
-                      put_header(out, header_of(node, result.revision));
-                      put_id(out, id);
-                      if (lease) put_number(out, "TTL", static_cast<uint64_t>(lease->ttl_ms / 1000));
-                      out.finish();
-                      return renew_next(node, caller, leases, lines + line + "\n");
+                      const std::optional<LeaseView> lease = client.store().leases().lease(id);
+                      client.append(responses, Call::kStream, result.revision, [&](Out& out) {
+                        put_id(out, id);
+                        if (lease) put_ttl(out, lease->ttl_ms / 1000);
+                      });
+                      return renew_next(client, std::move(leases), std::move(responses));
                     }};
 }
 
 api::Step keep_alive(api::Services& node, api::Call& call, Now) {
-  const std::variant<std::vector<LeaseId>, Error> read = understand_all<LeaseId>(
-      call.request, Call::kStream,
-      [](const Message& in) { return LeaseId{static_cast<uint64_t>(in.integer("ID"))}; });
+  const std::variant<std::vector<LeaseId>, Error> read =
+      understand_all<LeaseId>(call.request, Call::kStream, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& leases = std::get<std::vector<LeaseId>>(read);
-  return renew_next(node, *call.caller, {leases.begin(), leases.end()}, "");
+  return renew_next(Client(node, call), {leases.begin(), leases.end()}, "");
 }
 
 api::Step time_to_live(api::Services& node, api::Call& call, Now) {
-  const std::variant<LeaseRequest, Error> read = read_request(call.request);
+  const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
+      call.request,
+      [](const Message& in) { return LeaseRequest{read_id(in, 1), 0, in.boolean({2, "keys"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   return read_then(
-      Consistency::kLinearizable, [&node, request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
-        const Store& store = node.gateway.store();
+      Consistency::kLinearizable,
+      [client = Client(node, call), request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
+        const Store& store = client.store();
         const std::optional<LeaseView> lease = store.leases().lease(request.id);
-        return respond(node, store.applied(), [&](json::Writer& out) {
+        return client.respond([&](Out& out) {
           put_id(out, request.id);
-          if (!lease) {
-            out.field("TTL", "-1");
-            return;
-          }
-          const int64_t left_ms = lease->expires_lease_ms - node.gateway.cluster_stamp(now).lease_ms;
-          put_number(out, "TTL", static_cast<uint64_t>(std::max<int64_t>(left_ms, 0) / 1000));
-          put_number(out, "grantedTTL", static_cast<uint64_t>(lease->ttl_ms / 1000));
-          if (!request.wants_keys) return;
-          const std::vector<std::string> keys =
-              store.leases().keys_of(request.id, kNamespace, limits::kEtcdKeysMax);
-          if (keys.empty()) return;
-          out.begin_array("keys");
-          for (const std::string& key : keys) out.value(json::base64_encode(key));
-          out.end();
+          if (!lease) return put_ttl(out, -1);
+          const int64_t left_ms = lease->expires_lease_ms - client.node->gateway.cluster_stamp(now).lease_ms;
+          put_ttl(out, std::max<int64_t>(left_ms, 0) / 1000);
+          out.signed_number({4, "grantedTTL"}, lease->ttl_ms / 1000);
+          if (request.wants_keys)
+            out.list_of_bytes({5, "keys"},
+                              store.leases().keys_of(request.id, client.ns, limits::kEtcdKeysMax));
         });
       });
 }
 
-api::Step list(api::Services& node, api::Call&, Now) {
-  return read_then(Consistency::kLinearizable, [&node](Now) -> api::Step {
-    const Store& store = node.gateway.store();
+api::Step list(api::Services& node, api::Call& call, Now) {
+  return read_then(Consistency::kLinearizable, [client = Client(node, call)](Now) -> api::Step {
     std::vector<LeaseId> leases;
-    const bool is_complete =
-        store.kv().for_each(kLeaseNamespace, {"", kNoEnd}, limits::kEtcdKeysMax, [&](const KeyView& one) {
+    const bool is_complete = client.store().kv().for_each(
+        kLeaseNamespace, {"", kNoEnd}, limits::kEtcdKeysMax, [&](const KeyView& one) {
           leases.push_back(lease_id(one.key).value_or(LeaseId{}));
           return true;
         });
     if (!is_complete)
       return error_response(error(Code::kResourceExhausted, "there are too many leases to list"));
-    return respond(node, store.applied(), [&](json::Writer& out) {
-      if (leases.empty()) return;
-      out.begin_array("leases");
-      for (const LeaseId id : leases) {
-        out.begin_object();
-        put_id(out, id);
-        out.end();
-      }
-      out.end();
-    });
+    return client.respond(
+        [&](Out& out) { out.messages({2, "leases"}, leases, [&](LeaseId id) { put_id(out, id, 1); }); });
   });
 }
 
@@ -161,7 +136,7 @@ const api::Operation kLeaseOperations[] = {
      .id = "etcdGrantLease",
      .summary = "Creates a lease like etcd v3",
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
@@ -174,7 +149,7 @@ const api::Operation kLeaseOperations[] = {
      .id = "etcdKeepLease",
      .summary = "Renews a lease like etcd v3",
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
@@ -188,7 +163,7 @@ const api::Operation kLeaseOperations[] = {
      .id = "etcdEndLease",
      .summary = "Ends a lease like etcd v3",
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
@@ -202,7 +177,7 @@ const api::Operation kLeaseOperations[] = {
      .summary = "Ends a lease like etcd v3",
      .description = kSameAs,
      .need = api::Need::kOperator,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .writes = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
@@ -215,7 +190,7 @@ const api::Operation kLeaseOperations[] = {
      .id = "etcdLease",
      .summary = "A lease, like etcd v3",
      .need = api::Need::kViewer,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
      .results = {{200, "A LeaseTimeToLiveResponse.", object(kMessage)}},
@@ -228,7 +203,7 @@ const api::Operation kLeaseOperations[] = {
      .summary = "A lease, like etcd v3",
      .description = kSameAs,
      .need = api::Need::kViewer,
-     .ns = kNamespace,
+     .in_etcd_namespace = true,
      .ignores_query = true,
      .body = {.schema = object(kMessage), .is_optional = true},
      .results = {{200, "A LeaseTimeToLiveResponse.", object(kMessage)}},

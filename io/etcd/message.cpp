@@ -63,11 +63,20 @@ std::variant<std::vector<picojson::value>, Error> parse_messages(std::string_vie
   return messages;
 }
 
-Message::Message(const picojson::value& value, std::string& fault) : fault_(fault) {
+Message::Message(const picojson::value& value, std::string& fault) : fault_(&fault) {
   if (value.is<picojson::object>()) {
     object_ = &value.get<picojson::object>();
-  } else if (!value.is<picojson::null>() && fault_.empty()) {
-    fault_ = "a message is a JSON object";
+  } else if (!value.is<picojson::null>() && fault.empty()) {
+    fault = "a message is a JSON object";
+  }
+}
+
+Message::Message(std::string_view protobuf, std::string& fault) : fault_(&fault) {
+  if (std::optional<grpc::Fields> fields = grpc::Fields::parse(protobuf, limits::kEtcdFieldsMax)) {
+    fields_ = std::move(*fields);
+  } else if (fault.empty()) {
+    fault =
+        "a message is no protobuf, or has more than " + std::to_string(limits::kEtcdFieldsMax) + " fields";
   }
 }
 
@@ -78,47 +87,61 @@ const picojson::value* Message::find(std::string_view name) const {
   return at == object_->end() || at->second.is<picojson::null>() ? nullptr : &at->second;
 }
 
-void Message::wrong(std::string_view name, std::string_view wanted) const {
-  if (fault_.empty()) fault_ = std::string(name) + " is not " + std::string(wanted);
+const grpc::Fields::One* Message::find(Field field, grpc::Fields::Kind kind) const {
+  const grpc::Fields::One* one = fields_.find(field.number);
+  if (one == nullptr || one->kind == kind) return one;
+  wrong(field.name, "of its type");
+  return nullptr;
 }
 
-std::string Message::bytes(std::string_view name) const {
-  const picojson::value* value = find(name);
+void Message::wrong(std::string_view name, std::string_view wanted) const {
+  if (fault_->empty()) *fault_ = std::string(name) + " is not " + std::string(wanted);
+}
+
+bool Message::has(Field field) const {
+  return find(field.name) != nullptr || fields_.find(field.number) != nullptr;
+}
+
+std::string Message::bytes(Field field) const {
+  if (object_ == nullptr) return text(field);
+  const picojson::value* value = find(field.name);
   std::optional<std::string> decoded = value != nullptr && value->is<picojson::array>()
                                            ? bytes_of_numbers(value->get<picojson::array>())
-                                           : json::base64_decode_lines(text(name));
-  if (!decoded) wrong(name, "base64");
+                                           : json::base64_decode_lines(text(field));
+  if (!decoded) wrong(field.name, "base64");
   return std::move(decoded).value_or("");
 }
 
-std::string Message::text(std::string_view name) const {
-  const picojson::value* value = find(name);
+std::string Message::text(Field field) const {
+  if (const auto* one = find(field, grpc::Fields::Kind::kBytes)) return std::string(one->bytes);
+  const picojson::value* value = find(field.name);
   if (value == nullptr) return {};
   if (value->is<std::string>()) return value->get<std::string>();
-  wrong(name, "a text");
+  wrong(field.name, "a text");
   return {};
 }
 
-int64_t Message::integer(std::string_view name) const {
-  const picojson::value* value = find(name);
+int64_t Message::integer(Field field) const {
+  if (const auto* one = find(field, grpc::Fields::Kind::kInteger)) return static_cast<int64_t>(one->integer);
+  const picojson::value* value = find(field.name);
   if (value == nullptr) return 0;
   if (value->is<int64_t>()) return value->get<int64_t>();
   const std::optional<int64_t> number =
       value->is<std::string>() ? number_in_text(value->get<std::string>()) : std::nullopt;
-  if (!number) wrong(name, "a whole number of 64 bits");
+  if (!number) wrong(field.name, "a whole number of 64 bits");
   return number.value_or(0);
 }
 
-bool Message::boolean(std::string_view name) const {
-  const picojson::value* value = find(name);
+bool Message::boolean(Field field) const {
+  if (const auto* one = find(field, grpc::Fields::Kind::kInteger)) return one->integer != 0;
+  const picojson::value* value = find(field.name);
   if (value == nullptr) return false;
   if (value->is<bool>()) return value->get<bool>();
-  wrong(name, "true or false");
+  wrong(field.name, "true or false");
   return false;
 }
 
-size_t Message::enumerator(std::string_view name, const picojson::value& value,
-                           std::initializer_list<std::string_view> names) const {
+size_t Message::enumerator(std::string_view name, const picojson::value& value, Names names) const {
   if (value.is<std::string>()) {
     const auto at = std::find(names.begin(), names.end(), value.get<std::string>());
     if (at != names.end()) return static_cast<size_t>(at - names.begin());
@@ -130,18 +153,38 @@ size_t Message::enumerator(std::string_view name, const picojson::value& value,
   return 0;
 }
 
-size_t Message::choice(std::string_view name, std::initializer_list<std::string_view> names) const {
-  const picojson::value* value = find(name);
-  return value == nullptr ? 0 : enumerator(name, *value, names);
+size_t Message::choice(Field field, Names names) const {
+  if (object_ == nullptr) return enumerator(field.name, picojson::value(integer(field)), names);
+  const picojson::value* value = find(field.name);
+  return value == nullptr ? 0 : enumerator(field.name, *value, names);
 }
 
-std::vector<size_t> Message::choices(std::string_view name,
-                                     std::initializer_list<std::string_view> names) const {
+// They may be packed or not.
+std::vector<uint64_t> Message::numbers(Field field) const {
+  std::vector<uint64_t> all;
+  for (const grpc::Fields::One& one : fields_.all()) {
+    if (one.number != field.number) continue;
+    const auto some = one.kind == grpc::Fields::Kind::kInteger
+                          ? std::vector{one.integer}
+                          : grpc::Fields::unpack(one.bytes, limits::kEtcdFieldsMax);
+    if (!some || all.size() > limits::kEtcdFieldsMax) {
+      wrong(field.name, "a short list");
+      break;
+    }
+    all.insert(all.end(), some->begin(), some->end());
+  }
+  return all;
+}
+
+std::vector<size_t> Message::choices(Field field, Names names) const {
   std::vector<size_t> found;
-  if (const picojson::array* all = list(name)) {
+  for (const uint64_t number : numbers(field)) {
+    if (number < names.size()) found.push_back(number);
+  }
+  if (const picojson::array* all = list(field.name)) {
     for (const picojson::value& one : *all) {
       const bool is_unknown = one.is<int64_t>() && static_cast<uint64_t>(one.get<int64_t>()) >= names.size();
-      if (!is_unknown) found.push_back(enumerator(name, one, names));
+      if (!is_unknown) found.push_back(enumerator(field.name, one, names));
     }
   }
   return found;
@@ -155,15 +198,21 @@ const picojson::array* Message::list(std::string_view name) const {
   return nullptr;
 }
 
-std::optional<Message> Message::message(std::string_view name) const {
-  const picojson::value* value = find(name);
-  return value == nullptr ? std::nullopt : std::optional<Message>(std::in_place, *value, fault_);
+std::optional<Message> Message::message(Field field) const {
+  if (const auto* one = find(field, grpc::Fields::Kind::kBytes)) return Message(one->bytes, *fault_);
+  const picojson::value* value = find(field.name);
+  return value == nullptr ? std::nullopt : std::optional<Message>(std::in_place, *value, *fault_);
 }
 
-std::vector<Message> Message::messages(std::string_view name) const {
+std::vector<Message> Message::messages(Field field) const {
   std::vector<Message> found;
-  if (const picojson::array* all = list(name)) {
-    for (const picojson::value& one : *all) found.emplace_back(one, fault_);
+  for (const grpc::Fields::One& one : fields_.all()) {
+    if (one.number != field.number) continue;
+    if (one.kind != grpc::Fields::Kind::kBytes) wrong(field.name, "of its type");
+    found.emplace_back(one.bytes, *fault_);
+  }
+  if (const picojson::array* all = list(field.name)) {
+    for (const picojson::value& one : *all) found.emplace_back(one, *fault_);
   }
   return found;
 }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "io/etcd/limits.h"
-#include "io/etcd/responses.h"
 
 namespace patronus::etcd {
 namespace {
@@ -50,28 +49,30 @@ void arrange(const RangeRequest& request, std::vector<KeyView>& keys) {
 
 RangeRequest read_range(const Message& in) {
   RangeRequest request;
-  request.key = in.bytes("key");
-  request.end = in.bytes("range_end");
-  request.limit = positive(in.integer("limit"));
-  request.revision = in.integer("revision");
-  request.order = static_cast<RangeRequest::Order>(in.choice("sort_order", {"NONE", "ASCEND", "DESCEND"}));
+  request.key = in.bytes({1, "key"});
+  request.end = in.bytes({2, "range_end"});
+  request.limit = positive(in.integer({3, "limit"}));
+  request.revision = in.integer({4, "revision"});
+  request.order =
+      static_cast<RangeRequest::Order>(in.choice({5, "sort_order"}, {"NONE", "ASCEND", "DESCEND"}));
   request.target = static_cast<RangeRequest::Target>(
-      in.choice("sort_target", {"KEY", "VERSION", "CREATE", "MOD", "VALUE"}));
-  request.is_stale = in.boolean("serializable");
-  request.keys_only = in.boolean("keys_only");
-  request.count_only = in.boolean("count_only");
-  request.min_mod = positive(in.integer("min_mod_revision"));
-  request.max_mod = positive(in.integer("max_mod_revision"));
-  request.min_create = positive(in.integer("min_create_revision"));
-  request.max_create = positive(in.integer("max_create_revision"));
+      in.choice({6, "sort_target"}, {"KEY", "VERSION", "CREATE", "MOD", "VALUE"}));
+  request.is_stale = in.boolean({7, "serializable"});
+  request.keys_only = in.boolean({8, "keys_only"});
+  request.count_only = in.boolean({9, "count_only"});
+  request.min_mod = positive(in.integer({10, "min_mod_revision"}));
+  request.max_mod = positive(in.integer({11, "max_mod_revision"}));
+  request.min_create = positive(in.integer({12, "min_create_revision"}));
+  request.max_create = positive(in.integer({13, "max_create_revision"}));
   return request;
 }
 
-std::variant<Found, TooMany, Error> find_keys(const Store& store, const RangeRequest& request) {
+std::variant<Found, TooMany, Error> find_keys(const Store& store, std::string_view ns,
+                                              const RangeRequest& request) {
   if (request.key.empty()) return no_key();
   const Index revision{positive(request.revision)};
   if (revision > store.applied()) return future_revision();
-  const std::optional<KeysAt> keys = store.keys_at(kNamespace, request.range(), revision);
+  const std::optional<KeysAt> keys = store.keys_at(ns, request.range(), revision);
   if (!keys) return compacted();
   const bool is_page = request.limit != 0 && !request.needs_all() && !request.count_only;
   Found found;
@@ -93,21 +94,18 @@ std::variant<Found, TooMany, Error> find_keys(const Store& store, const RangeReq
                "the range has too many keys to sort or select them; read it in the order of keys");
 }
 
-void put_found(json::Writer& out, const RangeRequest& request, Found&& found) {
+void put_found(Out& out, const RangeRequest& request, Found&& found) {
   if (request.needs_all()) arrange(request, found.keys);
   const bool has_more = request.limit != 0 && found.keys.size() > request.limit;
   if (has_more) found.keys.resize(request.limit);
-  if (!request.count_only && !found.keys.empty()) {
-    out.begin_array("kvs");
-    for (const KeyView& key : found.keys) {
-      out.begin_object();
-      put_key(out, key, !request.keys_only);
-      out.end();
-    }
-    out.end();
-  }
-  put_flag(out, "more", has_more);
-  put_number(out, "count", found.count);
+  if (request.count_only) found.keys.clear();
+  out.messages(kRangeKeys, found.keys, [&](const KeyView& key) { put_key(out, key, !request.keys_only); });
+  put_count(out, has_more, found.count);
+}
+
+void put_count(Out& out, bool has_more, uint64_t count) {
+  out.flag({3, "more"}, has_more);
+  out.number({4, "count"}, count);
 }
 
 }  // namespace patronus::etcd

@@ -12,12 +12,11 @@
 #include "core/state/store.h"
 #include "io/etcd/errors.h"
 #include "io/etcd/message.h"
-#include "io/json/writer.h"
+#include "io/etcd/responses.h"
 
 namespace patronus::etcd {
 
-// Where the keys of etcd's clients are.
-inline constexpr std::string_view kNamespace = "etcd";
+inline constexpr Field kRangeKeys{2, "kvs"};
 
 struct RangeRequest {
   enum class Order : uint8_t { kNone, kAscend, kDescend };
@@ -56,8 +55,11 @@ struct Found {
 struct TooMany {};
 
 // What the state has. It is valid until the next entry.
-[[nodiscard]] std::variant<Found, TooMany, Error> find_keys(const Store& store, const RangeRequest& request);
+[[nodiscard]] std::variant<Found, TooMany, Error> find_keys(const Store& store, std::string_view ns,
+                                                            const RangeRequest& request);
 // Adds the fields of a RangeResponse, besides the header. Selects, sorts and limits the keys as requested.
-void put_found(json::Writer& out, const RangeRequest& request, Found&& found);
+void put_found(Out& out, const RangeRequest& request, Found&& found);
+// The fields that follow the keys.
+void put_count(Out& out, bool has_more, uint64_t count);
 
 }  // namespace patronus::etcd

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "io/etcd/responses.h"
 
 namespace patronus::etcd {
 namespace {
@@ -18,48 +17,51 @@ constexpr size_t kPartsMax = 3 * limits::kBatchOpsMax;
 
 Error too_many_operations() { return error(Code::kInvalidArgument, "too many operations in txn request"); }
 
+Error too_much() {
+  return error(Code::kInvalidArgument,
+               "the transaction concerns more keys or values than one may: " +
+                   std::to_string(limits::kDeletePrefixKeysMax) + " keys in ranges, and " +
+                   std::to_string(limits::kBatchResultBytesMax / limits::kMiB) + " MiB in its response");
+}
+
 // Reads requests and keeps the first error.
 class TxnReader {
  public:
   std::optional<Error> fault;
-  BatchOp batch{std::string(kNamespace), {}, {}, std::vector<BatchStep>(), {}};
+  BatchOp batch{{}, {}, {}, std::vector<BatchStep>(), {}};
+  std::vector<RangeRequest> past_reads;
 
   Txn read(const Message& in, std::vector<Compare>& compare, std::vector<BatchStep>& then,
            std::vector<BatchStep>& otherwise) {
-    for (const Message& one : listed(in, "compare")) read_compare(one, compare);
+    for (const Message& one : listed(in, {1, "compare"})) read_compare(one, compare);
     // Some comparisons became two.
     if (compare.size() > limits::kBatchOpsMax && !fault) fault = too_many_operations();
     Txn txn;
-    txn.success = read_steps(in, "success", then);
-    txn.failure = read_steps(in, "failure", otherwise);
+    txn.success = read_steps(in, {2, "success"}, then);
+    txn.failure = read_steps(in, {3, "failure"}, otherwise);
     return txn;
   }
 
   BatchStep read_put(const Message& in) {
     BatchStep step;
     step.kind = StepKind::kPut;
-    step.key = in.bytes("key");
-    step.value = Blob(in.bytes("value"));
+    step.key = in.bytes({1, "key"});
+    step.value = Blob(in.bytes({2, "value"}));
     step.content_type = kValueType;
-    step.lease = LeaseId{static_cast<uint64_t>(in.integer("lease"))};
-    step.returns_old = in.boolean("prev_kv");
-    step.keeps_value = in.boolean("ignore_value");
-    step.keeps_life = in.boolean("ignore_lease");
-    check_key(step.key);
-    if (const auto wrong = new_key_fault(step.key); wrong && !fault)
-      refuse("this key can't be stored: " + *wrong);
-    if (step.keeps_value && step.value.size() != 0) refuse("value is provided");
-    if (step.keeps_life && step.lease) refuse("lease is provided");
-    if (step.value.size() > limits::kWideValueBytesMax) refuse("request is too large");
+    step.lease = LeaseId{static_cast<uint64_t>(in.integer({3, "lease"}))};
+    step.returns_old = in.boolean({4, "prev_kv"});
+    step.keeps_value = in.boolean({5, "ignore_value"});
+    step.keeps_life = in.boolean({6, "ignore_lease"});
+    if (!fault) fault = put_fault(step);
     return step;
   }
 
   BatchStep read_deletion(const Message& in) {
     BatchStep step;
     step.kind = StepKind::kDelete;
-    step.key = in.bytes("key");
-    step.end = in.bytes("range_end");
-    step.returns_old = in.boolean("prev_kv");
+    step.key = in.bytes({1, "key"});
+    step.end = in.bytes({2, "range_end"});
+    step.returns_old = in.boolean({3, "prev_kv"});
     check_range(step.key, step.end);
     return step;
   }
@@ -78,8 +80,8 @@ class TxnReader {
     if (const auto wrong = key_fault(key); end.empty() && wrong) refuse("there can't be this key: " + *wrong);
   }
 
-  std::vector<Message> listed(const Message& in, std::string_view name) {
-    std::vector<Message> all = in.messages(name);
+  std::vector<Message> listed(const Message& in, Field field) {
+    std::vector<Message> all = in.messages(field);
     parts_ += all.size();
     if (all.size() <= limits::kBatchOpsMax && parts_ <= kPartsMax) return all;
     if (!fault) fault = too_many_operations();
@@ -89,28 +91,28 @@ class TxnReader {
   void read_compare(const Message& in, std::vector<Compare>& all) {
     static constexpr CompareRelation kRelations[] = {CompareRelation::kEqual, CompareRelation::kGreater,
                                                      CompareRelation::kLess, CompareRelation::kNotEqual};
-    static constexpr std::pair<CompareTarget, std::string_view> kTargets[] = {
-        {CompareTarget::kVersion, "version"},
-        {CompareTarget::kCreateRevision, "create_revision"},
-        {CompareTarget::kModRevision, "mod_revision"},
-        {CompareTarget::kValue, "value"},
-        {CompareTarget::kLease, "lease"}};
+    static constexpr std::pair<CompareTarget, Field> kTargets[] = {
+        {CompareTarget::kVersion, {4, "version"}},
+        {CompareTarget::kCreateRevision, {5, "create_revision"}},
+        {CompareTarget::kModRevision, {6, "mod_revision"}},
+        {CompareTarget::kValue, {7, "value"}},
+        {CompareTarget::kLease, {8, "lease"}}};
     Compare compare;
-    compare.key = in.bytes("key");
-    compare.end = in.bytes("range_end");
+    compare.key = in.bytes({3, "key"});
+    compare.end = in.bytes({64, "range_end"});
     check_key(compare.key);
     if (compare.key.size() > limits::kWideKeyBytesMax || compare.end.size() > limits::kWideKeyBytesMax)
       refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
-    compare.relation = kRelations[in.choice("result", {"EQUAL", "GREATER", "LESS", "NOT_EQUAL"})];
+    compare.relation = kRelations[in.choice({1, "result"}, {"EQUAL", "GREATER", "LESS", "NOT_EQUAL"})];
     const auto& [target, operand] =
-        kTargets[in.choice("target", {"VERSION", "CREATE", "MOD", "VALUE", "LEASE"})];
+        kTargets[in.choice({2, "target"}, {"VERSION", "CREATE", "MOD", "VALUE", "LEASE"})];
     compare.target = target;
     if (target == CompareTarget::kValue) {
       compare.value = Blob(in.bytes(operand));
       if (compare.value.size() > limits::kWideValueBytesMax) refuse("request is too large");
     } else {
       const int64_t number = in.integer(operand);
-      if (number < 0 && target != CompareTarget::kLease) refuse(std::string(operand) + " is negative");
+      if (number < 0 && target != CompareTarget::kLease) refuse(std::string(operand.name) + " is negative");
       compare.number = static_cast<uint64_t>(number);
     }
     // For etcd, a key that doesn't exist never has another value either.
@@ -120,18 +122,24 @@ class TxnReader {
     all.push_back(std::move(compare));
   }
 
-  std::vector<Txn::Op> read_steps(const Message& in, std::string_view name, std::vector<BatchStep>& steps) {
+  std::vector<Txn::Op> read_steps(const Message& in, Field field, std::vector<BatchStep>& steps) {
     std::vector<Txn::Op> ops;
-    for (const Message& one : listed(in, name)) {
+    for (const Message& one : listed(in, field)) {
       Txn::Op& op = ops.emplace_back();
-      if (const auto put = one.message("request_put")) {
+      if (const auto put = one.message({2, "request_put"})) {
         steps.push_back(read_put(*put));
-      } else if (const auto deletion = one.message("request_delete_range")) {
+      } else if (const auto deletion = one.message({3, "request_delete_range"})) {
         steps.push_back(read_deletion(*deletion));
-      } else if (const auto range = one.message("request_range")) {
+      } else if (const auto range = one.message({1, "request_range"})) {
         op.range = etcd::read_range(*range);
-        steps.push_back(read_step(op.range));
-      } else if (const auto txn = one.message("request_txn")) {
+        check_range(op.range.key, op.range.end);
+        if (op.range.revision > 0) {
+          op.past = past_reads.size();
+          past_reads.push_back(op.range);
+        } else {
+          steps.push_back(read_step(op.range));
+        }
+      } else if (const auto txn = one.message({4, "request_txn"})) {
         op.txn = read_branch(*txn, steps);
       } else {
         refuse("key not found");  // etcd's error for an empty request
@@ -140,9 +148,7 @@ class TxnReader {
     return ops;
   }
 
-  BatchStep read_step(const RangeRequest& range) {
-    check_range(range.key, range.end);
-    if (range.revision > 0) refuse("a transaction reads only the latest revision");
+  static BatchStep read_step(const RangeRequest& range) {
     BatchStep step;
     step.kind = StepKind::kGet;
     step.key = range.key;
@@ -217,45 +223,33 @@ std::variant<BatchOp, Error> batch_of(TxnReader&& reader, BatchStep&& step) {
 // Writes the results, which are in the order of execution.
 class ResultWriter {
  public:
-  ResultWriter(json::Writer& out, const WriteResult& result)
-      : out_(out), revision_(result.revision), left_(result.steps) {}
+  ResultWriter(Out& out, std::span<const StepResult> past, const WriteResult& result)
+      : out_(out), revision_(result.revision), past_(past), left_(result.steps) {}
 
   void write(const Txn& txn, bool succeeded) {
-    put_flag(out_, "succeeded", succeeded);
-    const std::vector<Txn::Op>& ops = succeeded ? txn.success : txn.failure;
-    if (ops.empty()) return;
-    out_.begin_array("responses");
-    for (const Txn::Op& op : ops) {
-      const StepResult& result = left_.front();
-      left_ = left_.subspan(1);
-      out_.begin_object();
-      write_one(op, result);
-      out_.end();
-    }
-    out_.end();
+    out_.flag({2, "succeeded"}, succeeded);
+    out_.messages({3, "responses"}, succeeded ? txn.success : txn.failure, [&](const Txn::Op& op) {
+      write_one(op, op.past ? past_[*op.past] : std::exchange(left_, left_.subspan(1)).front());
+    });
   }
 
  private:
   void write_one(const Txn::Op& op, const StepResult& result) {
+    const auto respond = [&](Field field, Index revision, const auto& put) {
+      out_.message(field, [&] {
+        put_header(out_, {.revision = revision});
+        put();
+      });
+    };
     if (op.txn) {
-      out_.begin_object("response_txn").begin_object("header").end();
-      write(*op.txn, result.branched);
-      out_.end();
-      return;
-    }
-    const bool is_put = result.kind == StepKind::kPut;
-    out_.begin_object(is_put                          ? "response_put"
-                      : result.kind == StepKind::kGet ? "response_range"
-                                                      : "response_delete_range");
-    put_header(out_, revision_);
-    if (is_put) {
-      put_put(out_, result);
+      respond({4, "response_txn"}, Index{}, [&] { write(*op.txn, result.branched); });
+    } else if (result.kind == StepKind::kPut) {
+      respond({2, "response_put"}, revision_, [&] { put_put(out_, result); });
     } else if (result.kind == StepKind::kGet) {
-      put_found(out_, op.range, found_by(result));
+      respond({1, "response_range"}, revision_, [&] { put_found(out_, op.range, found_by(result)); });
     } else {
-      put_deletion(out_, result);
+      respond({3, "response_delete_range"}, revision_, [&] { put_deletion(out_, result); });
     }
-    out_.end();
   }
 
   static Found found_by(const StepResult& result) {
@@ -269,8 +263,9 @@ class ResultWriter {
     return found;
   }
 
-  json::Writer& out_;
+  Out& out_;
   Index revision_;
+  std::span<const StepResult> past_;
   std::span<const StepResult> left_;
 };
 
@@ -295,7 +290,38 @@ std::variant<TxnRequest, Error> read_txn(const Message& in) {
   if (reader.fault) return std::move(*reader.fault);
   if (!written_by(batch, batch.then) || !written_by(batch, *batch.otherwise))
     return error(Code::kInvalidArgument, "duplicate key given in txn request");
-  return TxnRequest{std::move(batch), std::move(txn)};
+  return TxnRequest{std::move(batch), std::move(txn), std::move(reader.past_reads)};
+}
+
+std::optional<Error> put_fault(const BatchStep& step) {
+  const auto refusal = [](const std::string& text) { return error(Code::kInvalidArgument, text); };
+  if (step.key.empty()) return no_key();
+  if (const auto wrong = new_key_fault(step.key)) return refusal("this key can't be stored: " + *wrong);
+  if (step.keeps_value && step.value.size() != 0) return refusal("value is provided");
+  if (step.keeps_life && step.lease) return refusal("lease is provided");
+  if (step.value.size() > limits::kWideValueBytesMax) return refusal("request is too large");
+  return std::nullopt;
+}
+
+std::variant<std::vector<StepResult>, Error> read_past(const Store& store, const TxnRequest& request) {
+  std::vector<StepResult> results;
+  size_t bytes = 0;
+  uint64_t count = 0;
+  for (const RangeRequest& range : request.past_reads) {
+    const std::variant<Found, TooMany, Error> read = find_keys(store, request.batch.ns, range);
+    if (const auto* error = std::get_if<Error>(&read)) return *error;
+    const auto* found = std::get_if<Found>(&read);
+    if (found == nullptr) return too_much();
+    StepResult& result = results.emplace_back();
+    result.count = found->count;
+    count += found->count;
+    for (const KeyView& one : found->keys) {
+      result.keys.push_back({std::string(one.key), one.record()});
+      bytes += one.key.size() + one.value.size();
+    }
+    if (bytes > limits::kBatchResultBytesMax || count > limits::kDeletePrefixKeysMax) return too_much();
+  }
+  return results;
 }
 
 std::optional<Error> error_of(const WriteResult& result) {
@@ -305,7 +331,7 @@ std::optional<Error> error_of(const WriteResult& result) {
     case Outcome::kNotFound:
       return error(Code::kInvalidArgument, "key not found");
     case Outcome::kTooLarge:
-      return error(Code::kInvalidArgument, "the transaction concerns more keys or values than one may");
+      return too_much();
     case Outcome::kRefused:
       return too_many_operations();
     default:
@@ -313,27 +339,20 @@ std::optional<Error> error_of(const WriteResult& result) {
   }
 }
 
-void put_put(json::Writer& out, const StepResult& result) {
+void put_put(Out& out, const StepResult& result) {
   if (result.keys.empty()) return;
-  out.begin_object("prev_kv");
-  put_key(out, view_of(result.keys.front().key, result.keys.front().record));
-  out.end();
+  out.message({2, "prev_kv"},
+              [&] { put_key(out, view_of(result.keys.front().key, result.keys.front().record)); });
 }
 
-void put_deletion(json::Writer& out, const StepResult& result) {
-  put_number(out, "deleted", result.deleted);
-  if (result.keys.empty()) return;
-  out.begin_array("prev_kvs");
-  for (const KeyRecord& one : result.keys) {
-    out.begin_object();
-    put_key(out, view_of(one.key, one.record));
-    out.end();
-  }
-  out.end();
+void put_deletion(Out& out, const StepResult& result) {
+  out.number({2, "deleted"}, result.deleted);
+  out.messages({3, "prev_kvs"}, result.keys,
+               [&](const KeyRecord& one) { put_key(out, view_of(one.key, one.record)); });
 }
 
-void put_txn(json::Writer& out, const Txn& txn, const WriteResult& result) {
-  ResultWriter(out, result).write(txn, result.succeeded);
+void put_txn(Out& out, const Txn& txn, std::span<const StepResult> past, const WriteResult& result) {
+  ResultWriter(out, past, result).write(txn, result.succeeded);
 }
 
 }  // namespace patronus::etcd

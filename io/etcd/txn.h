@@ -1,8 +1,10 @@
 // Writes and transactions of etcd, as batches (core/state/kv/key_ops.h).
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <optional>
+#include <span>
 #include <variant>
 #include <vector>
 
@@ -11,7 +13,7 @@
 #include "io/etcd/errors.h"
 #include "io/etcd/message.h"
 #include "io/etcd/range.h"
-#include "io/json/writer.h"
+#include "io/etcd/responses.h"
 
 namespace patronus::etcd {
 
@@ -20,6 +22,7 @@ struct Txn {
   struct Op {
     RangeRequest range = {};              // of a read
     std::shared_ptr<const Txn> txn = {};  // of a transaction within this one
+    std::optional<size_t> past = {};      // of a read at a revision: its position in TxnRequest::past_reads
   };
   std::vector<Op> success;
   std::vector<Op> failure;
@@ -27,19 +30,26 @@ struct Txn {
 struct TxnRequest {
   BatchOp batch;
   Txn txn;
+  std::vector<RangeRequest> past_reads;  // they need no step, since the past doesn't change
 };
 
-// Reads a PutRequest or DeleteRangeRequest as a batch of one step.
+// Reads a PutRequest or DeleteRangeRequest as a batch of one step. Batches lack their namespace.
 [[nodiscard]] std::variant<BatchOp, Error> read_put(const Message& in);
 [[nodiscard]] std::variant<BatchOp, Error> read_deletion(const Message& in);
 [[nodiscard]] std::variant<TxnRequest, Error> read_txn(const Message& in);
+
+// Why this can't be stored; nullopt if it can.
+[[nodiscard]] std::optional<Error> put_fault(const BatchStep& step);
+// Copies what the reads find.
+[[nodiscard]] std::variant<std::vector<StepResult>, Error> read_past(const Store& store,
+                                                                     const TxnRequest& request);
 
 // The error of a batch, if etcd has one for it.
 [[nodiscard]] std::optional<Error> error_of(const WriteResult& result);
 
 // Add the fields of the responses, besides the header.
-void put_put(json::Writer& out, const StepResult& result);
-void put_deletion(json::Writer& out, const StepResult& result);
-void put_txn(json::Writer& out, const Txn& txn, const WriteResult& result);
+void put_put(Out& out, const StepResult& result);
+void put_deletion(Out& out, const StepResult& result);
+void put_txn(Out& out, const Txn& txn, std::span<const StepResult> past, const WriteResult& result);
 
 }  // namespace patronus::etcd

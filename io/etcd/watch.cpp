@@ -1,182 +1,244 @@
 #include "io/etcd/watch.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
+#include <set>
+#include <string>
 #include <utility>
+#include <variant>
+#include <vector>
 
+#include "core/base/mutant.h"
 #include "io/api/watch.h"
 #include "io/etcd/call.h"
-#include "io/etcd/range.h"
+#include "io/etcd/watch_messages.h"
 #include "io/limits.h"
 #include "io/streams/watches.h"
 
 namespace patronus::etcd {
 namespace {
 
-// Nullopt is a request for progress.
-using WatchWish = std::optional<WatchRequest>;
+struct CancelWish {
+  int64_t id = 0;
+};
+struct ProgressWish {};
+// One that this version doesn't know is empty.
+using WatchWish = std::variant<std::monostate, WatchRequest, CancelWish, ProgressWish>;
 
-std::variant<WatchWish, Error> read_watch(const Message& in) {
-  const std::optional<Message> wanted = in.message("create_request");
-  if (!wanted && in.has("progress_request")) return WatchWish();
-  if (!wanted)
-    return Error{Code::kInvalidArgument,
-                 "send a create_request, and close the connection to cancel the watch"};
+// What a watch's turn counts, in changes that it could have looked at instead.
+constexpr size_t kComparesOfTurn = 50;
+constexpr const char* kEmptyRange = "mvcc: watcher range is empty";
+
+WatchWish read_wish(const Message& in) {
+  const std::optional<Message> wanted = in.message({1, "create_request"});
+  if (!wanted) {
+    if (const auto cancel = in.message({2, "cancel_request"}))
+      return CancelWish{cancel->integer({1, "watch_id"})};
+    return in.has({3, "progress_request"}) ? WatchWish(ProgressWish{}) : WatchWish();
+  }
   WatchRequest request;
-  request.key = wanted->bytes("key");
-  request.end = wanted->bytes("range_end");
+  request.key = wanted->bytes({1, "key"});
+  request.end = wanted->bytes({2, "range_end"});
   if (request.key.empty()) request.key = std::string(1, '\0');  // as in etcd
-  if (!request.end.empty() && request.end != kNoEnd && request.end <= request.key)
-    return Error{Code::kInvalidArgument, "mvcc: watcher range is empty"};
-  request.from = Index{static_cast<uint64_t>(std::max<int64_t>(wanted->integer("start_revision"), 0))};
-  for (const size_t filter : wanted->choices("filters", {"NOPUT", "NODELETE"}))
+  request.from = Index{static_cast<uint64_t>(std::max<int64_t>(wanted->integer({3, "start_revision"}), 0))};
+  request.reports_progress = wanted->boolean({4, "progress_notify"});
+  for (const size_t filter : wanted->choices({5, "filters"}, {"NOPUT", "NODELETE"}))
     (filter == 0 ? request.skips_puts : request.skips_deletions) = true;
-  request.returns_old = wanted->boolean("prev_kv");
-  request.reports_progress = wanted->boolean("progress_notify");
-  request.id = static_cast<uint64_t>(std::max<int64_t>(wanted->integer("watch_id"), 0));
-  return WatchWish(std::move(request));
+  request.returns_old = wanted->boolean({6, "prev_kv"});
+  request.id = std::max<int64_t>(wanted->integer({7, "watch_id"}), 0);
+  request.wants_fragments = wanted->boolean({8, "fragment"});
+  return request;
+}
+
+bool has_empty_range(const WatchRequest& request) {
+  return !request.end.empty() && request.end != kNoEnd && request.end <= request.key;
 }
 
 // What all keys of the range begin with.
 std::string common_prefix(const KeyRange& range) {
   if (range.is_one_key()) return std::string(range.first);
   if (range.end == kNoEnd) return {};
-  const size_t size = std::min(range.first.size(), range.end.size());
-  const auto different = std::mismatch(
-      range.first.begin(), range.first.begin() + static_cast<std::ptrdiff_t>(size), range.end.begin());
-  return std::string(range.first.begin(), different.first);
+  const std::string_view shared(range.first.begin(), std::ranges::mismatch(range.first, range.end).in1);
+  // A range of all keys with a prefix ends with the next prefix, so the two differ in their last byte.
+  const std::string_view prefix = range.first.substr(0, shared.size() + 1);
+  return std::string(end_of_prefix(prefix) == range.end ? prefix : shared);
 }
 
-void put_event(json::Writer& out, const KeyChange& change, bool returns_old) {
-  out.begin_object();
-  if (!change.after) out.field("type", "DELETE");
-  put_key(out.begin_object("kv"),
-          change.after ? change.after.view() : KeyView{.key = change.key(), .mod_revision = change.revision});
-  out.end();
-  if (const std::optional<KeyView> old = returns_old ? change.replaced() : std::nullopt) {
-    put_key(out.begin_object("prev_kv"), *old);
-    out.end();
+// Each watch is a WatchStream with its own position, so one that catches up delays no other.
+class WatchesOfClient final : public Stream {
+ public:
+  WatchesOfClient(Client client, ConnId conn, Now now)
+      : client_(std::move(client)),
+        conn_(conn),
+        permit_(client_.node->gateway, client_.caller, UserRole::kMember),
+        next_check_(now.mono + limits::kWatchProgressInterval) {}
+
+  void take(WatchWish&& wish, Now now) {
+    if (auto* request = std::get_if<WatchRequest>(&wish)) create(std::move(*request), now);
+    if (const auto* cancel = std::get_if<CancelWish>(&wish); cancel != nullptr && remove(cancel->id))
+      reply(cancel->id, [](Out& out) { out.flag({4, "canceled"}, true); });
+    if (std::holds_alternative<ProgressWish>(wish)) owes_progress_ = true;
   }
-  out.end();
-}
 
-// Appends the events of one revision that the watch wants. Returns their size.
-size_t append_events(std::string& events, const std::vector<UnseenChanges::Change>& changes,
-                     const WatchRequest& request) {
-  const size_t before = events.size();
-  for (const auto& [ns, change] : changes) {
-    if (!request.wants(*change)) continue;
-    if (!events.empty()) events += ',';
-    json::Writer out(events);
-    put_event(out, *change, request.returns_old);
+  void received(std::string_view message, Now now) override {
+    std::variant<WatchWish, Error> wish = understand_one<WatchWish>(message, read_wish);
+    if (auto* error = std::get_if<Error>(&wish)) {
+      fault_ = std::move(*error);
+    } else {
+      take(std::get<WatchWish>(std::move(wish)), now);
+    }
   }
-  return events.size() - before;
-}
 
-bool has_id(const std::vector<WatchRequest>& requests, uint64_t id) {
-  return std::any_of(requests.begin(), requests.end(),
-                     [id](const WatchRequest& one) { return one.id == id; });
-}
+  Next turn(const Turn& turn, std::string& out) override {
+    if (fault_ || turn.drains || !is_permitted(turn.now)) return Next::kEnd;
+    out = std::exchange(replies_, {});
+    while (!due_.empty() && due_.begin()->first <= turn.now.mono)
+      lagging_.insert(due_.extract(due_.begin()).value().second);
+    for (compared_ = 0;
+         !lagging_.empty() && out.size() < turn.room && compared_ < limits::kWatchComparesPerTurn;
+         compared_ += kComparesOfTurn) {
+      const auto next = lagging_.upper_bound(last_served_);
+      last_served_ = lagging_.extract(next == lagging_.end() ? lagging_.begin() : next).value();
+      serve(last_served_, {turn.now, turn.room - out.size()}, out);
+    }
+    if (lagging_.empty() || MUTANT(kProgressTooEarly)) report_progress(out);
+    if (watches_.empty() && client_.encoding == Encoding::kJson) return Next::kEnd;
+    return lagging_.empty() ? Next::kWait : Next::kContinue;
+  }
 
-std::string message(const Header& header, uint64_t watch_id, const PutFields& put) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().begin_object("result");
-  put_header(out, header);
-  put_number(out, "watch_id", watch_id);
-  put(out);
-  out.finish();
-  return text + "\n";
-}
+  [[nodiscard]] Instant deadline() const override {
+    return due_.empty() ? next_check_ : std::min(next_check_, due_.begin()->first);
+  }
+  [[nodiscard]] grpc::Status ending() const override { return fault_.value_or(Stream::ending()); }
+
+ private:
+  struct One {
+    std::unique_ptr<WatchStream> stream;
+    Index from;
+  };
+
+  bool is_permitted(Now now) {
+    if (permit_.is_over(now) || !client_.may(Action::kRead)) return false;
+    if (now.mono < next_check_) return true;
+    next_check_ = now.mono + limits::kWatchProgressInterval;
+    return permit_.check(now) == Permit::State::kValid;
+  }
+
+  void reply(int64_t id, const PutFields& put) {
+    append_watch_response(replies_, client_, client_.store().applied(), id, put);
+  }
+
+  // Empty if it may be created.
+  [[nodiscard]] std::string_view obstacle(const WatchRequest& request) const {
+    if (has_empty_range(request)) return kEmptyRange;
+    if (request.id != 0 && watches_.contains(request.id))
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    if (std::max(request.key.size(), request.end.size()) > limits::kWideKeyBytesMax + 1)
+      return "the key of the watch is longer than any key can be";
+    if (!client_.node->gateway.watches().has_room(client_.caller.user, 1))
+      return "you have too many watches on this node; end some of them";
+    return {};
+  }
+
+  void create(WatchRequest&& request, Now now) {
+    if (const std::string_view reason = obstacle(request); !reason.empty()) {
+      return reply(kNoWatch, [&](Out& out) {
+        out.flag({3, "created"}, true);
+        out.flag({4, "canceled"}, true);
+        out.text({6, "cancel_reason"}, reason);
+      });
+    }
+    if (request.id == 0) {
+      while (watches_.contains(next_id_)) ++next_id_;
+      request.id = next_id_++;
+    }
+    const int64_t id = request.id;
+    const Index applied = client_.store().applied();
+    if (!request.from) request.from = applied.next();
+    const Index from = request.from;
+    // A revision of the future is waited for.
+    WatchList watched{{{client_.ns, common_prefix(request.range()), from}}, std::min(applied, from.prev())};
+    auto messages = std::make_unique<WatchMessages>(client_, std::move(request), compared_);
+    watches_[id] = {
+        std::make_unique<WatchStream>(conn_, std::move(watched), client_.caller, client_.node->gateway, now,
+                                      std::move(messages), [this, id] { lagging_.insert(id); }),
+        from};
+    starts_.insert(from);
+    lagging_.insert(id);
+    reply(id, [](Out& out) { out.flag({3, "created"}, true); });
+  }
+
+  bool remove(int64_t id) {
+    const auto removed = watches_.extract(id);
+    if (removed.empty()) return false;
+    lagging_.erase(id);
+    due_.erase({removed.mapped().stream->deadline(), id});
+    starts_.erase(starts_.find(removed.mapped().from));
+    return true;
+  }
+
+  void serve(int64_t id, const Turn& turn, std::string& out) {
+    WatchStream& stream = *watches_.at(id).stream;
+    due_.erase({stream.deadline(), id});
+    std::string part;
+    const Next next = stream.turn(turn, part);
+    out += part;
+    if (next != Next::kEnd) due_.emplace(stream.deadline(), id);
+    if (next == Next::kContinue) lagging_.insert(id);
+    if (next != Next::kEnd) return;
+    remove(id);
+    // A watch that is compacted says so. For any other reason the client must begin again with all of them.
+    if (part.empty()) fault_ = Stream::ending();
+  }
+
+  // It says that all watches have all changes up to a revision, and they would resume there.
+  void report_progress(std::string& out) {
+    const Index revision = client_.node->gateway.watches().matched();
+    if (std::exchange(owes_progress_, false) && !fault_ &&
+        (starts_.empty() || *starts_.rbegin() <= revision.next()))
+      append_watch_response(out, client_, revision, kNoWatch, [](Out&) {});
+  }
+
+  Client client_;
+  ConnId conn_;
+  Permit permit_;
+  Instant next_check_;
+  size_t compared_ = 0;
+  std::map<int64_t, One> watches_;
+  std::multiset<Index> starts_;  // One::from of each
+  std::set<int64_t> lagging_;    // they may have something to send
+  std::set<std::pair<Instant, int64_t>> due_;
+  int64_t last_served_ = kNoWatch;
+  int64_t next_id_ = 0;
+  std::string replies_;  // to the messages of this turn
+  bool owes_progress_ = false;
+  std::optional<Error> fault_;
+};
 
 }  // namespace
 
-bool WatchRequest::wants(const KeyChange& change) const {
-  return change.revision >= from && range().contains(change.key()) &&
-         !(change.after ? skips_puts : skips_deletions);
-}
-
-std::string WatchMessages::created(Index revision) const {
-  std::string lines;
-  for (const WatchRequest& request : requests_)
-    lines += message(header_of(node_, revision), request.id,
-                     [](json::Writer& out) { out.field("created", true); });
-  return lines;
-}
-
-std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index applied,
-                                size_t bytes_max) const {
-  std::vector<std::string> events(requests_.size());  // of each watch, with commas between
-  size_t bytes = 0;
-  size_t compared = 0;
-  UnseenChanges unseen(watched, log);
-  std::vector<UnseenChanges::Change> changes;
-  while (bytes < bytes_max && compared < limits::kWatchComparesPerTurn) {
-    const std::optional<Index> revision = unseen.next(changes);
-    watched.seen = std::max(watched.seen, revision.value_or(applied));
-    if (!revision) break;
-    for (size_t i = 0; i < requests_.size(); ++i) bytes += append_events(events[i], changes, requests_[i]);
-    compared += changes.size() * requests_.size();
-  }
-  std::string lines;
-  for (size_t i = 0; i < requests_.size(); ++i) {
-    if (events[i].empty()) continue;
-    lines += message(header_of(node_, watched.seen), requests_[i].id,
-                     [&](json::Writer& out) { out.key("events").raw("[" + events[i] + "]"); });
-  }
-  return lines;
-}
-
-std::string WatchMessages::progress(const WatchList& watched) const {
-  std::string lines;
-  for (const WatchRequest& request : requests_) {
-    if (request.reports_progress)
-      lines += message(header_of(node_, watched.seen), request.id, [](json::Writer&) {});
-  }
-  return lines;
-}
-
-std::string WatchMessages::compacted(Index revision) const {
-  std::string lines;
-  for (const WatchRequest& request : requests_) {
-    lines += message(header_of(node_, Index{}), request.id, [&](json::Writer& out) {
-      out.field("canceled", true);
-      put_number(out, "compact_revision", revision.next().value);
-    });
-  }
-  return lines;
-}
-
 api::Step watch(api::Services& node, api::Call& call, Now now) {
+  const Client client(node, call);
+  auto stream = std::make_unique<WatchesOfClient>(client, call.conn, now);
+  if (call.request.is_grpc) return api::BeginStream{client.response({}), std::move(stream)};
   std::variant<std::vector<WatchWish>, Error> read =
-      understand_all<WatchWish>(call.request, Call::kStream, read_watch);
+      understand_all<WatchWish>(call.request, Call::kStream, read_wish);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& wishes = std::get<std::vector<WatchWish>>(read);
-  const Store& store = node.gateway.store();
-  const Index applied = store.applied();
-  WatchList watched{{}, applied};
-  std::vector<WatchRequest> requests;
+  if (!node.gateway.watches().has_room(client.caller.user, wishes.size())) return api::too_many_watches();
   for (WatchWish& wish : wishes) {
-    if (!wish) continue;
-    if (!wish->from) wish->from = applied.next();
-    while (!requests.empty() && (wish->id == 0 || has_id(requests, wish->id))) ++wish->id;
-    // A revision of the future is waited for.
-    watched.seen = std::min(watched.seen, wish->from.prev());
-    watched.all.push_back({std::string(kNamespace), common_prefix(wish->range()), wish->from});
-    requests.push_back(std::move(*wish));
+    if (std::holds_alternative<std::monostate>(wish))
+      return error_response(
+          {Code::kInvalidArgument, "send a create_request, and close the connection to cancel the watch"});
+    if (const auto* request = std::get_if<WatchRequest>(&wish);
+        request != nullptr && has_empty_range(*request))
+      return error_response({Code::kInvalidArgument, kEmptyRange});
+    stream->take(std::move(wish), now);
   }
-  // The id -1 stands for all watches of the stream.
-  const std::string progress =
-      requests.size() == wishes.size()
-          ? ""
-          : message(header_of(node, watched.seen), 0, [](json::Writer& out) { out.field("watch_id", "-1"); });
-  if (requests.empty()) return api::json_response(200, progress);
-  if (!node.gateway.watches().has_room(call.caller->user, requests.size())) return api::too_many_watches();
-  auto messages = std::make_unique<const WatchMessages>(node, std::move(requests));
-  http::Response response = api::json_response(200, messages->created(applied) + progress);
-  return api::BeginStream{std::move(response),
-                          std::make_unique<WatchStream>(call.conn, std::move(watched), *call.caller,
-                                                        node.gateway, now, std::move(messages))};
+  return api::BeginStream{client.response({}), std::move(stream)};
 }
 
 }  // namespace patronus::etcd

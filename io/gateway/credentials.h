@@ -26,6 +26,11 @@ struct Password {
   std::optional<std::string_view> name;
   std::string_view secret;
 };
+// A client's certificate: the token that it names, and the key that the client has proved to have.
+struct Certificate {
+  std::string_view token;
+  std::string_view key;
+};
 // Without a leader nobody can log in or renew a token. To find out why there is none, these two make the
 // caller a viewer.
 struct RefreshToken {
@@ -35,7 +40,7 @@ struct RecoveryToken {
   std::string_view text;  // auth::recovery_token()
 };
 
-using Credentials = std::variant<Token, Sessions, Password, RefreshToken, RecoveryToken>;
+using Credentials = std::variant<Token, Sessions, Password, Certificate, RefreshToken, RecoveryToken>;
 
 }  // namespace shown
 

@@ -42,6 +42,11 @@ bool Gateway::confirm(const Caller& program, Now now) {
   return true;
 }
 
+std::string_view Gateway::etcd_namespace(const Caller& caller) const {
+  const ApiToken* token = caller.is_confined ? store().api_token(caller.user) : nullptr;
+  return token == nullptr || token->etcd_namespace.empty() ? kSharedEtcdNamespace : token->etcd_namespace;
+}
+
 Permission Gateway::authorize(const Caller& caller, Action action, std::string_view ns) const {
   const std::optional<Principal> who = store().principal(caller.user, caller.is_program());
   return who ? store().registry().permission(*who, action, ns) : Permission::kNeedsRole;

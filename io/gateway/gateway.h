@@ -64,6 +64,8 @@ class Gateway {
   [[nodiscard]] const ApiToken& token_of(const Caller& program) const {
     return *store().api_token(program.user);
   }
+  // Where the caller's keys of etcd's API are. Valid until the next entry.
+  [[nodiscard]] std::string_view etcd_namespace(const Caller& caller) const;
   // The caller's session was used, so it doesn't expire.
   void keep_alive(const Caller& caller) { core_.on_session_used(caller.session); }
 

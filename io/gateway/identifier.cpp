@@ -86,8 +86,9 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
 Identification Identifier::identify(const shown::Token& token, Now now, bool stale_will_do) {
   // Keys and sessions are in the state, so no token can be checked if the state is too old.
   if (!stale_will_do && !node_.vouches(now)) return too_old(now);
-  return auth::is_api_token(token.text) ? identify_program(token.text, now, stale_will_do)
-                                        : identify_user(token.text, now);
+  return auth::is_api_token(token.text)
+             ? identify_program(auth::api_token_id(token.text, crypto_), now, stale_will_do)
+             : identify_user(token.text, now);
 }
 
 Identification Identifier::identify_user(std::string_view token, Now now) {
@@ -112,8 +113,7 @@ Identification Identifier::identify_user(std::string_view token, Now now) {
   return Caller{user->id, std::string(session->id), user->role};
 }
 
-Identification Identifier::identify_program(std::string_view secret, Now now, bool stale_will_do) const {
-  std::string id = auth::api_token_id(secret, crypto_);
+Identification Identifier::identify_program(std::string id, Now now, bool stale_will_do) const {
   const ApiToken* known = node_.store().api_token(id);
   if (known != nullptr && !has_expired(*known, node_.cluster_stamp(now)))
     return Caller{std::move(id), "", known->role, known->is_limited()};
@@ -126,11 +126,21 @@ Identification Identifier::identify_program(std::string_view secret, Now now, bo
 
 Identification Identifier::identify(const shown::Password& password, Now now, bool stale_will_do) const {
   if (!auth::is_api_token(password.secret)) return WrongCredentials{"the password is no program's token"};
-  Identification who = identify_program(password.secret, now, stale_will_do);
+  Identification who = identify_program(auth::api_token_id(password.secret, crypto_), now, stale_will_do);
   const auto* caller = std::get_if<Caller>(&who);
   if (caller != nullptr && password.name && *password.name != node_.store().api_token(caller->user)->name)
     return WrongCredentials{"the token has another name"};
   return who;
+}
+
+Identification Identifier::identify(const shown::Certificate& certificate, Now now,
+                                    bool stale_will_do) const {
+  if (!stale_will_do && !node_.vouches(now)) return too_old(now);
+  const ApiToken* token = node_.store().api_token(certificate.token);
+  if (token != nullptr && std::ranges::find(token->keys, certificate.key) != token->keys.end())
+    return identify_program(std::string(certificate.token), now, stale_will_do);
+  if (!stale_will_do) return NotYet{};
+  return unknown("the certificate is no token's", now);
 }
 
 Identification Identifier::identify(const shown::Sessions& sessions, Now now, bool stale_will_do) const {

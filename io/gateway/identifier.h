@@ -23,13 +23,15 @@ class Identifier {
   [[nodiscard]] Identification identify(const shown::Token& token, Now now, bool stale_will_do);
   [[nodiscard]] Identification identify(const shown::Sessions& sessions, Now now, bool stale_will_do) const;
   [[nodiscard]] Identification identify(const shown::Password& password, Now now, bool stale_will_do) const;
+  [[nodiscard]] Identification identify(const shown::Certificate& certificate, Now now,
+                                        bool stale_will_do) const;
   [[nodiscard]] Identification identify(const shown::RefreshToken& refresh, Now now, bool) const;
   [[nodiscard]] Identification identify(const shown::RecoveryToken& recovery, Now, bool) const;
 
  private:
   [[nodiscard]] std::variant<const auth::Claims*, Identification> verified(std::string_view token, Now now);
   [[nodiscard]] Identification identify_user(std::string_view token, Now now);
-  [[nodiscard]] Identification identify_program(std::string_view secret, Now now, bool stale_will_do) const;
+  [[nodiscard]] Identification identify_program(std::string id, Now now, bool stale_will_do) const;
   // For a node that doesn't vouch. A leader confirms within a round trip how recent the state is.
   [[nodiscard]] Identification too_old(Now now) const;
   // Why a token is refused that this node's state doesn't know. A node whose state is old, for example

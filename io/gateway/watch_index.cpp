@@ -2,20 +2,20 @@
 
 namespace patronus {
 
-void WatchIndex::remove(ConnId conn, std::string_view ns, std::string_view prefix) {
+void WatchIndex::remove(SubscriptionId id, std::string_view ns, std::string_view prefix) {
   const auto of_namespace = namespaces_.find(ns);
   if (of_namespace == namespaces_.end()) return;
   const auto of_length = of_namespace->second.find(prefix.size());
   if (of_length == of_namespace->second.end()) return;
   const auto at = of_length->second.find(prefix);
   if (at == of_length->second.end()) return;
-  at->second.erase(conn);
+  at->second.erase(id);
   if (at->second.empty()) of_length->second.erase(at);
   if (of_length->second.empty()) of_namespace->second.erase(of_length);
   if (of_namespace->second.empty()) namespaces_.erase(of_namespace);
 }
 
-void WatchIndex::find(std::string_view ns, std::string_view key, std::set<ConnId>& out) const {
+void WatchIndex::find(std::string_view ns, std::string_view key, std::set<SubscriptionId>& out) const {
   const auto of_namespace = namespaces_.find(ns);
   if (of_namespace == namespaces_.end()) return;
   for (const auto& [length, prefixes] : of_namespace->second) {
@@ -25,7 +25,7 @@ void WatchIndex::find(std::string_view ns, std::string_view key, std::set<ConnId
   }
 }
 
-void WatchIndex::find_all(std::string_view ns, std::set<ConnId>& out) const {
+void WatchIndex::find_all(std::string_view ns, std::set<SubscriptionId>& out) const {
   const auto of_namespace = namespaces_.find(ns);
   if (of_namespace == namespaces_.end()) return;
   for (const auto& [length, prefixes] : of_namespace->second) {

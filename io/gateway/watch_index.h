@@ -2,30 +2,31 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
 #include <string_view>
 
-#include "io/ports.h"
-
 namespace patronus {
+
+using SubscriptionId = uint64_t;
 
 class WatchIndex {
  public:
   // Adding a watch twice has no effect.
-  void add(ConnId conn, const std::string& ns, const std::string& prefix) {
-    namespaces_[ns][prefix.size()][prefix].insert(conn);
+  void add(SubscriptionId id, const std::string& ns, const std::string& prefix) {
+    namespaces_[ns][prefix.size()][prefix].insert(id);
   }
-  void remove(ConnId conn, std::string_view ns, std::string_view prefix);
+  void remove(SubscriptionId id, std::string_view ns, std::string_view prefix);
   // Adds the streams with a watch on this key.
-  void find(std::string_view ns, std::string_view key, std::set<ConnId>& out) const;
-  void find_all(std::string_view ns, std::set<ConnId>& out) const;
+  void find(std::string_view ns, std::string_view key, std::set<SubscriptionId>& out) const;
+  void find_all(std::string_view ns, std::set<SubscriptionId>& out) const;
   [[nodiscard]] bool has(std::string_view ns) const { return namespaces_.contains(ns); }
   [[nodiscard]] bool empty() const { return namespaces_.empty(); }
 
  private:
-  using Prefixes = std::map<std::string, std::set<ConnId>, std::less<>>;
+  using Prefixes = std::map<std::string, std::set<SubscriptionId>, std::less<>>;
   // By the length of the prefix: a key is looked up once for each length that some watch has.
   using Lengths = std::map<size_t, Prefixes>;
   std::map<std::string, Lengths, std::less<>> namespaces_;

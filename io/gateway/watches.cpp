@@ -4,23 +4,24 @@
 
 namespace patronus {
 
-void Watches::subscribe(ConnId conn, Subscriber& subscriber, const std::string& user,
-                        std::span<const Watch> watched) {
-  subscriptions_[conn] = {&subscriber, user, watched, shares_.take(user, watched.size())};
-  for (const Watch& watch : watched) index_.add(conn, watch.ns, watch.prefix);
+SubscriptionId Watches::subscribe(ConnId conn, Subscriber& subscriber, const std::string& user,
+                                  std::span<const Watch> watched) {
+  subscriptions_[++last_id_] = {conn, &subscriber, user, watched, shares_.take(user, watched.size())};
+  for (const Watch& watch : watched) index_.add(last_id_, watch.ns, watch.prefix);
+  return last_id_;
 }
 
-void Watches::unsubscribe(ConnId conn) {
-  const auto at = subscriptions_.find(conn);
+void Watches::unsubscribe(SubscriptionId id) {
+  const auto at = subscriptions_.find(id);
   shares_.give_back(at->second.user, at->second.share);
-  for (const Watch& watch : at->second.watched) index_.remove(conn, watch.ns, watch.prefix);
+  for (const Watch& watch : at->second.watched) index_.remove(id, watch.ns, watch.prefix);
   subscriptions_.erase(at);
 }
 
 std::set<ConnId> Watches::update(const Store& store) {
-  std::set<ConnId> concerned;
   const Index before = std::exchange(matched_, store.applied());
-  if (before == matched_ || subscriptions_.empty()) return concerned;
+  if (before == matched_ || subscriptions_.empty()) return {};
+  std::set<SubscriptionId> concerned;
   const ChangeLog& log = store.change_log();
   std::set<std::string_view> changed;
   const bool is_known = log.for_each_changed(before, [&](std::string_view ns) {
@@ -28,15 +29,20 @@ std::set<ConnId> Watches::update(const Store& store) {
   });
   // Changes may be missing, for example after a restore. Each subscriber finds out whether it lacks them.
   if (!is_known) {
-    for (const auto& [conn, subscription] : subscriptions_) concerned.insert(conn);
+    for (const auto& [id, subscription] : subscriptions_) concerned.insert(id);
   }
   for (const std::string_view ns : changed) {
     const ChangeList changes = log.of(ns);
     if (changes.compacted() > before) index_.find_all(ns, concerned);
     for (auto at = changes.after(before); at != changes.end(); ++at) index_.find(ns, at->key(), concerned);
   }
-  for (const ConnId conn : concerned) subscriptions_.at(conn).subscriber->lag_from(before);
-  return concerned;
+  std::set<ConnId> conns;
+  for (const SubscriptionId id : concerned) {
+    const Subscription& one = subscriptions_.at(id);
+    one.subscriber->lag_from(before);
+    conns.insert(one.conn);
+  }
+  return conns;
 }
 
 }  // namespace patronus

@@ -35,10 +35,10 @@ class Watches {
   [[nodiscard]] bool has_room(const std::string& user, size_t count) const {
     return shares_.has_room(user, count);
   }
-  // `subscriber` and `watched` must live until unsubscribe().
-  void subscribe(ConnId conn, Subscriber& subscriber, const std::string& user,
-                 std::span<const Watch> watched);
-  void unsubscribe(ConnId conn);
+  // `subscriber` and `watched` must live until unsubscribe(). A connection may subscribe several times.
+  [[nodiscard]] SubscriptionId subscribe(ConnId conn, Subscriber& subscriber, const std::string& user,
+                                         std::span<const Watch> watched);
+  void unsubscribe(SubscriptionId id);
 
   // Tells those who watch something of what was applied since the last call, and returns their connections.
   [[nodiscard]] std::set<ConnId> update(const Store& store);
@@ -47,6 +47,7 @@ class Watches {
 
  private:
   struct Subscription {
+    ConnId conn = 0;
     Subscriber* subscriber = nullptr;
     std::string user;
     std::span<const Watch> watched;
@@ -54,7 +55,8 @@ class Watches {
   };
 
   WatchIndex index_;
-  std::map<ConnId, Subscription> subscriptions_;
+  std::map<SubscriptionId, Subscription> subscriptions_;
+  SubscriptionId last_id_ = 0;
   Shares shares_{limits::kWatchesMax};
   Index matched_;
 };

@@ -20,6 +20,7 @@
 #include "io/http/head_scanner.h"
 #include "io/http/limits.h"
 #include "io/http/message.h"
+#include "io/http/outlet.h"
 #include "io/http/refusal.h"
 
 namespace patronus::http {
@@ -31,7 +32,7 @@ struct Incoming {
   Request request;
 };
 
-class Connection {
+class Connection final : public Outlet {
  public:
   // `now` is when the connection was accepted. With `wall`, responses that the connection sends before the
   // first respond() have a Date too.
@@ -41,7 +42,7 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
   Connection(Connection&&) = default;
   Connection& operator=(Connection&&) = default;
-  ~Connection() = default;
+  ~Connection() override = default;
 
   // Writes the responses with which the connection itself refuses requests, instead of problem_response().
   // They always close the connection.
@@ -72,13 +73,14 @@ class Connection {
   // append() adds to the body of a response with Response::streams; `part` is not empty. finish() ends the
   // body, and then the connection closes. Without such a response both do nothing. After status 101 the owner
   // keeps what it reads, and doesn't call feed().
-  void append(Instant now, std::string_view part);
+  void append(Instant now, std::string_view part) override;
   void finish(Instant now);
+  void finish(Instant now, const grpc::Status&) override { finish(now); }
   [[nodiscard]] bool is_streaming() const { return body_stream_ != BodyStream::kNone; }
   // A response with status 101 was sent: what follows, in both directions, is not HTTP.
-  [[nodiscard]] bool is_taken_over() const { return body_stream_ == BodyStream::kOther; }
+  [[nodiscard]] bool is_taken_over() const override { return body_stream_ == BodyStream::kOther; }
   // Bytes of output that on_written() has not reported yet.
-  [[nodiscard]] size_t unwritten() const { return unwritten_; }
+  [[nodiscard]] size_t unwritten() const override { return unwritten_; }
 
   // Returns the bytes to write; empty if there are none. The second form swaps strings, so a caller that
   // always passes the same string saves the allocation.

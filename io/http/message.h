@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "io/grpc/status.h"
+
 namespace patronus::http {
 
 enum class Method : uint8_t { kGet, kHead, kPut, kPost, kDelete, kPatch, kOptions, kOther };
@@ -34,6 +36,7 @@ struct Request {
   std::vector<Header> headers;
   std::string body;
   bool keep_alive = true;  // whether the connection may stay open (RFC 9112 section 9.3)
+  bool is_grpc = false;    // the body is a message of protobuf, and the response has such messages
 
   // The value of the first header or parameter with that name, or null. Valid as long as the request.
   [[nodiscard]] const std::string* header(std::string_view lower_name) const;
@@ -57,6 +60,7 @@ struct Response {
   bool is_bare = false;           // only the body is sent, for a client that reads no HTTP; set `close` too
   std::string_view problem = {};  // an error's code, in static storage; for logs
   bool is_retryable = false;      // the error will pass
+  grpc::Status rpc = {};          // instead of `status`, for a gRPC client
 };
 
 [[nodiscard]] Method method_of(std::string_view name);

@@ -377,6 +377,8 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
   node_families(all, status, metrics, version);
   request_families(all, metrics);
   redis_families(all, metrics);
+  gauge(all, "patronus_etcd_connections", "Open connections of etcd's gRPC clients",
+        static_cast<double>(metrics.etcd_connections));
   namespace_families(all, namespaces);
   process_families(all, process);
   tls_families(all, metrics, process);

@@ -54,6 +54,7 @@ struct Metrics {
   // By the command's name, and whether it was answered with an error.
   std::map<std::pair<std::string_view, bool>, uint64_t> redis_commands;
   uint64_t redis_connections = 0;
+  uint64_t etcd_connections = 0;  // of gRPC
   // By the load balancer's address; at most limits::kBalancersMax.
   std::map<std::string, BalancerCertificate> balancer_certificates;
   std::optional<sdwan::Figures> probes;  // nullopt if this node doesn't probe, as in the simulator

@@ -35,6 +35,8 @@ void add_audit_commands(CLI::App& app, const Connection& connection, Run& run);
 void add_policy_commands(CLI::App& app, const Connection& connection, Run& run);
 // probe-responder, site probe-key
 void add_probe_commands(CLI::App& app, const Connection& connection, Run& run);
+// etcd import
+void add_etcd_commands(CLI::App& app, const Connection& connection, Run& run);
 // redis import, export
 void add_redis_commands(CLI::App& app, const Connection& connection, Run& run);
 // render litestream

@@ -95,6 +95,7 @@ void add_commands(CLI::App& app, Connection& connection, Format& format, std::fu
   add_state_file_commands(app, connection, chosen);
   add_namespace_commands(app, connection, chosen);
   add_redis_commands(app, connection, chosen);
+  add_etcd_commands(app, connection, chosen);
   add_lock_commands(app, connection, chosen);
   add_snapshot_commands(app, connection, chosen);
   add_session_commands(app, connection, chosen);

@@ -18,12 +18,17 @@
 namespace patronus::ctl {
 namespace {
 
+// The API server compacts every five minutes, to the revision of five minutes ago. Until then, the budget
+// must not be used up.
+constexpr int64_t kKubernetesHistoryBytes = int64_t{256} * 1024 * 1024;
+
 struct NamespaceGiven {
   std::string name;
   std::vector<std::string> names;  // of set
   std::string quota;
   std::string history;
   std::string eviction;
+  std::string preset;
   bool is_private = false;
   bool is_public = false;
   // A grant has one of these three.
@@ -104,6 +109,11 @@ int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
 // The members that `set` replaces; nullopt after an error, which is printed.
 std::optional<picojson::object> settings_given(const NamespaceGiven& given) {
   picojson::object changes;
+  if (!given.preset.empty()) {
+    changes = {{"history_bytes", picojson::value(kKubernetesHistoryBytes)},
+               {"eviction", picojson::value("none")},
+               {"private", picojson::value(!given.is_public)}};
+  }
   const auto add_size = [&](const std::string& name, const std::string& text) {
     if (text.empty()) return true;
     const std::optional<picojson::value> size = typed_size("--" + name, text);
@@ -114,7 +124,7 @@ std::optional<picojson::object> settings_given(const NamespaceGiven& given) {
   if (!given.eviction.empty()) changes["eviction"] = picojson::value(given.eviction);
   if (given.is_private || given.is_public) changes["private"] = picojson::value(given.is_private);
   if (!changes.empty()) return changes;
-  print_error("say what to set: --private, --public, --quota, --history or --eviction");
+  print_error("say what to set: --private, --public, --quota, --history, --eviction or --preset");
   return std::nullopt;
 }
 
@@ -268,6 +278,10 @@ void add_setting_options(CLI::App* verb, NamespaceGiven& given) {
   verb->add_option(
       "--history", given.history,
       "its own budget for changes, such as 8MiB; 0: it has no history; none: it shares a budget");
+  verb->add_option("--preset", given.preset,
+                   "kubernetes: private, no eviction, and a history of 256MiB for the five minutes that the "
+                   "API server keeps; other options override it")
+      ->check(CLI::IsMember({"kubernetes"}));
 }
 
 void add_grantee_options(CLI::App* verb, NamespaceGiven& given) {

@@ -6,9 +6,7 @@
 #include "io/patronusctl/commands.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -28,6 +26,7 @@
 #include "io/limits.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/base/files.h"
+#include "io/patronusctl/key_pages.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {
@@ -45,46 +44,6 @@ struct FileKey {
   int64_t ttl_seconds = 0;
 };
 using FileKeys = std::map<std::string, FileKey>;
-
-class KeyProgress {
- public:
-  void tell(size_t count, const char* what) {
-    const auto now = std::chrono::steady_clock::now();
-    if (now - last_ < std::chrono::seconds(2)) return;
-    last_ = now;
-    print_error(std::to_string(count) + " keys " + what);
-  }
-
- private:
-  std::chrono::steady_clock::time_point last_ = std::chrono::steady_clock::now();
-};
-
-// Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there. Returns
-// the exit code.
-int read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
-              const std::function<void(const picojson::value&)>& take) {
-  KeyProgress progress;
-  size_t count = 0;
-  std::string rest;
-  for (std::string cursor; cursor != "-";) {
-    const HttpReply reply =
-        cluster.ask(get("/api/v1/state/" + percent_encoded(ns) + "?meta=1&limit=1000" + rest));
-    if (reply.status == 410) {
-      print_error(
-          "the keys changed faster than the namespace's history reaches; give it a longer one with "
-          "patronusctl namespace set, or pause its writers");
-      return kConflict;
-    }
-    if (reply.status != 200) return explain(reply);
-    const picojson::value page = json_of(reply);
-    for (const picojson::value& item : array_of(page, "items")) take(item);
-    progress.tell(count += array_of(page, "items").size(), "read");
-    cursor = text_of(page, "cursor");
-    if (revision != nullptr) *revision = text_of(page, "revision");
-    rest = "&cursor=" + percent_encoded(cursor) + (revision == nullptr ? "" : "&revision=" + *revision);
-  }
-  return kOk;
-}
 
 int export_keys(Cluster& cluster, const StateFileGiven& given) {
   std::string revision;

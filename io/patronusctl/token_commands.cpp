@@ -1,4 +1,4 @@
-// The verbs for tokens of programs: token add, list, revoke.
+// The verbs for tokens of programs: token add, list, revoke, certificate.
 #include "io/patronusctl/commands.h"
 
 #include <memory>
@@ -16,6 +16,7 @@
 #include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/settings.h"
+#include "io/patronusctl/token_certificate.h"
 #include "io/patronusctl/verbs.h"
 
 namespace patronus::ctl {
@@ -27,8 +28,10 @@ struct Given {
   std::string role = "viewer";
   std::vector<std::string> namespaces;
   std::string redis;
+  std::string etcd;
   bool is_private = false;
   std::string expires;
+  std::string out;
 };
 
 HttpReply ask_to_revoke(Cluster& cluster, const std::string& id) {
@@ -44,6 +47,7 @@ int make_private(Cluster& cluster, const Given& given) {
   std::vector<std::string> names = given.namespaces;
   for (int64_t number = 0; !given.redis.empty() && number < limits::kRedisDatabases; ++number)
     names.push_back(redis_database(given.redis, number));
+  if (!given.etcd.empty()) names.push_back(given.etcd);
   for (const std::string& name : names) {
     const auto updated = update_object(cluster, namespace_path(name), [](picojson::object& settings) {
       settings["private"] = picojson::value(true);
@@ -67,6 +71,7 @@ Question token_request(const Given& given) {
     out.end();
   }
   if (!given.redis.empty()) out.field("redis_namespace", given.redis);
+  if (!given.etcd.empty()) out.field("etcd_namespace", given.etcd);
   if (!given.expires.empty()) {
     // A number alone is more likely a year than seconds.
     const bool has_unit = given.expires.find_first_not_of("0123456789") != std::string::npos;
@@ -78,8 +83,8 @@ Question token_request(const Given& given) {
 }
 
 int add_token(Cluster& cluster, const Given& given) {
-  if (given.is_private && given.namespaces.empty() && given.redis.empty()) {
-    print_error("--private needs namespaces to make private; add --namespace or --redis");
+  if (given.is_private && given.namespaces.empty() && given.redis.empty() && given.etcd.empty()) {
+    print_error("--private needs namespaces to make private; add --namespace, --redis or --etcd");
     return kUsage;
   }
   const HttpReply reply = cluster.ask(token_request(given));
@@ -108,6 +113,8 @@ std::string scope_text(const picojson::value& token) {
   picojson::array names = array_of(token, "namespaces");
   if (token.contains("redis_namespace") && token.get("redis_namespace").is<std::string>())
     names.emplace_back(text_of(token, "redis_namespace") + " (its Redis databases)");
+  if (token.contains("etcd_namespace") && token.get("etcd_namespace").is<std::string>())
+    names.emplace_back(text_of(token, "etcd_namespace") + " (its etcd keys)");
   if (text_of(token, "role") == "member") return "by grants";
   return names.empty() ? "everything" : comma_list(names);
 }
@@ -152,6 +159,10 @@ void add_token_commands(CLI::App& app, const Connection& connection, std::functi
                      "gives it 16 Redis databases of its own, the namespaces NAME and NAME-1 to NAME-15, and "
                      "permits only these and those of --namespace")
         ->type_name("NAME");
+    verb->add_option("--etcd", given->etcd,
+                     "gives it this namespace for etcd's API instead of the shared one, and permits only "
+                     "that and the others that it names")
+        ->type_name("NAME");
     verb->add_flag("--private", given->is_private, "makes all these namespaces private");
     verb->add_option(
         "--expires", given->expires,
@@ -161,6 +172,13 @@ void add_token_commands(CLI::App& app, const Connection& connection, std::functi
   CLI::App* verb = token->add_subcommand("revoke", "Ends a token on every node.");
   verb->add_option("ID", given->id, "from token list")->required();
   let_do(verb, connection, run, [given](Cluster& cluster) { return revoke_token(cluster, given->id); });
+  verb = token->add_subcommand("certificate",
+                               "Makes a client certificate that stands for a token in etcd's gRPC API, and "
+                               "ends with it. Its key never leaves this machine.");
+  verb->add_option("NAME", given->name, "the token's name or id")->required();
+  verb->add_option("--out", given->out, "writes PATH.crt and PATH.key [the token's name]")->type_name("PATH");
+  let_do(verb, connection, run,
+         [given](Cluster& cluster) { return make_token_certificate(cluster, given->name, given->out); });
 }
 
 }  // namespace patronus::ctl

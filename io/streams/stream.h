@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "io/grpc/status.h"
 
 namespace patronus {
 
@@ -32,10 +33,14 @@ class Stream {
   // Appends what the client is sent next. A stream keeps no queue of its own: it reads from what all clients
   // share, so a slow reader costs nothing. If the node drains, it says so to the client and ends soon.
   [[nodiscard]] virtual Next turn(const Turn& turn, std::string& out) = 0;
-  // Bytes from the client, after status 101 only. A turn follows.
+  // Bytes from the client after status 101, or a message of a gRPC client. A turn follows.
   virtual void received(std::string_view, Now) {}
   // When it needs a turn at the latest.
   [[nodiscard]] virtual Instant deadline() const { return Instant::never(); }
+  // What a gRPC client is told after Next::kEnd. If something is wrong, its next request finds out what.
+  [[nodiscard]] virtual grpc::Status ending() const {
+    return {grpc::Code::kUnavailable, "this node has ended the stream; ask again"};
+  }
 };
 
 }  // namespace patronus

@@ -1,6 +1,7 @@
 #include "io/streams/streams.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,16 +12,16 @@ namespace patronus {
 namespace {
 
 // Not earlier, so that a client isn't sent many small pieces.
-bool has_read_enough(const http::Connection& http) {
-  return http.unwritten() <= limits::kStreamUnwrittenMax / 2;
+bool has_read_enough(const http::Outlet& outlet) {
+  return outlet.unwritten() <= limits::kStreamUnwrittenMax / 2;
 }
 
 }  // namespace
 
-void Streams::add(ConnId conn, http::Connection& http, std::unique_ptr<Stream> stream,
+void Streams::add(ConnId conn, http::Outlet& outlet, std::unique_ptr<Stream> stream,
                   const std::string& user) {
   Place& place = places_[conn];
-  place.http = &http;
+  place.outlet = &outlet;
   place.stream = std::move(stream);
   place.user = user;
   place.share = shares_.take(user, 1);
@@ -38,7 +39,7 @@ void Streams::remove(ConnId conn) {
 
 bool Streams::received(ConnId conn, std::string_view bytes, Now now) {
   const auto at = places_.find(conn);
-  if (at == places_.end() || !at->second.http->is_taken_over()) return false;
+  if (at == places_.end() || !at->second.outlet->is_taken_over()) return false;
   at->second.stream->received(bytes, now);
   wake(conn);
   return true;
@@ -46,7 +47,7 @@ bool Streams::received(ConnId conn, std::string_view bytes, Now now) {
 
 void Streams::written(ConnId conn) {
   const auto at = places_.find(conn);
-  if (at == places_.end() || !at->second.waits_for_reader || !has_read_enough(*at->second.http)) return;
+  if (at == places_.end() || !at->second.waits_for_reader || !has_read_enough(*at->second.outlet)) return;
   at->second.waits_for_reader = false;
   wake(conn);
 }
@@ -76,21 +77,28 @@ size_t Streams::take_turn(ConnId conn, Now now) {
   const auto at = places_.find(conn);
   if (at == places_.end()) return 0;
   Place& place = at->second;
-  const size_t unread = std::min(place.http->unwritten(), limits::kStreamUnwrittenMax);
+  const size_t unread = std::min(place.outlet->unwritten(), limits::kStreamUnwrittenMax);
   place.waits_for_reader = unread == limits::kStreamUnwrittenMax;
   if (place.waits_for_reader && !drains_) return 0;
+  // Messages wait until here, so a client that reads no replies causes none.
+  size_t taken = 0;
+  for (; taken < limits::kStreamMessagesPerTurn; ++taken) {
+    const std::optional<std::string> message = place.outlet->take_message();
+    if (!message) break;
+    place.stream->received(*message, now);
+  }
   std::string out;
   const Stream::Next next = place.stream->turn({now, limits::kStreamUnwrittenMax - unread, drains_}, out);
-  if (!out.empty()) place.http->append(now.mono, out);
-  if (next == Stream::Next::kEnd) place.http->finish(now.mono);
+  if (!out.empty()) place.outlet->append(now.mono, out);
+  if (next == Stream::Next::kEnd) place.outlet->finish(now.mono, place.stream->ending());
   if (!out.empty() || next == Stream::Next::kEnd) touch_(conn);
   if (next == Stream::Next::kEnd) {
     remove(conn);
     return out.size();
   }
   schedule(conn, place, place.stream->deadline());
-  if (next == Stream::Next::kWait) return out.size();
-  place.waits_for_reader = !has_read_enough(*place.http);
+  if (next == Stream::Next::kWait && taken < limits::kStreamMessagesPerTurn) return out.size();
+  place.waits_for_reader = !has_read_enough(*place.outlet);
   if (!place.waits_for_reader) wake(conn);
   return out.size();
 }

@@ -1,5 +1,6 @@
-// All streams of a node's HTTP connections. Each has a budget: it gets no turn while its client has too much
-// to read. A client that reads nothing at all is disconnected like any other (http::Limits::write_timeout).
+// All streams of a node's HTTP connections and gRPC calls. Each has a budget: it gets no turn while its
+// client has too much to read. A client that reads nothing at all is disconnected like any other
+// (http::Limits::write_timeout).
 #pragma once
 
 #include <cstddef>
@@ -12,7 +13,7 @@
 #include <utility>
 
 #include "io/base/shares.h"
-#include "io/http/connection.h"
+#include "io/http/outlet.h"
 #include "io/limits.h"
 #include "io/ports.h"
 #include "io/streams/stream.h"
@@ -27,9 +28,9 @@ class Streams {
   [[nodiscard]] size_t size() const { return places_.size(); }
   // Whether this user may have another stream.
   [[nodiscard]] bool has_room(const std::string& user) const { return shares_.has_room(user, 1); }
-  // The connection has sent the beginning of a response with http::Response::streams. It must live until
+  // The outlet has sent the beginning of a response with http::Response::streams. It must live until
   // remove(), which does nothing if the stream has ended before.
-  void add(ConnId conn, http::Connection& http, std::unique_ptr<Stream> stream, const std::string& user);
+  void add(ConnId conn, http::Outlet& outlet, std::unique_ptr<Stream> stream, const std::string& user);
   void remove(ConnId conn);
 
   // Returns false if the bytes are not for a stream.
@@ -44,7 +45,7 @@ class Streams {
 
  private:
   struct Place {
-    http::Connection* http = nullptr;
+    http::Outlet* outlet = nullptr;
     std::unique_ptr<Stream> stream;
     std::string user;
     size_t share = 0;                // in shares_

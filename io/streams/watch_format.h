@@ -56,7 +56,7 @@ class WatchFormat {
   // `bytes_max`, or when it has compared enough for one call. The log must have all changes after
   // `watched.seen`.
   [[nodiscard]] virtual std::string next(WatchList& watched, const ChangeLog& log, Index applied,
-                                         size_t bytes_max) const = 0;
+                                         size_t bytes_max) = 0;
   // Says that all changes up to watched.seen were sent. It also shows that the stream is alive.
   [[nodiscard]] virtual std::string progress(const WatchList& watched) const = 0;
   // Ends the stream of a client that has fallen behind the log: it must list its keys again.

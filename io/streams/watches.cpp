@@ -9,20 +9,21 @@
 namespace patronus {
 
 WatchStream::WatchStream(ConnId conn, WatchList watched, const Caller& caller, Gateway& gateway, Now now,
-                         std::unique_ptr<const WatchFormat> format)
-    : conn_(conn),
-      watched_(std::move(watched)),
+                         std::unique_ptr<WatchFormat> format, std::function<void()> on_lag)
+    : watched_(std::move(watched)),
       format_(std::move(format)),
+      on_lag_(std::move(on_lag)),
       permit_(gateway, caller, UserRole::kMember),
       store_(gateway.store()),
       shared_(gateway.watches()),
+      subscription_(shared_.subscribe(conn, *this, caller.user, watched_.all)),
       next_progress_(now.mono + limits::kWatchProgressInterval) {
   if (MUTANT(kSkipFirstChange)) watched_.seen = watched_.seen.next();
   if (MUTANT(kRepeatLastChange)) watched_.seen = watched_.seen.prev();
-  shared_.subscribe(conn_, *this, caller.user, watched_.all);
 }
 
 void WatchStream::lag_from(Index revision) {
+  if (on_lag_) on_lag_();
   if (MUTANT(kForgetLag)) return;
   if (std::exchange(is_current_, false)) watched_.seen = std::max(watched_.seen, revision);
 }

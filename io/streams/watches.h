@@ -2,6 +2,7 @@
 // that lags, because its client reads slowly or resumes, reads the replicated change log from its position.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -17,10 +18,11 @@ namespace patronus {
 
 class WatchStream final : public Stream, private Watches::Subscriber {
  public:
-  // The caller may read all that is watched. The gateway must outlive the stream.
+  // The caller may read all that is watched. The gateway must outlive the stream. `on_lag` is called when
+  // there may be something to send, for a stream that is part of another one.
   WatchStream(ConnId conn, WatchList watched, const Caller& caller, Gateway& gateway, Now now,
-              std::unique_ptr<const WatchFormat> format);
-  ~WatchStream() override { shared_.unsubscribe(conn_); }
+              std::unique_ptr<WatchFormat> format, std::function<void()> on_lag = nullptr);
+  ~WatchStream() override { shared_.unsubscribe(subscription_); }
 
   Next turn(const Turn& turn, std::string& out) override;
   Instant deadline() const override { return next_progress_; }
@@ -28,12 +30,13 @@ class WatchStream final : public Stream, private Watches::Subscriber {
  private:
   void lag_from(Index revision) override;
 
-  ConnId conn_;
   WatchList watched_;
-  std::unique_ptr<const WatchFormat> format_;
+  std::unique_ptr<WatchFormat> format_;
+  std::function<void()> on_lag_;
   Permit permit_;
   const Store& store_;
   Watches& shared_;
+  SubscriptionId subscription_;
   Instant next_progress_;
   bool is_current_ = false;  // the client has all changes up to Watches::matched()
 };

@@ -99,6 +99,13 @@ CertificateInfo describe(const X509* certificate) {
   return info;
 }
 
+std::string common_name(const X509* certificate) {
+  std::array<char, 65> text{};
+  const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, text.data(),
+                                             static_cast<int>(text.size()));
+  return {text.data(), static_cast<size_t>(std::max(size, 0))};
+}
+
 std::string key_name(const X509* certificate) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;

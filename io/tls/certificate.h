@@ -38,6 +38,8 @@ struct CertificateInfo {
 // above, with a valid node id.
 [[nodiscard]] std::optional<NodeId> node_of(const X509* certificate);
 [[nodiscard]] CertificateInfo describe(const X509* certificate);
+// Of the subject, at most 64 bytes; empty if there is none.
+[[nodiscard]] std::string common_name(const X509* certificate);
 // The SHA-256 of the public key, in hexadecimal; empty if it can't be computed.
 [[nodiscard]] std::string key_name(const X509* certificate);
 [[nodiscard]] int64_t not_after(const X509* certificate);

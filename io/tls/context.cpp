@@ -19,10 +19,12 @@ constexpr int kSecurityLevel = 2;  // 112 bits: RSA and DH from 2048 bits, no SH
 constexpr long kTicketSeconds = 2L * 60 * 60;
 
 // Selects the best protocol from the client's list of length-prefixed names. If there is none, the client
-// gets an alert (RFC 7301 section 3.2).
-int select_http1(SSL*, const unsigned char** out, unsigned char* out_size, const unsigned char* in,
-                 unsigned size, void*) {
-  for (const std::string_view wanted : {"http/1.1", "http/1.0"}) {
+// gets an alert (RFC 7301 section 3.2). Only gRPC clients are asked for a certificate.
+int select_protocol(SSL* ssl, const unsigned char** out, unsigned char* out_size, const unsigned char* in,
+                    unsigned size, void*) {
+  const bool is_grpc = SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE;
+  for (const std::string_view wanted : {"h2", "http/1.1", "http/1.0"}) {
+    if ((wanted == "h2") != is_grpc) continue;
     for (unsigned at = 0; at < size; at += 1U + in[at]) {
       const std::string_view name(reinterpret_cast<const char*>(in + at + 1),
                                   std::min<size_t>(in[at], size - at - 1));
@@ -93,7 +95,7 @@ std::variant<std::shared_ptr<const Context>, std::string> Context::make(Role rol
                     set_authorities(context, credentials) && set_resumption(context, role);
   if (!made) return "can't be used for TLS: " + take_openssl_error();
   if (role == Role::kHttps) {
-    SSL_CTX_set_alpn_select_cb(context, select_http1, nullptr);
+    SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
     // Idle connections of clients release their buffers, since there may be thousands.
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   }

@@ -209,6 +209,22 @@ std::variant<KeyAndCertificate, std::string> make_authority_below(const Authorit
   return pair_of(key.get(), certificate);
 }
 
+std::variant<KeyAndCertificate, std::string> make_client_certificate(const std::string& common_name,
+                                                                     const Validity& validity) {
+  ERR_clear_error();
+  const PrivateKey key = make_key();
+  const Certificate made(X509_new());
+  X509* certificate = made.get();
+  const bool done = key && made && set_basics(certificate, common_name, validity, key.get()) &&
+                    X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
+                    add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:FALSE") &&
+                    add_extension(certificate, certificate, NID_key_usage, "critical,digitalSignature") &&
+                    add_extension(certificate, certificate, NID_ext_key_usage, "clientAuth") &&
+                    X509_sign(certificate, key.get(), EVP_sha256()) > 0;
+  if (!done) return take_openssl_error();
+  return pair_of(key.get(), certificate);
+}
+
 std::variant<Authority, std::string> parse_authority(std::string_view key_pem,
                                                      std::string_view certificate_pem) {
   auto certificates = parse_certificates(certificate_pem);

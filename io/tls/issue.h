@@ -60,6 +60,11 @@ struct Request {
 [[nodiscard]] std::variant<KeyAndCertificate, std::string> make_authority_below(
     const Authority& root, const std::string& common_name, const Validity& validity);
 
+// Creates a key and a client's certificate that is signed with it. No authority knows it, so it counts only
+// where its key is registered.
+[[nodiscard]] std::variant<KeyAndCertificate, std::string> make_client_certificate(
+    const std::string& common_name, const Validity& validity);
+
 // Parses an authority and checks that key and certificate match.
 [[nodiscard]] std::variant<Authority, std::string> parse_authority(std::string_view key_pem,
                                                                    std::string_view certificate_pem);

@@ -3,6 +3,7 @@
 #include <openssl/err.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -103,7 +104,13 @@ Session::Session(const Context& context, Side side, std::shared_ptr<const Revoca
   if (context.role() == Role::kPeer) {
     SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, Access::verify);
   }
-  if (side == Side::kAcceptor) {
+  if (side == Side::kGrpcAcceptor) {
+    SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, [](int, X509_STORE_CTX*) { return 1; });
+    // A session of HTTPS, which has asked for no certificate, must not be resumed here.
+    constexpr std::array<unsigned char, 4> kPurpose{'g', 'r', 'p', 'c'};
+    SSL_set_session_id_context(ssl_.get(), kPurpose.data(), kPurpose.size());
+  }
+  if (side != Side::kDialler) {
     SSL_set_accept_state(ssl_.get());
   } else {
     SSL_set_connect_state(ssl_.get());
@@ -113,7 +120,7 @@ Session::Session(const Context& context, Side side, std::shared_ptr<const Revoca
 
 void Session::refuse_revoked(std::shared_ptr<const RevocationLists> revoked) {
   revoked_ = std::move(revoked);
-  if (!revoked_ || !established()) return;
+  if (!revoked_ || !established() || !peer_node_) return;
   const STACK_OF(X509)* chain = SSL_get0_verified_chain(ssl_.get());
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     const X509* certificate = sk_X509_value(chain, i);
@@ -137,6 +144,8 @@ void Session::shake_hands() {
   const int result = SSL_do_handshake(ssl_.get());
   if (result == 1) {
     established_ = true;
+    if (const X509* shown = SSL_get0_peer_certificate(ssl_.get()); shown != nullptr && !peer_node_)
+      peer_key_ = key_name(shown);
     // The list may have been replaced during the handshake.
     refuse_revoked(revoked_);
   } else if (SSL_get_error(ssl_.get(), result) != SSL_ERROR_WANT_READ) {
@@ -188,6 +197,11 @@ void Session::close() {
 void Session::fail() {
   failure_ = refusal_.empty() ? explain_error(ERR_peek_error()) : refusal_;
   ERR_clear_error();
+}
+
+std::string Session::client_name() const {
+  const X509* shown = SSL_get0_peer_certificate(ssl_.get());
+  return shown == nullptr ? std::string() : common_name(shown);
 }
 
 std::string Session::take_plaintext() { return std::exchange(plaintext_, {}); }

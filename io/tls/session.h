@@ -14,7 +14,12 @@
 
 namespace patronus::tls {
 
-enum class Side : uint8_t { kDialler, kAcceptor };
+enum class Side : uint8_t {
+  kDialler,
+  kAcceptor,
+  // With a context for HTTPS. It speaks HTTP/2, and the client may show any certificate whose key it has.
+  kGrpcAcceptor,
+};
 
 class Session {
  public:
@@ -54,8 +59,10 @@ class Session {
   const std::string& failure() const { return failure_; }
   // The node id in the other end's certificate; empty if no certificate was required.
   const std::optional<NodeId>& peer_node() const { return peer_node_; }
-  // key_name() of that certificate.
+  // key_name() of that certificate, or of a gRPC client's.
   const std::string& peer_key() const { return peer_key_; }
+  // The common name in a gRPC client's certificate. It is a claim: nobody is known to have signed it.
+  [[nodiscard]] std::string client_name() const;
 
  private:
   struct Access;  // for OpenSSL's callbacks

@@ -15,13 +15,16 @@ size_t count_of(rlim_t limit) { return limit == RLIM_INFINITY ? SIZE_MAX : stati
 
 }  // namespace
 
-DescriptorBudget descriptor_budget(size_t limit, bool serves_redis) {
+DescriptorBudget descriptor_budget(size_t limit, bool serves_redis, bool serves_etcd) {
   const size_t reserved = std::min(limits::kDescriptorsReserved, limit / 2);
   DescriptorBudget budget;
-  const size_t most = limits::kClientSocketsMax - (serves_redis ? 0 : limits::kRedisConnectionsMax);
+  const size_t most = limits::kClientSocketsMax - (serves_redis ? 0 : limits::kRedisConnectionsMax) -
+                      (serves_etcd ? 0 : limits::kGrpcConnectionsMax);
   budget.client_sockets = std::clamp<size_t>(limit - reserved, 10, most);
-  budget.redis = serves_redis ? budget.client_sockets / 6 : 0;
-  const size_t others = budget.client_sockets - budget.redis;
+  const size_t share = budget.client_sockets / (serves_redis && serves_etcd ? 7 : 6);
+  budget.redis = serves_redis ? share : 0;
+  budget.etcd = serves_etcd ? share : 0;
+  const size_t others = budget.client_sockets - budget.redis - budget.etcd;
   budget.connections = others * 8 / 10;
   budget.handshakes = others / 10;
   return budget;

@@ -20,6 +20,13 @@
 namespace patronus::uv {
 namespace {
 
+// Certificates name the advertised host.
+Address for_clients(const Config& config, Address listener) {
+  if (const auto api = parse_address(config.advertised_api); api && !listener.is_loopback())
+    listener.host = api->host;
+  return listener;
+}
+
 // One thread, so that a core stays free for the event loop.
 constexpr size_t kPasswordThreads = 1;
 
@@ -76,10 +83,8 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.zone = config.zone;
   options.redis.version = options.version;
   options.redis.reads_are_stale = config.redis_reads_stale;
-  options.redis.address = config.listen_redis.value_or(Address{});
-  // Certificates name the advertised host.
-  if (const auto api = parse_address(config.advertised_api); api && !options.redis.address.is_loopback())
-    options.redis.address.host = api->host;
+  options.redis.address = for_clients(config, config.listen_redis.value_or(Address{}));
+  if (config.listen_etcd) options.etcd.address = for_clients(config, *config.listen_etcd).text();
   options.secrets = cluster_secrets_of(config);
   return options;
 }
@@ -129,8 +134,8 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
       loop_.get(), addresses.read(),
       [addresses](std::string text) mutable { addresses.write(std::move(text)); });
   streams_ = std::make_unique<TlsStreams>(loop_.get(), listener, *names_);
-  const DescriptorBudget descriptors =
-      descriptor_budget(descriptor_limit(), config_.listen_redis.has_value());
+  const DescriptorBudget descriptors = descriptor_budget(descriptor_limit(), config_.listen_redis.has_value(),
+                                                         config_.listen_etcd.has_value());
   streams_->limit_clients(descriptors.client_sockets, descriptors.handshakes);
   const wal::Recovered& recovered = directory_.recovered;
   writer_ =
@@ -157,6 +162,7 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   options.boot.has_database = database_ != nullptr;
   options.clients.connections = descriptors.connections;
   options.redis.connections = descriptors.redis;
+  options.etcd.connections = descriptors.etcd;
   driver_ = std::make_unique<Driver>(std::move(options), ports);
   prober_ = std::make_unique<Prober>(
       loop_.get(), config_.live.values.probe_interval, [this] { return now(); }, *driver_,
@@ -179,36 +185,6 @@ void Server::look_up(const Address& name) {
 bool Server::ask_backup(const backup::Requests& requests) {
   if (backup_) backup_->ask(requests);
   return backup_ != nullptr;
-}
-
-// Opens every listener and logs errors.
-bool Server::listen() {
-  bool all = true;
-  std::string listen_ports;
-  const auto open = [&](ListenPort listen_port, const Address& address, bool secure, const char* name,
-                        const char* what) {
-    listen_ports += std::string(listen_ports.empty() ? "" : ", ") + what + " on " + address.text();
-    if (const std::optional<std::string> error = streams_->listen(listen_port, address, secure)) {
-      log_line(LogLevel::kError, "listen", std::string(name) + "=" + *error);
-      all = false;
-    }
-  };
-  if (config_.listen_https)
-    open(ListenPort::kHttp, *config_.listen_https, true, "PATRONUS_NODE_ADDR", "HTTPS");
-  if (config_.listen_plain)
-    open(ListenPort::kHttp, *config_.listen_plain, false, "PATRONUS_LISTEN_PLAIN", "HTTP");
-  if (config_.listen_redis) {
-    const bool plain = config_.listen_redis->is_loopback();
-    open(ListenPort::kRedis, *config_.listen_redis, !plain, "PATRONUS_REDIS_ADDR",
-         plain ? "the Redis protocol" : "the Redis protocol with TLS");
-  }
-  const bool secure = config_.peer_tls.has_value();
-  open(ListenPort::kPeer, config_.peer_address, secure, "PATRONUS_PEER_ADDR",
-       secure ? "peers with TLS" : "peers without TLS");
-  if (all) {
-    log_line(LogLevel::kInfo, "start", "serves " + listen_ports + ", keeps its log in " + directory_.path);
-  }
-  return all;
 }
 
 int Server::run() {

@@ -58,7 +58,8 @@ TcpStreams::TcpStreams(uv_loop_t* loop, Listener& listener, AddressBook& names)
 TcpStreams::~TcpStreams() { shut_down(); }
 
 void TcpStreams::shut_down() {
-  for (const ListenPort listen_port : {ListenPort::kPeer, ListenPort::kHttp, ListenPort::kRedis})
+  for (const ListenPort listen_port :
+       {ListenPort::kPeer, ListenPort::kHttp, ListenPort::kRedis, ListenPort::kEtcd})
     stop_listening(listen_port);
   for (const auto& [conn, stream] : std::exchange(streams_, {})) release(stream);
   while (!finishing_.empty()) release(finishing_.begin()->second);

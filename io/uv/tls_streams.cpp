@@ -20,6 +20,7 @@ std::string name_of_unknown(ListenPort listen_port, const Remote& remote) {
   const std::string from = remote.ip.empty() ? "an unknown address" : remote.ip;
   return (listen_port == ListenPort::kPeer   ? "what dialled the peer port from "
           : listen_port == ListenPort::kHttp ? "an HTTPS client at "
+          : listen_port == ListenPort::kEtcd ? "an etcd client at "
                                              : "a Redis client at ") +
          from;
 }
@@ -42,6 +43,7 @@ TlsStreams::~TlsStreams() { tcp_.shut_down(); }
 std::optional<std::string> TlsStreams::listen(ListenPort listen_port, const Address& address, bool secure) {
   PATRONUS_ASSERT(!secure || (listen_port == ListenPort::kPeer ? peers_ : https_) != nullptr,
                   "a secure door has a certificate before it opens");
+  if (listen_port == ListenPort::kEtcd) etcd_needs_tls_ = !address.is_loopback();
   return tcp_.listen(listen_port, address, secure);
 }
 
@@ -74,7 +76,8 @@ ConnId TlsStreams::on_accepted(ListenPort listen_port, const Remote& remote) {
   if (!remote.secure) return listener_.on_accepted(listen_port, remote);
   const Context& context = listen_port == ListenPort::kPeer ? peers_ : https_;
   make_room_for_handshake();
-  auto stream = std::make_unique<Stream>(*context, tls::Side::kAcceptor, revoked_);
+  auto stream = std::make_unique<Stream>(
+      *context, listen_port == ListenPort::kEtcd ? tls::Side::kGrpcAcceptor : tls::Side::kAcceptor, revoked_);
   stream->listen_port = listen_port;
   stream->remote = remote;
   stream->who = name_of_unknown(listen_port, remote);
@@ -124,6 +127,10 @@ ConnId TlsStreams::report(ConnId conn) {
     tcp_.confirm(conn);
     listener_.on_dialled(conn);
   } else {
+    if (stream.listen_port == ListenPort::kEtcd) {
+      stream.remote.token = stream.session.client_name();
+      stream.remote.key = stream.session.peer_key();
+    }
     const ConnId given = listener_.on_accepted(stream.listen_port, stream.remote);
     if (given == 0) {
       close(conn);
@@ -141,11 +148,13 @@ ConnId TlsStreams::report(ConnId conn) {
   return conn;
 }
 
-// A client speaks plain HTTP to the port for HTTPS. The driver answers health checks, and tells others so.
+// A client speaks plain HTTP or gRPC to a port for TLS. The driver answers health checks, and tells others
+// so.
 void TlsStreams::pass_on_plain(ConnId conn, std::string_view bytes) {
-  const Remote remote{find(conn)->remote.ip, false, true};
+  const ListenPort listen_port = find(conn)->listen_port;
+  const Remote remote{find(conn)->remote.ip, false, listen_port == ListenPort::kHttp || etcd_needs_tls_};
   forget(conn);
-  const ConnId given = listener_.on_accepted(ListenPort::kHttp, remote);
+  const ConnId given = listener_.on_accepted(listen_port, remote);
   if (given == 0) return tcp_.close(conn);
   tcp_.rename(conn, given);
   listener_.on_bytes(given, bytes);
@@ -161,8 +170,8 @@ void TlsStreams::on_bytes(ConnId conn, std::string_view bytes) {
   }
   // A method begins with a capital letter, and a handshake with the byte 22.
   const bool is_first = !bytes.empty() && !std::exchange(stream->has_input, true);
-  if (is_first && stream->listen_port == ListenPort::kHttp && bytes.front() >= 'A' && bytes.front() <= 'Z')
-    return pass_on_plain(conn, bytes);
+  const bool is_http = stream->listen_port == ListenPort::kHttp || stream->listen_port == ListenPort::kEtcd;
+  if (is_first && is_http && bytes.front() >= 'A' && bytes.front() <= 'Z') return pass_on_plain(conn, bytes);
   stream->session.receive(bytes);
   flush(conn, *stream, 0);
   if (stream->session.established() && !stream->reported) {

@@ -136,6 +136,7 @@ class TlsStreams final : private TcpStreams::Listener {
   ConnId next_arrival_;
   std::unique_ptr<Handle<uv_timer_t>> handshake_timer_;
   bool timer_runs_ = false;
+  bool etcd_needs_tls_ = true;
   uv_loop_t* loop_;
   tls::Complaints complaints_;
   uint64_t failures_ = 0;

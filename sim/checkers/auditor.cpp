@@ -87,6 +87,8 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
   if (batch != nullptr && batch->ns == kApiTokenNamespace) to.chosen_id = batch->then.at(0).key;
   if (batch != nullptr && batch->ns == kConfigNamespace)
     to.chosen_number = result.outcome == patronus::Outcome::kCompareFailed ? 1 : 0;
+  if (std::holds_alternative<CompactOp>(command.op))
+    to.chosen_number = result.outcome == patronus::Outcome::kNotFound ? 1 : 0;
   const auto* account = std::get_if<AccountOp>(&command.op);
   const auto* user = account == nullptr ? nullptr : std::get_if<CreateUserOp>(account);
   if (user != nullptr && user->first && result.outcome == patronus::Outcome::kOk)
@@ -100,7 +102,7 @@ void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
     const auto bytes = static_cast<int64_t>(state.kv().space(space).used_bytes());
     model::Usage& usage =
         to.usage[space] = {bytes, bytes, static_cast<int64_t>(state.change_log().bytes(space)),
-                           static_cast<int64_t>(state.change_log().of(space).compacted().value)};
+                           static_cast<int64_t>(state.change_log().of(space).oldest().value)};
     state.kv().for_each(space, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
       usage.held_bytes -= static_cast<int64_t>(cost_of(one));
       return true;

@@ -187,6 +187,8 @@ Json token_item(const std::string& id, const Row& token) {
                  {"role", fields.get("role")},
                  {"namespaces", list_of(fields, "namespaces")},
                  {"redis_namespace", fields.get("redis_namespace")},
+                 {"etcd_namespace", fields.get("etcd_namespace")},
+                 {"certificates", 0},
                  {"created_at", anything()},
                  {"created_by", fields.get("created_by")},
                  {"expires_at", fields.get("expires_at")}});

@@ -122,7 +122,7 @@ bool Model::may_lack_values(const Request& request, int64_t after) const {
 
 void Model::take_usage(const LogEntry& entry, State& next) const {
   const int64_t now = revision() + 1;
-  for (const auto& [space, usage] : entry.usage) {
+  for (auto [space, usage] : entry.usage) {
     const auto demand = [&, &name = space](bool holds, const char* what, int64_t number) {
       if (!holds)
         throw Violation("model", "at revision " + std::to_string(now) + ", the namespace " + name + " has " +
@@ -138,16 +138,20 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
     const auto lacks_budget = [&, &name = space](const State& one) {
       const Json budget = one.setting(name, "history_bytes");
       return !budget.is<picojson::null>()
-                 ? history_bytes(history_, name, was.oldest).second > whole_number(budget.to_str()).value()
+                 ? history_bytes(history_, name, was.stored).second > whole_number(budget.to_str()).value()
                  : rules_.history_bytes < kSharedHistoryBytes;
     };
     const bool ends = entry.restored != 0 || history_.clearings.contains({space, now});
-    demand(ends ? usage.oldest == now
-                : usage.oldest == was.oldest ||
-                      (usage.oldest > was.oldest && (lacks_budget(state()) || lacks_budget(next))),
-           "no reason for a history that begins at ", usage.oldest);
+    const auto compaction = history_.compactions.find({space, now});
+    const int64_t kept = compaction == history_.compactions.end() ? was.oldest : compaction->second;
+    demand(
+        ends ? usage.oldest == now
+             : usage.oldest == kept || (usage.oldest > kept && (lacks_budget(state()) || lacks_budget(next))),
+        "no reason for a history that begins at ", usage.oldest);
+    usage.stored = usage.oldest == kept ? was.stored : usage.oldest;
     if (next.is_upgraded && usage != was) {
-      const auto [least, most] = history_bytes(history_, space, usage.oldest);
+      const int64_t least = history_bytes(history_, space, usage.oldest).first;
+      const int64_t most = history_bytes(history_, space, usage.stored).second;
       demand(usage.history_bytes >= least && usage.history_bytes <= most,
              "a wrong size of its history: ", usage.history_bytes);
     }

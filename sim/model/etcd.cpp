@@ -7,7 +7,7 @@
 namespace patronus::sim::model {
 namespace {
 
-constexpr const char* kEtcdSpace = "etcd";
+std::string etcd_space(const Execution& run) { return *spaces_of(run.request).begin(); }
 
 // As protobuf's JSON: numbers are texts, and what has its default is left out.
 Json message(std::initializer_list<Field> fields) {
@@ -39,7 +39,7 @@ std::vector<std::pair<std::string, Key>> keys_in_range(const Keys& all, const Js
 Keys etcd_keys_to_read(const Execution& run, const Json& request) {
   const int64_t wanted = number_of(request, "revision");
   if (wanted > run.revision) refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
-  std::optional<Keys> keys = run.keys_at(kEtcdSpace, wanted);
+  std::optional<Keys> keys = run.keys_at(etcd_space(run), wanted);
   if (!keys) refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
   return std::move(*keys);
 }
@@ -80,7 +80,7 @@ Json etcd_put(Execution& run, const Json& request) {
   Key key{.value = text_of(request, "value"), .lease = number_of(request, "lease")};
   if (key.lease != 0 && !run.state.leases.contains(key.lease))
     refuse_like_etcd(404, 5, "requested lease not found");
-  const Key* old = run.find(kEtcdSpace, name);
+  const Key* old = run.find(etcd_space(run), name);
   if (old == nullptr && (flag_of(request, "ignore_value") || flag_of(request, "ignore_lease")))
     refuse_like_etcd(400, 3, "key not found");
   if (flag_of(request, "ignore_value")) std::tie(key.value, key.type) = std::tie(old->value, old->type);
@@ -89,20 +89,20 @@ Json etcd_put(Execution& run, const Json& request) {
   Json response = old != nullptr && flag_of(request, "prev_kv")
                       ? message({{"prev_kv", etcd_item(name, *old)}})
                       : object();
-  run.put(kEtcdSpace, name, key);
+  run.put(etcd_space(run), name, key);
   return response;
 }
 
 Json etcd_delete(Execution& run, const Json& request) {
   List old;
-  for (const auto& [name, key] : keys_in_range(run.state.spaces.at(kEtcdSpace), request)) {
+  for (const auto& [name, key] : keys_in_range(run.state.spaces.at(etcd_space(run)), request)) {
     old.push_back(etcd_item(name, key));
-    run.erase(kEtcdSpace, name);
+    run.erase(etcd_space(run), name);
   }
   return message({{"deleted", old.size()}, {"prev_kvs", flag_of(request, "prev_kv") ? old : List()}});
 }
 
-bool etcd_comparison_holds(const State& state, const Json& compare) {
+bool etcd_comparison_holds(const Keys& all, const Json& compare) {
   const std::string target = text_of(compare, "target");
   const std::string result = text_of(compare, "result");
   const auto holds = [&](const Key& key) {
@@ -115,13 +115,13 @@ bool etcd_comparison_holds(const State& state, const Json& compare) {
     if (result == "GREATER") return std::is_gt(order);
     return result == "LESS" ? std::is_lt(order) : std::is_eq(order) == (result == "EQUAL");
   };
-  const auto keys = keys_in_range(state.spaces.at(kEtcdSpace), compare);
+  const auto keys = keys_in_range(all, compare);
   if (keys.empty()) return target != "VALUE" && holds(Key());
   return std::all_of(keys.begin(), keys.end(), [&](const auto& one) { return holds(one.second); });
 }
 
 // All comparisons, also those of inner transactions, see the state from `before`.
-Json etcd_txn(Execution& run, const Json& request, const State& before) {
+Json etcd_txn(Execution& run, const Json& request, const Keys& before) {
   const List& compares = list_of(request, "compare");
   const bool succeeded = std::all_of(compares.begin(), compares.end(),
                                      [&](const Json& one) { return etcd_comparison_holds(before, one); });
@@ -172,7 +172,7 @@ Response etcd_time_to_live(Execution& run) {
   const int64_t id = number_of(run.request.body, "ID");
   if (!run.state.leases.contains(id)) return {200, with_header(run, message({{"ID", id}, {"TTL", -1}}))};
   List keys;
-  for (const auto& [name, key] : run.state.spaces.at(kEtcdSpace)) {
+  for (const auto& [name, key] : run.state.spaces.at(etcd_space(run))) {
     if (key.lease == id && flag_of(run.request.body, "keys")) keys.emplace_back(name);
   }
   const Lease& lease = run.state.leases.at(id);
@@ -183,18 +183,69 @@ Response etcd_time_to_live(Execution& run) {
                   message({{"ID", id}, {"TTL", left}, {"grantedTTL", lease.ttl_ms / 1000}, {"keys", keys}}))};
 }
 
+// In protocol version 1 it has no entry, and no effect.
+Json etcd_compact(Execution& run, const Json& request) {
+  const int64_t wanted = number_of(request, "revision");
+  const int64_t oldest = run.state.usage.at(etcd_space(run)).oldest;
+  if (wanted > run.revision - (run.is_entry ? 1 : 0))
+    refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
+  if (wanted < oldest || (wanted == oldest && run.chosen_number == 1))
+    refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
+  if (run.is_entry) run.done.compactions[{etcd_space(run), run.revision}] = wanted;
+  return object();
+}
+
+[[noreturn]] void refuse_election(const std::string& text) {
+  throw Refusal{{409, object({{"code", 2}, {"message", "election: " + text}})}};
+}
+
+bool is_etcd_leader(const Execution& run, const Json& leader) {
+  const Key* key = run.find(etcd_space(run), text_of(leader, "key"));
+  return (key == nullptr ? 0 : key->created) == number_of(leader, "rev");
+}
+
+Json etcd_proclaim(Execution& run, const Json& request) {
+  if (!is_etcd_leader(run, request.get("leader"))) refuse_election("not leader");
+  return etcd_put(run, with(request.get("leader"), {{"value", request.get("value")}}));
+}
+
+Json etcd_unlock(Execution& run, const Json& request) {
+  run.erase(etcd_space(run), text_of(request, "key"));
+  return object();
+}
+
+Json etcd_resign(Execution& run, const Json& request) {
+  return is_etcd_leader(run, request.get("leader")) ? etcd_unlock(run, request.get("leader")) : object();
+}
+
+Json etcd_leader(Execution& run, const Json& request) {
+  const std::string name = text_of(request, "name");
+  const auto keys = keys_in_range(run.state.spaces.at(etcd_space(run)),
+                                  object({{"key", name + "/"}, {"range_end", name + "0"}}));
+  if (keys.empty()) refuse_election("no leader");
+  const auto oldest = std::ranges::min_element(keys, {}, [](const auto& one) { return one.second.created; });
+  return message({{"kv", etcd_item(oldest->first, oldest->second)}});
+}
+
 template <auto kRun>
 Response respond_like_etcd(Execution& run) {
   return {200, with_header(run, kRun(run, run.request.body))};
 }
 
-Json whole_etcd_txn(Execution& run, const Json& request) { return etcd_txn(run, request, State(run.state)); }
+Json whole_etcd_txn(Execution& run, const Json& request) {
+  return etcd_txn(run, request, Keys(run.state.spaces.at(etcd_space(run))));
+}
 
 constexpr Operation kEtcdOperations[] = {
     {"POST /v3/kv/range", respond_like_etcd<etcd_range>},
     {"POST /v3/kv/put", respond_like_etcd<etcd_put>},
     {"POST /v3/kv/deleterange", respond_like_etcd<etcd_delete>},
     {"POST /v3/kv/txn", respond_like_etcd<whole_etcd_txn>},
+    {"POST /v3/kv/compaction", respond_like_etcd<etcd_compact>},
+    {"POST /v3/lock/unlock", respond_like_etcd<etcd_unlock>},
+    {"POST /v3/election/proclaim", respond_like_etcd<etcd_proclaim>},
+    {"POST /v3/election/resign", respond_like_etcd<etcd_resign>},
+    {"POST /v3/election/leader", respond_like_etcd<etcd_leader>},
     {"POST /v3/lease/grant", etcd_grant},
     {"POST /v3/lease/revoke", etcd_revoke},
     {"POST /v3/lease/keepalive", etcd_keep_alive},

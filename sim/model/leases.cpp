@@ -98,6 +98,7 @@ void Execution::start_lease(int64_t id, int64_t ttl_ms) {
   const Json& token = state.tokens.at(lease.creator).fields;
   List named = list_of(token, "namespaces");
   if (has(token, "redis_namespace")) named.push_back(token.get("redis_namespace"));
+  if (has(token, "etcd_namespace")) named.push_back(token.get("etcd_namespace"));
   for (const Json& space : named) lease.scope.namespaces.insert(space.to_str());
   if (!named.empty()) lease.home = named[0].to_str();
 }

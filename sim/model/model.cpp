@@ -57,7 +57,8 @@ bool needs_upgrade(const Request& request) {
                             action.find("/groups") != std::string::npos ||
                             action.find("/cluster/config") != std::string::npos;
   return (is_new_route && !action.starts_with("GET")) || text_of(request.body, "role") == "member" ||
-         has(request.body, "redis_namespace") || has(request.body, "tags") || has(request.body, "latitude");
+         has(request.body, "redis_namespace") || has(request.body, "etcd_namespace") ||
+         has(request.body, "tags") || has(request.body, "latitude");
 }
 
 bool names_wide_key(const Request& request) {
@@ -191,6 +192,7 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   history_.changes.insert(history_.changes.end(), run.done.changes.begin(), run.done.changes.end());
   history_.audit.insert(history_.audit.end(), run.done.audit.begin(), run.done.audit.end());
   history_.clearings.merge(run.done.clearings);
+  history_.compactions.merge(run.done.compactions);
   next.is_upgraded = entry.is_upgraded;
   take_usage(entry, next);
   wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);

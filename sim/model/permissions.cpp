@@ -53,6 +53,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/users /api/v1/tokens"},
     {kAdmin,    kUnlimited, "GET PUT DELETE", "/api/v1/users/{id}"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/tokens/{id}"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/tokens/{id}/certificates"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit"},
 
@@ -117,10 +118,12 @@ constexpr Row kRows[] = {
     // etcd.
     {kNobody,   kAll,       "GET",    "/version"},
     {kNobody,   kAll,       "POST",   "/v3/auth/authenticate /v3/cluster/member/list"},
-    {kViewer,   kAll,       "POST",   "/v3/maintenance/status"},
+    {kViewer,   kAll,       "POST",   "/v3/maintenance/status /v3/maintenance/alarm /v3/maintenance/defragment"},
     {kViewer,   kOfEtcd,    "POST",   "/v3/kv/range /v3/watch /v3/lease/timetolive /v3/kv/lease/timetolive"},
     {kOperator, kOfEtcd,    "POST",   "/v3/kv/put /v3/kv/deleterange /v3/kv/txn /v3/kv/compaction"},
     {kOperator, kOfEtcd,    "POST",   "/v3/lease/grant /v3/lease/keepalive /v3/lease/revoke /v3/kv/lease/revoke"},
+    {kViewer,   kOfEtcd,    "POST",   "/v3/election/leader /v3/election/observe"},
+    {kOperator, kOfEtcd,    "POST",   "/v3/lock/lock /v3/lock/unlock /v3/election/campaign /v3/election/proclaim /v3/election/resign"},
     {kOperator, kUnlimited, "POST",   "/v3/lease/leases /v3/kv/lease/leases"},
 
     // Redis, where only tokens for programs are valid credentials. HELLO may carry a credential, like AUTH.
@@ -210,7 +213,7 @@ bool permits(const Rights& rights, std::string_view action, std::string_view spa
     throw std::out_of_range("the table of permissions doesn't list " + std::string(action));
   const permission_table::Row& row = found->second;
   Rank rank = row.callers == kOfSpace  ? rank_in(rights, space)
-              : row.callers == kOfEtcd ? rank_in(rights, "etcd")
+              : row.callers == kOfEtcd ? rank_in(rights, rights.etcd_space)
                                        : rights.rank;
   for (const auto& [name, granted] : rights.grants)
     rank = row.callers == kAnywhere ? std::max(rank, granted) : rank;

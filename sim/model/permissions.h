@@ -20,6 +20,7 @@ struct Rights {
   bool is_invalid = false;                // with kNobody: a credential was sent, but it is wrong or has ended
   std::set<std::string> private_spaces = {};
   std::map<std::string, Rank> grants = {};  // by namespace; kViewer reads, kOperator writes
+  std::string etcd_space = "etcd";
   friend bool operator==(const Rights&, const Rights&) = default;
 };
 

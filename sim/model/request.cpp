@@ -3,6 +3,8 @@
 namespace patronus::sim::model {
 
 Request as_sent_by(const Credential& credential, Request request) {
+  if (request.is_etcd() && credential.etcd_space != "etcd")
+    request.args["_namespace"] = credential.etcd_space;
   if (!request.is_redis()) return request;
   std::string& space = request.args.at("_namespace");
   space = credential.redis_space + (space.ends_with("-1") ? "-1" : "");

@@ -20,7 +20,7 @@ struct Request {
   // The parts of the path, and the query. Names that begin with a capital letter are headers. Those that
   // begin with '_' tell the model what the request says in another way: `_after` is the item that a cursor
   // stands for, and
-  // `_namespace` that of a Redis database.
+  // `_namespace` that of a Redis database, or of a token for etcd's API.
   std::map<std::string, std::string> args = {};
   Json body = {};                    // a text is sent as it is
   std::vector<Words> commands = {};  // of Redis; "redis EXEC" has those of a transaction
@@ -41,9 +41,10 @@ struct Credential {
   int64_t since = 0;  // the revision that created it
   bool is_damaged = false;
   std::string redis_space = "redis";  // of a token: its database 0
+  std::string etcd_space = "etcd";
 };
 
-// A Redis database is another namespace for a token that has its own.
+// A Redis database is another namespace for a token that has its own, and so are the keys of etcd's API.
 Request as_sent_by(const Credential& credential, Request request);
 
 // Refusals of credentials and for lack of quota have no body, and the same status in all protocols. Other

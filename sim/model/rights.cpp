@@ -31,6 +31,8 @@ Rights rights_of(const State& state, const Credential& credential) {
   for (const Json& space : list_of(fields, "namespaces")) rights.namespaces.insert(space.to_str());
   for (int i = 0; i < kRedisDatabases && has(fields, "redis_namespace"); ++i)
     rights.namespaces.insert(text_of(fields, "redis_namespace") + (i == 0 ? "" : "-" + std::to_string(i)));
+  if (has(fields, "etcd_namespace"))
+    rights.namespaces.insert(rights.etcd_space = text_of(fields, "etcd_namespace"));
   for (const auto& [space, settings] : state.settings) {
     if (flag_of(settings.fields, "private")) rights.private_spaces.insert(space);
     for (const Json& grant : list_of(settings.fields, "grants")) {
@@ -43,7 +45,7 @@ Rights rights_of(const State& state, const Credential& credential) {
 }
 
 std::set<std::string> spaces_of(const Request& request) {
-  if (request.is_etcd()) return {"etcd"};
+  if (request.is_etcd() && !request.args.contains("_namespace")) return {"etcd"};
   std::set<std::string> spaces;
   for (const char* name : {"namespace", "_namespace"}) {
     if (request.args.contains(name)) spaces.insert(request.args.at(name));

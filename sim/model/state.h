@@ -83,6 +83,7 @@ struct Usage {
   int64_t held_bytes = 0;  // of these, for locks and leases
   int64_t history_bytes = 0;
   int64_t oldest = 0;  // revision that can be read
+  int64_t stored = 0;  // the same without compactions by clients, which may leave changes in the budget
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 using Usages = std::map<std::string, Usage>;
@@ -137,7 +138,8 @@ struct AuditRecord {
 struct History {
   std::vector<Change> changes;
   std::vector<AuditRecord> audit;
-  std::set<std::pair<std::string, int64_t>> clearings;  // namespaces and revisions
+  std::set<std::pair<std::string, int64_t>> clearings;             // namespaces and revisions
+  std::map<std::pair<std::string, int64_t>, int64_t> compactions;  // the oldest revision that each has left
 };
 
 // What differs between worlds.
@@ -170,7 +172,8 @@ struct Execution {
   int64_t lag_ms = 0;          // of a read: how much later than `lease_ms` it may happen
   int64_t latest_wall_ms = 0;  // at which a node may have refused the request by itself
   // What a node chooses for a new object: its id, and a lock's fencing token. For the cluster's
-  // settings the number is 1 if the node has checked the request against an earlier version.
+  // settings the number is 1 if the node has checked the request against an earlier version, and for a
+  // compaction if an earlier one has named the revision.
   std::string chosen_id = {};
   int64_t chosen_number = 0;
   History done = {};

@@ -203,6 +203,7 @@ Request draw_token(Draw& draw) {
     request.body = with(request.body, {{"namespaces", spaces}});
   }
   if (draw.chance(200)) request.body = with(request.body, {{"redis_namespace", "shop"}});
+  if (draw.chance(100)) request.body = with(request.body, {{"etcd_namespace", "shop"}});
   if (!draw.profile.time_may_be_corrected() && draw.chance(250)) {
     const int64_t expires_ms = draw.model.wall_ms(draw.now_ms) + 200 + draw.number(3'000);
     request.args["_expires_ms"] = std::to_string(expires_ms);

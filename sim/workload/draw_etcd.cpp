@@ -96,6 +96,20 @@ Request about_an_etcd_lease(const Draw& d, const std::string& verb) {
   return {"POST /v3/lease/" + verb, {}, object({{"ID", std::to_string(d.lease())}, {"keys", d.chance(700)}})};
 }
 
+// The keys a and b/c stand for those of candidates.
+Request draw_election(Draw& d) {
+  const std::string key = d.pick({"a", "b/c"});
+  const Json leader = object({{"key", key},
+                              {"rev", d.near(d.key_in("etcd", key).created)},
+                              {"lease", std::to_string(d.chance(700) ? 0 : d.lease())}});
+  const int64_t kind = d.number(4);
+  if (kind == 0) return {"POST /v3/election/leader", {}, object({{"name", "b"}})};
+  if (kind == 1) return {"POST /v3/lock/unlock", {}, object({{"key", key}})};
+  return {kind == 2 ? "POST /v3/election/proclaim" : "POST /v3/election/resign",
+          {},
+          object({{"leader", leader}, {"value", "me"}})};
+}
+
 constexpr Choice kEtcdChoices[] = {
     {4, draw_etcd_whole_read},
     {4, [](Draw& d) { return Request{"POST /v3/kv/put", {}, draw_etcd_put(d, d.key())}; }},
@@ -104,6 +118,9 @@ constexpr Choice kEtcdChoices[] = {
        return Request{"POST /v3/kv/deleterange", {}, with(draw_etcd_range(d), {{"prev_kv", d.chance(500)}})};
      }},
     {4, draw_etcd_whole_txn},
+    {1,
+     [](Draw& d) { return Request{"POST /v3/kv/compaction", {}, object({{"revision", d.old_revision()}})}; }},
+    {2, draw_election},
     {2, draw_etcd_grant},
     {1, [](Draw& d) { return about_an_etcd_lease(d, "revoke"); }},
     {1, [](Draw& d) { return about_an_etcd_lease(d, "keepalive"); }},

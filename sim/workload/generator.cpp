@@ -179,23 +179,13 @@ void Generator::send(Client& client, const model::Request& request, const model:
   // Most clients give up soon, so that a node that hangs doesn't hold them for the rest of the faults.
   const Duration patience =
       is_finishing_ || client.tape.chance(150) ? kGeneratorPatience : client.tape.pause(100ms, 600ms);
+  if (request.is_etcd() && client.tape.chance(500)) return ask_by_grpc(client, node, patience, call, label);
   const std::string bytes = encode_request(request, credential, label);
   if (!request.is_redis()) {
-    return client.exchange.ask(
-        node, bytes, patience, [this, &client, call](const std::optional<HttpAnswer>& response) {
-          // After a correction of the cluster's time, a session's access token must be replaced. etcd's
-          // errors don't say so.
-          const bool is_outdated =
-              response && call->credential.kind == model::Credential::Kind::kSession &&
-              !call->credential.is_damaged &&
-              (call->request.is_etcd() ? response->status == 401 && profile_.time_may_be_corrected()
-                                       : must_refresh(profile_, *response));
-          if (is_outdated)
-            std::erase_if(credentials_,
-                          [&](const model::Credential& one) { return one.id == call->credential.id; });
-          take(client, *call,
-               response && !is_outdated ? decode_http(call->request, *response) : WireResult());
-        });
+    return client.exchange.ask(node, bytes, patience,
+                               [this, &client, call](const std::optional<HttpAnswer>& response) {
+                                 take_http(client, *call, response);
+                               });
   }
   client.input.clear();
   const auto on_bytes = [&client, call](const std::string& more) {
@@ -206,6 +196,36 @@ void Generator::send(Client& client, const model::Request& request, const model:
     take(client, *call, decode_redis(call->request, call->credential, client.input).value_or(WireResult()));
   };
   client.exchange.follow(node, bytes, patience, on_bytes, on_end, ListenPort::kRedis);
+}
+
+void Generator::ask_by_grpc(Client& client, HostId node, Duration patience,
+                            const std::shared_ptr<model::Call>& call, const std::string& label) {
+  const auto rpc = std::make_shared<GrpcExchange>(call->request, call->credential, label,
+                                                  client.tape.chance(200) ? 1'000 : INT32_MAX);
+  const auto on_bytes = [&client, rpc](const std::string& bytes) {
+    std::string reply = rpc->reply_to(bytes);
+    if (rpc->call.status()) return client.exchange.stop();
+    if (!reply.empty()) client.exchange.say(std::move(reply));
+  };
+  const auto on_end = [this, &client, call, rpc](const std::optional<HttpAnswer>&) {
+    std::optional<HttpAnswer> response = rpc->call.take_answer();
+    if (response && response->status == 200 && call->request.action.ends_with("/keepalive"))
+      response->body = R"({"result":)" + response->body + "}";
+    take_http(client, *call, response);
+  };
+  client.exchange.follow(node, rpc->client.take_output(), patience, on_bytes, on_end, ListenPort::kEtcd);
+}
+
+void Generator::take_http(Client& client, model::Call& call, const std::optional<HttpAnswer>& response) {
+  // After a correction of the cluster's time, a session's access token must be replaced. etcd's
+  // errors don't say so.
+  const bool is_outdated =
+      response && call.credential.kind == model::Credential::Kind::kSession && !call.credential.is_damaged &&
+      (call.request.is_etcd() ? response->status == 401 && profile_.time_may_be_corrected()
+                              : must_refresh(profile_, *response));
+  if (is_outdated)
+    std::erase_if(credentials_, [&](const model::Credential& one) { return one.id == call.credential.id; });
+  take(client, call, response && !is_outdated ? decode_http(call.request, *response) : WireResult());
 }
 
 void Generator::take(Client& client, model::Call& call, const WireResult& result) {
@@ -243,6 +263,8 @@ void Generator::learn(Client& client, const model::Call& call, const model::Resp
         {Kind::kToken, id, id, model::text_of(body, "name"), model::text_of(body, "token"), call.revision});
     if (model::has(call.request.body, "redis_namespace"))
       credentials_.back().redis_space = model::text_of(call.request.body, "redis_namespace");
+    if (model::has(call.request.body, "etcd_namespace"))
+      credentials_.back().etcd_space = model::text_of(call.request.body, "etcd_namespace");
   }
   if (credentials_.size() > kCredentialsKept)
     credentials_.erase(credentials_.begin() + 1 + client.tape.choose(kCredentialsKept / 2));

@@ -63,7 +63,7 @@ void Watcher::connect() {
   // The first administrator gets the audit records too, and has the right to all watches.
   const model::Credential* caller =
       is_socket || !tape_.chance(500) ? generator_.founder_session() : &draw.pick_of(draw.credentials);
-  if (caller == nullptr) return rest();
+  if (caller == nullptr || model::as_sent_by(*caller, request) != request) return rest();
   call_ = model_.begin("", request, *caller, now_ms());
   input_.clear();
   body_.clear();
@@ -74,10 +74,36 @@ void Watcher::connect() {
     trace_.line(events_.now(), "watcher", "asks n" + std::to_string(node + 1) + ": " + describe(request));
   // A stream that stays silent about changes gives itself away with its progress event, after five seconds.
   const Duration time = tape_.chance(300) ? 7s : tape_.between(50ms, 2s);
+  rpc_.reset();
+  if (request.is_etcd() && tape_.chance(600))
+    rpc_.emplace(request, *caller, "watch", tape_.chance(300) ? 300 : INT32_MAX);
   exchange_.follow(
-      node, encode_request(request, *caller, "watch"), time,
-      [this](const std::string& bytes) { take(bytes); },
-      [this](const std::optional<HttpAnswer>&) { rest(); });
+      node, rpc_ ? rpc_->client.take_output() : encode_request(request, *caller, "watch"), time,
+      [this](const std::string& bytes) { rpc_ ? take_grpc(bytes) : take(bytes); },
+      [this](const std::optional<HttpAnswer>&) { rest(); }, rpc_ ? ListenPort::kEtcd : ListenPort::kHttp);
+}
+
+// The answer to a request for progress names a revision like any other message.
+void Watcher::take_grpc(const std::string& bytes) {
+  if (is_open_ && tape_.chance(300)) rpc_->call.send(R"({"progress_request":{}})", false);
+  std::string reply = rpc_->reply_to(bytes);
+  while (const std::optional<std::string> message = rpc_->call.take_message()) {
+    if (!is_open_) open();
+    const model::Json result = decode_json(*message, true);
+    take_etcd_result(result);
+    if (model::flag_of(result, "canceled")) return exchange_.stop();
+  }
+  if (const std::optional<HttpAnswer> end = rpc_->call.take_answer()) {
+    input_ = end->body;
+    return take_refusal(end->status);
+  }
+  if (!reply.empty()) exchange_.say(std::move(reply));
+}
+
+void Watcher::open() {
+  model_.check_admission(*call_, 0, now_ms());
+  is_open_ = true;
+  if (tape_.chance(200)) read_slowly();
 }
 
 void Watcher::take(const std::string& bytes) {
@@ -87,10 +113,8 @@ void Watcher::take(const std::string& bytes) {
     if (end == std::string::npos) return;
     const auto status = static_cast<int>(number_after(input_, "HTTP/1.1 "));
     if (status != 200 && status != 101) return take_refusal(status);
-    model_.check_admission(*call_, 0, now_ms());
     input_.erase(0, end + 4);
-    is_open_ = true;
-    if (tape_.chance(200)) read_slowly();
+    open();
   }
   const bool is_socket = watch_->args.contains("Upgrade");
   while (is_socket ? take_frame()
@@ -148,15 +172,18 @@ bool Watcher::take_server_sent_event() {
 bool Watcher::take_etcd_line() {
   const size_t end = body_.find('\n');
   if (end == std::string::npos) return false;
-  const model::Json result = decode_json(body_.substr(0, end), true).get("result");
+  take_etcd_result(decode_json(body_.substr(0, end), true).get("result"));
   body_.erase(0, end + 1);
+  return true;
+}
+
+void Watcher::take_etcd_result(const model::Json& result) {
   events_since_ = model::list_of(result, "events");
   if (model::flag_of(result, "canceled")) {
     begin_again();
   } else if (seen_ == 0 || !model::flag_of(result, "created")) {
     reach(model::number_of(result.get("header"), "revision"));
   }
-  return true;
 }
 
 // RFC 6455, section 5.2. Servers don't mask, and this one sends no fragments.

@@ -37,6 +37,8 @@ class Watcher {
   void rest();
   void connect();
   void take(const std::string& bytes);
+  void take_grpc(const std::string& bytes);
+  void open();
   void read_slowly();
   void take_refusal(int status);
   // Each removes one part from the front of its input, and returns false if that is incomplete.
@@ -44,6 +46,7 @@ class Watcher {
   bool take_frame();
   bool take_server_sent_event();
   bool take_etcd_line();
+  void take_etcd_result(const model::Json& result);
   void reach(int64_t revision);
   void begin_again();
 
@@ -57,8 +60,9 @@ class Watcher {
   Exchange exchange_;
   std::optional<model::Request> watch_;
   std::shared_ptr<model::Call> call_;  // of the present connection
-  int64_t seen_ = 0;          // everything up to this revision has come; 0: it begins with the present
-  model::List events_since_;  // that revision
+  int64_t seen_ = 0;                 // everything up to this revision has come; 0: it begins with the present
+  model::List events_since_;         // that revision
+  std::optional<GrpcExchange> rpc_;  // of the present connection, if it speaks gRPC
   std::string input_;
   std::string body_;  // without the framing of chunks
   bool is_open_ = false;

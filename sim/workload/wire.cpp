@@ -20,8 +20,9 @@ using model::Json;
 // Replaces the texts that are base64 on the wire.
 void recode_bytes(Json& json, bool is_etcd, const std::function<std::string(const std::string&)>& recode,
                   const std::string& name = {}) {
-  const bool is_bytes = is_etcd ? name == "key" || name == "keys" || name == "value" || name == "range_end"
-                                : name.ends_with("_base64");
+  const bool is_bytes =
+      is_etcd ? name == "key" || name == "keys" || name == "value" || name == "range_end" || name == "name"
+              : name.ends_with("_base64");
   if (json.is<std::string>() && is_bytes) json = Json(recode(json.get<std::string>()));
   if (json.is<model::List>()) {
     for (Json& item : json.get<model::List>()) recode_bytes(item, is_etcd, recode, name);
@@ -43,6 +44,12 @@ void recode_bytes(Json& json, bool is_etcd, const std::function<std::string(cons
   if (was_coded) rename_key("key_base64", "key");
 }
 
+Json coded_body(const model::Request& request) {
+  Json body = request.body;
+  recode_bytes(body, request.is_etcd(), json::base64_encode);
+  return body;
+}
+
 std::string encode_http(const model::Request& request, const model::Credential& credential,
                         const std::string& label) {
   std::string target = request.action;
@@ -58,8 +65,7 @@ std::string encode_http(const model::Request& request, const model::Credential& 
     }
   }
   if (!credential.secret.empty()) headers += "Authorization: Bearer " + credential.secret + "\r\n";
-  Json body = request.body;
-  recode_bytes(body, request.is_etcd(), json::base64_encode);
+  const Json body = coded_body(request);
   if (body.is<picojson::object>()) headers += "Content-Type: application/json\r\n";
   const std::string text = body.is<picojson::object>() ? body.serialize()
                            : body.is<std::string>()    ? body.to_str()
@@ -97,6 +103,19 @@ WireResult decode_etcd_error(int status, const Json& body) {
 }
 
 }  // namespace
+
+GrpcExchange::GrpcExchange(const model::Request& request, const model::Credential& credential,
+                           const std::string& label, uint32_t window)
+    : client("sim", false, window),
+      call(client, request.action.substr(request.action.find('/')),
+           {{"token", credential.secret}, {"x-request-id", label}}) {
+  call.send(coded_body(request).serialize(), request.action != "POST /v3/watch");
+}
+
+std::string GrpcExchange::reply_to(std::string_view bytes) {
+  if (!client.feed(bytes)) throw Violation("model", "a node sends malformed HTTP/2");
+  return client.take_output();
+}
 
 std::optional<Json> take_redis_reply(std::string_view& input) {
   const size_t end = input.find("\r\n");

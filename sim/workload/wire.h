@@ -1,4 +1,4 @@
-// Encodes the model's requests for HTTP, etcd and Redis, and decodes what nodes send back.
+// Encodes the model's requests for HTTP, gRPC and Redis, and decodes what nodes send back.
 #pragma once
 
 #include <optional>
@@ -6,7 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include "io/grpc/client.h"
 #include "sim/model/request.h"
+#include "sim/workload/grpc_call.h"
 #include "sim/workload/http_text.h"
 
 namespace patronus::sim {
@@ -19,6 +21,17 @@ struct WireResult {
   };
   Kind kind = Kind::kUnknown;
   model::Response response = {};
+};
+
+// A request of etcd's API on a gRPC connection of its own.
+struct GrpcExchange {
+  GrpcExchange(const model::Request& request, const model::Credential& credential, const std::string& label,
+               uint32_t window);
+  // What the client says after these bytes, such as that it takes more.
+  std::string reply_to(std::string_view bytes);
+
+  grpc::Client client;
+  GrpcCall call;
 };
 
 // `label` is the X-Request-Id of a request over HTTP.

@@ -109,6 +109,7 @@ void Host::start() {
   listens_http_ = true;
   listens_peer_ = true;
   listens_redis_ = true;
+  listens_etcd_ = true;
   timer_at_ = Instant::never();
   flush_due_ = false;
   snapshot_.reset();

@@ -244,6 +244,7 @@ class Host final : private Ports {
   bool& listens_to(ListenPort listen_port) {
     return listen_port == ListenPort::kHttp    ? listens_http_
            : listen_port == ListenPort::kRedis ? listens_redis_
+           : listen_port == ListenPort::kEtcd  ? listens_etcd_
                                                : listens_peer_;
   }
   bool hash_password(auth::PasswordJob&& job) override;
@@ -344,7 +345,7 @@ class Host final : private Ports {
     Instant busy_until;
     bool has_died = false;
   };
-  std::map<uint64_t, Scripts> scripts_;  // by the driver's number
+  std::map<uint64_t, Scripts> scripts_;                                    // by the driver's number
   std::map<std::string, std::vector<std::string>> history_;                // encoded points, by track
   std::map<std::string, std::pair<SnapshotInfo, std::string>> snapshots_;  // by id, with their bytes
   // Reads the snapshot that is restored. It returns few rows at a time, so that a small state comes in
@@ -390,6 +391,7 @@ class Host final : private Ports {
   bool listens_http_ = true;
   bool listens_peer_ = true;
   bool listens_redis_ = true;
+  bool listens_etcd_ = true;
   std::function<void()> after_drain_;
   std::string setup_token_;
   std::map<NoticeKind, uint64_t> told_;

@@ -24,8 +24,8 @@ MAY_KNOW = {
 }
 # Which folders of io the simulator may include: those that do no I/O, and the storage, whose files it compares with its own
 # disks. It may also include the headers directly in io, and all limits.
-SIM_MAY_KNOW = {"api", "auth", "base", "config", "driver", "etcd", "findings", "history", "http", "json", "metrics", "peer", "redis",
-                "scripts", "sdwan", "snapshot", "storage", "streams", "websocket"}
+SIM_MAY_KNOW = {"api", "auth", "base", "config", "driver", "etcd", "findings", "grpc", "history", "http", "json", "metrics", "peer",
+                "redis", "scripts", "sdwan", "snapshot", "storage", "streams", "websocket"}
 INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^>"]+)[>"]')
 FORBIDDEN_WORDS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device|unordered_\w+|"
                              r"thread|mutex|printf|fopen)\b")

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import http.client
 import json
 import os
 import secrets
 import ssl
 import subprocess
 from pathlib import Path
-from typing import Any, Optional
+from typing import Any, Iterator, Optional
 
 from client import Answer, Client
 from cluster import clean_environment
@@ -47,26 +48,30 @@ class ControlPlane:
         self._api = Client(self.ports.take())
         self._api.token = secrets.token_hex(16)
         self._running = contextlib.ExitStack()
+        self._server: Optional[Program] = None
+        self._server_flags: tuple[str, ...] = ()
         # For everything that runs kubectl: it must never reach a cluster of the developer's.
         self.environment = clean_environment({"KUBECONFIG": str(self._kubeconfig), "KUBECACHEDIR": str(self.directory / "cache"),
                                               "PATH": f"{programs}:{os.environ['PATH']}"})
 
-    def start(self) -> None:
+    def start(self, *storage: str) -> None:
+        """`storage`: the API server's flags for another store than an etcd of its own."""
         self._running.callback(self.ports.release)
-        etcd = self._running.enter_context(EtcdCluster())
+        if not storage:
+            storage = (f"--etcd-servers=http://127.0.0.1:{self._running.enter_context(EtcdCluster()).members[0].port}",)
         account_key = self.directory / "accounts.key"
         subprocess.run(["openssl", "genrsa", "-out", str(account_key), "2048"], check=True, capture_output=True)
         tokens = self.directory / "tokens.csv"
         tokens.write_text(f"{self._api.token},admin,admin,system:masters\n")
         self._write_kubeconfig()
-        server = self._run(
-            "kube-apiserver", f"--etcd-servers=http://127.0.0.1:{etcd.members[0].port}", f"--cert-dir={self.directory}",
+        self._server_flags = (
+            *storage, f"--cert-dir={self.directory}",
             "--bind-address=127.0.0.1", f"--secure-port={self._api.port}", "--advertise-address=127.0.0.1",
             "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24", f"--token-auth-file={tokens}",
             "--authorization-mode=RBAC", "--service-account-issuer=https://kubernetes.default.svc",
             f"--service-account-key-file={account_key}", f"--service-account-signing-key-file={account_key}",
             f"--feature-gates={','.join(FEATURE_GATES)}", "--disable-admission-plugins=TaintNodesByCondition")
-        wait_for("the API server to be ready", lambda: self._is_ready(server), START_SECONDS)
+        self.restart_api_server()
         common = (f"--kubeconfig={self._kubeconfig}", "--secure-port=0", "--leader-elect=false")
         # The machines send no heartbeats, so the controller that expects them is off, like the taint that it would remove.
         self._run("kube-controller-manager", *common, f"--service-account-private-key-file={account_key}",
@@ -76,6 +81,22 @@ class ControlPlane:
         self.kubectl("create", "namespace", NAMESPACE)
         account = f"/api/v1/namespaces/{NAMESPACE}/serviceaccounts/default"
         wait_for("the controllers to work", lambda: self.request("GET", account).status == 200, START_SECONDS)
+
+    def restart_api_server(self) -> None:
+        if self._server is not None:
+            self._server.kill()
+        server = self._server = self._run("kube-apiserver", *self._server_flags)
+        wait_for("the API server to be ready", lambda: self._is_ready(server), START_SECONDS)
+
+    def watch(self, path: str) -> Iterator[Any]:
+        """The events of a watch, until the server ends it."""
+        connection = http.client.HTTPSConnection("127.0.0.1", self._api.port, context=self._api.context, timeout=START_SECONDS)
+        with contextlib.closing(connection):
+            connection.request("GET", path, headers=self._api.with_token())
+            response = connection.getresponse()
+            assert response.status == 200, response.read()
+            while line := response.readline():
+                yield json.loads(line)
 
     def close(self) -> None:
         self._running.close()

@@ -16,21 +16,24 @@ from waiting import wait_for
 class EtcdCluster:
     """Members that keep their data in a directory of their own."""
 
-    def __init__(self, size: int = 1) -> None:
+    def __init__(self, size: int = 1, *flags: str) -> None:
+        self._flags = flags
         self._ports = Ports()
         self.directory = Path(tempfile.mkdtemp(prefix="patronus-etcd-"))
         self.members = [Client(self._ports.take()) for _ in range(size)]
         self._peers = [self._ports.take() for _ in range(size)]
         self.programs: list[Program] = []
 
+    def start_member(self, number: int) -> Program:
+        initial = ",".join(f"e{other}=http://127.0.0.1:{port}" for other, port in enumerate(self._peers))
+        client_url, peer_url = f"http://127.0.0.1:{self.members[number].port}", f"http://127.0.0.1:{self._peers[number]}"
+        return Program(
+            ["etcd", "--name", f"e{number}", "--data-dir", str(self.directory / f"e{number}"), "--listen-client-urls", client_url,
+             "--advertise-client-urls", client_url, "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
+             "--initial-cluster", initial, *self._flags], {}, self.directory / f"e{number}.log")
+
     def __enter__(self) -> EtcdCluster:
-        initial = ",".join(f"e{number}=http://127.0.0.1:{port}" for number, port in enumerate(self._peers))
-        for number, (member, peer) in enumerate(zip(self.members, self._peers)):
-            client_url, peer_url = f"http://127.0.0.1:{member.port}", f"http://127.0.0.1:{peer}"
-            self.programs.append(Program(
-                ["etcd", "--name", f"e{number}", "--data-dir", str(self.directory / f"e{number}"), "--listen-client-urls", client_url,
-                 "--advertise-client-urls", client_url, "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
-                 "--initial-cluster", initial], {}, self.directory / f"e{number}.log"))
+        self.programs = [self.start_member(number) for number in range(len(self.members))]
         try:
             for member in self.members:
                 wait_for("etcd to serve", lambda one=member: one.ask("GET", "/health", timeout=2).status == 200)

@@ -104,6 +104,7 @@ def _tables(root: Path) -> Iterator[str]:
                                    ("redis", "io/redis/command_table.cpp", r'(?:about\(|\{\{)"([a-z]+)",'),
                                    *(("redis", file, r'\{"([a-z_|]+)",\s+(?:\w+,|\[\])')
                                      for file in sorted((root / "core/state/redis").glob("*.cpp"))),
+                                   ("grpc", "io/etcd/rpc/methods.cpp", r'\{"(/[\w./]+)", "/'),
                                    ("patronusctl exit", "io/patronusctl/base/exit_codes.h", r"int (k\w+ = \d+);"),
                                    ("patronusd exit", "io/exit_codes.h", r"int (k\w+ = \d+);")):
         if (root / name).exists():

@@ -52,11 +52,13 @@ class Dev(Case):
             redis = subprocess.run(["redis-cli", "--no-auth-warning", "-u", node.printed("Redis"), "incr", "visits"],
                                    capture_output=True, text=True, check=True)
             self.assertEqual(redis.stdout, "1\n")
+            etcd = subprocess.run([*node.printed("etcd").split(), "put", "a", "1"], capture_output=True, text=True, check=True)
+            self.assertEqual(etcd.stdout, "OK\n")
 
             sockets = subprocess.run(["ss", "-Hltunp"], capture_output=True, text=True, check=True).stdout.splitlines()
             listeners = [line.split()[4] for line in sockets if f"pid={node.child()}," in line]
             self.assertEqual({address.rsplit(":", 1)[0] for address in listeners} - {"127.0.0.1"}, set())
-            self.saw(f"page, login, token and Redis; listens on {listeners}")
+            self.saw(f"page, login, token, Redis and etcd; listens on {listeners}")
 
     def test_every_way_to_stop_it_deletes_its_data(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):

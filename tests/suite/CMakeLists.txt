@@ -103,7 +103,8 @@ set_tests_properties(install/plain_cmake install/newer_debian e2e/full_container
 file(GLOB E2E CONFIGURE_DEPENDS RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/test_*.py)
 # All of a lost cluster twice, with most of the time spent on waiting: in pieces, below.
 list(REMOVE_ITEM E2E test_litestream.py)
-foreach(FILE ${E2E} full_autoscaler.py full_azure.py full_canary.py full_django.py full_kubernetes.py full_minio.py
+foreach(FILE ${E2E} full_autoscaler.py full_azure.py full_canary.py full_django.py full_etcd_clients.py full_etcd_import.py
+    full_etcd_kubernetes.py full_kubernetes.py full_minio.py
     full_pages_data.py full_pages_network.py full_patroni.py full_postgres.py full_redis_programs.py full_redis_scripts.py full_spreadsheet.py full_traefik.py full_upgrade.py)
   string(REGEX REPLACE "^test_|\\.py$" "" NAME ${FILE})
   suite_test(waits e2e/${NAME} ${PYTHON} ${ROOT}/tests/e2e/${FILE})
@@ -123,6 +124,10 @@ set_property(TEST e2e/full_redis_differential APPEND PROPERTY ENVIRONMENT REDIS_
 only_in_full(e2e/full_redis_scripts e2e/full_redis_differential e2e/full_redis_programs)
 suite_test(waits e2e/full_redis_move ${PYTHON} ${ROOT}/tests/e2e/full_redis_move.py)
 only_in_full(e2e/full_redis_move)
+suite_test(waits e2e/full_etcd_differential ${PYTHON} ${ROOT}/tests/e2e/test_etcd_differential.py)
+set_property(TEST e2e/full_etcd_differential APPEND PROPERTY ENVIRONMENT ETCD_REQUESTS=20000 ETCD_SEED=2)
+only_in_full(e2e/full_etcd_clients e2e/full_etcd_differential e2e/full_etcd_import e2e/full_etcd_kubernetes)
+set_tests_properties(e2e/full_etcd_clients e2e/full_etcd_kubernetes PROPERTIES RUN_SERIAL ON)
 suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh)
 only_in_full(e2e/full_autoscaler e2e/full_canary e2e/full_pages_data e2e/full_pages_network e2e/full_postgres e2e/full_spreadsheet)
 only_in_full(e2e/divergence e2e/full_azure e2e/full_django e2e/full_kubernetes e2e/full_minio e2e/full_patroni e2e/full_traefik

@@ -12,6 +12,7 @@ std::string redis_database(std::string_view first, int64_t number) {
 
 bool ApiToken::names(std::string_view ns) const {
   if (std::ranges::find(namespaces, ns) != namespaces.end()) return true;
+  if (!etcd_namespace.empty() && ns == etcd_namespace) return true;
   if (redis_namespace.empty() || !ns.starts_with(redis_namespace)) return false;
   ns.remove_prefix(redis_namespace.size());
   if (ns.empty()) return true;

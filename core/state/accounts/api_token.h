@@ -17,6 +17,8 @@
 namespace patronus {
 
 inline constexpr std::string_view kApiTokenNamespace = "_tokens";
+// Of etcd's clients whose token has none of its own.
+inline constexpr std::string_view kSharedEtcdNamespace = "etcd";
 
 struct ApiToken {
   std::string name;
@@ -28,22 +30,30 @@ struct ApiToken {
   // Of its Redis database 0, see redis_database(). It may use these like `namespaces`. Empty: it has none of
   // its own.
   std::string redis_namespace = {};
+  std::string etcd_namespace = {};  // the same for its keys of etcd's API
+  // Names of the keys of its client certificates (tls::key_name), the oldest first.
+  std::vector<std::string> keys = {};
 
   // Only for the keys and locks of certain namespaces.
-  [[nodiscard]] bool is_limited() const { return !namespaces.empty() || !redis_namespace.empty(); }
+  [[nodiscard]] bool is_limited() const {
+    return !namespaces.empty() || !redis_namespace.empty() || !etcd_namespace.empty();
+  }
   [[nodiscard]] bool names(std::string_view ns) const;
 
   void serialize(auto& ar) {
-    uint8_t layout = redis_namespace.empty() ? 1 : 2;
+    uint8_t layout = !etcd_namespace.empty() || !keys.empty() ? 3 : !redis_namespace.empty() ? 2 : 1;
     ar(layout);
-    ar.check(layout == 1 || layout == 2);
+    ar.check(layout >= 1 && layout <= 3);
     ar(name, limits::kApiTokenNameBytesMax);
     serialize_role(ar, role);
     ar(namespaces, limits::kApiTokenNamespacesMax, 4, limits::kNamespaceBytesMax);
     ar(created_wall_ms);
     ar(expires_wall_ms);
     ar(created_by, limits::kAccountIdBytesMax);
-    if (layout == 2) ar(redis_namespace, limits::kNamespaceBytesMax);
+    if (layout >= 2) ar(redis_namespace, limits::kNamespaceBytesMax);
+    if (layout < 3) return;
+    ar(etcd_namespace, limits::kNamespaceBytesMax);
+    ar(keys, limits::kApiTokenKeysMax, 4, limits::kKeyNameBytes);
   }
   friend bool operator==(const ApiToken&, const ApiToken&) = default;
 };

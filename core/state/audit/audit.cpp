@@ -119,6 +119,9 @@ Audited audit_batch(const BatchOp& op, const WriteResult&) {
   }
   if (deletes) return audited("token.revoke", step.key);
   const std::optional<ApiToken> token = decode_api_token(value);
+  // A new token has no certificate, and nothing else changes one.
+  if (token && !token->keys.empty())
+    return audited("token.certificate", step.key, token->name + ", key " + token->keys.back());
   return audited("token.create", step.key,
                  token ? token->name + ", " + std::string(role_text(token->role)) : "");
 }

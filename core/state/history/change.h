@@ -36,13 +36,18 @@ class ChangeList {
  public:
   using Iterator = std::deque<KeyChange>::const_iterator;
 
-  ChangeList(Index compacted, const std::deque<KeyChange>* changes) : compacted_(compacted) {
+  // `wanted` is the oldest revision that a client has wanted to keep, if any.
+  ChangeList(Index compacted, const std::deque<KeyChange>* changes, Index wanted = {})
+      : compacted_(wanted ? std::max(compacted, wanted.prev()) : compacted),
+        oldest_(std::max(compacted, wanted)) {
     static const std::deque<KeyChange> kNone;
     changes_ = changes == nullptr ? &kNone : changes;
   }
 
   // It has all changes after this revision.
   [[nodiscard]] Index compacted() const { return compacted_; }
+  // The oldest revision that can be read.
+  [[nodiscard]] Index oldest() const { return oldest_; }
   // The first change after this revision.
   [[nodiscard]] Iterator after(Index revision) const {
     return std::ranges::upper_bound(*changes_, std::max(revision, compacted_), {}, &KeyChange::revision);
@@ -52,6 +57,7 @@ class ChangeList {
 
  private:
   Index compacted_;
+  Index oldest_;
   const std::deque<KeyChange>* changes_;
 };
 

@@ -39,6 +39,11 @@ void ChangeLog::end(std::string_view ns, Index revision, const Registry& registr
   histories_.end(ns, revision, registry.settings(ns).history_bytes, compacted_);
 }
 
+bool ChangeLog::compact(std::string_view ns, Index oldest, Index at, const Registry& registry) {
+  note_recent(ns, at);
+  return histories_.compact(ns, oldest, registry.settings(ns).history_bytes, compacted_);
+}
+
 void ChangeLog::forget(Index revision, const Registry& registry) {
   shared_.compact(revision, compacted_);
   histories_.remove_all();

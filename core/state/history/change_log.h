@@ -40,7 +40,9 @@ class ChangeLog : public StateComponent {
   void add(std::string_view ns, KeyChange change, const Registry& registry);
   // Compacts a namespace up to this entry, which changed more keys than can be listed.
   void end(std::string_view ns, Index revision, const Registry& registry);
-  // The same for all namespaces, which keep their budgets.
+  // The entry `at` makes a revision the namespace's oldest. False if that is compacted, or was named before.
+  [[nodiscard]] bool compact(std::string_view ns, Index oldest, Index at, const Registry& registry);
+  // As end() for all namespaces, which keep their budgets.
   void forget(Index revision, const Registry& registry);
   void set_budget(std::string_view ns, Histories::Budget budget);
   // Gives each namespace its own history if the cluster has reached that version.

@@ -31,7 +31,7 @@ void pack_deleted(std::deque<KeyChange>& changes, size_t count) {
 ChangeList Histories::of(std::string_view ns, Index floor) const {
   const auto at = all_.find(ns);
   return at == all_.end() ? ChangeList(floor, nullptr)
-                          : ChangeList(at->second.compacted, &at->second.changes);
+                          : ChangeList(at->second.compacted, &at->second.changes, at->second.wanted);
 }
 
 size_t Histories::bytes(std::string_view ns) const {
@@ -46,7 +46,7 @@ Histories::All::iterator Histories::make(std::string_view ns, Budget budget, Ind
   history = all_.emplace_hint(history, ns, History{});
   history->second.compacted = floor;
   history->second.budget = budget;
-  hash_ += head_hash(ns, floor);
+  hash_ += head_hash(ns, history->second);
   share(history, true);
   return history;
 }
@@ -119,11 +119,13 @@ void Histories::share(All::iterator history, bool enters) {
   }
 }
 
-void Histories::set_compacted(All::iterator history, Index revision) {
+void Histories::set_head(All::iterator history, Index compacted, Index wanted) {
   auto& [ns, own] = *history;
   if (std::exchange(own.touched, changes_.mark()) != changes_.mark()) changes_.touch(head_key(ns), *this);
-  hash_ += head_hash(ns, revision) - head_hash(ns, own.compacted);
-  own.compacted = revision;
+  hash_ -= head_hash(ns, own);
+  own.compacted = compacted;
+  own.wanted = wanted;
+  hash_ += head_hash(ns, own);
 }
 
 void Histories::drop_chunk(All::iterator history) {
@@ -131,7 +133,7 @@ void Histories::drop_chunk(All::iterator history) {
   const Chunk chunk = own.chunks.front();
   changes_.touch(chunk_key(ns, chunk.number), *this);
   share(history, false);
-  set_compacted(history, own.changes[chunk.count - 1].revision);
+  set_head(history, own.changes[chunk.count - 1].revision, own.wanted);
   own.changes.erase(own.changes.begin(), own.changes.begin() + static_cast<std::ptrdiff_t>(chunk.count));
   own.chunks.pop_front();
   own.bytes -= chunk.bytes;
@@ -144,7 +146,7 @@ void Histories::remove(All::iterator history) {
   while (!history->second.chunks.empty()) drop_chunk(history);
   changes_.touch(head_key(history->first), *this);
   share(history, false);
-  hash_ -= head_hash(history->first, history->second.compacted);
+  hash_ -= head_hash(history->first, history->second);
   all_.erase(history);
 }
 
@@ -157,7 +159,7 @@ void Histories::trim(All::iterator history, Compacted& floor) {
     const bool is_unfair = size > shared_budget() / limits::kHistoryFairShare;
     const auto loser = all_.find(is_unfair ? largest : by_age_.begin()->second);
     if (loser->second.chunks.empty()) {
-      floor.raise(loser->second.compacted);
+      floor.raise(std::max(loser->second.compacted, loser->second.wanted));
       remove(loser);
     } else {
       drop_chunk(loser);
@@ -179,9 +181,22 @@ void Histories::end(std::string_view ns, Index revision, Budget budget, Compacte
   const auto history = make(ns, budget, floor.revision());
   while (!history->second.chunks.empty()) drop_chunk(history);
   share(history, false);
-  set_compacted(history, revision);
+  set_head(history, revision, Index{});
   share(history, true);
   trim(history, floor);
+}
+
+bool Histories::compact(std::string_view ns, Index oldest, Budget budget, Compacted& floor) {
+  if (oldest < of(ns, floor.revision()).oldest()) return false;
+  if (!oldest) return true;
+  const auto history = make(ns, budget, floor.revision());
+  const History& own = history->second;
+  if (oldest == own.wanted) return false;
+  set_head(history, own.compacted, oldest);
+  while (!own.chunks.empty() && own.changes[own.chunks.front().count - 1].revision < oldest)
+    drop_chunk(history);
+  trim(history, floor);
+  return true;
 }
 
 void Histories::remove_all() {

@@ -5,8 +5,8 @@
 // largest gives way; if none has more than a fair share, the oldest changes go. So a busy namespace doesn't
 // shorten the history of a quiet one.
 //
-// Rows (history_rows.cpp): for each namespace the revision up to which it is compacted, then its chunks: runs
-// of changes that are stored and dropped together.
+// Rows (history_rows.cpp): for each namespace the revision up to which it is compacted and perhaps the one
+// that a client wanted, then its chunks: runs of changes that are stored and dropped together.
 #pragma once
 
 #include <cstddef>
@@ -39,6 +39,8 @@ class Histories : public CustomComponent {
   void set_budget(std::string_view ns, Budget budget, Compacted& floor);
   // Compacts the namespace up to this revision, which is the latest.
   void end(std::string_view ns, Index revision, Budget budget, Compacted& floor);
+  // As ChangeLog::compact(). Only whole chunks are dropped.
+  [[nodiscard]] bool compact(std::string_view ns, Index oldest, Budget budget, Compacted& floor);
   void remove_all();
 
   ChangeList of(std::string_view ns, Index floor) const;
@@ -65,6 +67,7 @@ class Histories : public CustomComponent {
   };
   struct History {
     Index compacted;
+    Index wanted;                   // by the last compact(); earlier revisions are hidden
     std::deque<KeyChange> changes;  // the first ones may be the rest of a revision that is compacted
     std::deque<Chunk> chunks;       // their numbers follow each other
     size_t bytes = 0;               // of the chunks
@@ -80,7 +83,7 @@ class Histories : public CustomComponent {
   void append(All::iterator history, KeyChange&& change);
   void drop_chunk(All::iterator history);
   void remove(All::iterator history);
-  void set_compacted(All::iterator history, Index revision);
+  void set_head(All::iterator history, Index compacted, Index wanted);
   // Drops chunks until this history and the shared budget are within their limits.
   void trim(All::iterator history, Compacted& floor);
   // Enters a history in the shared budget, or takes it out while anything but its last chunk changes.
@@ -89,7 +92,7 @@ class Histories : public CustomComponent {
   // history_rows.cpp
   static std::string head_key(std::string_view ns);
   static std::string chunk_key(std::string_view ns, uint64_t number);
-  static uint64_t head_hash(std::string_view ns, Index compacted);
+  static uint64_t head_hash(std::string_view ns, const History& own);
   static uint64_t first_hash(std::string_view ns, uint64_t number);
   // Adds the change to the chunk's hash, and returns what it counts.
   size_t count_in(Chunk& chunk, const KeyChange& change);

@@ -135,7 +135,9 @@ std::string Histories::chunk_key(std::string_view ns, uint64_t number) {
   return head_key(ns) + row_name(number);
 }
 
-uint64_t Histories::head_hash(std::string_view ns, Index compacted) { return hash64(ns, ~compacted.value); }
+uint64_t Histories::head_hash(std::string_view ns, const History& own) {
+  return hash64(ns, ~own.compacted.value) + (own.wanted ? hash64(head_key(ns), own.wanted.value) : 0);
+}
 
 uint64_t Histories::first_hash(std::string_view ns, uint64_t number) { return hash64(ns, number); }
 
@@ -159,7 +161,11 @@ std::optional<RowValue> Histories::row(std::string_view key) const {
   const auto history = all_.find(name.ns);
   if (history == all_.end()) return std::nullopt;
   const History& own = history->second;
-  if (name.key.empty()) return row_value(own.compacted);
+  if (name.key.empty()) {
+    RowValue head = row_value(own.compacted);
+    if (own.wanted) Writer(head.head).u64(own.wanted.value);
+    return head;
+  }
   const uint64_t number = number_in(name.key);
   if (own.chunks.empty() || number < own.chunks.front().number || number > own.chunks.back().number)
     return std::nullopt;
@@ -193,11 +199,17 @@ std::optional<std::string> Histories::load_row(std::string_view key, std::string
   const KeyName name = key_name(key);
   if (namespace_fault(name.ns)) return kFault;
   if (name.key.empty()) {
-    const std::optional<Index> compacted = deserialized<Index>(value);
-    if (!compacted || *compacted > how.applied) return kFault;
+    Reader in(value);
+    const Index compacted{in.u64()};
+    const bool has_wanted = in.remaining() > 0;
+    const Index wanted{has_wanted ? in.u64() : 0};
+    if (!in.ok() || in.remaining() > 0 || (has_wanted && !wanted) ||
+        std::max(compacted, wanted) > how.applied)
+      return kFault;
     History& made = all_[std::string(name.ns)];
-    made.compacted = made.latest = *compacted;
-    hash_ += head_hash(name.ns, *compacted);
+    made.compacted = made.latest = compacted;
+    made.wanted = wanted;
+    hash_ += head_hash(name.ns, made);
     return std::nullopt;
   }
   const auto history = all_.find(name.ns);

@@ -21,7 +21,7 @@ std::optional<KeysAt> KeysAt::of(const Keys& keys, const ChangeLog& log, std::st
   KeysAt past(keys, ns, range);
   if (!revision) return past;
   const ChangeList changes = log.of(ns);
-  if (revision < changes.compacted()) return std::nullopt;
+  if (revision < changes.oldest()) return std::nullopt;
   past.revision_ = revision;
   for (auto change = changes.after(revision); change != changes.end(); ++change) {
     if (!change->before || !range.contains(change->before.key())) continue;

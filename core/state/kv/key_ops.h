@@ -201,6 +201,20 @@ struct ClearOp {
   friend bool operator==(const ClearOp&, const ClearOp&) = default;
 };
 
+// Gives up a namespace's history before a revision, which can still be read and watched.
+struct CompactOp {
+  static constexpr uint8_t kTag = 15;
+  std::string ns;
+  Index revision;
+
+  void serialize(auto& ar) {
+    ar(ns, limits::kNamespaceBytesMax);
+    ar(revision);
+    ar.needs(protocol::kEtcdClients);
+  }
+  friend bool operator==(const CompactOp&, const CompactOp&) = default;
+};
+
 // Why a client may not write the namespace or key; nullopt if it may.
 std::optional<std::string> namespace_fault(std::string_view ns);
 // The same, but the system's own namespaces are allowed.

@@ -118,7 +118,7 @@ struct LeaseScope {
   void serialize(auto& ar) {
     ar(creator, limits::kAccountIdBytesMax);
     ar(is_open);
-    ar(namespaces, limits::kApiTokenNamespacesMax + 1, 4, limits::kNamespaceBytesMax);
+    ar(namespaces, limits::kApiTokenNamespacesMax + 2, 4, limits::kNamespaceBytesMax);
     ar(owner, limits::kNamespaceBytesMax);
   }
   friend bool operator==(const LeaseScope&, const LeaseScope&) = default;

@@ -87,6 +87,10 @@ class Transaction {
   void clear(std::string_view ns);
   // The same for the keys of earlier entries. `later` has all that this entry has written there.
   void clear_earlier(std::string_view ns, const std::vector<KeyView>& later);
+  // As ChangeLog::compact().
+  [[nodiscard]] bool compact(std::string_view ns, Index oldest) {
+    return log_.compact(ns, oldest, terms_.at, keys_.registry());
+  }
   // Removes at most so many elements of collections that no key names. Each commit removes some too.
   void reap(size_t count_max);
   // Removes keys of a namespace that is being cleared; it looks at no more than `count_max`.

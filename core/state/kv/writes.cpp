@@ -1,4 +1,4 @@
-// Executes writes of single keys, and clears namespaces.
+// Executes writes of single keys, and clears and compacts namespaces.
 #include "core/state/kv/writes.h"
 
 #include "core/base/mutant.h"
@@ -55,6 +55,12 @@ WriteResult run(const ClearOp& op, Transaction& keys) {
   if (op.drops_settings) keys.erase(kSettingsNamespace, op.ns);
   keys.commit();
   return done(op.ns, count);
+}
+
+WriteResult run(const CompactOp& op, Transaction& keys) {
+  if (namespace_fault(op.ns)) return refused(Outcome::kRefused);
+  if (op.revision >= keys.terms().at) return refused(Outcome::kOutOfOrder);
+  return keys.compact(op.ns, op.revision) ? WriteResult() : refused(Outcome::kNotFound);
 }
 
 }  // namespace patronus

@@ -20,6 +20,8 @@ namespace patronus {
 WriteResult run(const PutOp& op, Transaction& keys);
 WriteResult run(const DeleteOp& op, Transaction& keys);
 WriteResult run(const ClearOp& op, Transaction& keys);
+// kOutOfOrder for a revision of the future, kNotFound for one that is compacted.
+WriteResult run(const CompactOp& op, Transaction& keys);
 // batches.cpp
 WriteResult run(const BatchOp& op, Transaction& keys);
 // edits.cpp

@@ -112,6 +112,7 @@ LeaseScope Registry::scope_of(const Principal& who) const {
   if (scope.is_open) return scope;
   scope.namespaces = who.token->namespaces;
   if (!who.token->redis_namespace.empty()) scope.namespaces.push_back(who.token->redis_namespace);
+  if (!who.token->etcd_namespace.empty()) scope.namespaces.push_back(who.token->etcd_namespace);
   scope.owner = scope.namespaces.front();
   return scope;
 }

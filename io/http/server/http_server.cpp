@@ -83,6 +83,20 @@ void HttpServer::ended(ConnId conn) {
   services_.metrics.http_connections = conns_.size();
 }
 
+ConnId HttpServer::add_call(RpcCall& call) {
+  calls_.emplace(next_call_, Called{&call});
+  return next_call_++;
+}
+
+void HttpServer::remove_call(ConnId call) {
+  streams_.remove(call);
+  const uint64_t request = calls_.extract(call).mapped().request;
+  // Most calls have their answer, and then no pause is theirs.
+  if (request == 0) return;
+  cancel(request);
+  pauses_.next = Instant{};
+}
+
 // Forgets the request of a client that has left, if it only reads or waits for its turn. Writes continue,
 // since they may be in the log already, and so do checks of passwords, which count as guesses.
 void HttpServer::cancel(uint64_t request) {

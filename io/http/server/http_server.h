@@ -1,5 +1,6 @@
 // The HTTP server: reads requests from the driver's streams, calls the operations of io/api, and gives them
-// what they need of the gateway, of other threads and of disks.
+// what they need of the gateway, of other threads and of disks. It does the same for the calls of gRPC
+// clients.
 #pragma once
 
 #include <algorithm>
@@ -25,6 +26,7 @@
 #include "io/gateway/gateway.h"
 #include "io/http/connection.h"
 #include "io/http/server/relays.h"
+#include "io/http/server/rpc_call.h"
 #include "io/limits.h"
 #include "io/ports.h"
 #include "io/streams/streams.h"
@@ -62,6 +64,17 @@ class HttpServer final : private Gateway::Codec {
   void end_of_input(ConnId conn, Now now);
   void ended(ConnId conn);
   void written(ConnId conn, size_t bytes, Now now);
+
+  // Returns a number that stands for the call's connection. The call must live until remove_call().
+  [[nodiscard]] ConnId add_call(RpcCall& call);
+  void remove_call(ConnId call);
+  // RpcCall::answer() follows, perhaps at once.
+  void ask(ConnId call, http::Request&& request, Now now) {
+    begin(call, 0, std::move(request), now.mono, false, now);
+  }
+  // The call's client has sent or read something.
+  void call_received(ConnId call) { streams_.wake(call); }
+  void call_written(ConnId call) { streams_.written(call); }
 
   // The result of hash_password().
   void password_done(auth::PasswordDone&& done, Now now);
@@ -148,6 +161,11 @@ class HttpServer final : private Gateway::Codec {
     size_t buffered = 0;       // bytes held by the connection, when last counted
     size_t unwritten = 0;      // bytes given to the port that are not sent yet
     uint64_t request = 0;      // the last one that the core was asked for
+  };
+
+  struct Called {
+    RpcCall* call = nullptr;
+    uint64_t request = 0;  // as in Conn
   };
 
   // room.cpp
@@ -238,6 +256,8 @@ class HttpServer final : private Gateway::Codec {
   Ports& ports_;
   Listener& listener_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
+  std::unordered_map<ConnId, Called> calls_;
+  ConnId next_call_ = ConnId{1} << 61;  // the driver never gets there
   ClientLimits clients_;
   ClientRoom room_;  // all of conns_
   Relays relays_;
@@ -264,12 +284,13 @@ class HttpServer final : private Gateway::Codec {
   bool draining_ = false;
   bool listener_is_closed_ = false;
   size_t new_conns_ = 0;  // counted by the last close_listener()
-  Streams streams_;       // each connection is in conns_
+  Streams streams_;       // each connection is in conns_ or calls_
   struct {
     std::vector<std::pair<Waiting, api::Pause>> all;
     Shares shares{limits::kLockWaitsMax};
     Instant next;           // when to look at them, if there are any
     uint64_t released = 0;  // Keys::released() at the last look
+    Index applied;          // the same for Pause::is_over
   } pauses_;
 };
 

@@ -49,7 +49,10 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
   waiting.caught_up = caught_up;
   const api::Origin origin = origin_of(waiting);
   const auto at = conns_.find(conn);
-  Remote remote = at == conns_.end() ? Remote{} : at->second->remote;
+  const auto called = request.is_grpc ? calls_.find(conn) : calls_.end();
+  Remote remote = at != conns_.end()       ? at->second->remote
+                  : called != calls_.end() ? called->second.call->remote()
+                                           : Remote{};
   if (std::optional<http::Response> refusal = api::refuse(waiting.target, request, remote.lacks_tls, origin))
     return answer(waiting, std::move(*refusal), now);
   const api::Operation& operation = *waiting.target.operation;
@@ -77,7 +80,8 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
   if (std::optional<api::Step> elsewhere = redirect(operation, call.request))
     return take_step(id, std::move(waiting), std::move(*elsewhere), now);
   if (call.caller) waiting.user = call.caller->user;
-  if (const std::string_view ns = api::namespace_in(operation, call.request);
+  if (const std::string_view ns =
+          call.caller ? api::namespace_in(gateway_, *call.caller, operation, call.request) : "";
       !ns.empty() && !operation.writes)
     waiting.reader = {*call.caller, std::string(ns)};
   if (operation.writes) {
@@ -99,6 +103,8 @@ api::Who HttpServer::identify(const api::Operation& operation, const api::Call& 
   if (operation.is_diagnostic) {
     if (auto who = api::identify_in_outage(gateway_, call.request, now)) return *std::move(who);
   }
+  if (!call.remote.key.empty() && call.request.header("authorization") == nullptr)
+    return api::identify_by_certificate(gateway_, call.remote, now, stale_will_do);
   if (operation.need != api::Need::kApplication)
     return api::identify(gateway_, services_.crypto, call.request, call.remote.secure, now, stale_will_do);
   const std::string host = api::application_host(services_.settings.values(), call.request);
@@ -213,6 +219,10 @@ void HttpServer::answer(const Waiting& waiting, http::Response&& response, Now n
   count_request(waiting.target.path(), waiting.method, response.status, now.mono - waiting.began);
   tell_failure(waiting, response, now);
   if (relays_.asker(waiting.conn) != nullptr) return answer_relay(waiting, std::move(response));
+  if (const auto called = calls_.find(waiting.conn); called != calls_.end()) {
+    called->second.request = 0;
+    return called->second.call->answer(std::move(response), now);
+  }
   const auto at = conns_.find(waiting.conn);
   if (at == conns_.end()) return;  // the client is gone; its request was carried out all the same
   sign(response, waiting.request_id);

@@ -120,7 +120,7 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::AskHistory&& step
 bool HttpServer::is_gone(ConnId conn) const {
   if (MUTANT(kLockForTheGone)) return false;
   const auto at = conns_.find(conn);
-  return at == conns_.end() || at->second->input_ended;
+  return at == conns_.end() ? !calls_.contains(conn) : at->second->input_ended;
 }
 
 void HttpServer::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now now) {
@@ -137,7 +137,12 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now
 void HttpServer::serve_pauses(Now now) {
   const uint64_t released = gateway_.store().kv().released();
   const bool is_released = released != pauses_.released && !MUTANT(kPollForLocks);
-  if (pauses_.all.empty() || (now.mono < pauses_.next && !is_released && !draining_)) return;
+  const Index applied = gateway_.store().applied();
+  const bool is_over = std::exchange(pauses_.applied, applied) != applied &&
+                       std::ranges::any_of(pauses_.all, [](const auto& one) {
+                         return one.second.is_over && one.second.is_over();
+                       });
+  if (pauses_.all.empty() || (now.mono < pauses_.next && !is_released && !is_over && !draining_)) return;
   pauses_.released = released;
   pauses_.next = Instant::never();
   // Continuing may lead to another pause at once.
@@ -170,6 +175,8 @@ void HttpServer::perform(RequestId, Waiting&& waiting, api::BeginStream&& step, 
   }
   step.response.streams = true;
   answer(waiting, std::move(step.response), now);
+  if (const auto called = calls_.find(waiting.conn); called != calls_.end())
+    return streams_.add(waiting.conn, *called->second.call, std::move(step.stream), waiting.user);
   const auto at = conns_.find(waiting.conn);
   // The client may be gone, or have sent a HEAD request.
   if (at == conns_.end() || !at->second->http.is_streaming()) return;
@@ -184,6 +191,8 @@ HttpServer::Waiting& HttpServer::await_core(RequestId id, Waiting&& waiting, con
   waiting.only_reads = read != nullptr;
   waiting.reads_state = read != nullptr && std::holds_alternative<ReachedQuery>(read->query);
   if (const auto conn = conns_.find(waiting.conn); conn != conns_.end()) conn->second->request = id.value;
+  if (const auto called = calls_.find(waiting.conn); called != calls_.end())
+    called->second.request = id.value;
   return waiting_.emplace(id.value, std::move(waiting)).first->second;
 }
 

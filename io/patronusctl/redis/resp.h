@@ -9,13 +9,9 @@
 #include <utility>
 #include <vector>
 
-namespace patronus::ctl::moving {
+#include "io/patronusctl/base/stop.h"
 
-// Ends the copy with this exit code. The message may be empty if it was printed already.
-struct Stop {
-  int code = 0;
-  std::string message;
-};
+namespace patronus::ctl::moving {
 
 using Command = std::vector<std::string>;
 void append_command(std::string& out, const Command& command);

@@ -5,17 +5,11 @@
 #include <string>
 
 #include "core/base/time.h"
+#include "io/patronusctl/raw_connection.h"
 #include "io/patronusctl/redis/redis_url.h"
 #include "io/patronusctl/redis/side.h"
 
 namespace patronus::ctl::moving {
-
-// Each may be empty.
-struct TlsFiles {
-  std::string ca;
-  std::string certificate;
-  std::string key;
-};
 
 // Connects and logs in. `timeout` is how long the server may be silent.
 [[nodiscard]] std::unique_ptr<Side> server_side(const RedisUrl& url, const TlsFiles& tls, Duration timeout);

@@ -116,25 +116,32 @@ const add_token = () =>
         label: "Own Redis databases",
         hint: "The namespace of its database 0. The token then permits only its 16 databases and the namespaces above.",
       },
+      !needs_version_2() && {
+        name: "etcd_namespace",
+        label: "Own etcd namespace",
+        hint: "For its keys of etcd's API. The token then permits only this and the namespaces above.",
+      },
     ],
-    command: ({ name, role, days, namespaces, redis_namespace }) =>
+    command: ({ name, role, days, namespaces, redis_namespace, etcd_namespace }) =>
       [
         `patronusctl token add --role ${role}`,
         days && `--expires ${days}d`,
         ...names_in(namespaces).map(one => `--namespace ${quoted(one)}`),
         redis_namespace && `--redis ${quoted(redis_namespace)}`,
+        etcd_namespace && `--etcd ${quoted(etcd_namespace)}`,
         name.startsWith("-") && "--",
         quoted(name || "NAME"),
       ]
         .filter(Boolean)
         .join(" "),
-    run: async ({ name, role, days, namespaces, redis_namespace }) => {
+    run: async ({ name, role, days, namespaces, redis_namespace, etcd_namespace }) => {
       const only = names_in(namespaces);
       const expires_at = days ? new Date(Date.now() + contact.ahead_ms + days * DAY_MS).toISOString() : undefined;
+      const own = { ...(redis_namespace && { redis_namespace }), ...(etcd_namespace && { etcd_namespace }) };
       const made = await write(
         "POST",
         "tokens",
-        { name, role, expires_at, ...(only.length > 0 && { namespaces: only }), ...(redis_namespace && { redis_namespace }) },
+        { name, role, expires_at, ...(only.length > 0 && { namespaces: only }), ...own },
         { keyed: false },
       );
       expire("tokens");
@@ -184,7 +191,11 @@ const browser = one =>
 const scope_of = (token, unlimited) =>
   token.role === "member"
     ? "by grants"
-    : [...token.namespaces, token.redis_namespace && `${token.redis_namespace} (its Redis databases)`]
+    : [
+        ...token.namespaces,
+        token.redis_namespace && `${token.redis_namespace} (its Redis databases)`,
+        token.etcd_namespace && `${token.etcd_namespace} (its etcd keys)`,
+      ]
         .filter(Boolean)
         .join(", ") || unlimited;
 function expiry({ expires_at: time }) {

@@ -52,6 +52,7 @@ class Story {
     if (version >= 2) {
       write(PutOp{"cleared", "key", {}, "", {}});
       write(ClearOp{"cleared"});
+      write(CompactOp{"compacted", Index{2}});
     }
 #endif
     apply(EntryKind::kCommand, "\x01 malformed");
@@ -211,6 +212,7 @@ inline void add_records(int version, Lines& lines) {
     add("Group", Group{{"one", "two"}});
     add("LeaseScope", LeaseScope{"creator", true, {"ns"}, "owner"});
     add("RedisToken", ApiToken{"name", UserRole::kMember, {}, 10, 11, "maker", "shop"});
+    add("EtcdToken", ApiToken{"name", UserRole::kOperator, {}, 10, 11, "maker", "", "cluster", {"key"}});
   }
 #endif
   lines.push_back("record StoredAuthority " +

@@ -101,6 +101,7 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
     all.emplace_back("ReinitNodeOp", MemberOp{ReinitNodeOp{"id", Incarnation{71}}});
     all.emplace_back("RaiseVersionOp", RaiseVersionOp{2});
     all.emplace_back("ClearOp", ClearOp{"ns", true, Index{138}});
+    all.emplace_back("CompactOp", CompactOp{"ns", Index{137}});
     all.emplace_back("AdmitReplicaOp", ReplicaOp{AdmitReplicaOp{"id", Incarnation{139}, "api"}});
     all.emplace_back("PutSiteOp", TableOp{PutSiteOp{"id", true, site("site"), {}, details()}});
     all.emplace_back("ImportSitesOp", TableOp{ImportSitesOp{"id", {{site("site"), details()}}, false}});

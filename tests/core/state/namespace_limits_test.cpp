@@ -40,6 +40,26 @@ class NamespaceLimits : public test::Tenants {
 };
 INSTANTIATE_TEST_SUITE_P(Restarts, NamespaceLimits, testing::Bool());
 
+TEST_P(NamespaceLimits, ACompactionKeepsItsRevisionAndFreesTheEarlierOnes) {
+  put("other", "a");
+  const Index begin = store.applied();
+  for (int i = 0; i < 40; ++i) put("n", "a", 2'000);
+  put("n", "b");
+  const Index oldest = store.applied();
+  put("n", "c");
+  const size_t before = store.change_log().bytes("n");
+  EXPECT_EQ(write(CompactOp{"n", Index{store.applied().value + 1}}).outcome, Outcome::kOutOfOrder);
+  EXPECT_EQ(write(CompactOp{"n", oldest}).outcome, Outcome::kOk);
+  EXPECT_LT(store.change_log().bytes("n"), before / 4);
+  EXPECT_EQ(keys_in("n", oldest), (Texts{"a", "b"}));
+  EXPECT_FALSE(store.keys_at("n", {"", kNoEnd}, oldest.prev()));
+  EXPECT_EQ(changes_in("n", oldest.prev()), (Texts{"b", "c"}));
+  EXPECT_EQ(changes_in("n", oldest.prev().prev()), Texts{"compacted"});
+  EXPECT_EQ(changes_in("other", begin.prev()), Texts{"a"});
+  for (const Index again : {oldest, oldest.prev()})
+    EXPECT_EQ(write(CompactOp{"n", again}).outcome, Outcome::kNotFound);
+}
+
 TEST_P(NamespaceLimits, AQuotaRefusesOnlyGrowthThere) {
   set("n", {.quota_bytes = 2'000});
   EXPECT_EQ(put("n", "a", kValue), Outcome::kOk);

@@ -106,6 +106,7 @@ class Life {
       case 14:
         return ReplicaOp{AdmitReplicaOp{name("r", 3), Incarnation{100 + pick(2)}, "r:8443"}};
       case 12:
+        if (pick(2) == 0) return CompactOp{name("ns", 3), Index{pick(60)}};
         return pick(4) == 0 ? WriteOp(RaiseVersionOp{2}) : ClearOp{name("ns", 3), pick(4) == 0};
       case 13:
         return settings();

@@ -125,6 +125,8 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
     work();
     return std::exchange(ports_.sent[conn], {});
   }
+  // The same, but nothing is done first.
+  std::string take_sent(ConnId conn) { return std::exchange(ports_.sent[conn], {}); }
   // Does what the server has asked for, until it asks for nothing more.
   void work() {
     server_.flush(node.now());

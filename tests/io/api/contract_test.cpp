@@ -308,6 +308,16 @@ void Contract::check_etcd() {
   check("etcdEndLeaseOfKeys", "POST /v3/kv/lease/revoke", 404, R"({"ID":5})");
   check("etcdLease", "POST /v3/lease/timetolive", 200, R"({"ID":5})");
   check("etcdLeaseOfKeys", "POST /v3/kv/lease/timetolive", 200, R"({"ID":5})");
+  check("etcdAlarm", "POST /v3/maintenance/alarm", 200);
+  check("etcdDefragment", "POST /v3/maintenance/defragment", 200);
+  check("etcdLock", "POST /v3/lock/lock", 200, R"({"name":"YQ=="})");
+  check("etcdUnlock", "POST /v3/lock/unlock", 200, R"({"key":")" + last_.text("key") + "\"}");
+  check("etcdLeader", "POST /v3/election/leader", 409, R"({"name":"YQ=="})");
+  check("etcdCampaign", "POST /v3/election/campaign", 200, R"({"name":"YQ=="})");
+  const std::string leader = R"({"leader":)" + last_.json().get("leader").serialize() + "}";
+  check("etcdProclaim", "POST /v3/election/proclaim", 200, leader);
+  check("etcdObserve", "POST /v3/election/observe", 200, R"({"name":"YQ=="})");
+  check("etcdResign", "POST /v3/election/resign", 200, leader);
   check("etcdLeases", "POST /v3/lease/leases", 200);
   check("etcdLeasesOfKeys", "POST /v3/kv/lease/leases", 200);
 }
@@ -335,6 +345,8 @@ void Contract::check_users() {
   check("createToken", "POST /api/v1/tokens", 201,
         R"({"name":"t","role":"viewer","namespaces":["app"],"redis_namespace":"own"})");
   const std::string program = last_.text("id");
+  check("addTokenCertificate", "POST /api/v1/tokens/" + program + "/certificates", 204,
+        R"({"key":")" + std::string(64, 'a') + "\"}");
   check("tokens", "GET /api/v1/tokens", 200);
   check("revokeToken", "DELETE /api/v1/tokens/" + program, 204);
   check("rotateKeys", "POST /api/v1/keys/rotate", 204);

@@ -373,7 +373,7 @@ TEST_F(Etcd, ProgramsUseTheirTokens) {
     EXPECT_EQ(api_.ask("POST /v3/" + operation, "{}", "Authorization: " + other + "\r\n").status, 403)
         << operation;
   }
-  EXPECT_EQ(api_.ask("GET /version").text("etcdserver").substr(0, 4), "3.4.");
+  EXPECT_EQ(api_.ask("GET /version").text("etcdserver"), "3.5.13");
 }
 
 }  // namespace

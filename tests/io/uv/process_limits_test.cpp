@@ -21,7 +21,8 @@ TEST(ProcessLimits, ClientsLeaveFilesToTheNode) {
   const DescriptorBudget most = descriptor_budget(SIZE_MAX);
   EXPECT_EQ(most.connections, limits::kHttpConnectionsMax);
   EXPECT_EQ(most.handshakes, limits::kTlsHandshakesMax);
-  const DescriptorBudget both = descriptor_budget(SIZE_MAX, true);
+  const DescriptorBudget both = descriptor_budget(SIZE_MAX, true, true);
+  EXPECT_EQ(both.etcd, limits::kGrpcConnectionsMax);
   EXPECT_EQ(both.redis, limits::kRedisConnectionsMax);
   EXPECT_EQ(both.connections, limits::kHttpConnectionsMax);
   EXPECT_EQ(both.client_sockets, limits::kClientSocketsMax);

@@ -1,0 +1,75 @@
+// A call of a gRPC client. Its messages become requests to the HTTP server, and the responses its messages.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "io/clients/turn.h"
+#include "io/etcd/rpc/methods.h"
+#include "io/grpc/connection.h"
+#include "io/http/server/http_server.h"
+#include "io/http/server/rpc_call.h"
+
+namespace patronus::etcd {
+
+class ServedCall final : public RpcCall {
+ public:
+  // What a call needs of its connection.
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    [[nodiscard]] virtual grpc::Connection& grpc() = 0;
+    [[nodiscard]] virtual const Remote& remote() const = 0;
+    // There is output or an event.
+    virtual void touch() = 0;
+    // advance() is to follow.
+    virtual void schedule(grpc::CallId id) = 0;
+  };
+
+  // All must outlive it.
+  ServedCall(HttpServer& http, Owner& owner, grpc::CallId id, const Method& method, grpc::Head&& head,
+             Instant now);
+  ~ServedCall() override { http_.remove_call(number_); }
+  ServedCall(const ServedCall&) = delete;
+  ServedCall& operator=(const ServedCall&) = delete;
+
+  // Begins the requests that have arrived.
+  void advance(Now now, TurnBudget& budget);
+  // The client has taken some output.
+  void sent();
+  // Called several times a second.
+  void check(Now now, bool has_leader);
+  // A stream without an end of its own is ended, so that the client resumes it at another node.
+  void send_away();
+
+  [[nodiscard]] const Remote& remote() const override { return owner_.remote(); }
+  void answer(http::Response&& response, Now now) override;
+  void append(Instant, std::string_view part) override { send(std::string(part)); }
+  void finish(Instant, const grpc::Status& status) override { end(status); }
+  [[nodiscard]] size_t unwritten() const override { return owner_.grpc().unsent(id_); }
+  [[nodiscard]] std::optional<std::string> take_message() override;
+
+ private:
+  void ask(std::string&& message, Now now);
+  void ask_for_health(std::string_view message, Now now);
+  void report_health(bool is_ready);
+  [[nodiscard]] grpc::Status error_in(const http::Response& response) const;
+  void send(std::string&& bytes);
+  void end(const grpc::Status& status);
+
+  HttpServer& http_;
+  Owner& owner_;
+  grpc::CallId id_;
+  const Method& method_;
+  grpc::Head head_;
+  ConnId number_;  // for the HTTP server
+  Instant since_;
+  bool has_asked_ = false;
+  bool has_ended_ = false;
+  size_t under_way_ = 0;
+  std::optional<bool> was_ready_;  // as a watch of the health was told
+};
+
+}  // namespace patronus::etcd

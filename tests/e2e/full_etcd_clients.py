@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+"""Real clients of etcd's gRPC API: etcdctl's load, Traefik's provider, and npm's etcd3. For make test-full."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from pathlib import Path
+
+from case import Case, main
+from client import Client
+from etcd_cluster import GrpcCluster
+from offsite import Program, from_conda, installed
+from ports import Ports
+from waiting import wait_for
+
+
+class RealClients(Case):
+    def setUp(self) -> None:
+        self.cluster = GrpcCluster()
+        self.enterContext(self.cluster.start())
+        self.token = self.cluster.add_token("app")
+        self.etcdctl = self.cluster.etcdctl(self.token)
+
+    def test_check_perf(self) -> None:
+        """Its verdict depends on the machine's speed, so only its errors count."""
+        done = self.etcdctl.run("check", "perf")
+        lines = [line for line in done.stdout.splitlines() if line.startswith(("PASS", "FAIL", "Slowest", "Stddev"))]
+        self.assertTrue(any("Throughput" in line for line in lines), done)
+        self.assertNotIn("errors", done.stdout)
+        self.assertEqual(self.etcdctl("get", "--prefix", "--keys-only", "/"), "")
+        self.saw("; ".join(lines))
+
+    def test_etcd3_of_npm(self) -> None:
+        done = subprocess.run(["node", str(Path(__file__).with_name("etcd_app.js")), str(installed("etcd3", "1.1.2")),
+                               f"https://localhost:{self.cluster.etcd_port}", str(self.cluster.ca), self.token["certificate"], self.token["key"]],
+                              capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(json.loads(done.stdout), {"counter": 20, "steps": [1], "succeeded": True, "second": "refused", "leader": "me",
+                                                   "keys": ["counter", "done"]})
+        self.saw("20 competing transactions, a watch, a lease, a lock and an election")
+
+    def test_traefik_follows_its_routes_while_nodes_die(self) -> None:
+        ports = Ports()
+        self.addCleanup(ports.release)
+        front = Client(ports.take())
+
+        def route(name: str) -> None:
+            self.etcdctl("txn", stdin=f'\nput traefik/http/routers/{name}/rule "Path(`/{name}`)"\n'
+                                      f"put traefik/http/routers/{name}/service noop@internal\n\n\n")
+        route("first")
+        endpoints = ",".join(f"127.0.0.1:{port}" for port in self.cluster.node_ports)
+        traefik = Program([str(from_conda("traefik") / "traefik"), f"--entrypoints.web.address=127.0.0.1:{front.port}",
+                           "--global.checknewversion=false", f"--providers.etcd.endpoints={endpoints}", "--providers.etcd.username=app",
+                           f"--providers.etcd.password={self.token['token']}", f"--providers.etcd.tls.ca={self.cluster.ca}"],
+                          {}, self.cluster.directory / "traefik.log")
+        self.addCleanup(traefik.kill)
+        wait_for("the first route", lambda: front.ask("GET", "/first").status == 418)
+        for node in self.cluster.nodes:
+            node.kill()
+            self.cluster.leader(self.cluster.others(node))
+            route(node.name)
+            wait_for("the new route", lambda name=node.name: front.ask("GET", f"/{name}").status == 418)
+            node.start()
+            self.cluster.wait_ready()
+            self.cluster.balancer.wait_all_up()
+        self.saw("a new route after each of three kills, with a token as its password")
+
+
+if __name__ == "__main__":
+    main()
