@@ -164,9 +164,12 @@ void Server::deliver(const Channel& channel, std::string_view message, std::stri
       Conn& one = *conns_.at(conn);
       if (one.closes || one.is_overrun || !one.subscriptions.contains(wanted)) continue;
       touch(conn, one);
-      one.closes = !gateway_.confirm(one.session.caller, now);
-      if (one.closes || gateway_.authorize(one.session.caller, Action::kRead, ns) != Permission::kGiven)
-        continue;
+      const auto may_read = [&](std::string_view space) {
+        return gateway_.authorize(one.session.caller, Action::kRead, space) == Permission::kGiven;
+      };
+      // One that stayed without the right could get it back, and would not know what it has missed.
+      one.closes = !gateway_.confirm(one.session.caller, now) || !may_read(application);
+      if (one.closes || (ns != application && !may_read(ns))) continue;
       one.is_overrun = one.output.size() + one.unwritten > limits::kRedisSubscriberBytesMax ||
                        announced.bytes > options_.unwritten_bytes;
       if (one.is_overrun) continue;

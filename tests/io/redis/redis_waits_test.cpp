@@ -136,6 +136,17 @@ TEST_F(RedisWaits, ASubscriberWhoseTokenHasEndedHearsNothing) {
   EXPECT_TRUE(is_closed(4));
 }
 
+TEST_F(RedisWaits, ASubscriberThatLosesItsRightIsDisconnected) {
+  log_in(4, make_token("outsider", UserRole::kViewer));
+  log_in(5, make_token("insider", UserRole::kOperator, {"redis"}));
+  (void)say("SUBSCRIBE c", 4);
+  const BatchStep step{StepKind::kPut, "redis", Blob(serialized(NamespaceSettings{.is_private = true})), ""};
+  (void)node_.write(BatchOp{std::string(kSettingsNamespace), {}, {step}, {}});
+  (void)say("PUBLISH c secret", 5);
+  EXPECT_EQ(output_[4], "");
+  EXPECT_TRUE(is_closed(4));
+}
+
 TEST_F(RedisWaits, ANodeThatTheClusterDoesNotHearSendsItsListenersAway) {
   (void)say("SUBSCRIBE c", 2);
   (void)say("BLPOP q 0", 3);
