@@ -88,7 +88,8 @@ class GrpcProtocol final : public Protocol {
       : values_(values), authority_(target.authority()) {
     for (const std::string& line : options.headers) {
       const std::size_t colon = line.find(':');
-      metadata_.emplace_back(line.substr(0, colon), line.substr(std::min(line.find_first_not_of(' ', colon + 1), line.size())));
+      metadata_.emplace_back(line.substr(0, colon),
+                             line.substr(std::min(line.find_first_not_of(' ', colon + 1), line.size())));
     }
   }
 
@@ -116,13 +117,14 @@ class GrpcProtocol final : public Protocol {
     http_status_.clear();
     closed_ = false;
     const bool write = operation.kind == Kind::kWrite;
-    std::vector<nghttp2_nv> headers = {header(":method", "POST"),
-                                  header(":scheme", "http"),
-                                  header(":path", write ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range"),
-                                  header(":authority", authority_),
-                                  header("content-type", "application/grpc"),
-                                  header("user-agent", "patronus-load"),
-                                  header("te", "trailers")};
+    std::vector<nghttp2_nv> headers = {
+        header(":method", "POST"),
+        header(":scheme", "http"),
+        header(":path", write ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range"),
+        header(":authority", authority_),
+        header("content-type", "application/grpc"),
+        header("user-agent", "patronus-load"),
+        header("te", "trailers")};
     for (const auto& [name, value] : metadata_) headers.push_back(header(name, value));
     nghttp2_data_provider provider{};
     provider.read_callback = read_message;

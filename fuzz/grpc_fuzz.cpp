@@ -1,5 +1,6 @@
 // Random input of a gRPC client that has a token, to a whole node. It is either the bytes of HTTP/2, or
-// messages for any methods, whose responses must be well-formed. When the client has gone, nothing may be left.
+// messages for any methods, whose responses must be well-formed. When the client has gone, nothing may be
+// left.
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -28,7 +29,8 @@ size_t take_byte(std::string_view& input) {
 }
 
 // Each step is a method or one of the earlier calls, and a message.
-void send_messages(test::Served& node, ConnId conn, grpc::Client& client, const grpc::Client::Metadata& login, std::string_view input) {
+void send_messages(test::Served& node, ConnId conn, grpc::Client& client, const grpc::Client::Metadata& login,
+                   std::string_view input) {
   std::vector<int32_t> calls;
   while (!input.empty()) {
     const size_t choice = take_byte(input);
@@ -44,7 +46,8 @@ void send_messages(test::Served& node, ConnId conn, grpc::Client& client, const 
   node.pass(test::Served::kTick);
   require(client.feed(node.read(conn)));
   for (const int32_t call : calls) {
-    while (const std::optional<std::string> response = client.take_message(call)) require(grpc::Fields::parse(*response, SIZE_MAX).has_value());
+    while (const std::optional<std::string> response = client.take_message(call))
+      require(grpc::Fields::parse(*response, SIZE_MAX).has_value());
   }
 }
 
@@ -63,10 +66,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     send_messages(node, conn, client, login, input);
   } else {
     // The frames may belong to these calls.
-    for (const char* method : {"/etcdserverpb.Watch/Watch", "/etcdserverpb.KV/Txn", "/etcdserverpb.Lease/LeaseKeepAlive"})
+    for (const char* method :
+         {"/etcdserverpb.Watch/Watch", "/etcdserverpb.KV/Txn", "/etcdserverpb.Lease/LeaseKeepAlive"})
       (void)client.begin(method, login);
     (void)node.send(conn, client.take_output());
-    for (size_t at = 0; at < input.size(); at += 1 + mode) (void)node.send(conn, std::string(input.substr(at, 1 + mode)));
+    for (size_t at = 0; at < input.size(); at += 1 + mode)
+      (void)node.send(conn, std::string(input.substr(at, 1 + mode)));
   }
   node->ended(conn, LinkEnd::kEndOfFile);
   for (int i = 0; i < 3; ++i) node.pass(test::Served::kTick);

@@ -72,6 +72,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
   api::Step begin() {
     if (place_.lease) return enter();
     place_.lease = new_lease(*client_.node);
+    owns_lease_ = true;
     return api::Write{
         write_by(client_.caller, LeaseOp{GrantLeaseOp{place_.lease, limits::kEtcdOwnLeaseSeconds * 1000}}),
         [self = shared_from_this()](const WriteResult& result, Now) {
@@ -101,6 +102,10 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
     const std::optional<KeyView> found = client_.store().get(client_.ns, key);
     return found && found->create_revision == created;
   }
+  [[nodiscard]] bool is_last_writer() const {
+    const std::optional<KeyView> found = client_.store().get(client_.ns, place_.key);
+    return found && found->mod_revision == written_;
+  }
   [[nodiscard]] bool must_wait() const {
     return exists(ahead_.key, ahead_.created) && exists(place_.key, place_.created);
   }
@@ -116,13 +121,24 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
         });
     if (!is_complete) return api::Reply{error_response(too_many_candidates()), withdrawal()};
     if (ahead_.created) return pause(now);
+    if (!is_last_writer()) return take_over();
     if (!has_waited) return won(written_, written_ == place_.created);
     // This node may lag, and the lease have ended.
-    return api::Write{client_.write(place_.only_if(CompareTarget::kCreateRevision, place_.created, {})),
+    return api::Write{client_.write(place_.only_if(CompareTarget::kModRevision, written_, {})),
                       [self = shared_from_this()](const WriteResult& result, Now) {
                         if (result.outcome != Outcome::kOk) return failure_of(result);
-                        return result.succeeded ? self->won(result.revision, true) : self->lost();
+                        return result.succeeded ? self->won(result.revision, true) : self->take_over();
                       }};
+  }
+
+  // Another request with this lease has written the key. It must not withdraw what this one wins.
+  api::Step take_over() {
+    return api::Write{
+        client_.write(place_.only_if(CompareTarget::kCreateRevision, place_.created, {place_.put()})),
+        [self = shared_from_this()](const WriteResult& result, Now) {
+          if (result.outcome != Outcome::kOk) return failure_of(result);
+          return result.succeeded ? self->won(result.revision, false) : self->lost();
+        }};
   }
 
   api::Step pause(Now now) {
@@ -133,11 +149,14 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
                       [self = shared_from_this()] { return !self->must_wait(); }};
   }
 
-  // A client that is sent to another node keeps its place.
+  // A client that is sent to another node keeps its place, if it can name it by its lease.
   api::Step resume(api::Pause::Reason reason, Now now) {
     const api::Problem busy = api::Problem::unavailable("busy", "this node drains, or too many clients wait");
     if (reason == api::Pause::Reason::kClientLeft) return api::Reply{busy, withdrawal()};
-    if (reason == api::Pause::Reason::kEnding) return busy;
+    if (reason == api::Pause::Reason::kEnding) {
+      if (client_.node->gateway.is_draining() && !owns_lease_) return busy;
+      return api::Reply{busy, withdrawal()};
+    }
     if (!client_.node->gateway.vouches(now)) return api::cannot_vouch();
     if (!client_.may(Action::kWrite)) return api::Reply{error_response(permission_denied()), withdrawal()};
     return must_wait() ? pause(now) : look(now);
@@ -175,8 +194,9 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
   Place place_;
   Queue queue_;
   bool is_lock_;
-  Index written_;  // by this request
-  Place ahead_;    // the youngest of the older keys
+  bool owns_lease_ = false;  // the client has named none
+  Index written_;            // by this request
+  Place ahead_;              // the youngest of the older keys
 };
 
 template <bool kIsLock>

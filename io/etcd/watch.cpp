@@ -104,6 +104,7 @@ class WatchesOfClient final : public Stream {
       last_served_ = lagging_.extract(next == lagging_.end() ? lagging_.begin() : next).value();
       serve(last_served_, {turn.now, turn.room - out.size()}, out);
     }
+    if (fault_) return Next::kEnd;
     if (lagging_.empty() || MUTANT(kProgressTooEarly)) report_progress(out);
     if (watches_.empty() && client_.encoding == Encoding::kJson) return Next::kEnd;
     return lagging_.empty() ? Next::kWait : Next::kContinue;
@@ -197,8 +198,7 @@ class WatchesOfClient final : public Stream {
   // It says that all watches have all changes up to a revision, and they would resume there.
   void report_progress(std::string& out) {
     const Index revision = client_.node->gateway.watches().matched();
-    if (std::exchange(owes_progress_, false) && !fault_ &&
-        (starts_.empty() || *starts_.rbegin() <= revision.next()))
+    if (std::exchange(owes_progress_, false) && (starts_.empty() || *starts_.rbegin() <= revision.next()))
       append_watch_response(out, client_, revision, kNoWatch, [](Out&) {});
   }
 

@@ -61,7 +61,9 @@ struct Connection::Access {
     Call* call =
         frame->headers.cat == NGHTTP2_HCAT_REQUEST ? self(data).open_call(frame->hd.stream_id) : nullptr;
     if (call == nullptr) return 0;
+    if (call->head_bytes > limits::kGrpcHeaderBytesMax) return 0;
     call->head_bytes += kHeaderOverhead + name_size + value_size;
+    self(data).head_bytes_ += kHeaderOverhead + name_size + value_size;
     if (call->head_bytes > limits::kGrpcHeaderBytesMax) return 0;
     const std::string_view name = text_of(name_bytes, name_size);
     const std::string_view value = text_of(value_bytes, value_size);
@@ -108,6 +110,7 @@ struct Connection::Access {
     Connection& connection = self(data);
     const auto closed = connection.calls_.extract(id);
     if (closed.empty()) return 0;
+    connection.head_bytes_ -= closed.mapped().head_bytes;
     connection.input_bytes_ -= closed.mapped().input.rest().size();
     connection.output_bytes_ -= closed.mapped().output.rest().size();
     if (!closed.mapped().status) connection.note(Event::Kind::kEnded, id);
@@ -122,6 +125,7 @@ struct Connection::Access {
     if (part.empty() && !call.status) return NGHTTP2_ERR_DEFERRED;
     std::copy_n(bytes_of(part), part.size(), into);
     call.output.drop(part.size());
+    call.unread_since.reset();
     connection.output_bytes_ -= part.size();
     if (!call.status) {
       connection.note(Event::Kind::kSent, id);
@@ -296,6 +300,17 @@ size_t Connection::unsent(CallId id) const {
   return at == calls_.end() ? 0 : at->second.output.rest().size();
 }
 
+void Connection::abandon_unread(Instant now, Duration patience) {
+  for (auto& [id, call] : calls_) {
+    if (!call.status || !call.is_answered) continue;
+    if (!call.unread_since) call.unread_since = now;
+    if (now - *call.unread_since <= patience) continue;
+    call.unread_since = now;
+    // With this code, clients resume a watch.
+    check(nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR));
+  }
+}
+
 void Connection::announce_end() { check(nghttp2_submit_shutdown_notice(session_.get())); }
 
 void Connection::refuse_calls() {
@@ -326,6 +341,8 @@ bool Connection::wants_close() const {
   return is_broken_ || (nghttp2_session_want_read(session_.get()) == 0 && !has_output());
 }
 
-size_t Connection::held_input() const { return input_bytes_ + calls_.size() * limits::kGrpcCallBytes; }
+size_t Connection::held_input() const {
+  return input_bytes_ + head_bytes_ + calls_.size() * limits::kGrpcCallBytes;
+}
 
 }  // namespace patronus::grpc

@@ -65,6 +65,8 @@ class Connection {
   void finish(CallId id, const Status& status);
   // Bytes of the call that aren't in the output yet, for example because the client takes no more of them.
   [[nodiscard]] size_t unsent(CallId id) const;
+  // Resets the finished calls of which the client has taken nothing for so long. To be called regularly.
+  void abandon_unread(Instant now, Duration patience);
 
   // Asks the client to begin no more calls here. Those on their way are still taken.
   void announce_end();
@@ -100,6 +102,7 @@ class Connection {
     Queue output;
     bool is_answered = false;  // the response's headers are on their way
     std::optional<Status> status;
+    std::optional<Instant> unread_since;
   };
 
   // Null if it has ended.
@@ -112,6 +115,7 @@ class Connection {
 
   std::map<CallId, Call> calls_;
   std::vector<Event> events_;
+  size_t head_bytes_ = 0;
   size_t input_bytes_ = 0;
   size_t output_bytes_ = 0;
   Instant now_;

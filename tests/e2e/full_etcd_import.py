@@ -68,6 +68,18 @@ class Import(Case):
         wait_for("an import to meet a write", lambda: "etcd has changed during the copy" in self.cluster.ctl("etcd", "import", address, "--prefix", "/").stderr)
         self.saw("20,003 keys and 3 leases; a repetition, a conflict, a value that is too large, and a client that still writes")
 
+    def test_a_lock_keeps_its_holder(self) -> None:
+        etcd = self.enterContext(EtcdCluster(1))
+        theirs = self._client(etcd.members[0].port)
+        queue = [b"job/%x" % lease for lease in (30, 10, 20)]
+        for key, lease in zip(queue, (30, 10, 20)):
+            theirs.ask("grant", {"ID": lease, "TTL": 600})
+            theirs.ask("put", {"key": key, "lease": lease})
+        self._import(OK, f"127.0.0.1:{etcd.members[0].port}", "--namespace", "moved")
+        ours = self._client(self.cluster.etcd_port, self.cluster.add_token("moved")["token"])
+        by_age = {one["create_revision"]: one["key"] for one in ours.ask("range", EVERYTHING)["kvs"]}
+        self.assertEqual([by_age[revision] for revision in sorted(by_age)], queue)
+
     def test_a_protected_etcd_and_wrong_addresses(self) -> None:
         authority = self.cluster.authority
         assert authority is not None

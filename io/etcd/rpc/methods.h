@@ -23,6 +23,7 @@ struct Method {
 
   // The operation's status is the response.
   [[nodiscard]] bool is_health_check() const { return path.starts_with("/health"); }
+  [[nodiscard]] bool watches_health() const { return is_health_check() && kind != Kind::kSingle; }
 };
 
 [[nodiscard]] std::span<const Method> methods();

@@ -35,6 +35,10 @@ void ServedCall::advance(Now now, TurnBudget& budget) {
     budget.spend(0);
     return has_asked_ ? http_.call_received(number_) : ask({}, now);
   }
+  if (std::exchange(is_health_due_, false) && !has_ended_) {
+    budget.spend(0);
+    return ask({}, now);
+  }
   const bool repeats = method_.kind == Method::Kind::kRepeated;
   while (!has_ended_ && (repeats || !has_asked_) && under_way_ < limits::kGrpcRequestsOfCallMax &&
          unwritten() < limits::kStreamUnwrittenMax) {
@@ -111,7 +115,8 @@ void ServedCall::check(Now now, bool has_leader) {
   } else if (method_.is_health_check()) {
     if (age < limits::kEtcdWaitCheck || under_way_ > 0 || unwritten() > 0) return;
     since_ = now.mono;
-    ask({}, now);
+    is_health_due_ = true;
+    owner_.schedule(id_);
   } else if (head_.needs_leader && !has_leader && method_.kind != Method::Kind::kSingle) {
     end(no_leader());
   }

@@ -44,6 +44,7 @@ class ServedCall final : public RpcCall {
   // A stream without an end of its own is ended, so that the client resumes it at another node.
   void send_away();
 
+  [[nodiscard]] const Method& method() const { return method_; }
   [[nodiscard]] const Remote& remote() const override { return owner_.remote(); }
   void answer(http::Response&& response, Now now) override;
   void append(Instant, std::string_view part) override { send(std::string(part)); }
@@ -68,6 +69,7 @@ class ServedCall final : public RpcCall {
   Instant since_;
   bool has_asked_ = false;
   bool has_ended_ = false;
+  bool is_health_due_ = false;
   size_t under_way_ = 0;
   std::optional<bool> was_ready_;  // as a watch of the health was told
 };

@@ -106,6 +106,11 @@ void Server::begin_call(Conn& one, grpc::CallId id, Now now) {
         {grpc::Code::kFailedPrecondition,
          "this port needs TLS; begin the address with https://, and give the client the cluster's ca.crt"});
   }
+  const auto watches_health = [](const auto& call) { return call.second.method().watches_health(); };
+  if (method->watches_health() &&
+      std::cmp_greater_equal(std::ranges::count_if(one.calls, watches_health), limits::kGrpcHealthWatchesMax))
+    return one.connection.finish(
+        id, {grpc::Code::kResourceExhausted, "this connection watches the health already"});
   ServedCall& call =
       one.calls.try_emplace(id, http_, one, id, *method, std::move(*head), now.mono).first->second;
   if (one.farewell != Instant::never()) call.send_away();
@@ -181,9 +186,10 @@ void Server::scan(Now now) {
                                       : waited > limits::kGrpcGreetingPatience)
       silent.push_back(conn);
     for (auto& [id, call] : one->calls) call.check(now, has_leader);
-    if (now.mono < one->farewell) continue;
-    one->connection.refuse_calls();
-    one->touch();
+    one->connection.abandon_unread(
+        now.mono, one->farewell == Instant::never() ? limits::kGrpcPatience : limits::kGrpcFarewellPatience);
+    if (now.mono >= one->farewell) one->connection.refuse_calls();
+    if (now.mono >= one->farewell || one->connection.has_output()) one->touch();
   }
   for (const ConnId conn : silent) {
     services_.ports.reset(conn);

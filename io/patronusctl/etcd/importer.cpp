@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <map>
 #include <optional>
 #include <span>
@@ -43,6 +44,15 @@ std::string bytes_in(const picojson::value& item, const std::string& name) {
   return json::base64_decode(text_of(item, name + "_base64")).value_or("");
 }
 
+// Whether it may wait for a lock or in an election: clients name such keys after their lease.
+bool is_candidate(const SourceKey& one) {
+  if (one.lease == 0) return false;
+  const auto id = static_cast<int64_t>(one.lease);
+  std::array<char, 20> digits{};
+  const std::string_view hex(digits.data(), std::to_chars(digits.begin(), digits.end(), id, 16).ptr);
+  return one.key.ends_with(hex) || one.key.ends_with(std::to_string(id));
+}
+
 class Importer {
  public:
   Importer(Source& source, Cluster& cluster, const ImportWish& wish, ImportReport& report)
@@ -53,6 +63,8 @@ class Importer {
     report_.revision =
         source_.for_each_key(wish_.prefix, true, [&](const SourceKey& one) { copy(one, present); });
     write_waiting();
+    // The oldest candidate wins, so each gets a revision of its own.
+    for (const auto& [created, one] : candidates_) write({&one, 1});
     if (wish_.prefix.empty()) copy_other_leases();
     verify();
     look_for_changes();
@@ -140,6 +152,11 @@ class Importer {
       ++report_.unchanged;
       return;
     }
+    if (is_candidate(one)) {
+      candidates_.emplace(one.create_revision,
+                          Waiting{std::string(one.key), std::string(one.value), one.lease});
+      return;
+    }
     const size_t bytes = one.key.size() + one.value.size();
     if (waiting_.size() == limits::kBatchOpsMax || waiting_bytes_ + bytes > kImportBatchBytes)
       write_waiting();
@@ -219,7 +236,8 @@ class Importer {
   KeyProgress progress_;
   std::map<std::string, uint64_t, std::less<>> seen_;  // the source's keys, with their leases
   Contents expected_;
-  std::map<uint64_t, bool> leases_;  // whether each lives
+  std::map<uint64_t, bool> leases_;              // whether each lives
+  std::multimap<uint64_t, Waiting> candidates_;  // by the revision of their creation
   std::vector<Waiting> waiting_;
   size_t waiting_bytes_ = 0;
 };

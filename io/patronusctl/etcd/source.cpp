@@ -111,7 +111,8 @@ uint64_t Source::for_each_key(const std::string& prefix, bool with_values,
     const grpc::Fields page = fields_of(response);
     if (revision == 0) revision = fields_of(page.bytes(1)).integer(3);
     const std::vector<grpc::Fields> keys = items_of(page, 2);
-    for (const grpc::Fields& key : keys) visit({key.bytes(1), key.bytes(5), key.integer(3), key.integer(6)});
+    for (const grpc::Fields& key : keys)
+      visit({key.bytes(1), key.bytes(5), key.integer(2), key.integer(3), key.integer(6)});
     has_more = page.integer(3) != 0 && !keys.empty();
     if (!has_more) break;
     next = std::string(keys.back().bytes(1)) + '\0';

@@ -18,6 +18,7 @@ namespace patronus::ctl::from_etcd {
 struct SourceKey {
   std::string_view key;
   std::string_view value;
+  uint64_t create_revision = 0;
   uint64_t mod_revision = 0;
   uint64_t lease = 0;
 };

@@ -41,6 +41,7 @@ class NamespaceLimits : public test::Tenants {
 INSTANTIATE_TEST_SUITE_P(Restarts, NamespaceLimits, testing::Bool());
 
 TEST_P(NamespaceLimits, ACompactionKeepsItsRevisionAndFreesTheEarlierOnes) {
+  set("n", {.history_bytes = 20'000});  // only whole rows are freed, and these are small
   put("other", "a");
   const Index begin = store.applied();
   for (int i = 0; i < 40; ++i) put("n", "a", 2'000);

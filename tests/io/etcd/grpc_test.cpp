@@ -42,7 +42,7 @@ TEST_F(Grpc, EachMethodHasAnOperationAndOthersSayWhatToUse) {
   const int32_t call = peer.client.begin("/etcdserverpb.Maintenance/Snapshot", {});
   work();
   const grpc::Status status = peer.client.status(call).value_or(grpc::Status{});
-  EXPECT_EQ(status.code, Code::kUnimplemented);
+  EXPECT_EQ(status.code, grpc::Code::kUnimplemented);
   EXPECT_TRUE(status.text.ends_with("use patronusctl snapshot")) << status.text;
 }
 
@@ -202,10 +202,27 @@ TEST_F(GrpcLocks, ARequestThatWasGivenUpLeavesThePlaceOfItsRepetition) {
     work();
     return !repeated.status();
   };
-  const Call holder = lock(1);
+  (void)lock(1);
   EXPECT_TRUE(keeps_place(2));
   const test::MutantGuard mutant(Mutant::kWithdrawRepeated);
   EXPECT_FALSE(keeps_place(3));
+}
+
+TEST_F(GrpcLocks, AWinnerKeepsItsRepetitionFromWithdrawing) {
+  (void)lock(1);
+  Call waiter = lock(2);
+  const Index repeated = put("l/2");  // as a request at another node does
+  revoke(1);
+  EXPECT_EQ(said(waiter), R"({"key":"bC8y"})");
+  EXPECT_GT((*api.node).store().get("etcd", "l/2").value().mod_revision, repeated);
+}
+
+TEST_F(GrpcLocks, InADrainOnlyThoseKeepTheirPlaceWhoCanNameIt) {
+  for (const int lease : {1, 2, 0}) (void)lock(lease);
+  api.node.send(Drain{true});
+  api.server().set_draining(true);
+  work();
+  EXPECT_EQ(api.ask("POST /v3/kv/range", kAllKeys + std::string("}")).text("count"), "2");
 }
 
 TEST_F(GrpcLocks, AnObserverIsToldEachLeaderAndValue) {
@@ -256,6 +273,8 @@ TEST_F(Grpc, WithoutTlsOnlyTheHealthIsTold) {
   Call health = send(peer, "/health/ready", "{}");
   pass(3s);
   EXPECT_EQ(said(health), R"({"status":"SERVING"})");
+  (void)send(peer, "/health/ready", "{}");
+  EXPECT_EQ(ask(peer, "/health/ready", "{}"), "8 this connection watches the health already");
 }
 
 TEST_F(Grpc, ADrainSendsClientsAwayAndEndsTheirStreams) {
@@ -291,6 +310,24 @@ TEST_F(Grpc, AStreamThatIsNotReadHoldsLittleAndDelaysNobody) {
   for (const picojson::value& one : messages_of(stalled))
     events += one.contains("events") ? one.get("events").get<picojson::array>().size() : 0;
   EXPECT_EQ(events, 50U);
+}
+
+TEST_F(Grpc, MetadataCountsAsHeld) {
+  Peer& peer = connect();
+  (void)peer.client.begin("/etcdserverpb.Lease/LeaseKeepAlive", {{"token", std::string(10'000, 'a')}});
+  work();
+  EXPECT_GT(server.held_bytes(), 10'000U);
+}
+
+TEST_F(Grpc, AResponseThatIsNotTakenIsDropped) {
+  put("a", 500'000);
+  Call call = send(connect({"192.0.2.8"}, 0), "/v3/kv/range", kKeyA);
+  pass(1s);
+  pass(limits::kGrpcPatience - 1s);
+  EXPECT_GT(server.held_bytes(), 500'000U);
+  pass(2s);
+  EXPECT_EQ(server.held_bytes(), 0U);
+  EXPECT_TRUE(call.status());
 }
 
 TEST_F(Grpc, ACallAboveALimitIsRefusedAndItsConnectionGoesOn) {
@@ -344,7 +381,7 @@ TEST_F(GrpcRoom, TheClientThatHoldsMostLosesIt) {
   EXPECT_FALSE(server.owns(oldest.conn));
   put("a", 200'000);
   reader.reads = false;
-  const Call unread = send(reader, "/v3/kv/range", kKeyA);
+  (void)send(reader, "/v3/kv/range", kKeyA);
   EXPECT_FALSE(server.owns(reader.conn));
   for (int i = 0; i < 200; ++i) (void)writer.client.begin("/etcdserverpb.KV/Put", {});
   work();
