@@ -36,7 +36,7 @@ async function main() {
   const second = await client.lock("job").do(() => client.lock("job").acquire().then(() => "held twice", () => "refused"));
   const campaign = client.election("boss").campaign("me");
   await campaign.wait();
-  const leader = await client.election("boss").getLeader("utf8");
+  const leader = await client.election("boss").leader("utf8");
   await campaign.resign();
   const keys = await client.getAll().keys();
   console.log(JSON.stringify({ counter, steps: [...new Set(steps)], succeeded, second, leader, keys }));

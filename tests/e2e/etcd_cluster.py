@@ -49,7 +49,8 @@ class GrpcCluster(BalancedCluster):
 
     def etcdctl(self, token: dict[str, str], ports: Optional[Sequence[int]] = None) -> Etcdctl:
         endpoints = ",".join(f"https://127.0.0.1:{port}" for port in ports or [self.etcd_port])
-        return Etcdctl(self.directory, "--endpoints", endpoints, "--cacert", str(self.ca), "--cert", token["certificate"], "--key", token["key"])
+        return Etcdctl(self.directory, "--endpoints", endpoints, "--cacert", str(self.ca),
+                       "--cert", token["certificate"], "--key", token["key"])
 
 
 class Etcdctl:

@@ -33,7 +33,8 @@ class RealClients(Case):
 
     def test_etcd3_of_npm(self) -> None:
         done = subprocess.run(["node", str(Path(__file__).with_name("etcd_app.js")), str(installed("etcd3", "1.1.2")),
-                               f"https://localhost:{self.cluster.etcd_port}", str(self.cluster.ca), self.token["certificate"], self.token["key"]],
+                               f"https://localhost:{self.cluster.etcd_port}", str(self.cluster.ca),
+                               self.token["certificate"], self.token["key"]],
                               capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(json.loads(done.stdout), {"counter": 20, "steps": [1], "succeeded": True, "second": "refused", "leader": "me",

@@ -41,13 +41,16 @@ class Import(Case):
         for lease in (7, -8, 9):
             theirs.ask("grant", {"ID": lease, "TTL": 600})
         for first in range(0, 20_000, 100):
-            theirs.ask("txn", {"success": [{"put": {"key": b"/registry/%d" % number, "value": b"%d" % number * 50}} for number in range(first, first + 100)]})
-        for put in ({"key": b"\xff\0", "value": bytes(range(256)), "lease": 7}, {"key": b"empty", "lease": -8}, {"key": b"large", "value": b"v" * 1_500_000}):
+            theirs.ask("txn", {"success": [{"put": {"key": b"/registry/%d" % number, "value": b"%d" % number * 50}}
+                                           for number in range(first, first + 100)]})
+        for put in ({"key": b"\xff\0", "value": bytes(range(256)), "lease": 7}, {"key": b"empty", "lease": -8},
+                    {"key": b"large", "value": b"v" * 1_500_000}):
             self.assertNotIn("error", theirs.ask("put", put))
         report, said = self._import(OK, address, "--namespace", "moved")
         self.assertEqual([report[name] for name in ("copied", "verified", "leases", "differences")], [20_003, 20_003, 3, []])
         self.assertIn("must be stopped before the import and restarted after", said)
-        contents = [[(one["key"], one.get("value"), one.get("lease")) for one in client.ask("range", EVERYTHING)["kvs"]] for client in (theirs, ours)]
+        contents = [[(one["key"], one.get("value"), one.get("lease")) for one in client.ask("range", EVERYTHING)["kvs"]]
+                    for client in (theirs, ours)]
         self.assertTrue(contents[0] == contents[1])
         self.assertEqual(ours.ask("lease", {"ID": 9})["grantedTTL"], 600)
 
@@ -65,7 +68,8 @@ class Import(Case):
         writer = Etcdctl(self.cluster.directory, "--endpoints", address).start("check", "perf", "--prefix", "/registry/busy")
         self.addCleanup(writer.kill)
         wait_for("a client to write", lambda: theirs.ask("range", {"key": b"/registry/busy", "range_end": b"/registry/busz"}).get("count"))
-        wait_for("an import to meet a write", lambda: "etcd has changed during the copy" in self.cluster.ctl("etcd", "import", address, "--prefix", "/").stderr)
+        wait_for("an import to meet a write",
+                 lambda: "etcd has changed during the copy" in self.cluster.ctl("etcd", "import", address, "--prefix", "/").stderr)
         self.saw("20,003 keys and 3 leases; a repetition, a conflict, a value that is too large, and a client that still writes")
 
     def test_a_lock_keeps_its_holder(self) -> None:
@@ -86,7 +90,7 @@ class Import(Case):
         ports = Ports()
         self.addCleanup(ports.release)
         address, peer = f"127.0.0.1:{ports.take()}", f"http://127.0.0.1:{ports.take()}"
-        ca, certificate, key = (str(path) for path in (authority.certificate, authority.certificate_of("dashboard1"), authority.key_of("dashboard1")))
+        ca, certificate, key = map(str, (authority.certificate, authority.certificate_of("dashboard1"), authority.key_of("dashboard1")))
         etcd = Program(["etcd", "--data-dir", str(self.cluster.directory / "etcd"), "--listen-client-urls", f"https://{address}",
                         "--advertise-client-urls", f"https://{address}", "--listen-peer-urls", peer, "--cert-file", certificate,
                         "--key-file", key, "--trusted-ca-file", ca, "--client-cert-auth", "--enable-grpc-gateway=false"],
