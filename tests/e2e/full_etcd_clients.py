@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 from pathlib import Path
 
@@ -25,7 +26,7 @@ class RealClients(Case):
     def test_check_perf(self) -> None:
         """Its verdict depends on the machine's speed, so only its errors count."""
         done = self.etcdctl.run("check", "perf")
-        lines = [line for line in done.stdout.splitlines() if line.startswith(("PASS", "FAIL", "Slowest", "Stddev"))]
+        lines = re.findall(r"(?:PASS|FAIL): .*", done.stdout)
         self.assertTrue(any("Throughput" in line for line in lines), done)
         self.assertNotIn("errors", done.stdout)
         self.assertEqual(self.etcdctl("get", "--prefix", "--keys-only", "/"), "")
