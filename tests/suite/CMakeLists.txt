@@ -139,6 +139,7 @@ only_in_full(e2e/alerts e2e/failover_drills e2e/haproxy_names_under_load e2e/hap
 # something that another test of `make test` covers.
 only_in_full(e2e/applications e2e/clones e2e/completion e2e/database e2e/dns e2e/example e2e/findings_of_clients e2e/haproxy_names
   e2e/litestream_from_files e2e/monitoring e2e/moved_backups e2e/own_clients e2e/pages_forms e2e/procedures e2e/replaced_disks)
+only_in_full(e2e/compose e2e/litestream_pace e2e/pages_drill e2e/replicas e2e/weights)
 suite_test(waits e2e/pages_main ${PYTHON} ${ROOT}/tests/e2e/test_pages.py -k test_view -k each_page -k nodes_die -k first_administrator)
 set_tests_properties(e2e/kubernetes e2e/kubernetes_replicas PROPERTIES SKIP_REGULAR_EXPRESSION "NOT RUN: kubectl")
 # Those that take longest begin first, or the others would have ended long before them.
