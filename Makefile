@@ -283,7 +283,7 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS=60
 	@set -e; for target in codec wal peer http json jwt cookies snapshot probe frames redis script sheet grpc; do mkdir -p build-fuzz/corpus/$$target; \
 	  echo "== $$target, $(FUZZ_SECONDS) s"; \
 	  build-fuzz/$${target}_fuzz -max_total_time=$(FUZZ_SECONDS) -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
-	    -artifact_prefix=build-fuzz/ build-fuzz/corpus/$$target 2> build-fuzz/$$target.log || { tail -40 build-fuzz/$$target.log; exit 1; }; \
+	    -len_control=0 -artifact_prefix=build-fuzz/ build-fuzz/corpus/$$target 2> build-fuzz/$$target.log || { tail -40 build-fuzz/$$target.log; exit 1; }; \
 	  grep -E 'number_of_executed_units|cov:' build-fuzz/$$target.log | tail -2; done
 
 # Whole clusters under libFuzzer, whose inputs are the simulator's tapes: when it finds each of ten mutants, beside

@@ -151,7 +151,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
 
   // A client that is sent to another node keeps its place, if it can name it by its lease.
   api::Step resume(api::Pause::Reason reason, Now now) {
-    const api::Problem busy = api::Problem::unavailable("busy", "this node drains, or too many clients wait");
+    api::Problem busy = api::Problem::unavailable("busy", "this node drains, or too many clients wait");
     if (reason == api::Pause::Reason::kClientLeft) return api::Reply{busy, withdrawal()};
     if (reason == api::Pause::Reason::kEnding) {
       if (client_.node->gateway.is_draining() && !owns_lease_) return busy;

@@ -70,7 +70,7 @@ std::variant<std::string, grpc::Status> Source::try_call(std::string_view method
     throw;
   }
   has_answered_ = true;
-  const grpc::Status status = client_.status(id).value_or(grpc::Status{});
+  grpc::Status status = client_.status(id).value_or(grpc::Status{});
   std::optional<std::string> response = client_.take_message(id);
   client_.forget(id);
   if (status.code != grpc::Code::kOk || !response) return status;
