@@ -2,7 +2,7 @@
 # Three nodes and HAProxy in front of them on this machine, all under .run/: local.sh run|start [NODE]|restart NODE|stop
 #   DETACH=1  run returns once all nodes are ready        FRESH=1  run begins with empty data
 #   PLAIN=1   run also opens plain HTTP on 8081-8083      REDIS=1  run also serves Redis clients: 6380, and nodes on 6381-6383
-#   ETCD=1    run also serves etcd's gRPC clients: 2390, and nodes on 2391-2393
+#   ETCD=1    run also serves etcd's gRPC clients: 2379, and nodes on 2381-2383
 #   ADMIN_EMAIL, ADMIN_PASSWORD  run makes the first administrator
 #   DEMO=1  run also makes sites and policies, with responders behind simulated lines
 #   FORCE=1  restart takes a node down although another one is not ready
@@ -106,7 +106,7 @@ ports_of() {
   echo $((8442 + number)) $((7442 + number))
   if [ -e .run/plain ]; then echo $((8080 + number)); fi
   if [ -e .run/redis ]; then echo $((6380 + number)); fi
-  if [ -e .run/etcd ]; then echo $((2390 + number)); fi
+  if [ -e .run/etcd ]; then echo $((2380 + number)); fi
 }
 
 # Two commands at once must not start the same one twice.
@@ -138,7 +138,7 @@ launch_node() {
   mkdir -p ".run/$node"
   if [ -e .run/plain ]; then plain="127.0.0.1:$((8080 + number))"; fi
   if [ -e .run/redis ]; then redis="127.0.0.1:$((6380 + number))"; fi
-  if [ -e .run/etcd ]; then etcd="127.0.0.1:$((2390 + number))"; fi
+  if [ -e .run/etcd ]; then etcd="127.0.0.1:$((2380 + number))"; fi
   launch "$node" ".run/$node/log" env -u PATRONUS_CONFIG -u PATRONUS_CLUSTER_SECRET PATRONUS_NODE_ID="$node" \
     PATRONUS_NODE_ADDR="127.0.0.1:$((8442 + number))" PATRONUS_LISTEN_PLAIN="$plain" PATRONUS_REDIS_ADDR="$redis" \
     PATRONUS_TLS_CERT=".run/tls/$node.crt" PATRONUS_TLS_KEY=".run/tls/$node.key" \
@@ -155,7 +155,7 @@ launch_haproxy() {
       "FRONT_REDIS_NODE3=127.0.0.1:6383 no-ssl")
   fi
   if [ -e .run/etcd ]; then
-    etcd=(FRONT_ETCD=127.0.0.1:2390 FRONT_ETCD_NODE1=127.0.0.1:2391 FRONT_ETCD_NODE2=127.0.0.1:2392 FRONT_ETCD_NODE3=127.0.0.1:2393)
+    etcd=(FRONT_ETCD=127.0.0.1:2379 FRONT_ETCD_NODE1=127.0.0.1:2381 FRONT_ETCD_NODE2=127.0.0.1:2382 FRONT_ETCD_NODE3=127.0.0.1:2383)
   fi
   launch haproxy .run/haproxy.log env PATH="$PATH:/usr/sbin" FRONT_BIND=127.0.0.1:8440 FRONT_STATS=127.0.0.1:8404 \
     FRONT_CERT=.run/tls/localhost.pem FRONT_CA=.run/tls/ca.crt FRONT_CRL=.run/tls/ca.crl FRONT_NODE1=127.0.0.1:8443 FRONT_NODE2=127.0.0.1:8444 \
@@ -327,7 +327,7 @@ EOT
     echo "  Redis token  build/patronusctl token add NAME --role operator --redis NAME --private"
   fi
   if [ -e .run/etcd ]; then
-    echo "  etcd         etcdctl --endpoints 127.0.0.1:2390 --user NAME:TOKEN, nodes on 2391 to 2393"
+    echo "  etcd         etcdctl --endpoints 127.0.0.1:2379 --user NAME:TOKEN, nodes on 2381 to 2383"
     echo "  etcd token   build/patronusctl token add NAME --role operator --etcd NAME --private"
   fi
   if [ -e .run/backup-targets ]; then echo "  copies       $(cat .run/backup-targets), by Litestream; build/patronusctl backup status"; fi
@@ -387,7 +387,7 @@ run_in_foreground() {
 check_all_ports() {
   local node
   # shellcheck disable=SC2046
-  check_ports haproxy 8440 8404 $([ -e .run/redis ] && echo 6380) $([ -e .run/etcd ] && echo 2390)
+  check_ports haproxy 8440 8404 $([ -e .run/redis ] && echo 6380) $([ -e .run/etcd ] && echo 2379)
   # shellcheck disable=SC2046 # the ports are words
   for node in "${nodes[@]}"; do check_ports "$node" $(ports_of "$node"); done
 }
