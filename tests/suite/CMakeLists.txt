@@ -77,7 +77,7 @@ suite_test(computes deploy/build ${PYTHON} ${ROOT}/tests/deploy/build_test.py)
 
 # The simulator. `make swarm` is the soak.
 set(SIM ${ROOT}/build-mutants/patronus-sim)
-suite_test(computes sim/swarm ${SIM} --seeds 1..300 --jobs 1)
+suite_test(computes sim/swarm ${SIM} --seeds 1..200 --jobs 1)
 suite_test(computes sim/scenarios ${PYTHON} ${ROOT}/tests/sim/scenarios_test.py ${SIM})
 suite_test(computes sim/unknown_trial ${SIM} --seeds 1..2 --trial "no such trial")
 set_tests_properties(sim/unknown_trial PROPERTIES WILL_FAIL ON)
@@ -87,7 +87,7 @@ suite_test(computes sim/minimise_interrupted ${PYTHON} ${ROOT}/tests/sim/minimis
 suite_test(computes sim/mutants_sample ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SIM} 16)
 suite_test(computes sim/mutants ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SIM})
 suite_test(computes sim/asan ${ROOT}/build-asan/patronus-sim --seeds 100001..100004 --jobs 1)
-suite_test(computes sim/full_swarm ${SIM} --seeds 301..2000 --jobs 2)
+suite_test(computes sim/full_swarm ${SIM} --seeds 201..2000 --jobs 2)
 only_in_full(sim/long sim/minimise sim/mutants sim/asan sim/full_swarm)
 set_tests_properties(sim/scenarios sim/mutants sim/mutants_sample sim/full_swarm PROPERTIES PROCESSORS 2)
 
@@ -139,7 +139,8 @@ only_in_full(e2e/alerts e2e/failover_drills e2e/haproxy_names_under_load e2e/hap
 # something that another test of `make test` covers.
 only_in_full(e2e/applications e2e/clones e2e/completion e2e/database e2e/dns e2e/example e2e/findings_of_clients e2e/haproxy_names
   e2e/litestream_from_files e2e/monitoring e2e/moved_backups e2e/own_clients e2e/pages_forms e2e/procedures e2e/replaced_disks)
-only_in_full(e2e/compose e2e/litestream_pace e2e/pages_drill e2e/replicas e2e/weights)
+only_in_full(e2e/compose e2e/findings e2e/kubernetes_replicas e2e/litestream_pace e2e/pages_drill e2e/pages_network e2e/patroni
+  e2e/postgres e2e/replicas e2e/weights)
 suite_test(waits e2e/pages_main ${PYTHON} ${ROOT}/tests/e2e/test_pages.py -k test_view -k each_page -k nodes_die -k first_administrator)
 set_tests_properties(e2e/kubernetes e2e/kubernetes_replicas PROPERTIES SKIP_REGULAR_EXPRESSION "NOT RUN: kubectl")
 # Those that take longest begin first, or the others would have ended long before them.
