@@ -32,5 +32,6 @@ inline constexpr Version kPathSelection = 2;      // apply() selects the path of
 inline constexpr Version kClusterSettings = 2;    // settings, weights and secrets that the cluster shares
 inline constexpr Version kCollections = 2;        // collections, and Redis commands as they are in the log
 inline constexpr Version kEtcdClients = 2;        // compaction; tokens with an etcd namespace or certificates
+inline constexpr Version kInvitations = 2;        // and the audit log names whose sessions were ended
 
 }  // namespace patronus::protocol

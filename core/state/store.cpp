@@ -70,7 +70,8 @@ Applied Store::apply(const Entry& entry) {
       if (std::holds_alternative<ReplicaOp>(command->op)) keep_windows();
       // A stored response belongs to an earlier entry: this one did nothing.
       if (applied.result.revision == entry.index) {
-        if (!applied.audit_record) applied.audit_record = audit_of(*command, applied.result, entry.stamp);
+        if (!applied.audit_record)
+          applied.audit_record = audit_of(*command, applied.result, entry.stamp, version());
         if (applied.audit_record) of<Tables>().note(AuditRecord(*applied.audit_record));
         applied.x_request_id = std::move(command->x_request_id);
       }

@@ -7,6 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "io/api/responses.h"
+#include "io/auth/invitation.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/unicode.h"
@@ -43,11 +44,9 @@ void put_user(json::Writer& out, const User& user, const Registry& registry) {
       .field("role", role_text(user.role))
       .begin_array("groups");
   for (const std::string_view group : registry.groups_of(user.id)) out.value(group);
-  out.end()
-      .field("disabled", user.disabled)
-      .field("created_at", rfc3339(user.created_wall_ms))
-      .field("mod_revision", user.mod_revision.value)
-      .end();
+  out.end().field("disabled", user.disabled);
+  time_or_null(out, "invited_until", auth::invitation_end(user.password).value_or(0));
+  out.field("created_at", rfc3339(user.created_wall_ms)).field("mod_revision", user.mod_revision.value).end();
 }
 
 // Times are limited to `now`, in case a clock was ahead when they were written.
@@ -104,6 +103,8 @@ Step user_result(const Services& node, int status, const WriteResult& result) {
   const User* user = node.node.store().accounts().user(result.id);
   return user == nullptr ? no_content() : user_response(status, *user, node.node.store().registry());
 }
+
+Problem no_such_user() { return Problem::not_found("not_found", "there is no such user"); }
 
 Problem account_problem(const WriteResult& result) {
   switch (result.outcome) {
@@ -179,6 +180,23 @@ std::string new_password(json::Fields& in, std::string_view field, const auth::P
     if (const auto fault = auth::password_fault(composed(password), owner)) in.error(field, *fault);
   }
   return password;
+}
+
+std::optional<Problem> refuse_last_admin(const Accounts& accounts, const User& user) {
+  const auto administers = [](const User* one) {
+    return one->role == UserRole::kAdmin && !one->disabled && !auth::invitation_end(one->password);
+  };
+  if (!administers(&user) ||
+      std::ranges::count_if(accounts.users_after("", accounts.user_count()), administers) > 1)
+    return std::nullopt;
+  return account_problem(refused(Outcome::kLastAdmin));
+}
+
+std::optional<Problem> refuse_password(const std::string& password, const User& user) {
+  const std::optional<std::string> fault = auth::password_fault(composed(password), {user.email, user.name});
+  if (!fault) return std::nullopt;
+  return Problem::invalid("invalid_fields", "the body has fields that won't do")
+      .with_errors({{"password", *fault, json::FieldFault::kInvalid}});
 }
 
 Write AccountWriter::write(AccountOp&& op, UserRole role,

@@ -20,15 +20,17 @@
 
 namespace patronus::api {
 
-inline const Object kUser{"User",
-                          {{"id", kText},
-                           {"email", kText},
-                           {"name", kText},
-                           {"role", kRole},
-                           {"groups", list_of(kText), "The names of the user's groups."},
-                           {"disabled", kBoolean},
-                           {"created_at", kTime},
-                           {"mod_revision", kInteger}}};
+inline const Object kUser{
+    "User",
+    {{"id", kText},
+     {"email", kText},
+     {"name", kText},
+     {"role", kRole},
+     {"groups", list_of(kText), "The names of the user's groups."},
+     {"disabled", kBoolean},
+     {"invited_until", or_null(kTime), "Of a user without a password: when the link to choose one expires."},
+     {"created_at", kTime},
+     {"mod_revision", kInteger}}};
 inline const Object kSession{"Session",
                              {{"id", kText},
                               {"current", kBoolean, "The session of this request."},
@@ -53,6 +55,7 @@ void put_session(json::Writer& out, const Session& session, std::string_view own
 [[nodiscard]] http::Response ended_response(uint64_t ended);
 // The answer to a write that changed a user: the user as it is now, or 204 if it was deleted meanwhile.
 [[nodiscard]] Step user_result(const Services& node, int status, const WriteResult& result);
+[[nodiscard]] Problem no_such_user();
 // The error response for a failed write to accounts.
 [[nodiscard]] Problem account_problem(const WriteResult& result);
 
@@ -70,6 +73,10 @@ void check_email(json::Fields& in, const std::string& email);
 // The owner is given since a new password must not contain the owner's name or address.
 [[nodiscard]] std::string new_password(json::Fields& in, std::string_view field,
                                        const auth::PasswordOwner& owner);
+// An error if this is the only administrator who can log in. The log also counts those who are only invited.
+[[nodiscard]] std::optional<Problem> refuse_last_admin(const Accounts& accounts, const User& user);
+// What is wrong with the field `password` as this user's next one; nullopt if it can be set.
+[[nodiscard]] std::optional<Problem> refuse_password(const std::string& password, const User& user);
 
 // Who changes accounts, and with which Idempotency-Key.
 struct AccountWriter {

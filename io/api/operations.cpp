@@ -29,6 +29,7 @@ std::span<const Operation> health_operations();
 std::span<const Operation> history_operations();
 std::span<const Operation> holder_operations();
 std::span<const Operation> import_operations();
+std::span<const Operation> invitation_operations();
 std::span<const Operation> join_operations();
 std::span<const Operation> key_operations();
 std::span<const Operation> lease_operations();
@@ -99,7 +100,8 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"sites", import_operations},
                                    {"sites", alarm_operations},
                                    {"state", holder_operations},
-                                   {"state", redis_command_operations}};
+                                   {"state", redis_command_operations},
+                                   {"users", invitation_operations}};
 
 constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
 

@@ -109,11 +109,7 @@ std::optional<Problem> refuse_recovered(const User& user, const RecoverUserBody&
     changed.outcome = Outcome::kPreconditionFailed;
     return account_problem(changed);
   }
-  const std::optional<std::string> fault =
-      auth::password_fault(composed(*wanted.password), {user.email, user.name});
-  if (!fault) return std::nullopt;
-  return Problem::invalid("invalid_fields", "the body has fields that won't do")
-      .with_errors({{"password", *fault, json::FieldFault::kInvalid}});
+  return refuse_password(*wanted.password, user);
 }
 
 // The token covers the body, and the body names the user's revision, which the new password changes. So a
@@ -134,7 +130,7 @@ Step recover_user(Services& node, Call& call, Now now) {
                         now);
   }
   const User* user = user_with_email(node.node.store().accounts(), wanted.email);
-  if (user == nullptr) return Problem::not_found("not_found", "there is no such user");
+  if (user == nullptr) return no_such_user();
   if (!wanted.password) return user_response(200, *user, node.node.store().registry());
   if (auto problem = refuse_recovered(*user, wanted)) return std::move(*problem);
   UpdateUserOp op;

@@ -1,4 +1,4 @@
-// The caller and the caller's sessions.
+// The caller, and sessions: one's own, and for administrators those of any user.
 #include <utility>
 
 #include "io/api/accounts.h"
@@ -63,6 +63,26 @@ Step end_session(Services& node, Call& call, Now) {
       });
 }
 
+Step list_sessions_of_user(Services& node, Call& call, Now now) {
+  const Accounts& accounts = node.node.store().accounts();
+  const std::string& id = call.request.segments[3];
+  if (accounts.user(id) == nullptr) return no_such_user();
+  return sessions_response(accounts.sessions_of(id), call.caller->session, node.node.cluster_stamp(now));
+}
+
+Step end_sessions_of_user(Services& node, Call& call, Now) {
+  const User* user = node.node.store().accounts().user(call.request.segments[3]);
+  if (user == nullptr) return no_such_user();
+  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
+  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
+  return std::get<AccountWriter>(writer).write(EndSessionsOp{user->id, "", call.caller->session},
+                                               UserRole::kAdmin, [](const WriteResult& result, Now) -> Step {
+                                                 if (result.outcome != Outcome::kOk)
+                                                   return account_problem(result);
+                                                 return ended_response(result.number);
+                                               });
+}
+
 const Object kSessions{"", {{"items", list_of(kSession)}}};
 
 const Operation kSessionOperations[] = {
@@ -104,6 +124,25 @@ const Operation kSessionOperations[] = {
      .results = {{204, "Ended."}},
      .errors = {404},
      .handler = end_session},
+    {.path = "/api/v1/users/{id}/sessions",
+     .id = "userSessions",
+     .summary = "A user's sessions",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "The sessions.", object(kSessions)}},
+     .errors = {404},
+     .handler = list_sessions_of_user},
+    {.method = http::Method::kDelete,
+     .path = "/api/v1/users/{id}/sessions",
+     .id = "endUserSessions",
+     .summary = "Ends a user's sessions, except that of this request",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .results = {{200, "How many sessions ended.", object(kEndedSessions)}},
+     .errors = {404},
+     .handler = end_sessions_of_user},
 };
 
 }  // namespace

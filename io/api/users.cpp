@@ -8,12 +8,19 @@
 #include "io/api/conditions.h"
 #include "io/api/operations.h"
 #include "io/api/responses.h"
+#include "io/auth/invitation.h"
 #include "io/auth/refresh_token.h"
 
 namespace patronus::api {
 namespace {
 
-Problem no_such_user() { return Problem::not_found("not_found", "there is no such user"); }
+// The log protects the last administrator by itself, unless it takes an invited one for another.
+std::optional<Problem> refuse_unseen_last_admin(const Accounts& accounts, const User& user) {
+  const bool is_one_invited = std::ranges::any_of(
+      accounts.users_after("", accounts.user_count()),
+      [](const User* one) { return one->role == UserRole::kAdmin && auth::invitation_end(one->password); });
+  return is_one_invited ? refuse_last_admin(accounts, user) : std::nullopt;
+}
 
 const Object kUsers{"", {{"items", list_of(kUser)}, {"cursor", or_null(kText)}}};
 
@@ -112,6 +119,9 @@ Step change_user(Services& node, Call& call, Now) {
       read_user_changes(call.request, *user, node.node.store().accounts());
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& changes = std::get<UserChangesBody>(read);
+  if (changes.disabled == true || changes.role.value_or(UserRole::kAdmin) != UserRole::kAdmin) {
+    if (auto last = refuse_unseen_last_admin(node.node.store().accounts(), *user)) return std::move(*last);
+  }
   UpdateUserOp op{id,           std::move(changes.email), std::move(changes.name),
                   changes.role, changes.disabled,         std::nullopt,
                   expected};
@@ -130,12 +140,16 @@ Step delete_user(Services& node, Call& call, Now) {
   const std::string& id = call.request.segments[3];
   // A repeated deletion with the same key gets its first answer, which the log knows.
   const bool may_be_done = call.request.header("idempotency-key") != nullptr;
-  if (node.node.store().accounts().user(id) == nullptr && !may_be_done) return no_such_user();
+  const User* user = node.node.store().accounts().user(id);
+  if (user == nullptr && !may_be_done) return no_such_user();
   Problem problem;
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
+  if (user != nullptr) {
+    if (auto last = refuse_unseen_last_admin(node.node.store().accounts(), *user)) return std::move(*last);
+  }
   return std::get<AccountWriter>(writer).write(
       DeleteUserOp{id, expected}, UserRole::kAdmin, [](const WriteResult& result, Now) -> Step {
         return result.outcome == Outcome::kOk ? Step(no_content()) : account_problem(result);

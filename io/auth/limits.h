@@ -35,6 +35,10 @@ inline constexpr size_t kPasswordWorkersMax = 4;
 inline constexpr Duration kPasswordMemoryKept = 10s;  // by a thread without a job
 inline constexpr size_t kPasswordJobsMax = 64;        // queued, running, or done and not fetched
 
+// Invitations.
+inline constexpr int64_t kInvitationSeconds = int64_t{7} * 86'400;
+inline constexpr int64_t kInvitationSecondsMax = int64_t{30} * 86'400;
+
 // Logins.
 inline constexpr uint32_t kLoginFailuresPerUser = 10;  // from one address, before the user must wait
 inline constexpr Duration kLoginFailurePerUserRefill = 30s;

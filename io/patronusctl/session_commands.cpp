@@ -3,9 +3,11 @@
 
 #include <ctime>
 #include <memory>
+#include <variant>
 
 #include "io/base/percent.h"
 #include "io/json/writer.h"
+#include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/password_prompt.h"
 #include "io/patronusctl/verbs.h"
@@ -80,8 +82,18 @@ int log_out(Cluster& cluster) {
   return kOk;
 }
 
-int list_sessions(Cluster& cluster) {
-  const HttpReply reply = cluster.ask(get("/api/v1/auth/sessions"));
+// Of a user who is named by id or email address, or else the caller's. An exit code on an error.
+std::variant<std::string, int> path_of_sessions(Cluster& cluster, const std::string& user) {
+  if (user.empty()) return "/api/v1/auth/sessions";
+  const std::variant<std::string, int> id = id_of_user(cluster, user);
+  if (const int* code = std::get_if<int>(&id)) return *code;
+  return "/api/v1/users/" + percent_encoded(std::get<std::string>(id)) + "/sessions";
+}
+
+int list_sessions(Cluster& cluster, const std::string& user) {
+  const std::variant<std::string, int> path = path_of_sessions(cluster, user);
+  if (const int* code = std::get_if<int>(&path)) return *code;
+  const HttpReply reply = cluster.ask(get(std::get<std::string>(path)));
   if (reply.status != 200) return explain(reply);
   if (cluster.format() == Format::kJson) {
     print_json(reply);
@@ -98,18 +110,22 @@ int list_sessions(Cluster& cluster) {
   return kOk;
 }
 
-int revoke_session(Cluster& cluster, const std::string& id, bool others) {
-  if (id.empty() != others) {
-    print_error("session revoke takes a session's id or --others; see session list");
+int revoke_session(Cluster& cluster, const std::string& id, bool others, const std::string& user) {
+  if (int{!id.empty()} + int{others} + int{!user.empty()} != 1) {
+    print_error("session revoke takes a session's id, --others or --user; see session list");
     return kUsage;
   }
+  const std::variant<std::string, int> path = path_of_sessions(cluster, user);
+  if (const int* code = std::get_if<int>(&path)) return *code;
   Question question;
   question.method = "DELETE";
-  question.path = others ? "/api/v1/auth/sessions?others=1" : "/api/v1/auth/sessions/" + percent_encoded(id);
+  question.path = std::get<std::string>(path) + (others       ? "?others=1"
+                                                 : id.empty() ? ""
+                                                              : "/" + percent_encoded(id));
   question.is_safe_to_repeat = true;
   const HttpReply reply = cluster.ask(question);
   if (reply.status != 204 && reply.status != 200) return explain(reply);
-  if (!others) {
+  if (!id.empty()) {
     print_done(cluster, "ended", "session " + id + " ended");
   } else if (cluster.format() == Format::kJson) {
     print_json(reply);
@@ -122,6 +138,7 @@ int revoke_session(Cluster& cluster, const std::string& id, bool others) {
 struct SessionGiven {
   std::string id;
   std::string email;
+  std::string user;
   bool others = false;
 };
 
@@ -139,12 +156,16 @@ void add_session_commands(CLI::App& app, const Connection& connection, std::func
 
   CLI::App* session = app.add_subcommand("session", "Where one is logged in.");
   session->require_subcommand(1);
-  let_do(session->add_subcommand("list", "One's own sessions."), connection, run, list_sessions);
+  verb = session->add_subcommand("list", "One's own sessions, or as administrator anyone's.");
+  verb->add_option("--user", given->user, "the email address, or the id from user list");
+  let_do(verb, connection, run, [given](Cluster& cluster) { return list_sessions(cluster, given->user); });
   verb = session->add_subcommand("revoke", "Ends a session: one's own, or as administrator anyone's.");
   verb->add_option("SESSION", given->id, "its id, from session list");
   verb->add_flag("--others", given->others, "all of one's own but this one");
-  let_do(verb, connection, run,
-         [given](Cluster& cluster) { return revoke_session(cluster, given->id, given->others); });
+  verb->add_option("--user", given->user, "all of this user: the email address, or the id from user list");
+  let_do(verb, connection, run, [given](Cluster& cluster) {
+    return revoke_session(cluster, given->id, given->others, given->user);
+  });
 }
 
 }  // namespace patronus::ctl

@@ -6,7 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "io/auth/limits.h"
 #include "io/base/percent.h"
+#include "io/config/duration.h"
 #include "io/json/writer.h"
 #include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
@@ -16,15 +18,18 @@
 namespace patronus::ctl {
 namespace {
 
+std::string state_of_user(const picojson::value& user) {
+  if (is_true(user, "disabled")) return "disabled";
+  const bool is_invited = user.contains("invited_until") && !user.get("invited_until").is<picojson::null>();
+  return is_invited ? "invited until " + text_of(user, "invited_until") : "active";
+}
+
 int list_users(Cluster& cluster) {
   return list_pages(cluster, "/api/v1/users", {"USER", "EMAIL", "NAME", "ROLE", "STATE", "GROUPS"},
                     [](const picojson::value& user) -> std::vector<std::string> {
-                      return {text_of(user, "id"),
-                              text_of(user, "email"),
-                              text_of(user, "name"),
-                              text_of(user, "role"),
-                              text_of(user, "disabled") == "true" ? "disabled" : "active",
-                              comma_list(array_of(user, "groups"))};
+                      return {text_of(user, "id"),   text_of(user, "email"),
+                              text_of(user, "name"), text_of(user, "role"),
+                              state_of_user(user),   comma_list(array_of(user, "groups"))};
                     });
 }
 
@@ -59,6 +64,55 @@ int add_user(Cluster& cluster, const NewUser& user) {
     print_line("user " + user.email + " is " + user.role + ", with the id " + text_of(json_of(reply), "id"));
   }
   return kOk;
+}
+
+// Prints only the link to standard output. `invitee` is null if the user exists.
+int ask_for_link(Cluster& cluster, std::string path, const NewUser* invitee, const std::string& expires) {
+  // A number alone would be read as seconds.
+  const bool has_unit = expires.find_first_not_of("0123456789") != std::string::npos;
+  const Duration life = has_unit ? parse_duration(expires).value_or(Duration{0}) : Duration{0};
+  const int64_t seconds = in_ms(life) / 1000;
+  if (seconds < 1 || seconds > limits::kInvitationSecondsMax) {
+    print_error("--expires takes a duration of up to 30d, such as 12h or 7d");
+    return kUsage;
+  }
+  Question question;
+  question.method = "POST";
+  question.path = std::move(path);
+  json::Writer out(question.body.emplace());
+  out.begin_object().field("ttl_seconds", seconds);
+  if (invitee != nullptr) {
+    out.field("email", invitee->email).field("role", invitee->role);
+    out.field("name", invitee->name.empty() ? invitee->email : invitee->name);
+  }
+  out.finish();
+  const HttpReply reply = cluster.ask(question);
+  const picojson::value made = json_of(reply);
+  if (reply.status != 201) {
+    const int code = explain(reply);
+    if (text_of(made, "code") == "email_taken") print_error("user reset gives that user a new link");
+    return code;
+  }
+  if (cluster.format() == Format::kJson) {
+    print_json(reply);
+    return kOk;
+  }
+  const bool has_url = made.get("url").is<std::string>();
+  print_line(has_url ? text_of(made, "url")
+                     : cluster.endpoints().front() + "/#/invitation/" + text_of(made, "token"));
+  flush_output();
+  print_error("send this link to " + text_of(made.get("user"), "email") + "; it works once, until " +
+              text_of(made, "expires_at"));
+  if (!has_url) print_error("if browsers use another address, name it with config set public_url");
+  return kOk;
+}
+
+int reset_user(Cluster& cluster, const std::string& user, const std::string& expires) {
+  const std::variant<std::string, int> id = id_of_user(cluster, user);
+  if (const int* code = std::get_if<int>(&id)) return *code;
+  if (!may_go_on(cluster, "withdraw the password and end the sessions of " + user)) return kUsage;
+  return ask_for_link(cluster, "/api/v1/users/" + percent_encoded(std::get<std::string>(id)) + "/invitation",
+                      nullptr, expires);
 }
 
 // Sends a change of a user, and says what it means.
@@ -122,7 +176,18 @@ struct UserGiven {
   std::string user;
   std::string role;
   NewUser added;
+  std::string expires = "7d";
 };
+
+CLI::App* add_verb_for_new_user(CLI::App* group, const char* name, const char* description, NewUser& user) {
+  CLI::App* verb = group->add_subcommand(name, description);
+  verb->add_option("EMAIL", user.email)->required();
+  verb->add_option("--name", user.name, "[the email address]");
+  verb->add_option("--role", user.role, "member, viewer, operator or admin")
+      ->check(CLI::IsMember({"member", "viewer", "operator", "admin"}))
+      ->capture_default_str();
+  return verb;
+}
 
 // A verb about one user.
 CLI::App* add_verb_on_user(CLI::App* group, const char* name, const char* description,
@@ -139,13 +204,20 @@ void add_user_commands(CLI::App& app, const Connection& connection, std::functio
   CLI::App* user = app.add_subcommand("user", "Who may log in; for administrators.");
   user->require_subcommand(1);
   let_do(user->add_subcommand("list", "All users."), connection, run, list_users);
-  CLI::App* verb = user->add_subcommand("add", "Makes a user; the password as with login.");
-  verb->add_option("EMAIL", given->added.email)->required();
-  verb->add_option("--name", given->added.name, "[the email address]");
-  verb->add_option("--role", given->added.role, "member, viewer, operator or admin")
-      ->check(CLI::IsMember({"member", "viewer", "operator", "admin"}))
-      ->capture_default_str();
+  CLI::App* verb =
+      add_verb_for_new_user(user, "add", "Makes a user; the password as with login.", given->added);
   let_do(verb, connection, run, [given](Cluster& cluster) { return add_user(cluster, given->added); });
+  verb = add_verb_for_new_user(
+      user, "invite", "Makes a user, and prints a link with which they choose a password.", given->added);
+  verb->add_option("--expires", given->expires, "how long the link works")->capture_default_str();
+  let_do(verb, connection, run, [given](Cluster& cluster) {
+    return ask_for_link(cluster, "/api/v1/users/invitations", &given->added, given->expires);
+  });
+  verb = add_verb_on_user(
+      user, "reset", "Replaces a user's password or link by a new link, and ends their sessions.", given);
+  verb->add_option("--expires", given->expires, "how long the link works")->capture_default_str();
+  let_do(verb, connection, run,
+         [given](Cluster& cluster) { return reset_user(cluster, given->user, given->expires); });
 
   verb = add_verb_on_user(user, "password",
                           "Sets a user's password, typed as with login, and ends their sessions.", given);

@@ -27,6 +27,7 @@ Json user_item(const State& state, const std::string& id) {
                  {"role", fields.get("role")},
                  {"groups", groups},
                  {"disabled", flag_of(fields, "disabled")},
+                 {"invited_until", number_of(fields, "invited") == 0 ? Json() : beginning_with("")},
                  {"created_at", anything()},
                  {"mod_revision", user.modified}});
 }
@@ -74,6 +75,7 @@ Response change_user(Execution& run) {
     if (!has(changes, name)) continue;
     // See log_in().
     if (name == "email") fields = with(fields, {{"until " + text_of(fields, "email"), run.revision}});
+    if (name == "password") fields = with(fields, {{"invited", 0}});
     fields = with(fields, {{name, changes.get(name)}});
     detail += detail.empty() ? "" : ", ";
     detail += name == "disabled" && !flag_of(changes, name) ? "enabled" : name;
@@ -83,6 +85,47 @@ Response change_user(Execution& run) {
   if (flag_of(fields, "disabled") || has(changes, "password")) end_sessions(run, run.arg("id"));
   run.audit("user.update", run.arg("id"), Json(detail));
   return user_response(200, run.arg("id"));
+}
+
+// Instead of a password, the user has the revision at which the link was made.
+Response invite(Execution& run, const std::string& id) {
+  put_user(run, id, with(run.state.users.at(id).fields, {{"password", Json()}, {"invited", run.revision}}));
+  return {.later = [id](const State& state) -> Response {
+    if (!state.users.contains(id)) return {404, object({{"code", "not_found"}})};
+    return {201, object({{"user", user_item(state, id)},
+                         {"token", anything()},
+                         {"url", beginning_with("https://dashboard.sim.example/#/invitation/" + id)},
+                         {"expires_at", anything()}})};
+  }};
+}
+
+Response invite_user(Execution& run) {
+  create_user(run);
+  return invite(run, run.chosen_id);
+}
+
+Response invite_again(Execution& run) {
+  const bool is_disabled = flag_of(existing_user(run).fields, "disabled");
+  if (run.arg("id") == run.credential.principal) refuse(409, "own_account");
+  // A user who is disabled while the request is under way gets the link.
+  if (is_disabled && !run.is_entry) refuse(409, "user_disabled");
+  end_sessions(run, run.arg("id"));
+  run.audit("user.update", run.arg("id"), Json("password"));
+  return invite(run, run.arg("id"));
+}
+
+// The link was made for `_user` at the revision `_invited`.
+Response accept_invitation(Execution& run) {
+  const std::string id = run.arg("_user");
+  if (!run.state.users.contains(id)) refuse(401, "unauthorized");
+  const Json fields = run.state.users.at(id).fields;
+  if (number_of(fields, "invited") != run.number_arg("_invited") || flag_of(fields, "disabled"))
+    refuse(401, "unauthorized");
+  if (has(run.request.body, "password")) {
+    put_user(run, id, with(fields, {{"password", run.request.body.get("password")}, {"invited", 0}}));
+    run.done.audit.push_back({run.revision, id, "user.password", id, Json("")});
+  }
+  return user_response(200, id);
 }
 
 Response delete_user(Execution& run) {
@@ -156,18 +199,34 @@ Json session_item(const Execution& run, const std::string& id) {
   return item;
 }
 
-Response list_sessions(Execution& run) {
+Response sessions_of(const Execution& run, const std::string& owner) {
   List items;
   for (const auto& [id, user] : run.state.sessions) {
-    if (user == run.credential.principal) items.push_back(session_item(run, id));
+    if (user == owner) items.push_back(session_item(run, id));
   }
   return {200, object({{"items", items}})};
 }
 
-Response end_other_sessions(Execution& run) {
-  const size_t ended = end_sessions(run, run.credential.principal, run.credential.id);
-  if (ended > 0) run.audit("session.end", "", Json(std::to_string(ended) + " ended"));
+Response list_sessions(Execution& run) { return sessions_of(run, run.credential.principal); }
+
+Response list_user_sessions(Execution& run) {
+  existing_user(run);
+  return sessions_of(run, run.arg("id"));
+}
+
+Response end_all_but_own(Execution& run, const std::string& user) {
+  const size_t ended = end_sessions(run, user, run.credential.id);
+  const bool is_named = run.state.is_upgraded && user != run.credential.principal;
+  if (ended > 0) run.audit("session.end", is_named ? user : "", Json(std::to_string(ended) + " ended"));
   return {200, object({{"sessions_ended", ended}})};
+}
+
+Response end_other_sessions(Execution& run) { return end_all_but_own(run, run.credential.principal); }
+
+// A user who is deleted while the request is under way has no sessions left.
+Response end_user_sessions(Execution& run) {
+  if (!run.is_entry) existing_user(run);
+  return end_all_but_own(run, run.arg("id"));
 }
 
 Response end_session(Execution& run) {
@@ -246,6 +305,11 @@ constexpr Operation kAccountOperations[] = {
     {"DELETE /api/v1/users/{id}", delete_user},
     {"GET /api/v1/users/{id}", get_user},
     {"GET /api/v1/users", list_users},
+    {"POST /api/v1/users/invitations", invite_user},
+    {"POST /api/v1/users/{id}/invitation", invite_again},
+    {.action = "POST /api/v1/auth/invitation", .run = accept_invitation, .is_checked_again = false},
+    {"GET /api/v1/users/{id}/sessions", list_user_sessions},
+    {"DELETE /api/v1/users/{id}/sessions", end_user_sessions},
     {.action = "POST /api/v1/auth/login", .run = log_in, .is_checked_again = false},
     {.action = "POST /api/v1/auth/logout", .run = log_out, .is_checked_again = false},
     {"POST /api/v1/auth/change-password", change_password},

@@ -53,9 +53,9 @@ Rights valid_rights(const State& state, const Call& call, int64_t wall_ms) {
 bool needs_upgrade(const Request& request) {
   const std::string& action = request.action;
   if (request.is_redis()) return !is_redis_of_version_one(request);
-  const bool is_new_route = action.find("/namespaces") != std::string::npos ||
-                            action.find("/groups") != std::string::npos ||
-                            action.find("/cluster/config") != std::string::npos;
+  const bool is_new_route =
+      action.find("/namespaces") != std::string::npos || action.find("/groups") != std::string::npos ||
+      action.find("/invitation") != std::string::npos || action.find("/cluster/config") != std::string::npos;
   return (is_new_route && !action.starts_with("GET")) || text_of(request.body, "role") == "member" ||
          has(request.body, "redis_namespace") || has(request.body, "etcd_namespace") ||
          has(request.body, "tags") || has(request.body, "latitude");

@@ -37,8 +37,9 @@ constexpr Row kRows[] = {
     {kNobody,   kAll,       "GET",    "/health /health/live /health/ready /health/leader /health/weight"},
     {kNobody,   kAll,       "GET",    "/pki/ca.crl /pki/ca.crt /.well-known/jwks.json"},
 
-    // Logins. The routes of the first three rows check a password, cookie or code instead of a role.
+    // Logins. The routes of the first four rows check a password, cookie or code instead of a role.
     {kNobody,   kAll,       "POST",   "/api/v1/auth/init-admin /api/v1/auth/login /api/v1/auth/refresh"},
+    {kNobody,   kAll,       "POST",   "/api/v1/auth/invitation"},
     {kNobody,   kAll,       "GET",    "/_patronus/login"},
     {kNobody,   kNone,      "POST",   "/api/v1/auth/recover"},
     {kMember,   kAll,       "GET",    "/api/v1/auth/me"},
@@ -52,6 +53,8 @@ constexpr Row kRows[] = {
     // Accounts.
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/users /api/v1/tokens"},
     {kAdmin,    kUnlimited, "GET PUT DELETE", "/api/v1/users/{id}"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/users/invitations /api/v1/users/{id}/invitation"},
+    {kAdmin,    kUnlimited, "GET DELETE", "/api/v1/users/{id}/sessions"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/tokens/{id}"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/tokens/{id}/certificates"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},

@@ -16,13 +16,21 @@
 
 namespace patronus::sim {
 
+// An invitation that a client was given. It may have ended.
+struct Link {
+  std::string token;
+  std::string user;
+  int64_t revision = 0;
+};
+
 struct Draw {
   Track& tape;
   const Profile& profile;
   const model::Model& model;
   const std::vector<model::Credential>& credentials;  // valid ones, and some that have ended
   int64_t now_ms = 0;
-  uint64_t serial = 0;  // differs for each request
+  uint64_t serial = 0;               // differs for each request
+  std::span<const Link> links = {};  // the latest is the last
   // A request about the caller's own account sets this. Otherwise the generator draws the caller.
   std::optional<model::Credential> caller = {};
 

@@ -38,9 +38,35 @@ Request draw_login(Draw& d) {
   d.caller = model::Credential();
   // All simulated clients have one address, and too many failures would lock it out.
   const bool may_fail = d.serial < 1'000;
-  if (model::flag_of(user, "disabled") && !(may_fail && d.chance(200))) return draw_new_user(d);
+  const bool is_barred = model::flag_of(user, "disabled") || model::number_of(user, "invited") != 0;
+  if (is_barred && !(may_fail && d.chance(200))) return draw_new_user(d);
   const std::string email = may_fail && d.chance(100) ? draw_email(d) : model::text_of(user, "email");
-  return {"POST /api/v1/auth/login", {}, object({{"email", email}, {"password", user.get("password")}})};
+  return {"POST /api/v1/auth/login",
+          {},
+          object({{"email", email}, {"password", model::text_of(user, "password")}})};
+}
+
+// Links don't expire in the model, so they are left out if clocks may be far off.
+Request draw_invitation(Draw& d) {
+  if (d.profile.time_may_be_corrected() || (!d.state().is_upgraded && d.chance(900))) return draw_login(d);
+  const std::string email = d.chance(200) ? draw_email(d) : d.pick({"eve", "flo", "gus"}) + "@sim.example";
+  const std::string id = draw_user_id(d);
+  if (d.chance(id == "none" ? 50 : 800)) return {"POST /api/v1/users/{id}/invitation", {{"id", id}}};
+  return {"POST /api/v1/users/invitations",
+          {},
+          object({{"email", email}, {"name", "Somebody"}, {"role", draw_role(d)}})};
+}
+
+// Mostly of the latest link, so that several clients use it at once.
+Request draw_acceptance(Draw& d) {
+  if (d.links.empty()) return draw_invitation(d);
+  const Link& link = d.chance(700) ? d.links.back() : d.pick_of(d.links);
+  d.caller = model::Credential();
+  Json body = object({{"token", link.token}});
+  if (d.chance(850)) body = with(body, {{"password", new_password(d)}});
+  return {"POST /api/v1/auth/invitation",
+          {{"_user", link.user}, {"_invited", std::to_string(link.revision)}},
+          body};
 }
 
 Request draw_user_change(Draw& d) {
@@ -71,7 +97,7 @@ Request draw_password_change(Draw& d) {
   if (request.action != "POST /api/v1/auth/change-password") return request;
   const auto user = d.state().users.find(d.caller->principal);
   const bool is_wrong = user == d.state().users.end() || (d.serial < 1'000 && d.chance(150));
-  const Json current = is_wrong ? Json("a wrong password") : user->second.fields.get("password");
+  const std::string current = is_wrong ? "a wrong password" : model::text_of(user->second.fields, "password");
   request.body = object({{"current_password", current}, {"new_password", new_password(d)}});
   return d.idempotent(request);
 }
@@ -104,7 +130,14 @@ constexpr Choice kAccountChoices[] = {
      }},
     {1, [](Draw& d) { return Request{"GET /api/v1/users/{id}", {{"id", d.id_in(d.state().users)}}}; }},
     {1, [](Draw& d) { return d.paged({"GET /api/v1/users"}); }},
-    {6, draw_login},
+    {3, draw_invitation},
+    {6, draw_acceptance},
+    {1,
+     [](Draw& d) {
+       const Request list{"GET /api/v1/users/{id}/sessions", {{"id", draw_user_id(d)}}};
+       return d.chance(500) ? list : d.idempotent({"DELETE /api/v1/users/{id}/sessions", list.args});
+     }},
+    {4, draw_login},
     {1, [](Draw& d) { return as_a_user(d, {"POST /api/v1/auth/logout"}); }},
     {1, draw_password_change},
     {1, [](Draw& d) { return as_a_user(d, {"GET /api/v1/auth/sessions"}); }},

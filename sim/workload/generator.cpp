@@ -123,7 +123,7 @@ void Generator::act(Client& client) {
   if (is_finishing_) return send(client, *closing_request(), *founder_session());
   if (const auto next = std::exchange(client.next, std::nullopt))
     return send(client, next->first, next->second);
-  Draw draw{client.tape, profile_, model_, credentials_, now_ms(), ++serial_};
+  Draw draw{client.tape, profile_, model_, credentials_, now_ms(), ++serial_, links_};
   const model::Request request = draw_request(draw);
   const model::Credential caller = draw_caller(draw, request);
   send(client, model::as_sent_by(caller, request), caller);
@@ -266,6 +266,8 @@ void Generator::learn(Client& client, const model::Call& call, const model::Resp
     if (model::has(call.request.body, "etcd_namespace"))
       credentials_.back().etcd_space = model::text_of(call.request.body, "etcd_namespace");
   }
+  if (model::has(body, "token") && model::has(body, "user"))
+    links_.push_back({model::text_of(body, "token"), model::text_of(body.get("user"), "id"), call.revision});
   if (credentials_.size() > kCredentialsKept)
     credentials_.erase(credentials_.begin() + 1 + client.tape.choose(kCredentialsKept / 2));
   if (model::text_of(body, "cursor").empty()) return;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The dashboard's locks, folders, editor, namespaces, tokens and snapshots. full_pages_data.py has the longer tests."""
+"""The dashboard's locks, folders, editor, namespaces, tokens, invitations and snapshots. full_pages_data.py has the longer tests."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 from case import main
-from cluster import ADMIN
-from pages_data_case import JSON, OneNodeCase, close_dialog, confirm, go, shown, why_not
+from cluster import ADMIN, PASSWORD
+from pages_data_case import JSON, OneNodeCase, accessibility_findings, close_dialog, confirm, go, shown, why_not
 from waiting import wait_for
 
 NAMES = "[...document.querySelectorAll('#keys tbody td:first-child > :first-child')].map(one => one.textContent)"
@@ -112,6 +112,34 @@ class Data(OneNodeCase):
         close_dialog(page)
         page.wait_text("by form\tviewer\tall\tnever\t in 24 h", "it's mine", selector="#tokens")
         self.assertRegex(page.text("#tokens"), "it's mine\tviewer\tall\t(just now|.* ago)\t in 24 h")
+
+    def test_an_invited_user_chooses_a_password_and_is_sent_away(self) -> None:
+        page = self.page
+        go(page, "access", "Users")
+        page.click("text=Invite user")
+        page.fill({"name": "<b>Ann</b>", "email": "ann@example.org"})
+        first = self.shell(shown(page, "ann@example.org")).strip()
+        page.call("press", "Escape")
+        page.wait_text("<b>Ann</b> invited", selector="#users")
+        page.click("[aria-label='Edit <b>Ann</b>']")
+        page.click("[name=reset]")
+        page.click("dialog button.main")
+        link = shown(page, "#/invitation/")
+        close_dialog(page)
+        guest = self.browser.open(first)
+        guest.wait_text("This link doesn't work")
+        guest.run(f"location.href = '{link}'")
+        guest.wait_text("This link is for <b>Ann</b>")
+        self.assertEqual(accessibility_findings(guest), [])
+        guest.fill({"password": PASSWORD})
+        guest.click("form button.main")
+        guest.wait_text("Log out")
+        self.assertNotIn("invitation", guest.run("location.href"))
+        self.assertIn("Chrome", self.shell(shown(page, " login ").split(" login ")[0] + " session list --user Ann@example.org"))
+        page.click("[aria-label='Show the sessions of <b>Ann</b>']")
+        page.wait_text("Chrome, 127.0.0.1", selector="dialog")
+        page.click("dialog button.main")
+        guest.wait_text("Your session has ended")
 
     def test_a_snapshot_is_downloaded_and_uploaded_in_parts(self) -> None:
         page, node = self.page, self.node

@@ -136,7 +136,8 @@ std::optional<AuditRecord> audit_of_keys(std::string_view user, std::string_view
                      "", UserRole::kOperator};
 }
 
-std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& result, const Stamp& stamp) {
+std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& result, const Stamp& stamp,
+                                    protocol::Version version) {
   // The use of an old token is refused, but ends the session.
   if (result.outcome != Outcome::kOk && result.outcome != Outcome::kTokenReused) return std::nullopt;
   Audited done = visit_operation(command.op, [&](const auto& op, const auto& row) {
@@ -149,6 +150,9 @@ std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& r
   record.user = command.authority ? command.authority->user : done->user;
   record.action = std::move(done->action);
   record.object = std::move(done->object);
+  // It concerns all of another user's sessions.
+  if (record.object.empty() && record.user != done->user && version >= protocol::kInvitations)
+    record.object = done->user;
   record.detail = std::move(done->detail);
   record.role = role_for(command.op);
   return record;

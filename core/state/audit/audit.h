@@ -14,7 +14,7 @@ namespace patronus {
 
 // The audit record of a command that was applied with this result. nullopt: it is not audited.
 [[nodiscard]] std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& result,
-                                                  const Stamp& stamp);
+                                                  const Stamp& stamp, protocol::Version version);
 
 // For a person's write of keys. They are too many, so nullopt if the log has a recent one of this user and
 // namespace. It names no key, since keys may be secrets such as the ids of sessions.

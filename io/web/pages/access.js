@@ -1,9 +1,9 @@
 // Users, sessions, tokens of programs, signing keys, and the audit log.
 import { h } from "./view.js";
-import { app } from "./state.js";
-import { contact, may, read_all, session, write } from "./api.js";
+import { app, notify } from "./state.js";
+import { contact, explain, may, read, read_all, session, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { ask_live, needs_version_2 } from "./forms.js";
+import { ask_live, invalid, needs_version_2 } from "./forms.js";
 import { login_help } from "./installation.js";
 import { expire } from "./poll.js";
 import { ago, button, card, command, duration, empty, pending, quoted, search, state, table, time_of, title, under } from "./ui.js";
@@ -19,8 +19,31 @@ const roles = () => ROLES.slice(needs_version_2() ? 1 : 0);
 const DAY_MS = 86_400_000;
 const LIVES = [["", "never"], ...[1, 7, 30, 90, 365].map(days => [days, `in ${days} day${days > 1 ? "s" : ""}`])];
 const is_last_admin = user =>
-  user?.role === "admin" && !list("users").some(one => one.id !== user.id && one.role === "admin" && !one.disabled);
+  user?.role === "admin" &&
+  !list("users").some(one => one.id !== user.id && one.role === "admin" && !one.disabled && !one.invited_until);
 
+const link_view = ({ user, token, url, expires_at }) => [
+  h("p", {}, `Send this link to ${user.email}. It is shown only here, and works once until ${time_of(expires_at)}.`),
+  command(url ?? new URL(`#/invitation/${token}`, document.baseURI).href, { is_elsewhere: true }),
+];
+const invite_user = () =>
+  ask_live({
+    title: "Invite a user",
+    label: "Create link",
+    text: "You get a link with which the user chooses a password.",
+    fields: [
+      { name: "name", label: "Name", required: true },
+      { name: "email", label: "Email address", type: "email", required: true, autocomplete: "off" },
+      { name: "role", label: "Role", options: roles(), value: "viewer" },
+    ],
+    command: ({ name, email, role }) =>
+      `patronusctl user invite ${quoted(email || "EMAIL")} --name ${quoted(name || "NAME")} --role ${role}`,
+    run: async fields => {
+      const made = await write("POST", "users/invitations", fields, { keyed: false });
+      expire("users");
+      return link_view(made);
+    },
+  });
 const edit_user = user =>
   ask_live({
     title: user ? `Edit ${user.name}` : "Add a user",
@@ -44,18 +67,29 @@ const edit_user = user =>
         autocomplete: "new-password",
         hint: user ? "Empty: unchanged. A new one ends all sessions of this user." : "At least 12 characters.",
       },
+      user &&
+        user.id !== session.user?.id &&
+        !needs_version_2() && {
+          name: "reset",
+          label: "Replace the password by a link to choose one, and end all sessions",
+          type: "checkbox",
+        },
       user && !is_last_admin(user) && { name: "disabled", label: "Disabled: can't log in", type: "checkbox", value: user.disabled },
     ].filter(Boolean),
     command: ({ name, email, role }) =>
       user ? null : `patronusctl user add ${quoted(email || "EMAIL")} --name ${quoted(name || "NAME")} --role ${role}`,
-    run: async ({ password, ...fields }) => {
-      await write(
+    run: async ({ password, reset, ...fields }) => {
+      if (password && reset) throw invalid("password", "must be empty if the user is to choose one");
+      const saved = await write(
         user ? "PUT" : "POST",
         user ? `users/${user.id}` : "users",
         password ? { ...fields, password } : fields,
         user ? { headers: { "If-Match": `"${user.mod_revision}"` } } : {},
       );
       expire("users");
+      if (!reset) return;
+      user = saved; // for another attempt, if the next request fails
+      return link_view(await write("POST", `users/${user.id}/invitation`, undefined, { keyed: false }));
     },
   });
 const remove_user = user =>
@@ -171,6 +205,29 @@ const end_session = one =>
       expire("sessions");
     },
   });
+async function show_sessions(user) {
+  const found = await read(`users/${user.id}/sessions`).catch(problem => void notify("critical", explain(problem)));
+  if (!found) return;
+  const others = found.items.filter(one => !one.current);
+  const end = async chosen => {
+    for (const one of others.filter(one => chosen[`session-${one.id}`]))
+      await write("DELETE", `auth/sessions/${one.id}`).catch(problem => problem.status === 404 || Promise.reject(problem));
+    expire("sessions");
+  };
+  ask({
+    title: `Sessions of ${user.name}`,
+    label: "End the selected sessions",
+    text: others.length === 0 && (found.items.length > 0 ? "There is only this one." : "This user is not logged in."),
+    fields: others.map(one => ({
+      name: `session-${one.id}`,
+      label: `${browser(one)}, ${one.address}, last used ${time_of(one.last_seen)}`,
+      type: "checkbox",
+      value: true,
+    })),
+    command: others.length > 0 && `patronusctl session revoke --user ${user.id}`,
+    run: others.length > 0 && end,
+  });
+}
 const rotate = () =>
   ask({
     title: "Replace the signing key",
@@ -205,6 +262,12 @@ function expiry({ expires_at: time }) {
   if (left < 7 * DAY_MS) return state("warning", `in ${duration(left)}`, time_of(time));
   return h("time", { datetime: time, title: time_of(time) }, time.slice(0, 10));
 }
+const invitation_badge = until =>
+  h(
+    "span",
+    { class: "badge", title: time_of(until) },
+    Date.parse(until) > Date.now() + contact.ahead_ms ? "invited" : "link expired",
+  );
 // Nodes of release 20a673b don't record it.
 const last_use = token => (token.last_used_at === undefined ? "unknown" : ago(token.last_used_at));
 const list = name => app.data[name]?.value?.items;
@@ -240,12 +303,22 @@ export const access = {
                   h("span", { title: user.name }, user.name),
                   user.id === session.user?.id && [" ", h("span", { class: "badge" }, "you")],
                   user.disabled && [" ", h("span", { class: "badge" }, "disabled")],
+                  user.invited_until && [" ", invitation_badge(user.invited_until)],
                   under(`${user.email}, ${user.role}`),
                 ],
               },
               { name: "Email address", class: "middle", value: user => user.email },
               { name: "Role", class: "middle", value: user => user.role, width: "12%" },
               { name: "Groups", class: "middle", value: user => user.groups?.join(", ") ?? "", width: "16%" },
+              {
+                name: "Sessions",
+                class: "middle",
+                width: "12%",
+                value: () => "",
+                view: user =>
+                  user.invited_until !== undefined &&
+                  button("Show", () => show_sessions(user), { kind: "plain", role: "admin", name: `Show the sessions of ${user.name}` }),
+              },
               {
                 name: "Actions",
                 class: "end",
@@ -263,6 +336,7 @@ export const access = {
             ])
           : loading("users"),
         search("users", "users"),
+        button("Invite user", invite_user, { role: "admin", why_not: needs_version_2() }),
         button("Add user", () => edit_user(), { role: "admin" }),
       ),
     may("admin") &&

@@ -226,6 +226,11 @@ export async function create_admin(setup_token, email, name, password) {
   await log_in(email, password);
 }
 
+// Returns the invited user. Without a password it changes nothing.
+export async function use_invitation(token, password) {
+  return content_of(await send("POST", "auth/invitation", { body: { token, password }, anonymous: true }), true);
+}
+
 export async function log_out() {
   await send("POST", "auth/logout");
   forget();

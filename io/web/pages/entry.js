@@ -1,8 +1,8 @@
-// What a visitor without a session sees: the first start, or the login. Also the state of the cluster, as far as
-// anybody may know it.
+// What a visitor without a session sees: the first start, an invitation, or the login. Also the state of the
+// cluster, as far as anybody may know it.
 import { h } from "./view.js";
 import { app, update } from "./state.js";
-import { create_admin, explain, log_in, may_have_session, session } from "./api.js";
+import { create_admin, explain, log_in, may_have_session, session, use_invitation } from "./api.js";
 import { command, icon } from "./ui.js";
 import { field } from "./dialog.js";
 import { setup_token_command, where_to_run } from "./installation.js";
@@ -109,6 +109,72 @@ function login() {
   );
 }
 
+// The link in the address, and what the cluster says of it.
+let invitation = { token: null };
+const ASK_AGAIN_MS = 1000;
+
+async function look_up(one) {
+  try {
+    one.user = await use_invitation(one.token);
+  } catch (problem) {
+    if ([401, 422].includes(problem.status)) one.refusal = problem;
+    else if (one === invitation) setTimeout(() => look_up(one), ASK_AGAIN_MS);
+  }
+  update();
+}
+
+async function accept({ password }) {
+  const { token, user } = invitation;
+  let problem;
+  await use_invitation(token, password).catch(why => (problem = why));
+  // If a node died before it answered, the password may be set. Then the link counts as used.
+  if (problem && problem.status !== 401 && !problem.maybe_applied) throw problem;
+  await log_in(user.email, password).catch(why => Promise.reject(problem ?? why));
+  invitation = { token: null };
+  location.replace("#/overview");
+}
+
+function invited() {
+  if (invitation.token !== app.id) look_up((invitation = { token: app.id }));
+  const { user, refusal } = invitation;
+  if (!user && !refusal) return h("p", { class: "soft", key: "wait" }, "Checking the link…");
+  if (refusal)
+    return h(
+      "div",
+      { class: "card", key: "refused" },
+      h(
+        "div",
+        { class: "body stack" },
+        h("h1", {}, "This link doesn't work"),
+        h("p", {}, explain(refusal)),
+        h("a", { class: "button", href: "#/overview" }, "Log in"),
+      ),
+    );
+  return h(
+    "form",
+    { class: "card", key: `invitation ${user.id}`, onsubmit: submit(accept) },
+    h("h1", {}, "Choose your password"),
+    h("p", { class: "soft" }, "This link is for ", h("bdi", {}, user.name), ", and works once."),
+    field({ name: "email", label: "Email address", value: user.email, readonly: true, autocomplete: "username" }),
+    field(
+      {
+        name: "password",
+        label: "Password",
+        type: "password",
+        required: true,
+        autocomplete: "new-password",
+        hint: "At least 12 characters.",
+        mounted: node => node.focus(),
+      },
+      form.problem,
+    ),
+    fault(),
+    h("button", { class: "main", "aria-disabled": form.busy ? "true" : null }, form.busy ? "Saving…" : "Save and log in"),
+  );
+}
+
+export const is_invitation = () => app.page === "invitation";
+
 export function entry() {
   const status = app.data.status?.value;
   const found = verdict(status);
@@ -148,7 +214,9 @@ export function entry() {
         ? !app.is_stale && h("p", { class: "soft", key: "wait" }, "Asking the cluster…")
         : status.needs_admin
           ? first_start()
-          : !waits && login(),
+          : is_invitation()
+            ? invited()
+            : !waits && login(),
     ),
   );
 }

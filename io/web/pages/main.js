@@ -5,7 +5,7 @@ import { contact, log_out, may_have_session, read, refresh, session } from "./ap
 import { POLL_MS, fetch_one, pause, wake, wakes } from "./poll.js";
 import { keep_open } from "./live.js";
 import { ask, dialog_view } from "./dialog.js";
-import { entry } from "./entry.js";
+import { entry, is_invitation } from "./entry.js";
 import { duration, icon } from "./ui.js";
 import { verdict } from "./status.js";
 import { overview } from "./overview.js";
@@ -329,12 +329,13 @@ function draw() {
   if (!app.has_started) return; // The document has a first view of its own.
   const found = verdict(app.data.status?.value);
   const page = page_of(app.page);
-  const place = may_read() ? page.title() : "Log in";
-  const age_ms = may_read() ? age_of_data(page) : 0;
+  const is_inside = may_read() && !is_invitation();
+  const place = is_inside ? page.title() : "Log in";
+  const age_ms = is_inside ? age_of_data(page) : 0;
   document.title = `${{ critical: "✗ ", warning: "! " }[found.kind] ?? ""}${visible(place)} – Patronus`;
   render(
     document.body,
-    may_read()
+    is_inside
       ? [
           frame(),
           h(

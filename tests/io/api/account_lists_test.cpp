@@ -31,7 +31,8 @@ TEST(AccountLists, ShowUsersAndWhereTheNextPageBegins) {
   registry.note(kGroupNamespace, "shop", serialized(Group{{"u1"}}));
   registry.note(kGroupNamespace, "all", serialized(Group{{"u1", "u2"}}));
   const std::string user =
-      R"({"email":"a@example.org","name":"A","created_at":"2000-02-29T00:00:00.007Z","mod_revision":7,)";
+      R"({"email":"a@example.org","name":"A","created_at":"2000-02-29T00:00:00.007Z","mod_revision":7,)"
+      R"("invited_until":null,)";
   const std::string items = R"({"items":[)" + user +
                             R"("id":"u1","role":"operator","groups":["all","shop"],"disabled":false},)" +
                             user + R"("id":"u2","role":"admin","groups":["all"],"disabled":true}],"cursor":)";

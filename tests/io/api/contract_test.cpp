@@ -340,7 +340,14 @@ void Contract::check_users() {
       check("createUser", "POST /api/v1/users", 201, new_user + kPassword + "\"}").text("id");
   check("users", "GET /api/v1/users", 200);
   check("user", "GET /api/v1/users/" + id, 200);
+  check("inviteAgain", "POST /api/v1/users/" + id + "/invitation", 201);
   check("changeUser", "PUT /api/v1/users/" + id, 200, R"({"name":"M","disabled":true})");
+  check("userSessions", "GET /api/v1/users/u/sessions", 200);
+  check("endUserSessions", "DELETE /api/v1/users/u/sessions", 200);
+  check("inviteUser", "POST /api/v1/users/invitations", 201,
+        R"({"email":"i@example.org","name":"I","role":"viewer"})");
+  check("acceptInvitation", "POST /api/v1/auth/invitation", 200,
+        R"({"token":")" + last_.text("token") + "\"}");
   check("deleteUser", "DELETE /api/v1/users/" + id, 204);
   check("createToken", "POST /api/v1/tokens", 201,
         R"({"name":"t","role":"viewer","namespaces":["app"],"redis_namespace":"own"})");

@@ -56,21 +56,22 @@ struct Details {
   std::string headers = {};
 };
 
+constexpr const char* kUpgrade =
+    "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+    "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+constexpr const char* kResp = "Content-Type: application/x-resp\r\n";
+constexpr const char* kRecovery = "Authorization: Recovery {secret}\r\n";
+
 const std::map<std::string, Details>& details() {
-  const std::string upgrade =
-      "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-      "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
   const std::string user = R"({"email":"n@example.org","name":"N","password":"seven grey herons wait")";
   const std::string site = R"({"name":"one","endpoints":[]})";
   const std::string policy = R"({"name":"p","source_site":"{site}","destination_site":"{other site}"})";
   const std::string key = R"({"key":"YQ=="})";
-  const std::string resp = "Content-Type: application/x-resp\r\n";
-  const std::string recovery = "Authorization: Recovery {secret}\r\n";
   static const std::map<std::string, Details> kDetails{
       {"POST /api/v1/auth/init-admin", {user + "}"}},
       {"POST /api/v1/auth/login", {R"({"email":"u@example.org","password":"{secret}"})"}},
       {"POST /api/v1/auth/refresh", {"", "", "Cookie: patronus_refresh={secret}\r\n"}},
-      {"POST /api/v1/auth/recover", {R"({"email":"u@example.org"})", "", recovery}},
+      {"POST /api/v1/auth/recover", {R"({"email":"u@example.org"})", "", kRecovery}},
       {"POST /api/v1/auth/change-password",
        {R"({"current_password":"correct horse battery","new_password":"seven grey herons wait"})"}},
       {"DELETE /api/v1/auth/sessions", {"", "?others=1"}},
@@ -80,6 +81,8 @@ const std::map<std::string, Details>& details() {
         "X-Forwarded-Host: app.example.org\r\nX-Request-Id: 1\r\nCookie: "
         "__Host-patronus_login={attempt}\r\n"}},
       {"POST /api/v1/users", {user + R"(,"role":"viewer"})"}},
+      {"POST /api/v1/users/invitations", {R"({"email":"i@example.org","name":"I","role":"viewer"})"}},
+      {"POST /api/v1/auth/invitation", {R"({"token":"{secret}"})"}},
       {"PUT /api/v1/users/{id}", {R"({"name":"M"})"}},
       {"PUT /api/v1/namespaces/{namespace}", {"{}"}},
       {"POST /api/v1/groups", {R"({"name":"g"})"}},
@@ -91,14 +94,14 @@ const std::map<std::string, Details>& details() {
       {"POST /api/v1/tokens", {R"({"name":"t","role":"viewer"})"}},
       {"PUT /api/v1/state/{namespace}/{key}", {"1"}},
       {"POST /api/v1/state/{namespace}/batch", {R"({"then":[{"op":"get","key":"k"}]})"}},
-      {"POST /api/v1/redis/{namespace}/read", {"*1\r\n$6\r\nDBSIZE\r\n", "", resp}},
-      {"POST /api/v1/redis/{namespace}/write", {"*2\r\n$3\r\nDEL\r\n$1\r\nr\r\n", "", resp}},
+      {"POST /api/v1/redis/{namespace}/read", {"*1\r\n$6\r\nDBSIZE\r\n", "", kResp}},
+      {"POST /api/v1/redis/{namespace}/write", {"*2\r\n$3\r\nDEL\r\n$1\r\nr\r\n", "", kResp}},
       {"POST /api/v1/state/watch", {R"({"watches":[{"namespace":"{namespace}"}]})"}},
       {"POST /api/v1/leases", {R"({"ttl_seconds":60})"}},
       {"POST /api/v1/locks/{namespace}/{name}", {R"({"ttl_seconds":60})"}},
       {"DELETE /api/v1/locks/{namespace}/{name}", {"", "?fencing_token=1"}},
-      {"GET /api/v1/ws/events", {"", "", upgrade}},
-      {"GET /api/v1/ws/metrics", {"", "", upgrade}},
+      {"GET /api/v1/ws/events", {"", "", kUpgrade}},
+      {"GET /api/v1/ws/metrics", {"", "", kUpgrade}},
       {"POST /api/v1/sites", {site}},
       {"PUT /api/v1/sites/{id}", {site}},
       {"POST /api/v1/policies", {policy}},
@@ -111,9 +114,9 @@ const std::map<std::string, Details>& details() {
       {"POST /api/v1/cluster/renewal",
        {R"({"id":"a","certificate_request":"key"})", "", "Authorization: Renewal {secret}\r\n"}},
       {"POST /api/v1/admin/force-election", {R"({"target":"a"})"}},
-      {"GET /api/v1/admin/recovery", {"", "", recovery}},
+      {"GET /api/v1/admin/recovery", {"", "", kRecovery}},
       {"POST /api/v1/admin/recovery",
-       {R"({"cluster_id":"{cluster}","last_term":1,"last_index":9})", "", recovery}},
+       {R"({"cluster_id":"{cluster}","last_term":1,"last_index":9})", "", kRecovery}},
       {"PUT /api/v1/snapshots/{id}", {"bytes", "", "Content-Type: application/octet-stream\r\n"}},
       {"POST /api/v1/snapshots/restore", {R"({"id":"{snapshot}","dry_run":true})"}},
       {"POST /v3/auth/authenticate", {R"({"name":"bot","password":"{secret}"})"}},
@@ -193,6 +196,10 @@ class Stage {
     if (route == "POST /api/v1/auth/login") return Callers::kPassword;
     if (route == "POST /api/v1/auth/refresh") return auth::make_refresh_token({new_session(), 1}, api.crypto);
     if (route == "POST /api/v1/auth/recover") return auth::user_recovery_token(cluster, body, api.crypto);
+    if (route == "POST /api/v1/auth/invitation") {
+      return ask(request_for("POST /api/v1/users/invitations"), "Authorization: Bearer " + admin + "\r\n")
+          .text("token");
+    }
     if (route == "GET /api/v1/admin/recovery") return auth::recovery_token(cluster, api.crypto);
     if (route == "POST /api/v1/admin/recovery") return auth::founding_token(cluster, "a", 1, 9, api.crypto);
     if (route == "POST /v3/auth/authenticate") return callers->token(Rank::kViewer, {"app"}).secret;
