@@ -22,7 +22,7 @@ from prometheus import parse
 from waiting import wait_for
 
 Rows = list[dict[str, Any]]
-TIMES = ("created_at", "last_seen", "since", "at")
+TIMES = ("created_at", "last_seen", "since", "at", "invited_until")
 # Each write to a table of the export leaves a row in `seen`, in the same transaction.
 RECORDER = """
 CREATE TABLE {schema}.seen (name text, content text);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""patronusctl export postgres with a real PostgreSQL. full_postgres.py has the failovers."""
+"""patronusctl export postgres with a real PostgreSQL. test_postgres_failover.py has the failovers."""
 
 from __future__ import annotations
 
@@ -84,6 +84,18 @@ class Export(ExportCase):
                          {"sites": (0, 1), "endpoints": (0, 2), "audit": (1, 0), "keys": (1, 2)})
         self.assert_equal_tables(self.copy, self.node, "odd")
         self.saw(str(counts))
+
+    def test_a_users_table_without_login_columns_gets_them_unless_one_of_the_names_is_taken(self) -> None:
+        self.export()
+        self.copy.sql("ALTER TABLE users DROP invited_until, DROP provider, DROP factors, DROP lacks_factor, "
+                      "ADD provider text DEFAULT 'mine'")
+        user = {"email": "new@example.org", "name": "New", "role": "viewer", "password": "a password for this test"}
+        self.assert_status(self.node.post("/api/v1/users", user), 201)
+        self.assertIn("rename your own column", self.export().stderr)
+        self.assertEqual(self.copy.sql("SELECT provider FROM users"), [("mine",), ("mine",)])
+        self.copy.sql("ALTER TABLE users DROP provider")
+        self.assertEqual(self.changes_of_export(), {"users": (2, 0)})
+        self.assert_equal_tables(self.copy, self.node)
 
     def test_under_load_every_commit_is_the_cluster_at_one_revision(self) -> None:
         for first in range(0, 2500, 125):  # so the first copy has several pages

@@ -70,7 +70,7 @@ void export_dashboard(Cluster& cluster, Schema& schema) {
   schema.replace(kEndpointsTable, endpoints);
   export_list(cluster, schema, kPoliciesTable, "/api/v1/policies" + query);
   export_list(cluster, schema, kPathsTable, "/api/v1/paths" + query);
-  export_list(cluster, schema, kUsersTable, "/api/v1/users?limit=1000");  // always linearizable
+  export_list(cluster, schema, schema.users_table(), "/api/v1/users?limit=1000");  // always linearizable
 }
 
 }  // namespace patronus::ctl::postgres

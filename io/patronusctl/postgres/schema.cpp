@@ -11,6 +11,7 @@
 
 #include "io/base/text.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/base/output.h"
 #include "io/patronusctl/postgres/failure.h"
 #include "io/patronusctl/postgres/limits.h"
 
@@ -71,6 +72,37 @@ void Schema::create(const std::string& cluster_id) {
   database_.run(script);
 }
 
+// Returns false if the table must stay without them. A user's own column of the same name is never
+// overwritten.
+bool Schema::add_login_columns() {
+  const std::string table = qualified(name_, kUsersTable.name);
+  const auto columns = kUsersTable.columns.subspan(kUsersTableWithoutLogins.columns.size());
+  std::string names;
+  std::string additions;
+  for (const Column& column : columns) {
+    const std::string_view comma = names.empty() ? "" : ", ";
+    names.append(comma).append(column.name);
+    additions.append(comma).append("ADD IF NOT EXISTS ").append(column.name).append(" ").append(column.type);
+  }
+  const SqlResult found = database_.run(
+      "SELECT pg_has_role(relowner, 'USAGE'), (SELECT count(*) FROM pg_attribute WHERE attrelid = "
+      "pg_class.oid AND "
+      "attname = ANY (string_to_array($2, ', '))) FROM pg_class WHERE oid = $1::regclass",
+      {table, names});
+  const bool is_owner = found.row.at(0) == "t";
+  const uint64_t present = number_in(found.row.at(1));
+  if (present == columns.size()) return true;
+  if (present == 0 && is_owner) {
+    database_.run("ALTER TABLE " + table + " " + additions);
+    return true;
+  }
+  print_warning("the users in the " + place() + " are exported without " + names +
+                (present == 0
+                     ? "; to add these columns, export once as the table's owner"
+                     : "; to add these columns, rename your own column that has one of these names"));
+  return false;
+}
+
 // A copy by pg_dump has the same id. The table's oid tells it from the original, so that both can be exported
 // to at once.
 ExportState Schema::read_state(std::string_view locking) {
@@ -119,6 +151,7 @@ void Schema::claim(const Claim& claim, const std::string& replaced) {
           " SET fencing_token = $1, exporter = $2 WHERE cluster_id = $3 AND fencing_token <= $1",
       {token, machine_name(), claim.cluster_id});
   if (stored.count == 0) throw superseded(state());
+  users_table_ = add_login_columns() ? &kUsersTable : &kUsersTableWithoutLogins;
 }
 
 ExportState Schema::begin(const Claim& claim) {

@@ -62,7 +62,12 @@ constexpr Column kUserColumns[] = {{"id", "text"},
                                    {"groups", "text[]"},
                                    {"disabled", "boolean"},
                                    {"created_at", "timestamptz"},
-                                   {"mod_revision", "bigint"}};
+                                   {"mod_revision", "bigint"},
+                                   {"invited_until", "timestamptz"},
+                                   {"provider", "text"},
+                                   {"factors", "text[]"},
+                                   {"lacks_factor", "boolean"}};
+constexpr size_t kUserColumnsWithoutLogins = 8;
 constexpr Column kAuditColumns[] = {{"revision", "bigint"}, {"at", "timestamptz"}, {"user_id", "text"},
                                     {"action", "text"},     {"object", "text"},    {"detail", "text"}};
 // A key may have 4,096 bytes, and an entry of a B-tree only 2,704. So the primary key has the key's hash.
@@ -169,6 +174,8 @@ const ExportTable kEndpointsTable{"endpoints", 2, kEndpointColumns};
 const ExportTable kPoliciesTable{"policies", 1, kPolicyColumns};
 const ExportTable kPathsTable{"paths", 1, kPathColumns};
 const ExportTable kUsersTable{"users", 1, kUserColumns};
+const ExportTable kUsersTableWithoutLogins{"users", 1,
+                                           std::span(kUserColumns).first(kUserColumnsWithoutLogins)};
 const ExportTable kAuditTable{"audit", 1, kAuditColumns};
 const ExportTable kKeysTable{"keys", 2, kKeyColumns};
 

@@ -29,6 +29,7 @@ extern const ExportTable kEndpointsTable;
 extern const ExportTable kPoliciesTable;
 extern const ExportTable kPathsTable;
 extern const ExportTable kUsersTable;
+extern const ExportTable kUsersTableWithoutLogins;  // its first columns, as release 0.2.0 creates it
 extern const ExportTable kAuditTable;
 extern const ExportTable kKeysTable;
 [[nodiscard]] std::span<const ExportTable* const> export_tables();
