@@ -14,7 +14,7 @@ from cluster import Cluster
 from etcd_server import EtcdCluster
 from etcd_wire import GrpcClient, Message, WatchStream
 from ports import Ports
-from waiting import DEADLINE_SECONDS
+from waiting import DEADLINE_SECONDS, wait_for
 
 REQUESTS = int(os.environ.get("ETCD_REQUESTS", "400"))
 SEED = int(os.environ.get("ETCD_SEED", "1"))
@@ -144,7 +144,8 @@ class LikeEtcd(Case):
             node.environment["PATRONUS_ETCD_ADDR"] = f"127.0.0.1:{port}"
         cluster.start()
         token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"}).json()["token"]
-        self.theirs = GrpcClient(etcd.members[0].port)
+        self.etcd = etcd.members[0]
+        self.theirs = GrpcClient(self.etcd.port)
         self.ours = [GrpcClient(port, token) for port in node_ports]
         for client in (self.theirs, *self.ours):
             self.addCleanup(client.close)
@@ -187,6 +188,12 @@ class LikeEtcd(Case):
             theirs.said.clear()
             ours.said.clear()
 
+    def _wait_for_etcds_watches(self) -> None:
+        """etcd lets watches of old revisions catch up every 100 ms, and a compaction cancels those that haven't. A watch without
+        events shows that it has caught up only in this metric."""
+        wait_for("etcd's watches to catch up",
+                 lambda: "etcd_debugging_mvcc_slow_watcher_total 0" in self.etcd.ask("GET", "/metrics").text().splitlines())
+
     def test_random_requests_and_watches(self) -> None:
         streams = [(Watches(self.theirs.watch()), Watches(client.watch())) for client in self.ours[:STREAMS]]
         for watches in (one for pair in streams for one in pair):
@@ -198,6 +205,8 @@ class LikeEtcd(Case):
             method, request = self.grammar.request()
             if method in ("watch", "cancel", "compact"):
                 self._compare_watches(streams)
+            if method == "compact":
+                self._wait_for_etcds_watches()
             if method == "watch":
                 number = self.grammar.random.randrange(STREAMS)
                 theirs, ours = streams[number]
