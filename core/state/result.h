@@ -13,7 +13,7 @@
 #include "core/base/types.h"
 #include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
-#include "core/state/redis/redis_ops.h"
+#include "core/state/redis/unit_result.h"
 
 namespace patronus {
 

@@ -1,6 +1,7 @@
 // patronusctl api: sends any API request, for everything without its own verb.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <memory>
 #include <optional>
 

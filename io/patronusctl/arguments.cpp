@@ -1,5 +1,6 @@
 #include "io/patronusctl/arguments.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <string_view>

@@ -1,9 +1,10 @@
 // Makes the parser read arguments as they were meant. The rules hold for every verb.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <string>
 #include <vector>
+
+#include "io/patronusctl/base/parser_fwd.h"
 
 namespace patronus::ctl {
 

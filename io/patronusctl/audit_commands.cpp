@@ -1,6 +1,7 @@
 // patronusctl audit.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
 #include <map>

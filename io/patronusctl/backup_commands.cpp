@@ -1,6 +1,7 @@
 // patronusctl backup: status of the off-site copies, and operations on them.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdlib>
 #include <memory>

@@ -2,13 +2,13 @@
 // litestream.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "io/backup/target.h"
 #include "io/patronusctl/base/output.h"
+#include "io/patronusctl/base/parser_fwd.h"
 
 namespace patronus::ctl {
 

@@ -1,6 +1,7 @@
 // patronusctl bench: says whether a machine is fast enough for a node.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdio>

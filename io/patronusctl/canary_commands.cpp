@@ -1,5 +1,6 @@
 #include "io/patronusctl/canary_commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <chrono>

@@ -1,6 +1,7 @@
 // The verbs for cluster status, nodes and leadership: status, history, node, leader.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdio>

@@ -1,6 +1,7 @@
 // patronusctl config get, set, unset, history, rollback: the settings that the whole cluster shares.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <memory>

@@ -2,11 +2,11 @@
 // stores its function in `run`, which returns the exit code.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <string>
 
 #include "io/patronusctl/base/output.h"
+#include "io/patronusctl/base/parser_fwd.h"
 #include "io/patronusctl/cluster.h"
 
 namespace patronus::ctl {

@@ -1,5 +1,6 @@
 #include "io/patronusctl/completion.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <string_view>
 #include <utility>

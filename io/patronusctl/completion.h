@@ -2,9 +2,10 @@
 // So no verb or option can be missing.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <string>
 #include <vector>
+
+#include "io/patronusctl/base/parser_fwd.h"
 
 namespace patronus::ctl {
 

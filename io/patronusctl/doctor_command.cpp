@@ -2,6 +2,7 @@
 #include "io/patronusctl/certificates/cluster_secret.h"
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdlib>
 #include <ctime>

@@ -1,6 +1,7 @@
 // patronusctl init-admin: creates the first administrator of a new cluster.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <memory>
 #include <optional>

@@ -2,6 +2,7 @@
 #include <openssl/rand.h>
 #include <unistd.h>
 
+#include <CLI/CLI.hpp>
 #include <array>
 #include <memory>
 #include <optional>

@@ -1,6 +1,7 @@
 // patronusctl group: named sets of users.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <memory>
 #include <optional>

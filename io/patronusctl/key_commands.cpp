@@ -1,6 +1,8 @@
 // patronusctl key: the keys that sign access tokens.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
+
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/verbs.h"
 

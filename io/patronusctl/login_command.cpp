@@ -1,4 +1,5 @@
 // patronusctl login: with a password, or by a code that the user confirms in a browser.
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <ctime>
 #include <memory>

@@ -1,6 +1,7 @@
 // patronusctl namespace: the settings, grants and usage of namespaces.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <map>
 #include <memory>

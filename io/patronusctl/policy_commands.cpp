@@ -1,6 +1,7 @@
 // patronusctl policy and path.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <map>
 #include <memory>

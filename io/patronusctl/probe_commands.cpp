@@ -1,6 +1,7 @@
 // patronusctl probe-responder and site probe-key: the site's side of the probes, and its key.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <memory>
 #include <string>
 

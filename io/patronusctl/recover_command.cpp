@@ -1,6 +1,7 @@
 // patronusctl node recover: forces a new cluster when a majority is lost for good.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>

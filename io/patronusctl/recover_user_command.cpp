@@ -2,6 +2,7 @@
 // can log in.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>

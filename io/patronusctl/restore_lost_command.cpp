@@ -1,6 +1,7 @@
 // patronusctl backup restore: restores a lost cluster from its off-site copies.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <memory>

@@ -2,6 +2,7 @@
 
 #include <openssl/rand.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <chrono>

@@ -1,6 +1,7 @@
 // The verbs for sessions: logout, session.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <memory>
 #include <variant>
 

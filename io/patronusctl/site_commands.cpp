@@ -1,6 +1,7 @@
 // patronusctl site and alarm.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
 #include <memory>

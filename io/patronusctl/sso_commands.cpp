@@ -1,4 +1,5 @@
 // patronusctl sso: logins at an OpenID Connect provider.
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>

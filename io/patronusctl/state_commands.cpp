@@ -1,6 +1,7 @@
 // The verbs for replicated state: state get, put, delete, batch, list, watch.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <memory>
 #include <optional>

@@ -1,5 +1,6 @@
 #include "io/patronusctl/surroundings.h"
 
+#include <CLI/CLI.hpp>
 #include <memory>
 #include <sstream>
 

@@ -1,5 +1,6 @@
 #include "io/patronusctl/tables.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdio>

@@ -1,6 +1,7 @@
 // patronusctl tls: a cluster's certificate authority and the certificates of its nodes.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <memory>
 #include <string>
 #include <vector>

@@ -1,6 +1,7 @@
 // The verbs for tokens of programs: token add, list, revoke, certificate.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <memory>
 #include <string>
 #include <utility>

@@ -1,4 +1,5 @@
 // patronusctl upgrade status, hold and finish.
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <string>
 #include <thread>

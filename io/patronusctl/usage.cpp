@@ -1,5 +1,6 @@
 #include "io/patronusctl/usage.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <numeric>
 #include <string_view>

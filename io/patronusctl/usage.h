@@ -1,8 +1,9 @@
 // Help texts for 80 columns, and suggestions for wrong command lines.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <string>
+
+#include "io/patronusctl/base/parser_fwd.h"
 
 namespace patronus::ctl {
 

@@ -1,6 +1,7 @@
 // patronusctl user: manages the users who may log in.
 #include "io/patronusctl/commands.h"
 
+#include <CLI/CLI.hpp>
 #include <memory>
 #include <string>
 #include <utility>

@@ -1,7 +1,6 @@
 // Functions that all verbs with cluster requests use.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -9,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "io/patronusctl/base/parser_fwd.h"
 #include "io/patronusctl/cluster.h"
 
 namespace patronus::ctl {

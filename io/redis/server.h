@@ -20,6 +20,7 @@
 
 #include "core/state/redis/news.h"
 #include "core/state/redis/scans.h"
+#include "core/state/redis/unit_result.h"
 #include "io/auth/remote.h"
 #include "io/clients/client_room.h"
 #include "io/clients/turn.h"

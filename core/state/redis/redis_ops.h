@@ -1,4 +1,4 @@
-// Commands of Redis clients as they are in the log, and their results. README.md says how they run.
+// Commands of Redis clients as they are in the log. README.md says how they run.
 #pragma once
 
 #include <cstddef>
@@ -118,24 +118,6 @@ struct Unit {
     ar(ran);
   }
   friend bool operator==(const Unit&, const Unit&) = default;
-};
-
-// A blocking command has found nothing.
-struct Wait {
-  std::vector<std::string> keys;
-  int64_t timeout_ms = 0;  // 0: for ever
-  Blob again = {};         // the command to repeat, if it is another one
-
-  friend bool operator==(const Wait&, const Wait&) = default;
-};
-
-struct UnitResult {
-  std::string reply;  // with `wait`, for when the time is over
-  std::optional<Wait> wait = {};
-  bool is_held = false;       // the popped elements return unless the node confirms their delivery
-  bool lacks_holder = false;  // the Waiter's has ended, so nothing was done
-
-  friend bool operator==(const UnitResult&, const UnitResult&) = default;
 };
 
 enum class ChannelKind : uint8_t { kChannel = 1, kPattern = 2, kShard = 3 };

@@ -1,4 +1,5 @@
 // patronusctl etcd import: moves from a running etcd to the cluster.
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdlib>

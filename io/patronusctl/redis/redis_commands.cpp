@@ -1,4 +1,5 @@
 // patronusctl redis import and export: copies between a running Redis and the cluster.
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdlib>
