@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import subprocess
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from types import TracebackType
 from typing import Mapping, Optional, Sequence
 
@@ -147,3 +148,26 @@ class Bench:
         complete, failed = counts.get("Complete requests"), counts.get("Failed requests")
         assert (complete, failed) == (self.requests, 0), text
         return counts
+
+
+class Benches:
+    """One ab after the other, for as long as the `with` lasts. No request may fail."""
+
+    def __init__(self, url: str, requests: int, concurrency: int) -> None:
+        self._stopping = threading.Event()
+        self._pool = ThreadPoolExecutor(1)
+        self._arguments = url, requests, concurrency
+        self.requests = 0
+
+    def __enter__(self) -> Benches:
+        self._running = self._pool.submit(self._run)
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        self._stopping.set()
+        self._pool.shutdown()
+        self._running.result()
+
+    def _run(self) -> None:
+        while self.requests == 0 or not self._stopping.is_set():
+            self.requests += int(Bench(*self._arguments).finish()["Complete requests"])

@@ -5,10 +5,11 @@ restart one node after the other, with ApacheBench through HAProxy, and the time
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import time
 
-from balanced import BalancedCluster, Bench
+from balanced import BalancedCluster, Bench, Benches
 from case import Case, main
 from cluster import PASSWORD
 from waiting import wait_for
@@ -16,6 +17,9 @@ from waiting import wait_for
 ELECTION_TIMEOUT_SECONDS = 5.0
 SITES = "/api/v1/sites"
 USERS = 5
+# Each request costs a TLS handshake, and each login a password hash. The soak of make test-full sends ten times as many.
+REQUESTS = int(os.environ.get("DRILL_REQUESTS", "1000"))
+LOGINS = REQUESTS // 10
 # So many passwords of one user are checked at a time; who sends more is told to wait, as many are guesses.
 LOGINS_AT_ONCE = 10
 
@@ -76,19 +80,15 @@ class Drills(Case):
         self.saw(f"HAProxy took {victim} out after {seconds:.1f} s; ab -n 1000 -c 10 of sites, no failed request; back by itself")
 
     def test_a_rolling_restart(self) -> None:
-        benches = [self.bench("/health", 10_000, 50)]
-        for node in self.cluster.nodes:
-            self.cluster.restart(node)
-            if not benches[-1].running():  # on a fast machine one isn't enough for all restarts
-                benches.append(self.bench("/health", 10_000, 50))
-        for one in benches:
-            one.finish()
+        with Benches(f"{self.balancer.url}/health", REQUESTS, 50) as benches:
+            for node in self.cluster.nodes:
+                self.cluster.restart(node)
         self.balancer.wait_all_up()
-        self.saw(f"three nodes restarted under {len(benches)} times ab -n 10000 -c 50, no failed request")
+        self.saw(f"three nodes restarted under {benches.requests} requests of ab -c 50, no failed request")
 
     def test_load_of_a_hundred_clients(self) -> None:
-        counts = self.bench(SITES, 10_000, 100, *self.token).finish()
-        self.saw(f"ab -n 10000 -c 100 of sites: {counts['Requests per second']:.0f} requests/s, no failed request, the slowest "
+        counts = self.bench(SITES, REQUESTS, 100, *self.token).finish()
+        self.saw(f"ab -n {REQUESTS} -c 100 of sites: {counts['Requests per second']:.0f} requests/s, no failed request, the slowest "
                  f"took {counts['Longest request']:.2f} s")
 
     def test_many_log_in_at_once(self) -> None:
@@ -99,11 +99,11 @@ class Drills(Case):
             self.assert_status(admin.post("/api/v1/users", {**login, "name": "User", "role": "viewer"}), 201)
             body = self.cluster.directory / f"login{number}.json"
             body.write_text(json.dumps(login))
-            benches.append(("/api/v1/auth/login", 1_000 // USERS, LOGINS_AT_ONCE, "-p", str(body), "-T", "application/json"))
+            benches.append(("/api/v1/auth/login", LOGINS // USERS, LOGINS_AT_ONCE, "-p", str(body), "-T", "application/json"))
         began = time.monotonic()
         slowest = max(one.finish()["Longest request"] for one in [self.bench(*bench) for bench in benches])
         seconds = time.monotonic() - began
-        self.saw(f"1000 logins of {USERS} users, {USERS * LOGINS_AT_ONCE} at a time, in {seconds:.0f} s, no failed request, the "
+        self.saw(f"{LOGINS} logins of {USERS} users, {USERS * LOGINS_AT_ONCE} at a time, in {seconds:.0f} s, no failed request, the "
                  f"slowest took {slowest:.2f} s")
 
 
