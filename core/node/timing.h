@@ -30,6 +30,8 @@ class Timing : public Duty {
     settles_at_ = Instant::never();
     raft_.set_timing(now, timeout_, heartbeat_);
   }
+  // Node calls each duty by its own type.
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method)
   [[nodiscard]] Instant deadline() const { return settles_at_; }
 
  private:

@@ -94,7 +94,7 @@ void read_log_level(Reading& in, LiveSettings& settings) {
 // Settings that are valid only together.
 struct SettingGroup {
   std::array<std::string_view, 2> names;
-  void (*read)(Reading&, LiveSettings&);
+  void (*read)(Reading&, LiveSettings&) = nullptr;
 };
 constexpr SettingGroup kSettingGroups[] = {
     {{"log_level"}, read_log_level},     {{"session_idle", "session_life"}, read_sessions},
