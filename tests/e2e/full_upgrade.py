@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The latest release is upgraded, downgraded and upgraded again, node by node, under load of all protocols and with kills."""
+"""An earlier release is upgraded, downgraded and upgraded again, node by node, under load of all protocols and with kills."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from cluster import Cluster, Node, clean_environment
 from load import Writers, check_stored
 from operators import Ctl, run_at
 from ports import Ports
-from releases import LATEST, programs_of
+from releases import LATEST, ROOT, UPGRADABLE, cluster_version_of, programs_of, source_of, version_of
 from waiting import wait_for
 
 
@@ -93,9 +93,11 @@ def metric(node: Node, name: str) -> float:
     return next(float(line.split()[1]) for line in node.ask("GET", "/metrics").text().splitlines() if line.startswith(name + " "))
 
 
-class RealUpgrade(Ctl):
+class FromLatestRelease(Ctl):
+    release = LATEST
+
     def setUp(self) -> None:
-        self.old = programs_of(LATEST)
+        self.old = programs_of(self.release)
         ports = Ports()
         self.addCleanup(ports.release)
         self.cluster = Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"})
@@ -134,6 +136,15 @@ class RealUpgrade(Ctl):
         self.ok(subprocess.run([str(self.old / "patronusctl"), *arguments], env=clean_environment(settings), capture_output=True,
                                text=True, check=False))
 
+    def assert_too_late_to_go_back(self, node: Node) -> None:
+        self.assertEqual(node.terminate(), 0)
+        node.program = self.old / "patronusd"
+        node.start()
+        self.assertEqual(node.wait_ended(), 1)
+        node.wait_logged("a later version of patronusd has written")
+        node.program = None
+        node.start()
+
     def test_members_change_in_a_mixed_cluster(self) -> None:
         """Nodes of the earlier release believe a new leader, and their own removal, only if other nodes confirm it."""
         first, second, old = self.cluster.nodes
@@ -159,39 +170,40 @@ class RealUpgrade(Ctl):
         self.saw("a node of the earlier release follows a leader that it doesn't know, leads, and stops after its removal")
 
     def test_there_and_back_and_there(self) -> None:
+        old_version, new_version = cluster_version_of(source_of(self.release)), cluster_version_of(ROOT)
+        # If no format has changed since the release, there is no version to hold back, and the way back stays open.
+        rises = new_version > old_version
+        mixed, held = ((old_version, state if rises else "done") for state in ("mixed", "held"))
         with self.cluster.start() as cluster, Writers(cluster, 2) as self.writers:
             self.clients = Clients(cluster)
             self.addCleanup(self.clients.stop)
             first, second, third = cluster.nodes
             self.replace(third, None, kills=False)
-            self.assertEqual(self.upgrade("hold"), (1, "mixed"))
+            self.assertEqual(self.upgrade("hold"), mixed)
             self.replace(first, None, kills=True)
             self.replace(second, self.old, kills=True)
             self.replace(second, None, kills=False)
             # Each node has applied another part of the log with the earlier program.
             self.wait_compared()
             self.replace(cluster.leader(), None, kills=True)
-            wait_for("all to be upgraded", lambda: self.upgrade("status") == (1, "held"))
+            wait_for("all to be upgraded", lambda: self.upgrade("status") == held)
             self.old_ctl("snapshot", "save", str(self.home / "held.snapshot"))
 
             for node, kills in ((second, True), (first, False), (third, True)):
                 self.replace(node, self.old, kills)
-            self.assertEqual({node["version"] for node in first.status()["nodes"]}, {"0.1.0"})
+            self.assertEqual({node["version"] for node in first.status()["nodes"]}, {version_of(source_of(self.release))})
 
             for node, kills in ((first, True), (second, False), (third, True)):
                 self.replace(node, None, kills)
-            wait_for("all to be upgraded", lambda: self.upgrade("status") == (1, "held"))
-            self.assertEqual(self.upgrade("finish"), (2, "done"))
+            wait_for("all to be upgraded", lambda: self.upgrade("status") == held)
+            self.assertEqual(self.upgrade("finish"), (new_version, "done"))
             self.wait_compared()
             self.old_ctl("user", "list")
 
-            self.assertEqual(third.terminate(), 0)
-            third.program = self.old / "patronusd"
-            third.start()
-            self.assertEqual(third.wait_ended(), 1)
-            refusal = third.wait_logged("a later version of patronusd has written")
-            third.program = None
-            third.start()
+            if rises:
+                self.assert_too_late_to_go_back(third)
+            else:
+                self.replace(third, self.old, kills=False)
             self.replace(first, None, kills=True)
 
             self.clients.stop()
@@ -201,7 +213,11 @@ class RealUpgrade(Ctl):
                 self.clients.check(node)
                 self.assertEqual(list(node.data.glob("aside-*")), [])
             self.saw(f"{len(writes)} writes over HTTP, and {[load.done for load in self.clients.loads]} rounds of Redis, etcd and locks; "
-                     f"one login throughout. Too late to go back: {refusal}")
+                     f"one login throughout, from {self.release}")
+
+
+class FromOldestRelease(FromLatestRelease):
+    release = UPGRADABLE[0]
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -11,12 +12,22 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 # The commits of the releases, the oldest first. deploy/docs/upgrades.md has their formats.
-RELEASES = ("d320393", "20a673b")
+RELEASES = ("d320393", "20a673b", "34eabf7e")
+# The releases whose nodes can be replaced one by one.
+UPGRADABLE = RELEASES[1:]
 LATEST = RELEASES[-1]
 
 
 def source_of(release: str) -> Path:
     return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "patronus" / "releases" / release
+
+
+def version_of(source: Path) -> str:
+    return re.findall(r"project\(patronus VERSION (\S+)", (source / "CMakeLists.txt").read_text())[0]
+
+
+def cluster_version_of(source: Path) -> int:
+    return int(re.findall(r"kNewest = (\d+)", (source / "core/base/protocol.h").read_text())[0])
 
 
 def programs_of(release: str) -> Path:
@@ -39,7 +50,8 @@ def _build(release: str, source: Path) -> None:
     source.mkdir()
     subprocess.run(["tar", "-x", "-C", str(source)], input=archive.stdout, check=True)
     # -w: a later compiler's warnings would be errors.
-    subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_CXX_FLAGS_RELEASE=-O0 -w", "-DPATRONUS_UNITY=ON"],
+    subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_CXX_FLAGS_RELEASE=-O0 -w", "-DPATRONUS_UNITY=ON",
+                    "-DPATRONUS_UNITY_FILES=30", "--no-warn-unused-cli"],
                    cwd=source, check=True, stdout=subprocess.DEVNULL)
     jobs = os.environ.get("JOBS") or str(os.cpu_count())
     subprocess.run(["ninja", "-C", "build", "-j", jobs, "patronusd", "patronusctl"], cwd=source, check=True, stdout=sys.stderr)
@@ -47,4 +59,5 @@ def _build(release: str, source: Path) -> None:
 
 
 if __name__ == "__main__":
-    print(programs_of(sys.argv[1] if len(sys.argv) > 1 else LATEST))
+    for wanted in sys.argv[1:] or UPGRADABLE:
+        print(programs_of(wanted))
