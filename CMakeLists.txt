@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(patronus VERSION 0.2.0 LANGUAGES C CXX)
+project(patronus VERSION 0.3.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -21,7 +21,7 @@ option(PATRONUS_UNITY "Compile several files of a library at a time, which is th
 set(PATRONUS_UNITY_FILES 10 CACHE STRING "How many files PATRONUS_UNITY compiles at a time")
 option(PATRONUS_FAST_LINKER "Link with mold or lld, if there is one" OFF)
 set(PATRONUS_ARCHIVES "" CACHE PATH "The prefix of static libraries that the system lacks; adds the programs of make dist")
-option(PATRONUS_MUTANTS "Let protections be taken out at run time, to test the simulator; never for production" OFF)
+option(PATRONUS_MUTANTS "Compile the hooks that tests and the simulator set; never for production" OFF)
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -56,10 +56,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(patronus_options INTERFACE
     -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-stringop-overread)
   target_link_options(patronus_options INTERFACE -Wno-stringop-overflow -Wno-stringop-overread)
-  if(CMAKE_CXX_FLAGS_RELEASE MATCHES "-O1")
-    # The light build is meant to be quick, and these save a fifth of its time.
-    target_compile_options(patronus_options INTERFACE -fno-inline-functions-called-once --param=ggc-min-heapsize=1000000)
-  endif()
 else()
   # Under clang libstdc++ 12 says of its own std::stable_sort that it uses what is deprecated; and the dashboard is in long
   # literals. Captures of constants that clang could do without, g++ needs.

@@ -1,5 +1,5 @@
 # Each target works as the first command on a fresh Debian: it installs what is missing (deploy/deps.sh) and builds what is
-# not built. `make help` prints the text after "##" of each target.
+# not built. The help targets print the text after "##".
 SHELL := /bin/bash
 .DEFAULT_GOAL := build
 # The builds are parallel themselves, and the order of the steps matters.
@@ -12,8 +12,7 @@ export UNITY ?= ON
 # $(BUILD) NAME TARGETS: a variant of CMakePresets.json, in build-NAME.
 BUILD := deploy/build.sh
 RELEASE := build-release
-UNIT := build-asan
-MUTANTS := build-mutants
+DEV := build-dev
 FASTEST := build-optimised
 NODES := patronusd patronusctl
 
@@ -28,14 +27,23 @@ provide = if [ -e build/CMakeCache.txt ]; then \
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
 OTHER_NODE := $(FASTEST)/patronusd
-package test test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
+package test test-rest test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
 endif
 
-.PHONY: surface fixtures attack swarm build-optimised build-swarm build-coverage sim-profile sim-coverage deps build build-nodes build-quick build-asan build-mutants build-tsan image test test-full unit bench bench-peers bench-scaling bench-zones bench-failover bench-profile bench-tokens bench-probes bench-image bench-memory bench-redis bench-return bench-sites bench-streams bench-figure16 package dist testssl fuzz fuzz-tapes sim sim-demo mutants run example start stop restart format lint lint-quick clean help
+TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
+.PHONY: $(TARGETS)
 
-help: ## list the targets
-	@grep -hE '^[a-z0-9-]+:.*## ' Makefile | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | \
-	  awk -F '\t' '{ printf "  make %-16s %s\n", $$1, $$2 }'
+FIRST := run stop test unit e2e sim format lint test-full clean
+describe = for target in $(1); do sed -n "s/^$$target:.*\#\# /$$(printf '  make %-16s ' $$target)/p" Makefile; done
+help:
+	@$(call describe,$(FIRST))
+	@echo "make help-more lists packages, fuzzing and other tools; make help-bench lists the benchmarks."
+
+help-more:
+	@$(call describe,$(filter-out $(FIRST) bench%,$(TARGETS)))
+
+help-bench:
+	@$(call describe,$(filter bench%,$(TARGETS)))
 
 deps:
 	@deploy/deps.sh build
@@ -47,9 +55,21 @@ build-nodes: deps
 	@$(BUILD) release $(NODES) manuals
 	@$(call link,release,$(NODES))
 
-build-quick: deps
-	@$(BUILD) quick $(NODES) manuals
-	@$(call link,quick,$(NODES))
+# The development build, in three sizes. They share one directory, so each source is compiled once.
+build-dev: deps
+	@deploy/deps.sh dev
+	@$(BUILD) dev $(NODES) manuals
+	@$(call link,dev,$(NODES))
+
+build-sim: deps
+	@deploy/deps.sh dev
+	@$(BUILD) dev patronus-sim
+	@$(call link,dev,patronus-sim)
+
+build-tests: deps
+	@deploy/deps.sh unit
+	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) manuals patronus-sim unit_tests faulty-node forge-checkpoint
+	@$(call link,dev,$(NODES) patronus-sim)
 
 # The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
 # fetches that code again. patronusctl is the usual one.
@@ -63,26 +83,32 @@ build-optimised: build-nodes ## build a patronusd that is optimised by a profile
 	@$(BUILD) optimised patronusd
 	@ln -sf ../$(RELEASE)/patronusctl $(FASTEST)/patronusctl
 
-# Unit tests run with the sanitizers, and with protections that can be taken out. Not optimised: to compile takes far longer
-# than to run.
 build-asan: deps
-	@deploy/deps.sh unit
-	@$(BUILD) asan unit_tests
-
-# The simulator and its own unit tests. test-full runs both with the sanitizers too.
-build-mutants: deps
-	@deploy/deps.sh unit
-	@$(BUILD) mutants patronus-sim sim_tests
+	@deploy/deps.sh unit asan
+	@$(BUILD) asan unit_tests patronus-sim
 
 # The whole node, and the unit tests of what has threads, under the thread sanitizer.
 build-tsan: deps
-	@deploy/deps.sh unit
+	@deploy/deps.sh unit asan
 	@$(BUILD) tsan patronusd io_storage_tests io_auth_tests
 
-unit: deps ## build and run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects some
+build-fuzz: deps
+	@deploy/deps.sh fuzz
+	@$(BUILD) fuzz fuzzers
+
+build-releases:
+	@python3 tests/e2e/releases.py > /dev/null
+
+unit: deps ## run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects some, ASAN=1 adds the sanitizers
 	@[ -n "$(FOLDER)" ] || { echo "Say which folder, for example: make unit FOLDER=core/raft" >&2; exit 2; }
-	@deploy/deps.sh unit
 	@tests/unit.sh '$(FOLDER)' '$(FILTER)'
+
+E2E_FILE = $(firstword $(wildcard tests/e2e/test_$(TEST).py tests/e2e/$(notdir $(TEST:.py=)).py))
+e2e: ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
+	@[ -n "$(E2E_FILE)" ] || { echo "Name a test of tests/e2e, for example: make e2e TEST=failover" >&2; exit 2; }
+	@deploy/deps.sh build unit test
+	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) faulty-node forge-checkpoint
+	@PATRONUSD=$${PATRONUSD:-$(CURDIR)/$(DEV)/patronusd} /usr/bin/python3 $(E2E_FILE) $(if $(FILTER),-k '$(FILTER)')
 
 # The container image, built with docker or podman, whichever is there. IMAGE_OPTIONS are for its build command.
 IMAGE ?= localhost/patronus/dashboard
@@ -92,27 +118,31 @@ image: ## build the container image
 	  { echo "Neither a Docker daemon nor podman is here to build the image; install one of them" >&2; exit 1; }; \
 	BUILDAH_FORMAT=docker $$engine build $(IMAGE_OPTIONS) -f deploy/container/Containerfile --target patronus -t $(IMAGE) -t $(IMAGE):$(VERSION) .
 
-# The programs of end-to-end tests are in $(1); $(2) is for tests/suite/run.sh.
-run_suite = deploy/package/build.sh $(1) $(1) $(OTHER_NODE) > /dev/null && tests/suite/run.sh $(1) $(2)
+# The three levels of tests (tests/README.md). The suite calls make for what its tests need.
+SUITE = tests/suite/run.py --only '$(value ONLY)'
+test: lint-quick ## check new code, and run all unit tests, a short swarm and an end-to-end test of each feature
+	@deploy/deps.sh test
+	@$(SUITE) test
 
-# clang-tidy takes seconds for each file. So it gets only the files that changed last, and the time that the suite leaves idle.
-test: lint-quick build-quick build-asan build-mutants ## check new code, build, and run the tests that every change must pass
-	@deploy/deps.sh test package
-	@nice -n 19 tests/lint/lint.py --tidy-max 6 > build-lint/tidy.log 2>&1 & tidy=$$!; trap "kill $$tidy" INT TERM; \
-	  $(call run_suite,build-quick); suite=$$?; wait $$tidy; findings=$$?; cat build-lint/tidy.log; exit $$((suite || findings))
+test-rest: deps ## what .ci/run adds to make test: the other end-to-end tests, and the unit tests with sanitizers
+	@deploy/deps.sh test spreadsheet
+	@$(SUITE) ci
 
-test-full: lint build-nodes dist package build-asan build-mutants build-tsan ## all tests, with the programs for production; needs root
-	@deploy/deps.sh test package-test containers spreadsheet
-	@$(BUILD) asan patronus-sim sim_tests faulty-node forge-checkpoint
-	@python3 tests/e2e/releases.py > /dev/null
-	@$(call run_suite,$(RELEASE),full)
+test-full: deps ## run all tests, as root; continues where it stopped; options ONLY=REGEX, KEEP=1, FRESH=1
+	@deploy/deps.sh lint test spreadsheet package-test containers
+	@$(SUITE) test ci full $(if $(filter 1,$(FRESH)),,--resume) $(if $(filter 1,$(KEEP)),--keep)
 
-surface: build-quick ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt
+# A package of the development build, for the tests of its layout and of the manual's commands.
+test-package: build-dev
+	@deploy/deps.sh package
+	@deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
+
+surface: build-dev ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt
 	@tests/e2e/test_surface.py --record
 
-fixtures: build-quick build-asan ## store one of everything in tests/fixtures/next, after a change of a format
-	@deploy/deps.sh test
-	@$(BUILD) asan write-encodings
+fixtures: build-dev ## store one of everything in tests/fixtures/next, after a change of a format
+	@deploy/deps.sh unit test
+	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings
 	@tests/e2e/make_fixtures.py next
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
@@ -129,20 +159,19 @@ dist: deps ## build a tarball whose programs need only the C and C++ runtime and
 # Goes on where it was broken off; what fails is kept in build/failures.
 run_seeds = mkdir -p build/failures && \
   $(1)/patronus-sim --seeds $(SEEDS) --jobs $(JOBS) --keep-failures build/failures --resume build/seeds-$(SEEDS)
-sim: build-mutants ## run simulator seeds, SEEDS=1..5000; continues where it was stopped
-	@$(call run_seeds,$(MUTANTS))
+sim: build-sim ## run simulator seeds, SEEDS=1..5000; continues where it was stopped
+	@$(call run_seeds,$(DEV))
 
 SCENARIO ?= sim/scenarios/network-partition.scenario
-sim-demo: deps ## run a scenario file in the simulator and draw it as a page; SCENARIO=FILE, SEED=1
-	@$(BUILD) mutants patronus-sim
+sim-demo: build-sim ## run a scenario file in the simulator and draw it as a page; SCENARIO=FILE, SEED=1
 	@mkdir -p build && rm -f build/sim-demo.html
-	@$(MUTANTS)/patronus-sim --scenario '$(SCENARIO)' --seed $(or $(SEED),1) --transcript --html build/sim-demo.html; \
+	@$(DEV)/patronus-sim --scenario '$(SCENARIO)' --seed $(or $(SEED),1) --transcript --html build/sim-demo.html; \
 	  status=$$?; [ ! -e build/sim-demo.html ] || echo "Open this page in a browser: $(CURDIR)/build/sim-demo.html"; exit $$status
 
 # Where the simulator's time goes. Options in PROFILE, such as PROFILE='--long --seeds 1..10'.
-sim-profile: build-mutants ## where the simulator spends its time
+sim-profile: build-sim ## where the simulator spends its time
 	@deploy/deps.sh profile
-	@bench/sim_profile.py $(MUTANTS)/patronus-sim $(PROFILE)
+	@bench/sim_profile.py $(DEV)/patronus-sim $(PROFILE)
 
 # Which lines the simulator's seeds reach. Options in COVERAGE, such as COVERAGE='--show core/raft/log.cpp'.
 COVERED := build-coverage
@@ -172,8 +201,8 @@ swarm: build-swarm ## like sim, for tens of thousands of seeds: builds longer, r
 	@$(call run_seeds,$(SWARM)/bolt)
 
 # Takes each protection out in turn: how many seeds until the simulator notices.
-mutants: build-mutants ## take out each protection in turn; the simulator must notice
-	@python3 tests/sim/mutants_test.py $(MUTANTS)/patronus-sim
+mutants: build-sim ## take out each protection in turn; the simulator must notice
+	@python3 tests/sim/mutants_test.py $(DEV)/patronus-sim
 
 bench: ## measure beside etcd and Redis, in the same run; BENCH=--help
 	@deploy/deps.sh build bench
@@ -251,7 +280,7 @@ testssl: build-nodes ## run testssl.sh against a node and HAProxy
 	@deploy/deps.sh run testssl
 	@tests/deploy/testssl.sh
 
-# Hostile clients against three nodes, while an administrator must be served throughout. `make test-full` does it for a moment.
+# Hostile clients against three nodes, while an administrator must be served throughout. .ci/run does it for a moment.
 attack: build-nodes ## hostile clients against three nodes for SECONDS=60
 	@deploy/deps.sh test
 	@tests/e2e/attack.py --seconds $(or $(SECONDS),60)
@@ -277,24 +306,19 @@ bench-memory: ## memory of three nodes with a million keys, beside Redis and etc
 
 # Each target for FUZZ_SECONDS, with the sanitizers; a finding ends it.
 FUZZ_SECONDS ?= 60
-fuzz: ## run each fuzz target for FUZZ_SECONDS=60
-	@deploy/deps.sh build fuzz
-	@$(BUILD) fuzz codec_fuzz wal_fuzz peer_fuzz http_fuzz json_fuzz jwt_fuzz cookies_fuzz snapshot_fuzz probe_fuzz frames_fuzz redis_fuzz script_fuzz sheet_fuzz grpc_fuzz login_fuzz
-	@set -e; for target in codec wal peer http json jwt cookies snapshot probe frames redis script sheet grpc login; do mkdir -p build-fuzz/corpus/$$target; \
-	  echo "== $$target, $(FUZZ_SECONDS) s"; \
-	  build-fuzz/$${target}_fuzz -max_total_time=$(FUZZ_SECONDS) -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
-	    -len_control=0 -artifact_prefix=build-fuzz/ build-fuzz/corpus/$$target 2> build-fuzz/$$target.log || { tail -40 build-fuzz/$$target.log; exit 1; }; \
-	  grep -E 'number_of_executed_units|cov:' build-fuzz/$$target.log | tail -2; done
+fuzz: build-fuzz ## run each fuzz target for FUZZ_SECONDS=60
+	@fuzz/run.sh $(FUZZ_SECONDS) $(patsubst fuzz/%_fuzz.cpp,%,$(wildcard fuzz/*_fuzz.cpp))
 
 # Whole clusters under libFuzzer, whose inputs are the simulator's tapes: when it finds each of ten mutants, beside
 # random seeds in the same time. Options (fuzz/tapes.py --help) come in TAPES, such as TAPES='--seconds 60'.
-fuzz-tapes: build-mutants ## let libFuzzer drive whole simulated clusters; TAPES=--help
+fuzz-tapes: build-sim ## let libFuzzer drive whole simulated clusters; TAPES=--help
 	@deploy/deps.sh build fuzz
 	@$(BUILD) fuzz-tapes tape_fuzz
-	@fuzz/tapes.py build-fuzz-tapes/tape_fuzz $(MUTANTS)/patronus-sim $(TAPES)
+	@fuzz/tapes.py build-fuzz-tapes/tape_fuzz $(DEV)/patronus-sim $(TAPES)
 
 run: deps ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, ETCD=1, DEMO=1
-	@$(call provide,quick,$(NODES),build/ has the programs with light optimisation. For production use make package or make dist.)
+	@deploy/deps.sh dev
+	@$(call provide,dev,$(NODES),build/ has the programs of the development build. For production use make package or make dist.)
 	@deploy/deps.sh run
 	@deploy/local.sh run
 
@@ -304,7 +328,7 @@ example: ## start the application in deploy/example on three ports, beside `make
 start: ## start the nodes of `make run` that are stopped, or NODE=...
 	@deploy/local.sh start $(NODE)
 
-stop: ## stop them
+stop: ## stop the nodes of `make run`
 	@deploy/local.sh stop
 
 restart: ## drain and restart NODE=...
@@ -315,7 +339,7 @@ format: ## format the C++ code
 	@git ls-files '*.h' '*.cpp' | xargs clang-format-19 -i
 
 # clang-tidy is told how clang would compile, by a build directory of its own that is only configured.
-lint-quick: LINT_OPTIONS := --tidy-max 0
+lint-quick: LINT_OPTIONS := --tidy-since $(file < tests/lint/tidy_baseline)
 lint lint-quick: deps
 	@deploy/deps.sh unit lint
 	@UNITY=OFF $(BUILD) lint

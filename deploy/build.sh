@@ -16,6 +16,10 @@ command -v cmake >/dev/null || { echo "cmake is missing; install version 3.25 or
 if [ ! -e "build-$preset/build.ninja" ] && { [ -e "build-$preset/Makefile" ] || ! command -v ninja >/dev/null; }; then
   options+=(-G "Unix Makefiles")
 fi
+# make run must also work on a system without clang 19. Another compiler may have other warnings.
+if [ "$preset" = dev ] && ! command -v clang++-19 >/dev/null; then
+  options+=("-DCMAKE_C_COMPILER=${CC:-cc}" "-DCMAKE_CXX_COMPILER=${CXX:-c++}" -DPATRONUS_WERROR=OFF)
+fi
 
 # With huge pages for its heap, clang is a tenth faster.
 export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1}

@@ -11,7 +11,8 @@ declare -A groups=(
   [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libnghttp2-dev libprotozero-dev libjemalloc-dev libutf8proc-dev libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev libjs-chart.js esbuild"
   [image]="tini ca-certificates"
   [run]="curl haproxy"
-  [unit]="clang-19 libclang-rt-19-dev llvm-19 libgtest-dev librapidcheck-dev"
+  [dev]="clang-19"
+  [unit]="clang-19 libgtest-dev librapidcheck-dev"
   [test]="iproute2 jq procps haproxy nginx caddy faketime apache2-utils openssl python3 pyflakes3 python3-yaml python3-redis redis-server redis-tools ruby-sidekiq php-cli php-redis etcd-server etcd-client python3-grpcio patroni python3-etcd python3-psycopg2 postgresql chromium fonts-inter oathtool zbar-tools dnsmasq-base prometheus docker-compose yamllint systemd zsh fish"
   [asan]="clang-19 libclang-rt-19-dev llvm-19"
   [swarm]="python3 lld-19 bolt-19 libbolt-19-dev"
@@ -29,7 +30,7 @@ declare -A groups=(
   [fuzz]="clang-19 libclang-rt-19-dev llvm-19"
   [releases]="pkg-config zlib1g-dev libspdlog-dev"
   [profile]="python3 linux-perf"
-  [lint]="git clang-19 clang-format-19 clang-tidy-22 shellcheck python3 flake8 mypy"
+  [lint]="git clang-19 clang-format-19 shellcheck python3 flake8 mypy"
 )
 
 missing=()
@@ -40,10 +41,7 @@ for group in "$@"; do
 done
 # Tests take real programs from npm, wherever that comes from; Debian's package of it is large.
 if [[ " $* " =~ \ (test|lint)\  ]] && ! command -v npm >/dev/null; then missing+=(npm); fi
-# Debian 12 has version 1.20, which can't read deploy/kubernetes.
-if [[ " $* " == *" test "* ]] && ! command -v kubectl >/dev/null; then
-  echo "kubectl is missing, so the Kubernetes manifests will NOT be tested. Install version 1.29 or later: https://kubernetes.io/docs/tasks/tools" >&2
-fi
+if [[ " $* " == *" lint "* ]] && ! command -v clang-tidy-22 clang-tidy-19 >/dev/null; then missing+=(clang-tidy-22); fi
 [ ${#missing[@]} -eq 0 ] && exit 0
 
 as_root=()
@@ -59,6 +57,8 @@ fi
 echo "Installing ${missing[*]}"
 # The lists may be old or absent on a fresh machine; services must not start by themselves.
 "${as_root[@]}" apt-get update -qq
+# Debian 12 has version 22 only among its security updates, which a system from debootstrap doesn't know.
+apt-cache show clang-tidy-22 >/dev/null 2>&1 || missing=("${missing[@]/clang-tidy-22/clang-tidy-19}")
 policy=/usr/sbin/policy-rc.d
 made_policy=
 if [ ! -e "$policy" ]; then

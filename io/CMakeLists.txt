@@ -92,19 +92,33 @@ if(NOT PATRONUS_SANITIZE)
   target_link_libraries(patronus_heap INTERFACE lib::jemalloc)
 endif()
 
-# Resets what a process inherits from its parent. Every program calls it first.
-add_library(patronus_process STATIC process_state.cpp)
+# What every program has: its version, and a reset of what a process inherits from its parent.
+add_library(patronus_process STATIC process_state.cpp version.cpp)
+target_compile_definitions(patronus_process PRIVATE PATRONUS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(patronus_process PRIVATE patronus_options)
 
-# The driver and everything it runs, shared by production and the simulator.
-file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS api/*.cpp clients/*.cpp driver/*.cpp etcd/*.cpp etcd/rpc/*.cpp gateway/*.cpp
-  http/server/*.cpp metrics/*.cpp oidc/*.cpp peer/*.cpp redis/*.cpp status/*.cpp streams/*.cpp web/*.cpp)
+# What the servers of all protocols share: callers, connections, streams, status and metrics.
+file(GLOB GATEWAY_SOURCES CONFIGURE_DEPENDS clients/*.cpp gateway/*.cpp metrics/*.cpp status/*.cpp streams/*.cpp)
+add_library(patronus_gateway STATIC ${GATEWAY_SOURCES})
+target_link_libraries(patronus_gateway PRIVATE patronus_options lib::prometheus-cpp
+  PUBLIC patronus_auth patronus_grpc patronus_sdwan patronus_websocket)
+
+# The operations of the HTTP and etcd APIs, which are in one table, and the dashboard's files.
+file(GLOB API_SOURCES CONFIGURE_DEPENDS api/*.cpp etcd/*.cpp oidc/*.cpp web/*.cpp)
+add_library(patronus_api STATIC ${API_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
+target_include_directories(patronus_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+target_link_libraries(patronus_api PRIVATE patronus_options lib::qrencode
+  PUBLIC patronus_gateway patronus_findings patronus_history patronus_offsite patronus_redis patronus_sheets patronus_snapshot)
+
+file(GLOB REDIS_SERVER_SOURCES CONFIGURE_DEPENDS redis/*.cpp)
+add_library(patronus_redis_server STATIC ${REDIS_SERVER_SOURCES})
+target_link_libraries(patronus_redis_server PRIVATE patronus_options PUBLIC patronus_gateway patronus_redis)
+
+# The driver with its servers and its links to other nodes, shared by production and the simulator.
+file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS driver/*.cpp etcd/rpc/*.cpp http/server/*.cpp peer/*.cpp)
 list(FILTER DRIVER_SOURCES EXCLUDE REGEX "peer/session\\.cpp$")
-add_library(patronus_driver STATIC ${DRIVER_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
-target_include_directories(patronus_driver PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(patronus_driver PRIVATE patronus_options lib::prometheus-cpp lib::qrencode
-  PUBLIC patronus_core patronus_peer patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_auth patronus_config patronus_sdwan patronus_findings
-  patronus_offsite patronus_snapshot patronus_history patronus_sheets)
+add_library(patronus_driver STATIC ${DRIVER_SOURCES})
+target_link_libraries(patronus_driver PRIVATE patronus_options PUBLIC patronus_api patronus_peer patronus_redis_server)
 
 file(GLOB CONFIG_SOURCES CONFIGURE_DEPENDS config/*.cpp)
 add_library(patronus_config STATIC ${CONFIG_SOURCES})
@@ -159,7 +173,6 @@ target_link_libraries(patronus_ctl PRIVATE patronus_options patronus_process lib
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
 function(patronus_program NAME MAIN)
   add_library(${NAME}_main OBJECT ${MAIN})
-  target_compile_definitions(${NAME}_main PRIVATE PATRONUS_VERSION="${PROJECT_VERSION}")
   target_link_libraries(${NAME}_main PRIVATE patronus_options lib::cli11 patronus_process ${ARGN})
   add_executable(${NAME})
   target_link_libraries(${NAME} PRIVATE ${NAME}_main)
@@ -173,9 +186,9 @@ patronus_program(patronusd patronusd.cpp patronus_heap patronus_uv patronus_dev)
 patronus_program(patronusctl patronusctl/main.cpp patronus_ctl)
 
 patronus_header_set(driver_headers ${STANDARD_HEADERS} io/driver/driver.h io/api/body.h io/api/call.h io/json/writer.h LIBRARIES lib::picojson)
-patronus_header_set(ctl_headers ${STANDARD_HEADERS} io/patronusctl/commands.h io/patronusctl/verbs.h LIBRARIES lib::picojson lib::cli11)
+patronus_header_set(ctl_headers ${STANDARD_HEADERS} <CLI/CLI.hpp> io/patronusctl/commands.h io/patronusctl/verbs.h LIBRARIES lib::picojson lib::cli11)
 patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_findings patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_config patronus_node_settings patronus_offsite patronus_dev)
-patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
-patronus_precompile(driver_headers patronus_driver patronus_uv)
-patronus_precompile(ctl_headers patronus_ctl)
+patronus_precompile(node_headers patronus_gateway patronus_redis_server patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
+patronus_precompile(driver_headers patronus_api patronus_driver patronus_uv patronusd_main)
+patronus_precompile(ctl_headers patronus_ctl patronusctl_main)

@@ -32,6 +32,7 @@
 #include "io/uv/script_child.h"
 #include "io/uv/server.h"
 #include "io/uv/service_notifier.h"
+#include "io/version.h"
 
 namespace patronus {
 namespace {
@@ -150,7 +151,7 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
                std::to_string(data.directory.recovered.hard.term.value) +
                ", the checkpoint holds all up to entry " + std::to_string(data.state.store.applied().value));
   uv::Server server(loaded.config, std::move(loaded.certificates), std::move(data), std::move(database),
-                    random_word(), PATRONUS_VERSION);
+                    random_word(), kProgramVersion);
   server.watch_settings(std::move(sources));
   const int exit_code = server.run();
   if (!server.begins_again()) return exit_code;
@@ -178,7 +179,7 @@ int run(int argc, char** argv) {
       "patronusd: one node of a highly available dashboard.\n"
       "Settings come from flags, then the environment (also PATRONUS_X_FILE), then --config, then defaults.",
       "patronusd");
-  app.set_version_flag("--version", std::string("patronusd ") + PATRONUS_VERSION);
+  app.set_version_flag("--version", std::string("patronusd ") + kProgramVersion);
   std::string config_file;
   CLI::Option* config = app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
   bool is_dev = false;

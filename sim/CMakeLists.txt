@@ -1,6 +1,11 @@
 # The simulated world around the production driver. In a build with PATRONUS_MUTANTS, one protection can be switched
 # off at run time. Other builds contain no code for that.
 
+# The only code that can set a test hook. Test programs link it too; patronusd and patronusctl must not.
+file(GLOB HOOK_SOURCES CONFIGURE_DEPENDS hooks/*.cpp)
+add_library(patronus_sim_hooks STATIC ${HOOK_SOURCES})
+target_link_libraries(patronus_sim_hooks PRIVATE patronus_options PUBLIC patronus_base)
+
 # Cryptography that depends only on a seed. Unit tests use it too.
 add_library(patronus_sim_crypto STATIC world/sim_crypto.cpp)
 target_link_libraries(patronus_sim_crypto PRIVATE patronus_options PUBLIC patronus_auth)
@@ -30,7 +35,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_S
 file(READ page/page.html PAGE)
 configure_file(page/page_text.inc.in ${CMAKE_CURRENT_BINARY_DIR}/page_text.inc @ONLY)
 file(GLOB_RECURSE SIM_SOURCES CONFIGURE_DEPENDS *.cpp)
-list(FILTER SIM_SOURCES EXCLUDE REGEX "/sim/(main|world/sim_crypto|world/script_process|workload/authenticator|workload/grpc_call|model/.*)\\.cpp$")
+list(FILTER SIM_SOURCES EXCLUDE REGEX "/sim/(main|world/sim_crypto|world/script_process|workload/authenticator|workload/grpc_call|hooks/.*|model/.*)\\.cpp$")
 # Lists the function of each file that makes its group of trials.
 set(GROUPS "")
 foreach(FILE ${SIM_SOURCES})
@@ -43,7 +48,7 @@ file(CONFIGURE OUTPUT groups.inc CONTENT "${GROUPS}")
 add_library(patronus_simulation STATIC ${SIM_SOURCES})
 target_include_directories(patronus_simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(patronus_simulation PRIVATE patronus_options patronus_storage patronus_secrets PUBLIC patronus_driver patronus_sim_crypto
-  patronus_sim_scripts patronus_sim_grpc patronus_sim_authenticator patronus_sim_model)
+  patronus_sim_hooks patronus_sim_scripts patronus_sim_grpc patronus_sim_authenticator patronus_sim_model)
 add_executable(patronus-sim main.cpp)
 target_link_libraries(patronus-sim PRIVATE patronus_options lib::cli11 patronus_simulation Threads::Threads)
 # The simulator allocates much and often: with this allocator it is a quarter faster.
@@ -51,5 +56,5 @@ if(NOT PATRONUS_SANITIZE)
   target_link_libraries(patronus-sim PRIVATE lib::jemalloc)
 endif()
 patronus_header_set(simulation_headers ${STANDARD_HEADERS} sim/world/world.h sim/scenarios/procedures/trials.h LIBRARIES lib::picojson)
-patronus_precompile(standard_headers patronus_sim_crypto patronus_sim_grpc patronus_sim_authenticator patronus_sim_model)
+patronus_precompile(standard_headers patronus_sim_hooks patronus_sim_crypto patronus_sim_grpc patronus_sim_authenticator patronus_sim_model)
 patronus_precompile(simulation_headers patronus_simulation patronus-sim)

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "sim/hooks/hooks.h"
 #include "sim/page/html.h"
 #include "sim/page/transcript.h"
 #include "sim/runs/minimiser.h"
@@ -285,8 +286,8 @@ int run(int argc, char** argv) {
   }
 #ifdef PATRONUS_MUTANTS
   if (const std::string& mutant = options.mutant; !mutant.empty()) {
-    active_mutant = mutant_by_name(mutant);
-    if (active_mutant == Mutant::kNone) {
+    active_mutant.set(mutant_by_name(mutant));
+    if (active_mutant.get() == Mutant::kNone) {
       std::fprintf(stderr, "patronus-sim: --mutant '%s' is unknown; there are:", mutant.c_str());
       for (const std::string_view name : mutant_names())
         std::fprintf(stderr, " %s", std::string(name).c_str());

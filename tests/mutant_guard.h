@@ -7,8 +7,8 @@ namespace patronus::test {
 
 class MutantGuard {
  public:
-  explicit MutantGuard(Mutant mutant) { active_mutant = mutant; }
-  ~MutantGuard() { active_mutant = Mutant::kNone; }
+  explicit MutantGuard(Mutant mutant) { active_mutant.set(mutant); }
+  ~MutantGuard() { active_mutant.set(Mutant::kNone); }
   MutantGuard(const MutantGuard&) = delete;
   MutantGuard& operator=(const MutantGuard&) = delete;
 };

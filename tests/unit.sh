@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# unit.sh FOLDER [FILTER] builds and runs the unit tests of a folder such as core/raft, with the sanitizers. A folder or file below it
-# means the same program. FILTER selects tests, like --gtest_filter.
+# unit.sh FOLDER [FILTER] builds and runs the unit tests of a folder such as core/raft. A folder or file below it
+# means the same program. FILTER selects tests, like --gtest_filter. With ASAN=1 they run with the sanitizers.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -13,9 +13,12 @@ if ! grep -qF "patronus_tests($tests " tests/CMakeLists.txt; then
   exit 2
 fi
 program=${tests//\//_}_tests
-deploy/build.sh asan "$program"
+preset=dev
+if [ "${ASAN:-}" = 1 ]; then preset=asan; fi
+deploy/deps.sh unit "$preset"
+deploy/build.sh "$preset" -DPATRONUS_TESTS=ON "$program"
 
 # GoogleTest gives each process its share of the tests.
 export GTEST_TOTAL_SHARDS=${JOBS:-$(nproc)}
 seq 0 $((GTEST_TOTAL_SHARDS - 1)) |
-  xargs -P 0 -I SHARE env GTEST_SHARD_INDEX=SHARE "build-asan/$program" --gtest_brief=1 --gtest_filter="${2:-*}"
+  xargs -P 0 -I SHARE env GTEST_SHARD_INDEX=SHARE "build-$preset/$program" --gtest_brief=1 --gtest_filter="${2:-*}"

@@ -3,8 +3,10 @@
 // BUGGIFY). They exist only in builds with PATRONUS_MUTANTS; elsewhere, BUGGIFY(x) is the constant false.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <string_view>
+
+#include "core/base/test_hook.h"
 
 namespace patronus {
 
@@ -47,10 +49,9 @@ class Rarities {
 };
 
 // Set for the simulated world that runs on this thread. Null: no rare events.
-extern constinit thread_local Rarities* rarities;
+extern constinit thread_local TestHook<Rarities*> rarities;
 #define BUGGIFY(turn) \
-  (::patronus::rarities != nullptr && ::patronus::rarities->comes(::patronus::RareTurn::turn))
-std::string_view rare_turn_name(RareTurn turn);
+  (::patronus::rarities.get() != nullptr && ::patronus::rarities.get()->comes(::patronus::RareTurn::turn))
 #else
 #define BUGGIFY(turn) false
 #endif

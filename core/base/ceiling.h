@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "core/base/test_hook.h"
+
 namespace patronus {
 
 enum class Ceiling : uint8_t {
@@ -31,10 +33,10 @@ using Ceilings = std::array<size_t, kCeilings>;  // 0: the same limit as in prod
 
 #ifdef PATRONUS_MUTANTS
 // Set for the simulated world that runs on this thread. Null: production's limits.
-inline thread_local const Ceilings* ceilings = nullptr;
+extern constinit thread_local TestHook<const Ceilings*> ceilings;
 
 inline size_t ceiling(Ceiling which, size_t limit) {
-  const size_t drawn = ceilings == nullptr ? 0 : (*ceilings)[static_cast<size_t>(which)];
+  const size_t drawn = ceilings.get() == nullptr ? 0 : (*ceilings.get())[static_cast<size_t>(which)];
   return drawn == 0 ? limit : drawn;
 }
 #define CEILING(which, limit) ::patronus::ceiling(::patronus::Ceiling::which, limit)

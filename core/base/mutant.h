@@ -2,9 +2,7 @@
 // only in builds with PATRONUS_MUTANTS; elsewhere, MUTANT(x) is the constant false.
 #pragma once
 
-#include <string>
-#include <string_view>
-#include <vector>
+#include "core/base/test_hook.h"
 
 namespace patronus {
 
@@ -181,12 +179,8 @@ enum class Mutant {
 };
 
 #ifdef PATRONUS_MUTANTS
-extern Mutant active_mutant;
-#define MUTANT(name) (::patronus::active_mutant == ::patronus::Mutant::name)
-// The mutant with this name, or kNone if there is none.
-Mutant mutant_by_name(std::string_view name);
-// All names except that of kNone. kVoteTwice is called vote-twice.
-std::vector<std::string> mutant_names();
+extern TestHook<Mutant> active_mutant;
+#define MUTANT(name) (::patronus::active_mutant.get() == ::patronus::Mutant::name)
 #else
 #define MUTANT(name) false
 #endif

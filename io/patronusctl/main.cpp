@@ -18,6 +18,7 @@
 #include "io/patronusctl/surroundings.h"
 #include "io/patronusctl/usage.h"
 #include "io/process_state.h"
+#include "io/version.h"
 
 namespace patronus::ctl {
 namespace {
@@ -136,7 +137,7 @@ int run(int argc, char** argv) {
       "patronusctl: operates a Patronus cluster.\n"
       "Exit codes: 0 ok, 1 error, 2 usage, 3 degraded, 4 no quorum,\n5 not allowed, 6 conflict.",
       "patronusctl");
-  app.set_version_flag("--version", std::string("patronusctl ") + PATRONUS_VERSION);
+  app.set_version_flag("--version", std::string("patronusctl ") + kProgramVersion);
   app.require_subcommand(1);
   app.fallthrough();
   Format format = Format::kTable;

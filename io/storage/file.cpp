@@ -32,10 +32,6 @@ bool is_over_quota(const std::string& path) {
   return error == EDQUOT || error == ENOSPC;
 }
 
-#ifdef PATRONUS_MUTANTS
-bool is_declared_full(const std::string& path) { return ::access((path + ".full").c_str(), F_OK) == 0; }
-#endif
-
 bool is_want_of_descriptors() { return errno == EMFILE || errno == ENFILE; }
 
 bool has_descriptors() {

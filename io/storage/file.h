@@ -9,6 +9,8 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/test_hook.h"
+
 namespace patronus {
 
 class File {
@@ -74,8 +76,11 @@ class File {
 // quota, and SQLite and LMDB report it as an I/O error.
 [[nodiscard]] bool is_over_quota(const std::string& path);
 #ifdef PATRONUS_MUTANTS
-// Whether writes to this file fail as on a full disk. Tests say so by creating an empty file PATH.full.
-[[nodiscard]] bool is_declared_full(const std::string& path);
+inline constinit TestHook<bool (*)(const std::string& path)> full_disk_check;
+// Whether a test lets writes to this file fail as on a full disk.
+[[nodiscard]] inline bool is_declared_full(const std::string& path) {
+  return full_disk_check.get() != nullptr && full_disk_check.get()(path);
+}
 #else
 constexpr bool is_declared_full(const std::string&) { return false; }
 #endif

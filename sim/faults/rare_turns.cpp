@@ -1,5 +1,7 @@
 #include "sim/faults/rare_turns.h"
 
+#include "sim/hooks/hooks.h"
+
 #ifdef PATRONUS_MUTANTS
 namespace patronus::sim {
 namespace {
@@ -9,17 +11,17 @@ constexpr uint32_t kRest = 8;
 
 }  // namespace
 
-RareTurns::RareTurns(const Profile& profile, Tape& tape) : before_(rarities) {
+RareTurns::RareTurns(const Profile& profile, Tape& tape) : before_(rarities.get()) {
   for (size_t i = 0; i < kRareTurns; ++i) {
     if (profile.rare_turns[i] == 0) continue;
     turns_[i].gap = profile.rare_turns[i];
     turns_[i].track = &tape.track("rare-" + std::string(rare_turn_name(static_cast<RareTurn>(i))));
     draw(turns_[i]);
   }
-  rarities = this;
+  rarities.set(this);
 }
 
-RareTurns::~RareTurns() { rarities = before_; }
+RareTurns::~RareTurns() { rarities.set(before_); }
 
 void RareTurns::draw(Turn& turn) {
   turn.left = turn.track->choose(2 * turn.gap);
@@ -39,17 +41,17 @@ bool RareTurns::comes(RareTurn which) {
 void TurnLog::record() {
   turns_.clear();
   repeats_ = false;
-  if (!std::exchange(is_on_, true)) before_ = std::exchange(rarities, static_cast<Rarities*>(this));
+  if (!std::exchange(is_on_, true)) before_ = rarities.set(this);
 }
 
 void TurnLog::repeat() {
   next_ = 0;
   repeats_ = true;
-  if (!std::exchange(is_on_, true)) before_ = std::exchange(rarities, static_cast<Rarities*>(this));
+  if (!std::exchange(is_on_, true)) before_ = rarities.set(this);
 }
 
 void TurnLog::stop() {
-  if (std::exchange(is_on_, false)) rarities = before_;
+  if (std::exchange(is_on_, false)) rarities.set(before_);
 }
 
 bool TurnLog::comes(RareTurn which) {

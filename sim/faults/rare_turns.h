@@ -19,8 +19,8 @@ namespace patronus::sim {
 class LowCeilings {
  public:
 #ifdef PATRONUS_MUTANTS
-  explicit LowCeilings(const Ceilings& drawn) : before_(ceilings) { ceilings = &drawn; }
-  ~LowCeilings() { ceilings = before_; }
+  explicit LowCeilings(const Ceilings& drawn) : before_(ceilings.set(&drawn)) {}
+  ~LowCeilings() { ceilings.set(before_); }
 
  private:
   const Ceilings* before_;

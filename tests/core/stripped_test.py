@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""What production runs has no trace of what test builds have: no protection can be taken out, no rare turn made common."""
+"""stripped_test.py PROGRAM...: what production runs has no trace of test hooks, so no protection can be taken out and no rare turn
+made common. With --development first, the programs may read hooks, but have no code that sets one."""
 
 import pathlib
 import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+SETTER = r"8TestHookI\w+3setE"  # the symbol of TestHook::set()
+MARK = "this program has test hooks"  # core/base/test_hook.cpp
 
 
 def names_in(source: str, pattern: str) -> list[str]:
@@ -17,16 +20,18 @@ def names_in(source: str, pattern: str) -> list[str]:
 
 def main() -> int:
     mutants = ["Mutant::" + name for name in names_in("core/base/mutant.h", r"^  (k\w+),")]
-    names = mutants + names_in("core/base/buggify.cpp", r'"([a-z]+(?:-[a-z]+)+)"')
-    of_tests, of_production = (pathlib.Path(path).read_bytes() for path in sys.argv[1:3])
-    missing = [name for name in names if name.encode() not in of_tests]
-    left = [name for name in names if name.encode() in of_production]
-    for name in missing:
-        print(f"{name} is not in the build for tests, so that its absence elsewhere would show nothing")
-    for name in left:
-        print(f"{name} is in {sys.argv[2]}")
-    print(f"{len(names)} names, {len(left)} of them in production's binary")
-    return 1 if left or missing else 0
+    names = mutants + names_in("sim/hooks/rare_turn_names.cpp", r'"([a-z]+(?:-[a-z]+)+)"') + [SETTER]
+    programs = [path for path in sys.argv[1:] if path != "--development"]
+    if programs == sys.argv[1:]:
+        names.append(MARK)
+    simulator = (ROOT / "build-dev/patronus-sim").read_bytes()
+    faults = [f"{name} is not in the simulator, so that its absence elsewhere would show nothing"
+              for name in names if not re.search(name.encode(), simulator)]
+    for path in programs:
+        content = pathlib.Path(path).read_bytes()
+        faults += [f"{name} is in {path}" for name in names if re.search(name.encode(), content)]
+    print("\n".join(faults) or f"none of {len(names)} names is in {programs}")
+    return 1 if faults or not programs else 0
 
 
 if __name__ == "__main__":

@@ -2,44 +2,21 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 import os
 import shutil
 import subprocess
-import tarfile
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Optional
 
 from cluster import end_with_parent
-from offsite import PLACE, alone
+from offsite import node_js, package
 from waiting import wait_for
 
 # Name, version and SHA-256 of the package.
 PLAYWRIGHT = ("playwright-core", "1.66.1", "278b23535e0c0047aba3e773dc6733320afcc029d045664ee56b6e0d272ec743")
 AXE = ("axe-core", "4.14.1", "e6b0ce02b84d892e2e33e403485e7f3d6c29e2be6df65daf44d89ba564139745")
-
-
-def package(name: str, version: str, checksum: str) -> Path:
-    """The directory of a package of npm, which is downloaded if it isn't there."""
-    home = PLACE / f"{name}-{version}"
-    with alone():
-        if home.is_dir():
-            return home
-        scratch = PLACE / "scratch"
-        shutil.rmtree(scratch, ignore_errors=True)
-        scratch.mkdir()
-        got = subprocess.run(["npm", "pack", "--silent", "--fetch-retries=1", "--fetch-timeout=30000", f"{name}@{version}"],
-                             cwd=scratch, capture_output=True, text=True, check=False)
-        assert got.returncode == 0, f"{name} is needed and npm could not download it: {got.stderr[-400:]}"
-        archive = next(scratch.glob("*.tgz"))
-        found = hashlib.sha256(archive.read_bytes()).hexdigest()
-        assert found == checksum, f"{name} from npm has the SHA-256 {found}, not {checksum}; it is not used"
-        with tarfile.open(archive) as files:
-            files.extractall(scratch)
-        (scratch / "package").rename(home)
-        return home
 
 
 class Page:
@@ -91,7 +68,7 @@ class Browser:
         assert chromium, "Chromium is not installed; run deploy/deps.sh test"
         assert shutil.which("node"), "Node.js is not installed; run deploy/deps.sh test"
         driver = Path(__file__).with_name("browser.js")
-        self._process = subprocess.Popen(["node", str(driver), str(package(*PLAYWRIGHT))], stdin=subprocess.PIPE,
+        self._process = subprocess.Popen([node_js(), str(driver), str(package(*PLAYWRIGHT))], stdin=subprocess.PIPE,
                                          stdout=subprocess.PIPE, text=True, preexec_fn=end_with_parent,
                                          env={**os.environ, "CHROMIUM": chromium})
         self._pages = 0

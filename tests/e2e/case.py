@@ -11,6 +11,8 @@ from typing import Any, NoReturn, Optional
 from client import Answer
 from cluster import Cluster, binary
 
+SKIPPED = 77  # the exit code by which the suite knows that a test of the file could not run
+
 
 class Case(unittest.TestCase):
     """A test that says in one line what it saw."""
@@ -85,4 +87,9 @@ def main() -> None:
     signal.signal(signal.SIGTERM, _on_terminate)
     if not binary().exists():
         sys.exit(f"{binary()} does not exist; build it or set PATRONUSD")
-    unittest.main(module="__main__", verbosity=1)
+    result = unittest.main(module="__main__", verbosity=1, exit=False).result
+    if not result.wasSuccessful() or not (result.testsRun or result.skipped):
+        sys.exit(1)
+    for test, reason in result.skipped:
+        print(f"NOT RUN: {test}: {reason}")
+    sys.exit(SKIPPED if result.skipped else 0)

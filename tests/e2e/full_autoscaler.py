@@ -19,6 +19,7 @@ from client import Unreachable, state_path
 from cluster import ADMIN, PASSWORD
 from kubelets import OBJECTS
 from kubernetes_case import SERVICE, Balanced, KubernetesCase
+from manifests import LATER_TAG, TAG
 from metrics_api import MetricsApi, cpu_seconds
 from pods import Pod
 from replica_manifests import AUTOSCALER_FILE, DEPLOYMENT_FILE, REPLICAS, REPLICAS_DNS, allow_zero, use_replicas
@@ -217,16 +218,16 @@ class Autoscaler(KubernetesCase):
         """The drained voter comes back with the new image, and so is the canary."""
         running = set(self.replicas())
         self.plane.kubectl("rollout", "pause", f"deployment/{REPLICAS}")
-        self.kustomization.edit("newTag: 0.2.0", "newTag: 0.2.1")
+        self.kustomization.edit(f"newTag: {TAG}", f"newTag: {LATER_TAG}")
         self.apply()
         self.finish(self.start("kubectl", "drain", self.pod("dashboard-1")["spec"]["nodeName"], "--delete-emptydir-data"))
-        self.wait_for("the voter to run again", lambda: self.image_tags().get("dashboard-1") == "0.2.1")
+        self.wait_for("the voter to run again", lambda: self.image_tags().get("dashboard-1") == LATER_TAG)
         update = self.update("--canary")
         self.assertIn("2 of 3", update.output())
         self.assertEqual(update.replaced(), [])
         (left,) = self.replicas()
         self.assertEqual({one["involvedObject"]["name"] for one in self.events("Preempted")}, running - {left})
-        self.assertEqual(self.image_tags()[left], "0.2.0")
+        self.assertEqual(self.image_tags()[left], TAG)
         self.exec("dashboard-0", "patronusctl", "status")
 
 

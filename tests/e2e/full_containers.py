@@ -17,6 +17,7 @@ from client import Client
 from cluster import ADMIN, PASSWORD
 from containers import COMPOSE, IMAGE, Compose, Podman
 from haproxy import FrontClient
+from package import assert_no_test_hooks
 from ports import Ports
 from waiting import wait_for
 
@@ -55,6 +56,11 @@ class Containers(Case):
         text = self.podman.run("exec", container, "patronusctl", "-o", "json", "status", codes=(0, 1, 3, 4))
         found: dict[str, Any] = json.loads(text) if text.startswith("{") else {}
         return found
+
+    def test_the_image_has_no_test_hooks(self) -> None:
+        files = Path(self.podman.run("image", "mount", IMAGE))
+        self.addCleanup(self.podman.run, "image", "unmount", IMAGE)
+        assert_no_test_hooks(files / "usr/bin")
 
     def test_the_image_is_small_and_runs_alone(self) -> None:
         image = self.podman.inspect(IMAGE)

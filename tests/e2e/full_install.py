@@ -16,6 +16,7 @@ from typing import Any
 from case import Case, main
 from cluster import ROOT, Cluster
 from dev_node import User, takes_a_write
+from package import assert_no_test_hooks
 
 NOBODY = pwd.getpwnam("nobody")
 AS_NOBODY: dict[str, Any] = {"user": NOBODY.pw_uid, "group": NOBODY.pw_gid, "extra_groups": []}
@@ -67,6 +68,7 @@ class Install(Case):
         run("cmake", "--install", "build", "--prefix", prefix, **in_source)
         shutil.rmtree(source)
         self.assert_complete(prefix, prefix)
+        assert_no_test_hooks(prefix / "bin")
         takes_a_write(User(self.home, prefix / "bin", **AS_NOBODY))
 
     def test_tarball(self) -> None:
@@ -74,6 +76,7 @@ class Install(Case):
         run("tar", "-xf", tarball, "-C", self.home)
         prefix = self.home / tarball.name.removesuffix(".tar.gz")
         self.assert_complete(prefix, Path("/usr/local"))
+        assert_no_test_hooks(prefix / "bin")
         # Each program works without the rest of the tarball.
         programs = (prefix / "bin").rename(self.home / "somewhere else")
         shutil.rmtree(prefix)
@@ -93,6 +96,7 @@ class Install(Case):
     def test_debian_package(self) -> None:
         """tests/deploy/package_test.sh installs it on a bare system."""
         run("dpkg-deb", "-x", the_one("patronus_*.deb"), self.home / "root")
+        assert_no_test_hooks(self.home / "root/usr/bin")
         takes_a_write(User(self.home, self.home / "root/usr/bin", **AS_NOBODY))
 
     def test_newer_debian(self) -> None:
@@ -106,15 +110,17 @@ class Install(Case):
         source = self.clone(self.home / "source")
         inside = ("systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--pipe", "-D", root, f"--bind={source}:/source",
                   "--chdir=/source")
-        run(*inside, "make", "build-quick")
-        run(*inside, "cmake", "--install", "build-quick", "--prefix", "/source/installed")
+        # Its g++, which builds its packages, and not the clang that Debian 12 has too.
+        run(*inside, "deploy/deps.sh", "build")
+        run(*inside, "deploy/build.sh", "dev", "all")
+        run(*inside, "cmake", "--install", "build-dev", "--prefix", "/source/installed")
         self.assert_complete(source / "installed", Path("/source/installed"))
         self.assertIn("libllhttp.so", run(*inside, "ldd", "installed/bin/patronusd"))
         run(*inside, "--private-network", "--chdir=/source/tests/e2e", "python3", "-c",
             "import dev_node, pathlib; dev_node.takes_a_write(dev_node.User(pathlib.Path('/tmp'), pathlib.Path('/source/installed/bin')))")
         # The tests in which the versions of llhttp, libcurl and CLI11 matter most.
         for test in ("test_hostile.py", "test_patronusctl.py"):
-            run(*inside, "--private-network", "python3", f"tests/e2e/{test}")
+            run(*inside, "--private-network", "--setenv=PATRONUSD=/source/build-dev/patronusd", "python3", f"tests/e2e/{test}")
         self.saw(run(*inside, "c++", "--version").splitlines()[0])
 
 

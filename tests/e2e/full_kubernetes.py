@@ -14,7 +14,7 @@ from case import main
 from cluster import ADMIN, PASSWORD
 from kubelets import ZONE_LABEL
 from kubernetes_case import KubernetesCase
-from manifests import SOURCE
+from manifests import LATER_TAG, SOURCE, TAG
 from releases import programs_of, source_of
 
 PODS = ["dashboard-0", "dashboard-1", "dashboard-2"]
@@ -35,16 +35,16 @@ class Updates(KubernetesCase):
             if self.status()["leader"] != "dashboard-2":
                 self.exec("dashboard-0", "patronusctl", "--yes", "leader", "transfer", "--to", "dashboard-2")
             with self.load() as writing:
-                self.kustomization.edit("newTag: 0.2.0", "newTag: 0.2.1")
+                self.kustomization.edit(f"newTag: {TAG}", f"newTag: {LATER_TAG}")
                 self.apply()
                 interrupted = self.start_update("--canary")
                 self.wait_for_output(interrupted, "dashboard-1 is stopping")
                 interrupted.signal(signal.SIGINT)
                 self.finish(interrupted, 130)
                 self.assertIn("Canary: dashboard-1.", self.update("--canary").output())
-                self.assertEqual(self.image_tags(), {"dashboard-0": "0.2.0", "dashboard-1": "0.2.1", "dashboard-2": "0.2.0"})
+                self.assertEqual(self.image_tags(), {"dashboard-0": TAG, "dashboard-1": LATER_TAG, "dashboard-2": TAG})
                 self.assertEqual(self.update().replaced(), ["dashboard-0", "dashboard-2"])
-                self.assertEqual(self.image_tags(), dict.fromkeys(PODS, "0.2.1"))
+                self.assertEqual(self.image_tags(), dict.fromkeys(PODS, LATER_TAG))
                 self.assertEqual(self.update().replaced(), [])
             self.plane.kubectl("delete", "poddisruptionbudget", "dashboard")
             self.assertIn('poddisruptionbudgets.policy "dashboard" not found', self.update(exit_code=1).output())
@@ -70,12 +70,12 @@ class Updates(KubernetesCase):
                 # The drain begins before the update.
                 draining = self.start("kubectl", *drain)
                 self.wait_for("the drained pod to stop", lambda: "dashboard-0" not in self.image_tags())
-                self.kustomization.edit("newTag: 0.2.0", "newTag: 0.2.1")
+                self.kustomization.edit(f"newTag: {TAG}", f"newTag: {LATER_TAG}")
                 self.apply()
                 self.finish(draining)
                 update = self.start_update()
                 self.wait_for_output(update, "dashboard-0 is pending")
-                self.assertEqual(self.image_tags(), {"dashboard-1": "0.2.0", "dashboard-2": "0.2.0"})
+                self.assertEqual(self.image_tags(), {"dashboard-1": TAG, "dashboard-2": TAG})
 
                 # Another drain begins after the update has read the status, and before it acts.
                 checked, may_act = threading.Event(), threading.Event()
@@ -88,10 +88,10 @@ class Updates(KubernetesCase):
                 may_act.set()
                 self.wait_for_output(update, "the disruption budget keeps")
                 self.finish(draining)
-                self.assertEqual(self.image_tags(), {"dashboard-1": "0.2.0", "dashboard-2": "0.2.0"})
+                self.assertEqual(self.image_tags(), {"dashboard-1": TAG, "dashboard-2": TAG})
                 self.plane.kubectl("uncordon", machine)
                 self.finish(update)
-            self.assertEqual(self.image_tags(), dict.fromkeys(PODS, "0.2.1"))
+            self.assertEqual(self.image_tags(), dict.fromkeys(PODS, LATER_TAG))
         self.saw(f"two drains, never fewer than two pods: {len(writing.written)} writes, all at the first attempt")
 
     def test_a_failed_update_stops_at_one_pod_and_can_be_undone(self) -> None:
@@ -143,7 +143,7 @@ class Move(KubernetesCase):
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, ROLLING_TAG))
                 self.exec("dashboard-0", "env", f"PATRONUS_PASSWORD={PASSWORD}", "patronusctl", "login", "--email", ADMIN)
                 self.assertCountEqual(self.finish(update).replaced(), PODS)
-            self.assertEqual(self.image_tags(), dict.fromkeys(PODS, "0.2.0"))
+            self.assertEqual(self.image_tags(), dict.fromkeys(PODS, TAG))
         self.saw(f"from release {ROLLING_RELEASE} and its manifests: {len(writing.written)} writes, all at the first attempt")
 
 

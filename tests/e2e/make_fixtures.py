@@ -137,7 +137,7 @@ def store_files(home: Path, release: str) -> dict[str, Any]:
 
 def encodings(release: str) -> str:
     if release == NEXT:
-        return subprocess.run([str(ROOT / "build-asan/write-encodings")], capture_output=True, text=True, check=True).stdout
+        return subprocess.run([str(ROOT / "build-dev/write-encodings")], capture_output=True, text=True, check=True).stdout
     source = source_of(release)
     program = source / "write-encodings"
     libraries = [source / "build/core" / f"libpatronus_{name}.a" for name in ("core", "raft", "base")]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -12,9 +13,13 @@ import yaml
 
 from certificates import run_ctl
 from cluster import ROOT
-from offsite import installed
+from control_plane import kubernetes_programs
+from offsite import installed, node_js
+from releases import version_of
 
 SOURCE = ROOT / "deploy" / "kubernetes"
+TAG = version_of(ROOT)
+LATER_TAG = f"{TAG}-later"
 NODES = [f"dashboard-{number}" for number in range(7)]
 NAMES = "dashboard,dashboard.patronus.svc,*.dashboard-nodes.patronus.svc,localhost,127.0.0.1"
 CHECK = """
@@ -28,6 +33,12 @@ const objects = JSON.parse(require('fs').readFileSync(0));
 })().catch(error => { console.error(error.message); process.exit(1); });
 """
 Manifest = dict[str, Any]
+
+
+def provide_kubectl() -> None:
+    """Takes conda-forge's if the machine has none."""
+    if shutil.which("kubectl") is None:
+        os.environ["PATH"] += f"{os.pathsep}{kubernetes_programs()}"
 
 
 class Kustomization:
@@ -73,7 +84,7 @@ def check(manifests: Sequence[Manifest]) -> None:
         for name, value in one.get("data", {}).items():
             one["data"][name] = "".join(value.split())
     home = installed("kubernetes-models", "5.1.0")
-    done = subprocess.run(["node", "-e", CHECK], input=json.dumps(manifests), capture_output=True, text=True, cwd=home, timeout=120)
+    done = subprocess.run([node_js(), "-e", CHECK], input=json.dumps(manifests), capture_output=True, text=True, cwd=home, timeout=120)
     assert done.returncode == 0, done.stderr
     stateful = find(manifests, "StatefulSet")
     done = subprocess.run(["kubectl", "set", "env", "--local", "-f", "-", "-o", "json", "CHECKED=yes"], input=json.dumps(stateful),

@@ -8,9 +8,10 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from browser import AXE, Browser, Page, package
+from browser import AXE, Browser, Page
 from case import Case
 from cluster import ADMIN, PASSWORD, Cluster, Node, binary, clean_environment
+from offsite import package
 from waiting import wait_for
 
 CTL = os.environ.get("PATRONUSCTL") or str(binary().with_name("patronusctl"))

@@ -12,7 +12,7 @@ from cluster import ROOT, Node
 from operators import DEGRADED, Ctl, Operator
 from waiting import wait_for
 
-TOOLS = ROOT / "build-asan"  # `make test-full` builds them
+TOOLS = ROOT / "build-dev"  # `make build-tests` builds them
 
 
 def state_component(node: Node) -> dict[str, str]:

@@ -180,10 +180,10 @@ class Findings(Ctl):
             self.assertIn(f"{third} runs twice", seen.wait("same_id")["text"])
             twin.kill()
 
-            # The same program, but for its version. Always the usual build: in the optimised one that isn't a string.
+            # The same program, but for its version. Always the development build: in an optimised one that isn't a string.
             version = third.ask("GET", "/health").json()["version"].encode()
             upgraded = cluster.directory / "upgraded"
-            upgraded.write_bytes((ROOT / "build" / "patronusd").read_bytes().replace(version + b"\0", version[:-1] + b"x\0"))
+            upgraded.write_bytes((ROOT / "build-dev" / "patronusd").read_bytes().replace(version + b"\0", version[:-1] + b"x\0"))
             upgraded.chmod(0o755)
             for program, then in ((upgraded, seen.wait), (None, seen.wait_gone)):
                 self.assertEqual(third.terminate(), 0)

@@ -11,12 +11,12 @@ import tempfile
 from pathlib import Path
 
 from case import Case, main
-from manifests import SOURCE, Kustomization, check, find, secrets
+from manifests import SOURCE, Kustomization, check, find, provide_kubectl, secrets
 from programs import require_program
 
 
 def setUpModule() -> None:
-    require_program("kubectl", "it renders the manifests. Debian 12 has one that is too old; install 1.29 or later")
+    provide_kubectl()
 
 
 class Manifests(Case):

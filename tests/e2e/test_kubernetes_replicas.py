@@ -9,13 +9,12 @@ import tempfile
 from pathlib import Path
 
 from case import Case, main
-from manifests import SOURCE, Kustomization, Manifest, check, find, secrets
-from programs import require_program
+from manifests import SOURCE, Kustomization, Manifest, check, find, provide_kubectl, secrets
 from replica_manifests import REPLICAS, use_replicas
 
 
 def setUpModule() -> None:
-    require_program("kubectl", "it renders the manifests. Debian 12 has one that is too old; install 1.29 or later")
+    provide_kubectl()
 
 
 class Rendered:

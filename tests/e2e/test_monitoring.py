@@ -61,7 +61,7 @@ class Files(Case):
     def test_every_alert_is_tested(self) -> None:
         """With the durations of production, and with its fault in a real cluster."""
         alerts = set(re.findall(r"- alert: (\w+)", (SHIPPED / "alerts.yml").read_text()))
-        for tests in ([SHIPPED / "alerts_test.yml"], [Path(__file__).with_name(name) for name in ("test_alerts.py", "full_postgres.py")]):
+        for tests in ([SHIPPED / "alerts_test.yml"], [Path(__file__).with_name(name) for name in ("test_alerts.py", "test_postgres_failover.py")]):
             text = " ".join(path.read_text() for path in tests)
             self.assertEqual(alerts - set(re.findall(r"\w+", text)), set(), f"{tests[0].name} lacks them")
         self.saw(f"{len(alerts)} alerts")

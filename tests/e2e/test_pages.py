@@ -14,12 +14,12 @@ from pathlib import Path
 from typing import Optional
 
 from balanced import BalancedCluster
-from browser import AXE, Browser, Page, package
+from browser import AXE, Browser, Page
 from case import Case, main
 from client import Client, state_path
 from cluster import ADMIN, PASSWORD, ROOT, Node, end_with_parent
 from haproxy import haproxy
-from offsite import Beside
+from offsite import Beside, package
 from pages_case import WORKS, PagesCase, log_in
 from ports import Ports
 from waiting import wait_for

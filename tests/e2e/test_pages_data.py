@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The dashboard's locks, folders, editor, namespaces, tokens, invitations and snapshots. full_pages_data.py has the longer tests."""
+"""The dashboard's locks, folders, editor, namespaces, tokens, invitations and snapshots. test_pages_commands.py has the longer tests."""
 
 from __future__ import annotations
 

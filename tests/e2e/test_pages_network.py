@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The dashboard's alarms, map, charts, imports and site form. full_pages_network.py has the longer tests."""
+"""The dashboard's alarms, map, charts, imports and site form. test_pages_switches.py has the longer tests."""
 
 from __future__ import annotations
 

@@ -12,13 +12,14 @@ import subprocess
 import sys
 from pathlib import Path
 
-from new_files import has_commit, new_files
+from new_files import changed_since, has_commit, new_files
 from tidy import check_with_tidy
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
 NODE_TOOLS = PROJECT / "build" / "lint"
 BASE = "20a673b"
+TIDY_FILES_ADVISED = 100
 LANGUAGES = {".h": "C++", ".cpp": "C++", ".py": "Python", ".sh": "shell", ".js": "JavaScript", ".mjs": "JavaScript",
              ".cjs": "JavaScript"}
 INTERPRETERS = {"sh": "shell", "bash": "shell", "python3": "Python", "node": "JavaScript"}
@@ -70,6 +71,18 @@ def has_correct_types(root: Path, names: list[str]) -> bool:
     return not ours and (done.returncode == 0 or bool(findings))
 
 
+def due_for_tidy(root: Path, names: list[str], baseline: str | None) -> list[str]:
+    """The baseline is a commit at which clang-tidy found nothing. It spares a machine without a cache most of the files."""
+    if baseline is None or not has_commit(root, baseline):
+        return names
+    changed = changed_since(root, baseline)
+    due = names if ".clang-tidy" in changed else [name for name in names if name in changed]
+    if len(due) > TIDY_FILES_ADVISED:
+        print(f"{len(due)} files have changed since clang-tidy's baseline. Once they pass and are committed, move it:\n"
+              "  git rev-parse HEAD > tests/lint/tidy_baseline", flush=True)
+    return due
+
+
 def failed_checks(root: Path, names: list[str], arguments: argparse.Namespace) -> list[str]:
     cpp, python, shell, javascript = ([name for name in names if language_of(root / name) == language]
                                       for language in ("C++", "Python", "shell", "JavaScript"))
@@ -89,7 +102,7 @@ def failed_checks(root: Path, names: list[str], arguments: argparse.Namespace) -
     }
     # The slowest check waits until the others pass.
     if all(results.values()):
-        results["clang-tidy"] = check_with_tidy(root, cpp, arguments.compile_commands.resolve(), arguments.tidy_max)
+        results["clang-tidy"] = check_with_tidy(root, due_for_tidy(root, cpp, arguments.tidy_since), arguments.compile_commands.resolve())
     return [check for check, passed in results.items() if not passed]
 
 
@@ -98,7 +111,7 @@ def main() -> int:
     parser.add_argument("--root", type=Path, default=PROJECT, help="the checkout (this one)")
     parser.add_argument("--base", default=BASE, help=f"the commit whose files are exempt ({BASE})")
     parser.add_argument("--compile-commands", type=Path, default=PROJECT / "build-lint", help="the preset lint's directory")
-    parser.add_argument("--tidy-max", type=int, help="give clang-tidy at most so many files, those that changed last (all)")
+    parser.add_argument("--tidy-since", metavar="COMMIT", help="give clang-tidy only the files that have changed since (all)")
     arguments = parser.parse_args()
     root = arguments.root.resolve()
     if not has_commit(root, arguments.base):

@@ -103,12 +103,25 @@ class Lint(unittest.TestCase):
         self.write("core/old.h", "using Value = int*;\n")
         self.assert_findings("clang-tidy")
 
-    def test_a_limit_takes_the_files_that_changed_last(self):
+    def test_files_that_are_checked_together_have_the_findings_that_each_has_alone(self):
+        self.write("core/a.cpp", "int twice = 0;\n")
+        self.write("core/b.cpp", "namespace other {\nint unused();\n}\nusing other::unused;\n")
+        self.write("core/c.h", "inline int* pointer = 0;\n")
+        self.assertRegex(self.lint()[1], r"(?s)core/b.cpp:4:.*unused-using.*core/c.h:1:.*nullptr.*core: 1 of 3 clean")
+        for name in ("core/b.cpp", "core/c.h"):
+            self.write(name, "const int twice = 0;\n")
+        self.assert_clean()
+
+    def test_with_a_baseline_tidy_gets_each_file_that_has_changed_since(self):
         self.write(*FAULTY["clang-tidy"])
+        baseline = self.commit()
+        self.write("core/committed.cpp", "int number = 0;\n")
         self.commit()
-        self.write("core/z.cpp", "int number = 0;\n")
-        self.assertIn("1 left to make lint", self.assert_clean("--tidy-max", "1"))
-        self.assert_findings("clang-tidy")
+        self.write("core/untracked.cpp", "int number = 0;\n")
+        self.assertIn("clang-tidy: 2 to check", self.assert_clean("--tidy-since", baseline))
+        self.assertEqual(self.lint("--tidy-since", "0123456789")[0], 1)
+        self.write(".clang-tidy", (self.root / ".clang-tidy").read_text() + "# Other checks concern all files.\n")
+        self.assertEqual(self.lint("--tidy-since", baseline)[0], 1)
 
     def test_a_missing_history_fails_in_ci_only(self):
         self.base = "0123456789"

@@ -28,6 +28,14 @@ def changes(listing: str) -> Iterator[tuple[str, str, str]]:
         yield kind, former, next(words) if kind == "R" else former
 
 
+def untracked(root: Path) -> list[str]:
+    return git(root, "ls-files", "-z", "--others", "--exclude-standard").split("\0")
+
+
+def changed_since(root: Path, commit: str) -> set[str]:
+    return {*git(root, "diff", "--name-only", "-z", commit).split("\0"), *untracked(root)}
+
+
 def new_files(root: Path, base: str) -> list[str]:
     """Relative to the root, with files that git doesn't track yet. The file that changed last comes first."""
     options = ("--name-status", "-z", "--find-renames")
@@ -40,5 +48,5 @@ def new_files(root: Path, base: str) -> list[str]:
             old.remove(former)
             old.add(name)
         changed.append(name)
-    changed += git(root, "ls-files", "-z", "--others", "--exclude-standard").split("\0")
+    changed += untracked(root)
     return [name for name in dict.fromkeys(reversed(changed)) if name not in old and (root / name).is_file()]

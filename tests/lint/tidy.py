@@ -5,13 +5,16 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+import shutil
 import subprocess
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Optional
 
-# The first version that skips the headers of libraries, which is four times as fast.
-CLANG_TIDY = "clang-tidy-22"
+# Version 22 is the first that skips the headers of libraries, which is four times as fast.
+CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy-19"
+BATCH_FILES = 40
+FINDING = re.compile(r"^(.+?):(\d+):\d+: error: ", re.MULTILINE)
 PROJECT_INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 
@@ -36,24 +39,61 @@ def mark_of(root: Path, name: str, version: bytes) -> Path:
     return cache_directory() / digest.hexdigest()
 
 
-def check_with_tidy(root: Path, names: list[str], compile_commands: Path, files_max: Optional[int]) -> bool:
-    """True if it finds nothing. Of the files that aren't known to be clean, it checks the first `files_max`."""
+def run_tidy(root: Path, compile_commands: Path, name: str, headers: list[str]) -> subprocess.CompletedProcess[str]:
+    """Findings in other headers than these don't count."""
+    header_filter = "|".join(f"/{re.escape(header)}$" for header in headers) or "^$"
+    return subprocess.run([CLANG_TIDY, "-p", str(compile_commands), "--quiet", "--config-file=.clang-tidy",
+                           f"--header-filter={header_filter}", name], cwd=root, capture_output=True, text=True, check=False)
+
+
+def batches_of(names: list[str]) -> list[list[str]]:
+    """Files of one part, such as io/api or tests/io/api. The largest batch comes first."""
+    parts: dict[tuple[str, ...], list[str]] = {}
+    for name in sorted(names):
+        parts.setdefault(Path(name).parent.parts[:3 if name.startswith("tests/") else 2], []).append(name)
+    return sorted((part[at:at + BATCH_FILES] for part in parts.values() for at in range(0, len(part), BATCH_FILES)), key=len, reverse=True)
+
+
+def suspects_in(root: Path, compile_commands: Path, batch: list[str]) -> list[str]:
+    """Checks the files as one, since most of a file's time goes into its headers. Returns those that may have findings."""
+    headers = [name for name in batch if name.endswith(".h")]
+    lines: list[tuple[str, str]] = []
+    for name in batch:
+        # Sources are pasted, since some checks look only at the main file. After a macro, a repeated include is no finding.
+        text = f'#include "{name}"' if name in headers else (root / name).read_text()
+        lines += [(name, line) for line in ("#define NEXT_FILE", *text.split("\n"))]
+    with tempfile.TemporaryDirectory(prefix="patronus-tidy-") as directory:
+        # clang-tidy takes the flags of the source with the most similar path.
+        joined = Path(directory, next((name for name in batch if name not in headers), batch[0])).with_suffix(".cpp")
+        joined.parent.mkdir(parents=True, exist_ok=True)
+        joined.write_text("\n".join(line for _, line in lines))
+        done = run_tidy(root, compile_commands, str(joined), headers)
+    if done.returncode == 0:
+        return []
+    found = {lines[int(line) - 1][0] if path == str(joined) else os.path.relpath(root / path, root)
+             for path, line in FINDING.findall(done.stdout)}
+    is_conclusive = found and found <= set(batch) and "clang-diagnostic-error" not in done.stdout
+    return sorted(found) if is_conclusive else batch
+
+
+def check_with_tidy(root: Path, names: list[str], compile_commands: Path) -> bool:
+    """True if it finds nothing. It checks the files that aren't known to be clean."""
     version = subprocess.run([CLANG_TIDY, "--version"], capture_output=True, check=True).stdout
     marks = {name: mark_of(root, name, version) for name in names}
     unknown = [name for name in names if not marks[name].exists()]
-    chosen = unknown[:files_max]
-    left = f", {len(unknown) - len(chosen)} left to make lint" if chosen != unknown else ""
-    print(f"clang-tidy: {len(chosen)} to check, {len(names) - len(unknown)} known to be clean{left}", flush=True)
+    print(f"clang-tidy: {len(unknown)} to check, {len(names) - len(unknown)} known to be clean", flush=True)
 
-    def is_clean(name: str) -> bool:
-        # A header is checked as a file of its own, so that findings in old headers don't count.
-        done = subprocess.run([CLANG_TIDY, "-p", str(compile_commands), "--quiet", "--header-filter=^$", name], cwd=root,
-                              capture_output=True, text=True, check=False)
-        print(f"  {name}" + (f"\n{done.stdout or done.stderr}" if done.returncode else ""), flush=True)
-        if done.returncode == 0:
-            marks[name].parent.mkdir(parents=True, exist_ok=True)
+    def is_clean(batch: list[str]) -> bool:
+        faulty = []
+        for name in suspects_in(root, compile_commands, batch) if len(batch) > 1 else batch:
+            if (done := run_tidy(root, compile_commands, name, [])).returncode != 0:
+                faulty.append(name)
+                print(done.stdout or done.stderr, flush=True)
+        for name in set(batch) - set(faulty):
             marks[name].touch()
-        return done.returncode == 0
+        print(f"  {os.path.commonpath(batch)}: {len(batch) - len(faulty)} of {len(batch)} clean", flush=True)
+        return not faulty
 
+    cache_directory().mkdir(parents=True, exist_ok=True)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return all(list(pool.map(is_clean, chosen)))
+        return all(list(pool.map(is_clean, batches_of(unknown))))

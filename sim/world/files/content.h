@@ -5,7 +5,6 @@
 #include <fstream>
 #include <string>
 #include <string_view>
-#include <system_error>
 
 #include "sim/world/violation.h"
 
@@ -26,20 +25,5 @@ inline void put_bytes(const std::string& path, std::string_view bytes) {
   out.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   if (!out.flush()) throw Violation("files", "the simulator can't write " + path);
 }
-
-// While this exists, production's writes to this file fail as on a full disk (io/storage/file.h).
-class NoRoom {
- public:
-  explicit NoRoom(const std::string& path) : mark_(path + ".full") { put_bytes(mark_, ""); }
-  ~NoRoom() {
-    std::error_code ignored;
-    std::filesystem::remove(mark_, ignored);
-  }
-  NoRoom(const NoRoom&) = delete;
-  NoRoom& operator=(const NoRoom&) = delete;
-
- private:
-  std::string mark_;
-};
 
 }  // namespace patronus::sim

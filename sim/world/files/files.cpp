@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/storage/snapshot_files.h"
+#include "sim/hooks/hooks.h"
 #include "sim/world/files/checkpoint.h"
 #include "sim/world/files/content.h"
 #include "sim/world/violation.h"
@@ -32,7 +33,7 @@ void Files::checkpoint(const Disk& disk) {
   finish_checkpoint();
   Checkpoint whole = disk.checkpoint_under_way();
   // Now and then the disk is full at first. A checkpoint that replaces a damaged one begins in another file.
-  std::optional<NoRoom> no_room;
+  std::optional<FullDisk> no_room;
   if (!whole.all && tape_.chance(50)) no_room.emplace(checkpoint_path(directory_));
   const size_t size = whole.rows.size();
   const size_t each = size / (tape_.chance(200) ? 2 + tape_.choose(3) : 1) + 1;

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "io/storage/log_directory.h"
+#include "sim/hooks/hooks.h"
 #include "sim/world/files/content.h"
 #include "sim/world/violation.h"
 
@@ -60,7 +61,7 @@ void LogFiles::start(const wal::Recovered& recovered) {
 void LogFiles::write(const Disk& disk) {
   finish_write();
   const wal::Write& write = disk.write_under_way();
-  std::optional<NoRoom> no_room;
+  std::optional<FullDisk> no_room;
   if (write.new_segment) {
     for (const wal::SegmentBytes& one : disk.segment_views()) {
       if (one.segment == in_use_) compare(one);

@@ -13,6 +13,7 @@
 #include "io/snapshot/limits.h"
 #include "io/snapshot/snapshot_reading.h"
 #include "io/storage/snapshot_files.h"
+#include "sim/hooks/hooks.h"
 #include "sim/world/files/content.h"
 
 namespace patronus::sim {
@@ -32,7 +33,7 @@ void SnapshotFiles::read(const SendPart& wanted, const std::string& expected) {
 }
 
 void SnapshotFiles::keep(const SnapshotPart& part, bool is_full) {
-  std::optional<NoRoom> no_room;
+  std::optional<FullDisk> no_room;
   if (is_full) no_room.emplace(transfer_paths(directory_).incoming);
   worker_->keep(SnapshotPart(part));
   const auto kept = next<PartWritten>(*worker_, "the end of a write to a state that is fetched");

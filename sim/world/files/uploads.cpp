@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "io/storage/snapshot_files.h"
+#include "sim/hooks/hooks.h"
 #include "sim/world/files/content.h"
 #include "sim/world/files/snapshots.h"
 
@@ -97,7 +98,7 @@ class SnapshotFiles::Upload {
     }
     if (how == 3) {
       // The other files are deleted, and the upload starts from the beginning.
-      const NoRoom no_room(incoming(one_.info.id));
+      const FullDisk no_room(incoming(one_.info.id));
       const SnapshotAnswer answer = send(one_.info.id, at_, "x");
       if (answer.failure.empty() || answer.at_end) fail("is kept on a full disk", answer);
       if (std::filesystem::exists(incoming(one_.info.id))) fail("takes room on a full disk", answer);

@@ -1,4 +1,5 @@
 #include "core/base/mutant.h"
+#include "sim/hooks/hooks.h"
 
 #include <gtest/gtest.h>
 

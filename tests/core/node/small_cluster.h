@@ -112,11 +112,11 @@ class SmallCluster {
       auto [id, event] = std::move(events_.front());
       events_.pop_front();
       if (quarantined.contains(id)) continue;
-      const Mutant others = active_mutant;
-      if (faulty.contains(id)) active_mutant = Mutant::kMisapplyPuts;
+      const Mutant others = active_mutant.get();
+      if (faulty.contains(id)) active_mutant.set(Mutant::kMisapplyPuts);
       Effects effects;
       nodes_.at(id)->step(now(), std::move(event), effects);
-      active_mutant = others;
+      active_mutant.set(others);
       take(id, effects);
     }
   }

@@ -234,7 +234,7 @@ TEST(Accounts, AUserAtTheCapLosesTheSessionUnusedForLongest) {
 TEST(Accounts, SessionsHaveALimit) {
   Ceilings low{};
   low[static_cast<size_t>(Ceiling::kSessionsBytes)] = 3'000;
-  ceilings = &low;
+  ceilings.set(&low);
   World world;
   world.create("a");
   size_t opened = 0;
@@ -245,7 +245,7 @@ TEST(Accounts, SessionsHaveALimit) {
   EXPECT_EQ(world.refresh("s0", 1).outcome, Outcome::kOk) << "nobody is logged out";
   EXPECT_EQ(world.apply(EndSessionsOp{"a", "", "s0"}).number, opened - 1);
   EXPECT_EQ(world.open("more", "a"), Outcome::kOk);
-  ceilings = nullptr;
+  ceilings.set(nullptr);
 }
 
 std::string name(uint8_t n) { return std::string(1, static_cast<char>('a' + n % 5)); }

@@ -70,7 +70,7 @@ TEST(ChangeLog, HasAllChangesOfABatchUnderOneRevision) {
 TEST(ChangeLog, CompactsTheOldest) {
   Ceilings low{};
   low[static_cast<size_t>(Ceiling::kChangeLogBytes)] = 1'000;
-  ceilings = &low;
+  ceilings.set(&low);
   Changed changed;
   for (int i = 0; i < 10; ++i) changed.put("demo", "k" + std::to_string(i));
   const Index compacted = changed.store.change_log().of("demo").compacted();
@@ -86,7 +86,7 @@ TEST(ChangeLog, CompactsTheOldest) {
   EXPECT_EQ(changed.after(Index{}), Texts{});
   changed.put("demo", "after");
   EXPECT_EQ(changed.after(Index{}), Texts{"13 after"});
-  ceilings = nullptr;
+  ceilings.set(nullptr);
 }
 
 TEST(ChangeLog, ComesBackFromItsRows) {

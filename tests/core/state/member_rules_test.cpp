@@ -15,7 +15,7 @@ using enum Outcome;
 
 class MemberRules : public WithAndWithoutRestarts {
  protected:
-  void TearDown() override { ceilings = nullptr; }
+  void TearDown() override { ceilings.set(nullptr); }
 
   // The node's addresses are made of `by`.
   Outcome admit(const NodeId& id, uint64_t disk, uint64_t replaces = 0, const std::string& by = "x") {
@@ -77,7 +77,7 @@ TEST_P(MemberRules, ARemovalNeedsAWantedVoterThatStays) {
 TEST_P(MemberRules, OnlyTheLatestRemovedDisksAndLostClustersAreRemembered) {
   static Ceilings low{};
   low[static_cast<size_t>(Ceiling::kRemovedNodes)] = 2;
-  ceilings = &low;
+  ceilings.set(&low);
   for (const uint64_t disk : {2U, 3U, 4U, 0U}) {
     admit("b", disk);
     run(ReinitNodeOp{"b"});

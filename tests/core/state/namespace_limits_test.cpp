@@ -18,10 +18,10 @@ constexpr size_t kValue = 1'000 - kKeyOverheadBytes - 1;
 
 class NamespaceLimits : public test::Tenants {
  protected:
-  void TearDown() override { ceilings = nullptr; }
+  void TearDown() override { ceilings.set(nullptr); }
   void share_history(size_t bytes) {
     low_[static_cast<size_t>(Ceiling::kChangeLogBytes)] = bytes;
-    ceilings = &low_;
+    ceilings.set(&low_);
   }
   [[nodiscard]] size_t used(const std::string& ns) const { return store.kv().space(ns).used_bytes(); }
   void restore(const std::string& snapshot) {
@@ -316,7 +316,7 @@ TEST_P(NamespaceLimits, KeysAreAnyBytesAndLong) {
 TEST(Histories, AreTheSameOnAllNodesAfterTheUpgrade) {
   Ceilings low{};
   low[static_cast<size_t>(Ceiling::kChangeLogBytes)] = 1'000;
-  ceilings = &low;
+  ceilings.set(&low);
   std::array<test::RestartedState, 2> nodes;
   for (test::RestartedState& node : nodes) {
     for (int i = 0; i < 12; ++i) node.write(PutOp{"n", std::to_string(i % 3), Blob("v"), "", {}});
@@ -329,7 +329,7 @@ TEST(Histories, AreTheSameOnAllNodesAfterTheUpgrade) {
   EXPECT_EQ(changes.end() - changes.begin(), 5);
   EXPECT_FALSE(changes.begin()->is_known());
   EXPECT_TRUE(std::prev(changes.end())->is_known());
-  ceilings = nullptr;
+  ceilings.set(nullptr);
 }
 
 }  // namespace

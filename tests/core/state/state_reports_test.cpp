@@ -93,11 +93,11 @@ class StateReports : public WithAndWithoutRestarts {
     write(CreateUserOp{"root", "root@x", "Root", kAdmin, "p", true});
     write(OpenSessionOp{kRoot.session, "root", 1, 900'000'000, 900'000'000, "", ""});
   }
-  void TearDown() override { ceilings = nullptr; }
+  void TearDown() override { ceilings.set(nullptr); }
 
   void lower(Ceiling which, size_t limit) {
     low_[static_cast<size_t>(which)] = limit;
-    ceilings = &low_;
+    ceilings.set(&low_);
   }
   void check_audit(const std::optional<Authority>& authority) {
     for (const std::vector<AuditCase>& cases : {account_cases(), other_cases()}) {

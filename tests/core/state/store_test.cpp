@@ -244,10 +244,10 @@ class StoreQuota : public ::testing::Test {
   // Fills the state until less than one value of maximum size fits into the quota.
   StoreQuota() {
     low_[static_cast<size_t>(Ceiling::kStateBytes)] = kQuota;
-    ceilings = &low_;
+    ceilings.set(&low_);
     fill(feeder);
   }
-  ~StoreQuota() override { ceilings = nullptr; }
+  ~StoreQuota() override { ceilings.set(nullptr); }
   static void fill(Feeder& feeder) {
     const std::string value(limits::kValueBytesMax, 'v');
     for (size_t i = 0; feeder.put("full" + std::to_string(i), value) == Outcome::kOk; ++i) continue;
@@ -417,7 +417,7 @@ class StoreTwice : public ::testing::Test {
  protected:
 #ifdef PATRONUS_MUTANTS
   // The active mutant is global, so every test resets it.
-  void TearDown() override { active_mutant = Mutant::kNone; }
+  void TearDown() override { active_mutant.set(Mutant::kNone); }
 #endif
   // Applies the same command twice. Returns how often the key was written.
   static uint64_t version_after_two_copies() {
@@ -434,7 +434,7 @@ TEST_F(StoreTwice, TheSecondCopyIsNotDone) { EXPECT_EQ(version_after_two_copies(
 
 #ifdef PATRONUS_MUTANTS
 TEST_F(StoreTwice, TheMutantDoesItTwice) {
-  active_mutant = Mutant::kNoDeduplication;
+  active_mutant.set(Mutant::kNoDeduplication);
   EXPECT_EQ(version_after_two_copies(), 2U);
 }
 #endif

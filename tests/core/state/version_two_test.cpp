@@ -44,9 +44,9 @@ class FullQuota : public testing::TestWithParam<protocol::Version> {
     ASSERT_EQ(state.put("key", "value"), Outcome::kOk);
     ASSERT_EQ(edit({EditKind::kSet, "count", Blob("18")}), EditOutcome::kDone);
     low[static_cast<size_t>(Ceiling::kStateBytes)] = state.store.bytes();
-    ceilings = &low;
+    ceilings.set(&low);
   }
-  void TearDown() override { ceilings = nullptr; }
+  void TearDown() override { ceilings.set(nullptr); }
   EditOutcome edit(Edit one) { return state.write(EditOp{"n", {std::move(one)}}).edits.at(0).outcome; }
   // Of what only version 2 accepts.
   static Outcome expected() { return GetParam() == 1 ? Outcome::kQuotaExceeded : Outcome::kOk; }
@@ -85,10 +85,10 @@ TEST_P(FullQuota, RefusesEachByteMore) {
 }
 
 TEST_P(FullQuota, GivesNoRoomForAnExpiryThatComesBack) {
-  ceilings = nullptr;
+  ceilings.set(nullptr);
   const Edit expire{EditKind::kKeep, "count", {}, 0, EditIf::kAlways, EditLife::kLimited, 1'000};
   ASSERT_EQ(edit(expire), EditOutcome::kDone);
-  ceilings = &low;
+  ceilings.set(&low);
   const size_t before = state.store.bytes();
   state.write(EditOp{"n", {{EditKind::kSet, "count", Blob(std::string(60, '1'))}, expire}});
   EXPECT_EQ(state.store.bytes(), before);

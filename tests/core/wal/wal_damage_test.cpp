@@ -84,7 +84,7 @@ TEST(WalDamage, ABatchBeforeANewSegmentIsNotTorn) {
 // The active mutant is global, so every test resets it.
 struct Restore {
 #ifdef PATRONUS_MUTANTS
-  ~Restore() { active_mutant = Mutant::kNone; }
+  ~Restore() { active_mutant.set(Mutant::kNone); }
 #endif
 };
 
@@ -119,7 +119,7 @@ RC_GTEST_PROP(WalDamage, DamageBeforeTheLastBatchIsCorruption, ()) {
 #ifdef PATRONUS_MUTANTS
   // Without the protection, the node would continue with the part before the damage and forget the rest. The
   // assertions above detect that.
-  active_mutant = Mutant::kCutCorruption;
+  active_mutant.set(Mutant::kCutCorruption);
   const Recovered cut = history.disk.recovered();
   RC_ASSERT(cut.verdict == Verdict::kTorn);
   RC_ASSERT(cut.position.sequence < history.encoder.position().sequence);
@@ -143,7 +143,7 @@ TEST(WalDamage, TheMutantShortensTheLog) {
   disk.at(1)[writes[1].offset + kBatchHeaderBytes] ^= 1;
   EXPECT_EQ(disk.recovered().verdict, Verdict::kCorrupt);
   for (const Mutant mutant : {Mutant::kCutCorruption, Mutant::kSkipLaterBatches}) {
-    active_mutant = mutant;
+    active_mutant.set(mutant);
     const Recovered cut = disk.recovered();
     EXPECT_EQ(cut.verdict, Verdict::kTorn);
     EXPECT_EQ(cut.entries.size(), 1U);

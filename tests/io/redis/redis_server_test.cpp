@@ -368,7 +368,7 @@ TEST_F(RedisServer, APipelineIsRefusedToItsEnd) {
 TEST_F(RedisServer, ClientsLeaveSomeOfTheQuotaToOthers) {
   Ceilings low{};
   low[static_cast<size_t>(Ceiling::kStateBytes)] = (*node_).store().bytes() + 32'000;
-  ceilings = &low;
+  ceilings.set(&low);
   size_t written = 0;
   while (say("SET k" + std::to_string(written) + " 1") == kOk) ++written;
   EXPECT_GT(written, 0U);
@@ -380,7 +380,7 @@ TEST_F(RedisServer, ClientsLeaveSomeOfTheQuotaToOthers) {
   EXPECT_EQ(say("EXPIRE k1 60"), number(1));
   EXPECT_EQ(say("DEL k0 k1 k2 k3 k4 k5"), number(6));
   EXPECT_EQ(say("INCR k0"), number(1));
-  ceilings = nullptr;
+  ceilings.set(nullptr);
 }
 
 TEST_F(RedisServer, KeysAreAnyBytes) {

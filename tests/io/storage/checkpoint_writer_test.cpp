@@ -16,6 +16,7 @@
 #include "io/storage/checkpoint_writer.h"
 #include "io/storage/load_state.h"
 #include "io/storage/snapshot_files.h"
+#include "sim/hooks/hooks.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/io/storage/checkpoint_rows.h"
 #include "tests/io/storage/plain_files.h"
@@ -227,7 +228,7 @@ TEST_F(CheckpointCopies, FailAtOnceWhileACheckpointWaitsForSpace) {
   for (const bool all : {false, true}) {
     const Store state = stored_states::state_of(all ? 5 : 9);
     {
-      const test::FullDisk full(all ? directory.path() + "/image.new" : directory.checkpoint_store());
+      const FullDisk full(all ? directory.path() + "/image.new" : directory.checkpoint_store());
       submit(state, all);
       test::eventually([&] { return writer.take_complaint(); });
       expect_no_copies(false);
@@ -244,8 +245,8 @@ TEST_F(CheckpointCopies, TellAFullDiskFromADamagedStore) {
   EXPECT_EQ(done().error, "");
   std::filesystem::create_directory(snapshots_place(directory.path()));
   {
-    const test::FullDisk for_nodes(copy + ".new");
-    const test::FullDisk for_operators(unfinished);
+    const FullDisk for_nodes(copy + ".new");
+    const FullDisk for_operators(unfinished);
     expect_no_copies(false);
   }
   // The rows of the earlier state stay, so they don't match the hash.

@@ -15,6 +15,7 @@
 #include "io/storage/limits.h"
 #include "io/storage/segments.h"
 #include "io/storage/transfer_files.h"
+#include "sim/hooks/hooks.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/io/storage/plain_files.h"
 #include "tests/io/storage/stored_states.h"
@@ -203,7 +204,7 @@ TEST_F(DataDirectory, AFetchedStateIsUsedOrDeleted) {
   flip(arrived, later.size() / 2);
   expect_data(kApplied, kLogged, "damaged", true);
   {
-    const test::FullDisk full(path + "/image.new");
+    const FullDisk full(path + "/image.new");
     put_file(arrived, later);
     expect_data(kApplied, kLogged, "is not used", true);
   }

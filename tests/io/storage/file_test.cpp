@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "io/storage/limits.h"
+#include "sim/hooks/hooks.h"
 #include "tests/io/storage/checkpoint_rows.h"
 #include "tests/io/storage/plain_files.h"
 
@@ -49,7 +50,7 @@ TEST(SmallFile, IsReplacedAsAWholeOrNotAtAll) {
   EXPECT_EQ(read(10), std::nullopt);
   for (const std::string text : {"a long text", "short", ""}) {
     EXPECT_EQ(replace_file(directory.path(), "note", text), std::nullopt);
-    const test::FullDisk full(path + ".new");
+    const FullDisk full(path + ".new");
     EXPECT_TRUE(replace_file(directory.path(), "note", "lost"));
     EXPECT_EQ(read(100), text);
     EXPECT_EQ(read(3), text.substr(0, 3));

@@ -12,6 +12,7 @@
 #include "core/base/limits.h"
 #include "core/wal/format.h"
 #include "io/storage/log_directory.h"
+#include "sim/hooks/hooks.h"
 #include "tests/io/storage/log_files.h"
 #include "tests/no_descriptors.h"
 
@@ -172,7 +173,7 @@ TEST_F(LogDirectoryTest, ASegmentIsPreparedInStepsAndTakesNoSpaceOnAFullDisk) {
   for (uint64_t number = 1; number <= 2; ++number) {
     for (uint64_t step = 0; step < number; ++step) ASSERT_FALSE(prepared.work());
     for (int attempt = 0; attempt < 2; ++attempt) {
-      const test::FullDisk full(unnamed);
+      const FullDisk full(unnamed);
       EXPECT_TRUE(prepared.work().value().no_room);
       EXPECT_FALSE(std::filesystem::exists(unnamed));
     }

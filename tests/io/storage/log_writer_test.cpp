@@ -24,6 +24,7 @@
 #include "core/wal/format.h"
 #include "io/storage/log_directory.h"
 #include "io/storage/log_writer.h"
+#include "sim/hooks/hooks.h"
 #include "tests/io/storage/log_files.h"
 #include "tests/no_descriptors.h"
 
@@ -138,7 +139,7 @@ TEST_F(LogWriterTest, SegmentsAreRemovedWhileAWriteWaitsForSpace) {
   write(open(), {persist(1, 2'000), persist(1, 2'000)});
   const wal::Recovered log = open().recovered;
   wal::Encoder encoder(kFresh, log.position, segment_bytes(), log.hard);
-  std::optional<test::FullDisk> full(path_ + "/next.tmp");
+  std::optional<FullDisk> full(path_ + "/next.tmp");
   LogWriter writer(path_, kFresh, log.position, 1, [] {}, 1ms);
   EXPECT_TRUE(test::eventually([&] { return writer.take_room(); })->full);
   const Persist p = persist(1, 2'000);

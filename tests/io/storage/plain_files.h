@@ -1,4 +1,4 @@
-// Whole files, full disks and small log segments for tests, and waiting for the threads that write files.
+// Whole files and small log segments for tests, and waiting for the threads that write files.
 #pragma once
 
 #include <chrono>
@@ -24,26 +24,14 @@ inline void put_file(const std::string& path, const std::string& content) {
   std::ofstream(path, std::ios::binary) << content;
 }
 
-// While this exists, writes to the file fail as on a full disk (io/storage/file.h).
-class FullDisk {
- public:
-  explicit FullDisk(const std::string& path) : mark_(path + ".full") { put_file(mark_, ""); }
-  ~FullDisk() { std::filesystem::remove(mark_); }
-  FullDisk(const FullDisk&) = delete;
-  FullDisk& operator=(const FullDisk&) = delete;
-
- private:
-  std::string mark_;
-};
-
 // While this exists, the log's segments have this size.
 class SegmentSize {
  public:
   explicit SegmentSize(size_t bytes) {
     low_[static_cast<size_t>(Ceiling::kSegmentBytes)] = bytes;
-    ceilings = &low_;
+    ceilings.set(&low_);
   }
-  ~SegmentSize() { ceilings = nullptr; }
+  ~SegmentSize() { ceilings.set(nullptr); }
   SegmentSize(const SegmentSize&) = delete;
   SegmentSize& operator=(const SegmentSize&) = delete;
 

@@ -12,6 +12,7 @@
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/restore.h"
+#include "sim/hooks/hooks.h"
 #include "tests/io/storage/log_files.h"
 
 namespace patronus::skip_revisions_test {
@@ -100,15 +101,13 @@ TEST_F(SkipRevisionsTest, AnOldLogBesideThePreparedStateIsRestarted) {
 // Otherwise it would create its cluster later, when the operator may have continued from another node.
 TEST_F(SkipRevisionsTest, WithoutSpaceTheNodeStaysInItsCluster) {
   ASSERT_EQ(write_founding_note(path_, kNext), std::nullopt);
-  const std::string full = checkpoint_path(path_) + ".full";
   {
     OpenedData data = open_all();
-    std::ofstream(full) << "x";
+    const FullDisk full(checkpoint_path(path_));
     const std::optional<std::string> failed = skip_revisions(data);
     ASSERT_TRUE(failed);
     EXPECT_NE(failed->find("stays in the lost cluster"), std::string::npos) << *failed;
   }
-  std::filesystem::remove(full);
   const OpenedData data = open_all();
   EXPECT_FALSE(data.forces_new_cluster);
   EXPECT_FALSE(data.state.store.applied());

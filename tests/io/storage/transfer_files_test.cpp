@@ -17,6 +17,7 @@
 #include "io/storage/log_directory.h"
 #include "io/storage/snapshot_worker.h"
 #include "io/storage/transfer_files.h"
+#include "sim/hooks/hooks.h"
 #include "tests/io/storage/plain_files.h"
 #include "tests/io/storage/reading_process.h"
 #include "tests/io/storage/stored_states.h"
@@ -301,7 +302,7 @@ TEST_F(TransferFiles, PartsComeInAnyOrderAndAreDeletedOnAFullDisk) {
   };
   EXPECT_TRUE(keeps(snapshot, 0, "ab"));
   {
-    const test::FullDisk full(taken().incoming);
+    const FullDisk full(taken().incoming);
     EXPECT_FALSE(keeps(snapshot, 2, "cdef"));
   }
   worker.arrive(snapshot);

@@ -38,7 +38,7 @@ class PendingWritesTest : public ::testing::Test {
  protected:
 #ifdef PATRONUS_MUTANTS
   // The active mutant is global, so every test resets it.
-  void TearDown() override { active_mutant = Mutant::kNone; }
+  void TearDown() override { active_mutant.set(Mutant::kNone); }
 #endif
 };
 
@@ -53,7 +53,7 @@ TEST_F(PendingWritesTest, EachBootHasItsOwnNumbers) {
 #ifdef PATRONUS_MUTANTS
 // Without the protection, two boots use the same sequence numbers, and writes of the second look repeated.
 TEST_F(PendingWritesTest, TheMutantUsesNumbersTwice) {
-  active_mutant = Mutant::kSequenceFromZero;
+  active_mutant.set(Mutant::kSequenceFromZero);
   EXPECT_EQ(PendingWrites(1).next_sequence(), PendingWrites(2).next_sequence());
 }
 #endif

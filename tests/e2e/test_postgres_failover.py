@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""The export to PostgreSQL through failures: of exporters, of PostgreSQL's primary under Patroni behind HAProxy, and of the cluster.
-For make test-full."""
+"""The export to PostgreSQL through failures: of exporters, of PostgreSQL's primary under Patroni behind HAProxy, and of the cluster."""
 
 from __future__ import annotations
 

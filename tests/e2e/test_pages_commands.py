@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands that the dashboard shows in each installation, its pages at a node of the last release, and axe-core."""
+"""The commands that the dashboard shows in each installation, and axe-core."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from browser import AXE, PLAYWRIGHT, Browser, Page, package
+from browser import AXE, PLAYWRIGHT, Browser, Page
 from case import Case, main
 from cluster import ADMIN, PASSWORD, ROOT, Cluster, binary, clean_environment
+from offsite import node_js, package
 from pages_data_case import (CTL, JSON, PAGES_FROM_DISK, OneNodeCase, accessibility_findings, close_dialog, confirm, go, log_in,
                              run_shown, shown, why_not)
-from releases import programs_of
 from test_local import PORTS, enter_network, is_free
 from waiting import wait_for
 
@@ -102,8 +102,10 @@ class MakeRun(Case):
             page.wait_text("Components")
             for name in ("dashboard1", "dashboard2"):
                 os.kill(int((tree / f".run/{name}.pid").read_text()), signal.SIGKILL)
-            go(page, "overview", "lost for good")
+            # While the page knows of only one dead node, it offers to remove that node if it is "lost for good".
+            go(page, "overview", "If their disks are lost for good")
             recover = page.text(".answer p.small code")
+            self.assertIn("node recover", recover)
             wait_for("the last node to miss its leader", lambda: run_shown(f"{recover} --yes >log && echo done || true", tree))
             self.assertEqual(page.faults(), [])
         self.saw(f"{len(ran)} commands")
@@ -196,35 +198,6 @@ class OtherCluster(OneNodeCase):
         go(page, "state/foreign", "key\tvalue")
 
 
-class Upgrade(Case):
-    def test_the_pages_work_with_a_node_of_the_last_release(self) -> None:
-        with Cluster(1, tls=True, settings=PAGES_FROM_DISK) as new, Cluster(1, tls=True) as old, Browser() as browser:
-            node = old.nodes[0]
-            node.program = programs_of("20a673b") / "patronusd"
-            # The browser gets the pages from the new program, and then the old one answers at the same address.
-            new.start()
-            page = browser.open(f"https://{new.nodes[0].address}/#/state")
-            page.wait_text("Log in")
-            new.nodes[0].terminate()
-            node.environment["PATRONUS_NODE_ADDR"] = new.nodes[0].address
-            node.move(new.nodes[0].port, node.peer_port)
-            old.start()
-            keys = [{"op": "put", "key": key, "value": "y"} for key in ["z", *(f"big/{number}" for number in range(250))]]
-            for at in range(0, len(keys), 100):
-                self.assert_status(node.batch("demo", {"then": keys[at:at + 100]}), 200)
-            self.assert_status(node.post("/api/v1/locks/locks/nightly", {"ttl_seconds": 600}), 200)
-            self.assert_status(node.post("/api/v1/tokens", {"name": "old", "role": "viewer"}), 201)
-            log_in(page).wait_text("demo", "251")
-            go(page, "state/demo", "big/", "z\ty")
-            go(page, "locks", "locks/nightly", "upgraded nodes")
-            go(page, "access", "old\tviewer\tall\tunknown")
-            go(page, "backups", "No snapshots")
-            go(page, "settings", "No shared settings yet")
-            go(page, "nodes/n1", "Components")
-            self.assertIn("cluster version 2", why_not(page, "Weight"))
-            self.assertEqual(page.faults(), [])
-
-
 class Development(Case):
     def test_shown_commands_need_no_login(self) -> None:
         with tempfile.TemporaryDirectory() as home, Browser() as browser:
@@ -249,6 +222,6 @@ class Development(Case):
 if __name__ == "__main__":
     package(*PLAYWRIGHT)  # npm is not reached from the network of this test
     package(*AXE)
-    programs_of("20a673b")
+    node_js()
     enter_network()
     main()

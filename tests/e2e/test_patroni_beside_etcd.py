@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""What test_patroni.py shows, and a switchover and a partition, beside the same with three members of etcd. Prints the times. For
-make test-full."""
+"""What test_patroni.py shows, and a switchover and a partition, beside the same with three members of etcd. Prints the times."""
 
 from __future__ import annotations
 

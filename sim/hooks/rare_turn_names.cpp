@@ -1,4 +1,4 @@
-#include "core/base/buggify.h"
+#include "sim/hooks/hooks.h"
 
 #ifdef PATRONUS_MUTANTS
 #include <array>
@@ -15,8 +15,6 @@ constexpr std::array<std::string_view, kRareTurns> kTurnNames{
 static_assert(!kTurnNames.back().empty());
 
 }  // namespace
-
-constinit thread_local Rarities* rarities = nullptr;
 
 std::string_view rare_turn_name(RareTurn turn) { return kTurnNames[static_cast<size_t>(turn)]; }
 

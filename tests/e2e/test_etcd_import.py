@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""patronusctl etcd import from the real etcd. For make test-full."""
+"""patronusctl etcd import from the real etcd."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The same as test_litestream's loss of all disks, with copies in Azure's blob storage, which azurite plays. For make test-full."""
+"""The same as test_litestream's loss of all disks, with copies in Azure's blob storage, which azurite plays."""
 
 from __future__ import annotations
 

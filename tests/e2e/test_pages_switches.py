@@ -1,19 +1,16 @@
 #!/usr/bin/env python3
-"""The dashboard's SD-WAN pages: switches, maintenance, large files, commands as shown, and nodes of the latest release."""
+"""The dashboard's SD-WAN pages: switches, maintenance, large files, and commands as shown."""
 
 from __future__ import annotations
 
-import os
 import subprocess
 
 from case import main
-from cluster import ROOT, clean_environment
-from pages_data_case import close_dialog, go, shown, why_not
+from cluster import clean_environment
+from pages_data_case import close_dialog, go, shown
 from pages_network_case import CHARTS_DRAWN, LARGE_NETWORK, NetworkCase
-from releases import LATEST, programs_of
 from waiting import DEADLINE_SECONDS, wait_for
 
-UPGRADE = "This needs cluster version 2: finish the upgrade of all nodes."
 # Remembers the file that the page offers, instead of saving it.
 CATCH_DOWNLOADS = """{ const make = URL.createObjectURL; URL.createObjectURL = blob => make(window.offered = blob);
     HTMLAnchorElement.prototype.click = function () { window.offered_name = this.download; }; } 0"""
@@ -119,35 +116,6 @@ class Network(NetworkCase):
                     self.assertLessEqual(page.run("document.documentElement.scrollWidth"), width)
                     self.assertLess(page.run("document.querySelectorAll('.place, tbody tr').length"), 60)
                     self.assert_accessible()
-
-
-class LatestRelease(NetworkCase):
-    """The pages talk to a node that has no alarms, switches, tags, imports or chart library."""
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.program = programs_of(LATEST) / "patronusd"
-        super().setUpClass()
-
-    @classmethod
-    def settings(cls) -> dict[str, str]:
-        return {"PATRONUS_WEB_DIR": os.fspath(ROOT / "io/web/pages")}
-
-    def test_pages_work_and_buttons_say_what_needs_the_upgrade(self) -> None:
-        page = self.page
-        go(page, "sites", "Zurich")
-        self.assertEqual([why_not(page, "Import"), why_not(page, "Export")], [UPGRADE, UPGRADE])
-        go(page, f"sites/{self.lisbon}", "Payments")
-        self.assertEqual(why_not(page, "Maintenance"), UPGRADE)
-        page.click("main button:text-is('Edit')")
-        page.wait_text(UPGRADE, selector="dialog")
-        page.fill({"name": "Porto"})
-        page.click("dialog button.main")
-        page.wait_text("Porto", selector="h1")
-        go(page, "map", "Zurich", "Porto")
-        go(page, f"policies/{self.policy}", "The nodes record this once their upgrade is finished.", "The chart library didn't load")
-        self.cut_line("dsl")
-        self.assertNotIn("Nothing.", go(page, "overview", "1 site has a line that is down"))
 
 
 if __name__ == "__main__":

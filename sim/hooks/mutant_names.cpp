@@ -1,13 +1,10 @@
-#include "core/base/mutant.h"
+#include "sim/hooks/hooks.h"
 
 #ifdef PATRONUS_MUTANTS
 #include <cstddef>
 #include <utility>
 
 namespace patronus {
-
-Mutant active_mutant = Mutant::kNone;
-
 namespace {
 
 // What follows the k of the enumerator, as the compiler writes it; empty if no enumerator has this value.

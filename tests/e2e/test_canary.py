@@ -27,7 +27,7 @@ class Canary(Ctl):
                 self.ok(ctl("node", "weight", canary.name, "5"))
                 wait_for("another leader", lambda: cluster.leader() in others)
                 (cluster.directory / "mutant").write_text(mutant)
-                canary.program = ROOT / "build-asan" / "faulty-node"  # `make test-full` builds it
+                canary.program = ROOT / "build-dev" / "faulty-node"
                 canary.environment["MUTANT_FILE"] = str(cluster.directory / "mutant")
                 self.assertEqual(canary.terminate(), 0)
                 canary.start()
