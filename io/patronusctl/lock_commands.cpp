@@ -37,7 +37,7 @@ struct LockClock {
   using rep = duration::rep;
   using period = duration::period;
   using time_point = std::chrono::time_point<LockClock>;
-  static constexpr bool is_steady = true;
+  [[maybe_unused]] static constexpr bool is_steady = true;
   static time_point now() {
     timespec time{};
     ::clock_gettime(CLOCK_BOOTTIME, &time);

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "core/base/limits.h"
+#include "core/base/types.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/commands.h"
 
