@@ -11,6 +11,8 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Iterable, Mapping, Optional
@@ -36,6 +38,8 @@ ENDLESS_TIMEOUT = "60s"
 ENDLESS_REQUESTS = {"PATRONUS_REQUEST_TIMEOUT": "5m"}
 PR_SET_PDEATHSIG = 1
 _LIBC = ctypes.CDLL(None)  # Loaded before any fork: the child of a process with threads may not load anything.
+# The kernel kills a node when the thread that started it ends (end_with_parent). This thread lasts as long as the test.
+_STARTER = ThreadPoolExecutor(1)
 # What a sanitizer, an assertion or an uncaught exception leaves in a log.
 SIGNS_OF_A_CRASH = ("AddressSanitizer", "runtime error:", "ThreadSanitizer", "LeakSanitizer", "terminate called")
 
@@ -56,8 +60,7 @@ def clean_environment(settings: Mapping[str, str]) -> dict[str, str]:
 
 
 class Node(Client):
-    """One node: its process, its files, and a client for it. Start it from the main thread only: the process is
-    killed with the thread that started it."""
+    """One node: its process, its files, and a client for it."""
 
     def __init__(self, name: str, directory: Path, http_port: int, peer_port: int,
                  authority: Optional[Authority] = None) -> None:
@@ -86,6 +89,12 @@ class Node(Client):
 
     def start(self) -> None:
         assert not self.alive(), f"{self.name} runs already"
+        if threading.current_thread() is threading.main_thread():
+            self._spawn()
+        else:
+            _STARTER.submit(self._spawn).result()
+
+    def _spawn(self) -> None:
         with self.log.open("ab") as log:
             self.process = subprocess.Popen([str(self.program or binary()), *self.arguments],
                                             env=clean_environment(self.environment), stdout=log,
