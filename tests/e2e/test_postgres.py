@@ -85,7 +85,7 @@ class Export(ExportCase):
         self.assert_equal_tables(self.copy, self.node, "odd")
         self.saw(str(counts))
 
-    def test_a_users_table_without_login_columns_gets_them_unless_one_of_the_names_is_taken(self) -> None:
+    def test_a_users_table_without_login_columns_gets_them_where_that_is_possible(self) -> None:
         self.export()
         self.copy.sql("ALTER TABLE users DROP invited_until, DROP provider, DROP factors, DROP lacks_factor, "
                       "ADD provider text DEFAULT 'mine'")
@@ -93,7 +93,9 @@ class Export(ExportCase):
         self.assert_status(self.node.post("/api/v1/users", user), 201)
         self.assertIn("rename your own column", self.export().stderr)
         self.assertEqual(self.copy.sql("SELECT provider FROM users"), [("mine",), ("mine",)])
-        self.copy.sql("ALTER TABLE users DROP provider")
+        self.copy.sql("ALTER TABLE users DROP provider, OWNER TO postgres; GRANT ALL ON users TO exporter")
+        self.assertIn("as the table's owner", self.export().stderr)
+        self.copy.sql("ALTER TABLE users OWNER TO exporter")
         self.assertEqual(self.changes_of_export(), {"users": (2, 0)})
         self.assert_equal_tables(self.copy, self.node)
 
