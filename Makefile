@@ -103,10 +103,11 @@ unit: deps ## run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects s
 	@[ -n "$(FOLDER)" ] || { echo "Say which folder, for example: make unit FOLDER=core/raft" >&2; exit 2; }
 	@tests/unit.sh '$(FOLDER)' '$(FILTER)'
 
-E2E_FILE = $(firstword $(wildcard tests/e2e/test_$(TEST).py tests/e2e/$(notdir $(TEST:.py=)).py))
-e2e: ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
-	@[ -n "$(E2E_FILE)" ] || { echo "Name a test of tests/e2e, for example: make e2e TEST=failover" >&2; exit 2; }
-	@deploy/deps.sh build unit test
+E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
+E2E_FILE = $(wildcard tests/e2e/test_$(E2E_NAME).py)
+e2e: $(if $(filter package procedures,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
+	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
+	@deploy/deps.sh build unit test $(filter spreadsheet,$(E2E_NAME))
 	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) faulty-node forge-checkpoint
 	@PATRONUSD=$${PATRONUSD:-$(CURDIR)/$(DEV)/patronusd} /usr/bin/python3 $(E2E_FILE) $(if $(FILTER),-k '$(FILTER)')
 

@@ -54,11 +54,11 @@ if ! command -v "${as_root[0]:-env}" >/dev/null; then
   echo "If the next step fails, let root run: apt-get install ${missing[*]}" >&2
   exit 0
 fi
-echo "Installing ${missing[*]}"
 # The lists may be old or absent on a fresh machine; services must not start by themselves.
 "${as_root[@]}" apt-get update -qq
 # Debian 12 has version 22 only among its security updates, which a system from debootstrap doesn't know.
 apt-cache show clang-tidy-22 >/dev/null 2>&1 || missing=("${missing[@]/clang-tidy-22/clang-tidy-19}")
+echo "Installing ${missing[*]}"
 policy=/usr/sbin/policy-rc.d
 made_policy=
 if [ ! -e "$policy" ]; then

@@ -27,5 +27,6 @@ for package in libargon2-dev libcli11-dev libcurl4-openssl-dev libjemalloc-dev l
 done
 
 mkdir -p build
+rm -f build/patronus-*.tar.gz
 tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner -czf "build/$name.tar.gz" "$name"
 echo "build/$name.tar.gz"

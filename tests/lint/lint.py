@@ -73,12 +73,12 @@ def has_correct_types(root: Path, names: list[str]) -> bool:
 
 def due_for_tidy(root: Path, names: list[str], baseline: str | None) -> list[str]:
     """The baseline is a commit at which clang-tidy found nothing. It spares a machine without a cache most of the files."""
-    if baseline is None or not has_commit(root, baseline):
+    if baseline is None:
         return names
-    changed = changed_since(root, baseline)
+    changed = changed_since(root, baseline) if has_commit(root, baseline) else set(names)
     due = names if ".clang-tidy" in changed else [name for name in names if name in changed]
     if len(due) > TIDY_FILES_ADVISED:
-        print(f"{len(due)} files have changed since clang-tidy's baseline. Once they pass and are committed, move it:\n"
+        print(f"{len(due)} files are not covered by clang-tidy's baseline. Once they pass and are committed, move it:\n"
               "  git rev-parse HEAD > tests/lint/tidy_baseline", flush=True)
     return due
 

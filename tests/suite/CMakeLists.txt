@@ -10,9 +10,12 @@ get_filename_component(ROOT ${CMAKE_CURRENT_SOURCE_DIR}/../.. ABSOLUTE)
 find_program(PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 set(DEV ${ROOT}/build-dev)
 set(SIM ${DEV}/patronus-sim)
+set(RELEASE ${ROOT}/build-release)
 set(NODE ${DEV}/patronusd)
+set(RELEASE_NODE ${RELEASE}/patronusd)
 if(DEFINED ENV{PATRONUSD})
   set(NODE $ENV{PATRONUSD})
+  set(RELEASE_NODE $ENV{PATRONUSD})
 endif()
 
 # suite_test(phase name command... [MAKE targets...] [ENV NAME=VALUE...]) adds a test to the current LEVEL.
@@ -96,10 +99,20 @@ foreach(NAME ${FEATURES} fixtures surface)
   e2e_test(e2e/${NAME} test_${NAME}.py)
 endforeach()
 e2e_test(e2e/litestream test_litestream.py -k from_files -k for_compose)
+block()
+  # Debian 12's kubectl is too old for the manifests, so a machine without another one takes conda-forge's.
+  find_program(KUBECTL kubectl NO_CACHE)
+  if(NOT KUBECTL)
+    message(NOTICE "There is no kubectl, so the Kubernetes manifests are left to make test-full.")
+    set(LEVEL level:full needs:conda-forge)
+  endif()
+  e2e_test(e2e/kubernetes test_kubernetes.py)
+  e2e_test(e2e/kubernetes_replicas test_kubernetes_replicas.py)
+endblock()
 
 # ---- .ci/run
 set(LEVEL level:ci)
-# The sanitizers make a case of a property many times slower. make test runs 100 cases of each.
+# The sanitizers make a case of a property many times slower. make test and the soaks run 100 cases of each.
 unit_tests(asan ${ROOT}/build-asan MAKE build-asan)
 set_property(TEST asan/checkpoint_store_test asan/database_test asan/projector_test asan/rows_test
   APPEND PROPERTY ENVIRONMENT "RC_PARAMS=max_success=25")
@@ -114,15 +127,6 @@ foreach(PIECE from_s3 told pace backup_now)
 endforeach()
 e2e_test(e2e/package test_package.py MAKE test-package)
 e2e_test(e2e/procedures test_procedures.py MAKE test-package)
-block()
-  # Debian 12's kubectl is too old for the manifests, so a machine without another one takes conda-forge's.
-  find_program(KUBECTL kubectl NO_CACHE)
-  if(NOT KUBECTL)
-    set(LEVEL level:full needs:conda-forge)
-  endif()
-  e2e_test(e2e/kubernetes test_kubernetes.py)
-  e2e_test(e2e/kubernetes_replicas test_kubernetes_replicas.py)
-endblock()
 # Every other file, so a new one needs no line here.
 file(GLOB FILES RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/test_*.py)
 foreach(FILE ${FILES})
@@ -136,8 +140,7 @@ endforeach()
 macro(only_in_full REASON)
   set(LEVEL level:full needs:${REASON})
 endmacro()
-set(RELEASE ${ROOT}/build-release)
-set(FOR_PRODUCTION MAKE build-nodes ENV PATRONUSD=${RELEASE}/patronusd PATRONUSCTL=${RELEASE}/patronusctl)
+set(FOR_PRODUCTION MAKE build-nodes ENV PATRONUSD=${RELEASE_NODE} PATRONUSCTL=${RELEASE}/patronusctl)
 
 only_in_full(packages)
 e2e_test(install/tarball full_install.py -k tarball MAKE dist)
@@ -146,7 +149,7 @@ suite_test(computes install/plain_cmake ${PYTHON} ${ROOT}/tests/e2e/full_install
 suite_test(computes install/without_unity ${ROOT}/tests/deploy/without_unity_test.sh)
 suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh MAKE package)
 # The packages' programs come from another compiler, with full optimisation.
-foreach(NAME ${FEATURES} fixtures hostile tls redis_scripts restore)
+foreach(NAME ${FEATURES} fixtures hostile tls redis_scripts restore snapshot state_transfer postgres)
   e2e_test(release/${NAME} test_${NAME}.py ${FOR_PRODUCTION})
 endforeach()
 
@@ -164,9 +167,8 @@ e2e_test(tsan/tls test_tls.py ${WITH_TSAN})
 e2e_test(tsan/company_login test_company_login.py -k set_up ${WITH_TSAN})
 
 only_in_full(earlier-releases)
-foreach(NAME upgrade pages_upgrade)
-  e2e_test(e2e/full_${NAME} full_${NAME}.py MAKE build-releases)
-endforeach()
+e2e_test(e2e/full_upgrade full_upgrade.py MAKE build-releases ${FOR_PRODUCTION})
+e2e_test(e2e/full_pages_upgrade full_pages_upgrade.py MAKE build-releases)
 
 only_in_full(conda-forge)
 foreach(NAME autoscaler django etcd_kubernetes etcd_traefik minio redis_programs traefik)
@@ -181,6 +183,9 @@ suite_test(computes sim/mutants ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SI
 only_in_full(soak)
 suite_test(computes sim/full_swarm ${SIM} --seeds 201..2000 --jobs 2)
 suite_test(computes sim/long ${SIM} --long --seeds 1..8 --jobs 1)
+suite_test(computes asan/full_storage ${ROOT}/build-asan/io_storage_tests --gtest_filter=CheckpointProperty.*:DatabaseProperty.* MAKE build-asan)
+suite_test(computes asan/full_projector ${ROOT}/build-asan/core_node_tests --gtest_filter=Projector.* MAKE build-asan)
+suite_test(computes asan/full_rows ${ROOT}/build-asan/core_state_tests --gtest_filter=Rows.* MAKE build-asan)
 suite_test(computes lint/all_files make -C ${ROOT} lint)
 e2e_test(e2e/full_failover_drills test_failover_drills.py ${FOR_PRODUCTION} DRILL_REQUESTS=10000)
 e2e_test(e2e/full_redis_differential test_redis_differential.py ${FOR_PRODUCTION} REDIS_COMMANDS=50000 REDIS_SEED=2)
@@ -198,9 +203,11 @@ set_tests_properties(sim/scenarios sim/mutants sim/mutants_sample sim/full_swarm
 set_tests_properties(install/plain_cmake install/without_unity install/newer_debian e2e/full_containers lint/all_files
   PROPERTIES RUN_SERIAL ON TIMEOUT 5400)
 set_tests_properties(e2e/full_etcd_kubernetes PROPERTIES RUN_SERIAL ON)
+# etcdctl check perf sends at a fixed rate, from many connections.
+set_tests_properties(e2e/etcd_clients PROPERTIES PROCESSORS 3)
 # Development nodes take the first free ports, and the local cluster has fixed ones among them.
 set_tests_properties(e2e/dev e2e/site_files e2e/spreadsheet e2e/local release/dev release/site_files release/local install/tarball
-  install/debian_package PROPERTIES RESOURCE_LOCK default_ports)
+  install/debian_package e2e/pages_commands PROPERTIES RESOURCE_LOCK default_ports)
 # Those that take longest begin first, or the others would have ended long before them.
 set_tests_properties(sim/swarm unit/model_test asan/model_test sim/asan e2e/pages e2e/litestream e2e/local e2e/company_login e2e/alerts
   e2e/azure e2e/litestream_from_s3 e2e/litestream_told e2e/procedures e2e/postgres_failover e2e/patroni_beside_etcd

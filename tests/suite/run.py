@@ -170,7 +170,10 @@ def main() -> int:
     runner = Runner(arguments.root, directory, results)
     try:
         for level in LEVELS:
-            runner.run([test for test in due if level in test.values("level")])
+            of_level = [test for test in due if level in test.values("level")]
+            # One reason at a time, so that the first results don't wait for all builds.
+            for reason in dict.fromkeys(tuple(test.values("needs")) for test in of_level):
+                runner.run([test for test in of_level if tuple(test.values("needs")) == reason])
     except KeyboardInterrupt:
         print("\nThe run was interrupted.")
     print(runner.reasons)
