@@ -52,7 +52,10 @@ function(unit_tests PREFIX BUILD)
     endif()
     string(REGEX MATCH "^sim|^[a-z]+/[a-z]+" FOLDER ${FILE})
     string(REPLACE "/" "_" PROGRAM ${FOLDER}_tests)
-    # These two run whole worlds for long. The simulator itself runs a few worlds with the sanitizers.
+    # One test and two files gather statistics from hundreds of worlds. The simulator itself runs worlds with the sanitizers.
+    if(PREFIX STREQUAL asan)
+      string(APPEND FILTER -Generator.GetsASuccessForEveryOperationOfTheModel)
+    endif()
     if(NOT "${PREFIX}/${NAME}" MATCHES "^asan/(transfer_world|election_trial)_test$")
       suite_test(computes ${PREFIX}/${NAME} ${BUILD}/${PROGRAM} --gtest_filter=${FILTER} ${ARGN})
     endif()
@@ -209,6 +212,6 @@ set_tests_properties(e2e/etcd_clients PROPERTIES PROCESSORS 3)
 set_tests_properties(e2e/dev e2e/site_files e2e/spreadsheet e2e/local release/dev release/site_files release/local install/tarball
   install/debian_package e2e/pages_commands PROPERTIES RESOURCE_LOCK default_ports)
 # Those that take longest begin first, or the others would have ended long before them.
-set_tests_properties(sim/swarm unit/model_test asan/model_test sim/asan e2e/pages e2e/litestream e2e/local e2e/company_login e2e/alerts
+set_tests_properties(sim/swarm unit/model_test sim/minimise sim/asan e2e/pages e2e/litestream e2e/local e2e/company_login e2e/alerts
   e2e/azure e2e/litestream_from_s3 e2e/litestream_told e2e/procedures e2e/postgres_failover e2e/patroni_beside_etcd
   e2e/full_kubernetes e2e/full_autoscaler e2e/full_failover_drills PROPERTIES COST 1000)
