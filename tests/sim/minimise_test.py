@@ -25,17 +25,20 @@ def run(sim: str, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 def smallest(sim: str, mutant: str, directory: str) -> tuple[str, str]:
     """Of the seeds that fail the one whose world has decided least, and what fires there: which seeds fail is chance, and a
-    large world takes long."""
+    large world takes long. Failures that need the fate of one particular frame come last: nearly every edit of their tape shifts the
+    frames, so the minimiser can remove little."""
     found = run(sim, "--mutant", mutant, "--seeds", f"1..{SEEDS}", "--jobs", "1", "--check-every", "0")
     seeds: list[tuple[str, str]] = re.findall(r"^seed (\d+): (\w+)", found.stderr, re.M)
     assert seeds, f"{mutant} is not found within {SEEDS} seeds"
 
-    def decisions(seed: str) -> int:
+    def difficulty(seed: str) -> tuple[bool, int]:
         tape = Path(directory) / "whole"
         run(sim, "--mutant", mutant, "--seed", seed, "--keep-tape", str(tape))
-        return len(tape.read_text().splitlines())
+        lines = [line for line in tape.read_text().splitlines(keepends=True) if not line.startswith(("network ", "latency "))]
+        tape.write_text("".join(lines))
+        return "violation: " not in run(sim, "--mutant", mutant, "--tape", str(tape)).stdout, len(lines)
 
-    return min(seeds, key=lambda one: decisions(one[0]))
+    return min(seeds, key=lambda one: difficulty(one[0]))
 
 
 def interrupted(sim: str) -> None:
