@@ -206,6 +206,10 @@ set_tests_properties(sim/scenarios sim/mutants sim/mutants_sample sim/full_swarm
 set_tests_properties(install/plain_cmake install/without_unity install/newer_debian e2e/full_containers lint/all_files
   PROPERTIES RUN_SERIAL ON TIMEOUT 5400)
 set_tests_properties(e2e/full_etcd_kubernetes PROPERTIES RUN_SERIAL ON)
+# ApacheBench makes up to a hundred TLS handshakes at once. With a small part of a processor, HAProxy can't finish its own handshakes
+# with the nodes within the second that it allows them, and takes the nodes for dead.
+set_tests_properties(e2e/failover_drills e2e/full_failover_drills e2e/haproxy_under_load e2e/haproxy_names_under_load
+  PROPERTIES RUN_SERIAL ON)
 # etcdctl check perf sends at a fixed rate, from many connections.
 set_tests_properties(e2e/etcd_clients PROPERTIES PROCESSORS 3)
 # Development nodes take the first free ports, and the local cluster has fixed ones among them.
