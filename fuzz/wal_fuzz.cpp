@@ -290,11 +290,16 @@ void check_damaged_log(Input& in) {
   for (size_t i = 0; i < disk.segments.size(); ++i) headers_intact &= header_is_intact(disk, i, incarnation);
 
   // If a later batch is intact, the damaged one had been synced, and perhaps acknowledged.
-  if (later_is_intact) require(found.verdict == Verdict::kCorrupt);
+  // So it had if a segment was created after it.
+  bool was_synced = later_is_intact;
+  for (size_t i = 1; i < disk.segments.size() && headers_intact && !planted; ++i)
+    was_synced |=
+        wal::read_segment_header(disk.segments[i])->start.sequence > log.states[kept].position.sequence;
+  if (was_synced) require(found.verdict == Verdict::kCorrupt);
   // A crash can't cause more damage than this, and must never stop a node. In a compacted log, the first
   // batch is older than the compaction.
   const bool begins = disk.removed == 0 || kept > first;
-  if (!later_is_intact && headers_intact && !planted && begins && !disk.segments.empty()) {
+  if (!was_synced && headers_intact && !planted && begins && !disk.segments.empty()) {
     require(found.verdict == Verdict::kWhole || found.verdict == Verdict::kTorn);
   }
   if (found.verdict == Verdict::kEmpty) require(kept == first);
