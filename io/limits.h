@@ -50,9 +50,9 @@ inline constexpr size_t kClientSocketsMax = 14'336;  // in use, in a TLS handsha
 // HTTP.
 inline constexpr size_t kHttpConnectionsMax = 8'192;
 inline constexpr size_t kRedisConnectionsMax =
-    2'048;                                       // other limits of that protocol are in io/redis/limits.h
+    2'048;  // other limits of that protocol are in io/redis/limits.h
 inline constexpr size_t kGrpcConnectionsMax = 2'048;  // and in io/grpc/limits.h
-inline constexpr Duration kShortageShown = 10s;  // after a client was disconnected to admit another one
+inline constexpr Duration kShortageShown = 10s;       // after a client was disconnected to admit another one
 inline constexpr size_t kProxyWeight = 8;  // a trusted proxy may have this many times a client's connections
 inline constexpr size_t kHttpTargetBytesMax = 8 * kKiB;
 inline constexpr size_t kHttpHeaderBytesMax = 16 * kKiB;
@@ -61,8 +61,7 @@ inline constexpr size_t kHttpBodyBytesMax = 2 * kMiB + 64 * kKiB;  // the larges
 inline constexpr size_t kHttpFileBytesMax = 8 * kMiB;              // of an import
 inline constexpr size_t kHttpPipelineMax = 16;
 inline constexpr size_t kHttpFlushesPerTurn = 1'024;      // pipelined responses in one turn of the event loop
-inline constexpr size_t kTurnBytesMax = 2 * kMiB;         // of one kind of work in a turn (io/clients/turn.h)
-inline constexpr size_t kTurnBytesEach = 2 * kKiB;        // what a request costs besides its response
+inline constexpr size_t kSmallValueBytes = 2 * kKiB;      // a read of it never waits for a later turn
 inline constexpr size_t kHttpInputBytesMax = 512 * kMiB;  // unfinished requests, in total
 inline constexpr size_t kHttpReplayBytesMax = 64 * kMiB;  // requests that wait until this node has caught up
 inline constexpr size_t kHttpUnwrittenBytesMax = 256 * kMiB;  // responses that clients haven't read yet
@@ -132,15 +131,15 @@ inline constexpr size_t kTlsComplaintsMax = 64;            // different problems
 inline constexpr size_t kTlsRevokedMax = 10'000;  // revoked certificates; about 50 bytes of the file each
 
 // Event loop and log output.
-inline constexpr Duration kWatchdogTimeout = 10s;      // the event loop must turn at least this often
+inline constexpr Duration kWatchdogTimeout = 10s;      // without a turn of the event loop or counted work
 inline constexpr Duration kCommitNoteInterval = 20ms;  // between writes of the commit note
 inline constexpr Duration kTokenUsePrecision = 5min;   // of the time of a token's last use in the state
 inline constexpr Duration kTokenUseRetry = 30s;
-inline constexpr Duration kKeyCheckInterval = 500ms;   // between checks of the signing keys, on every node
-inline constexpr size_t kLogQueueBytesMax = kMiB;      // unread lines; further ones are dropped
-inline constexpr size_t kFailuresToldPerSecond = 10;   // failed or slow requests that are logged
-inline constexpr Duration kSlowWrite = 1s;             // a write that took this long is logged
-inline constexpr Duration kLogFlushPatience = 1s;      // to write the remaining lines when the process ends
+inline constexpr Duration kKeyCheckInterval = 500ms;  // between checks of the signing keys, on every node
+inline constexpr size_t kLogQueueBytesMax = kMiB;     // unread lines; further ones are dropped
+inline constexpr size_t kFailuresToldPerSecond = 10;  // failed or slow requests that are logged
+inline constexpr Duration kSlowWrite = 1s;            // a write that took this long is logged
+inline constexpr Duration kLogFlushPatience = 1s;     // to write the remaining lines when the process ends
 
 // The operator's command line.
 inline constexpr size_t kCtlAnswerBytesMax = 16 * kMiB;

@@ -68,10 +68,10 @@ inline constexpr size_t kQuotaBytesMax = 8'192 * kMiB;  // to which it can be se
 // Edits, which Redis clients send, may not use the last part of the quota. Else a cache that is full could
 // keep others from writing, such as programs that elect a leader here.
 inline constexpr size_t kEditsReservedShare = 32;
-inline constexpr size_t kStateReserveShare = 64;   // this part of it is added for leases and locks
-inline constexpr size_t kKeyPlacesMax = 131'072;   // of 4 bytes, for keys that were looked up lately
-inline constexpr size_t kHistoryLeadersMax = 256;  // leader changes kept for cluster/history
-inline constexpr size_t kRowKeyBytesMax = 511;     // a row of the state has an LMDB key
+inline constexpr size_t kStateReserveShare = 64;        // this part of it is added for leases and locks
+inline constexpr size_t kKeyPlacesMax = 131'072;        // of 4 bytes, for keys that were looked up lately
+inline constexpr size_t kHistoryLeadersMax = 256;       // leader changes kept for cluster/history
+inline constexpr size_t kRowKeyBytesMax = 511;          // a row of the state has an LMDB key
 inline constexpr size_t kWindowsMax = 4 * kMembersMax;  // of members, for deduplication; some have just left
 
 // Histories of namespaces.
@@ -105,10 +105,14 @@ inline constexpr size_t kWritesInFlightMax = 4'096;   // that one node waits for
 inline constexpr uint64_t kSequenceBitsPerBoot = 40;  // sequence number of a write = boot << 40 | n
 
 inline constexpr size_t kPendingWriteBytesMax = 32 * kMiB;  // in total, since they may all be sent at once
-inline constexpr size_t kAppliesPerStepMax = 1'024;         // the next step applies the rest
-inline constexpr uint64_t kAppliedBytesPerStepMax = 64 * kMiB;  // of values
-inline constexpr uint64_t kLookedKeyWork = kKiB;  // to look at a key takes as long as to store so many bytes
-inline constexpr uint64_t kChangedKeyWork = 4 * kKiB;  // and to change one
+
+// Work (work.h). These only schedule, so any release may change them.
+inline constexpr uint64_t kTurnWork = 131'072;        // of one kind, in a turn of the event loop
+inline constexpr uint64_t kProgressWork = 1'000'000;  // between reports to the watchdogs
+inline constexpr uint64_t kRequestWork = 128;         // of a request or an entry, besides what it does
+inline constexpr uint64_t kLookedKeyWork = 4;         // to pass a key, or a change in a history
+inline constexpr uint64_t kChangedKeyWork = 80;
+inline constexpr uint64_t kChangedElementWork = 40;
 
 // Accounts and sessions, as replicated.
 inline constexpr size_t kUsersMax = 10'000;
@@ -307,6 +311,7 @@ inline constexpr size_t kRedisScanMax = 10'000;    // keys or elements that one 
 inline constexpr size_t kRedisCursorsMax = 1'024;  // of SCAN, that a node remembers
 // Keys, and latest changes, that a node looks at to find another node's cursor.
 inline constexpr size_t kRedisCursorSearchMax = 20'000;
+inline constexpr size_t kRedisCursorLooksMax = 1'000'000;  // for all cursors of a transaction or script
 inline constexpr size_t kRedisChannelBytesMax = 2 * kKiB;  // or a pattern
 inline constexpr size_t kRedisWaitKeysMax = 1'024;         // of one blocking command
 inline constexpr size_t kRedisWaitersSeen = 256;  // a blocking pop looks at so many that have waited longer

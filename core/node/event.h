@@ -143,7 +143,7 @@ struct ScriptsEnded {
 };
 // A turn of the event loop has ended: send what waits for that (RaftOptions::waits_for_flush).
 struct Flush {};
-// Only time has passed.
+// Time has passed, and the event loop has turned.
 struct Wake {};
 
 // Reports are frequent and cheap events: nothing is due after one, so they take effect with the next other

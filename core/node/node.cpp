@@ -227,7 +227,7 @@ void Node::handle(Now now, Event&& event, Effects& out) {
         timing_.change(now, e.election_timeout, e.heartbeat_interval);
         leadership_.retune(e);
       },
-      [&](Drain& e) { drain(now, e.on, out); }, [](Report&) {}, [](Wake&) {}};
+      [&](Drain& e) { drain(now, e.on, out); }, [](Report&) {}, [&](Wake&) { for_applying_.renew(); }};
   std::visit(route, event);
 }
 
@@ -354,12 +354,9 @@ Instant Node::next_apply() const {
 void Node::apply_committed(Now now, Effects& out) {
   const bool careless = MUTANT(kApplyUndurable) || MUTANT(kCheckpointUndurable);
   const Index until = careless ? raft().commit() : raft().applicable();
-  // A long log, as after a restart, is applied in pieces, so that the event loop can answer heartbeats in
-  // between.
-  const size_t applies_max = BUGGIFY(kApplyOneEntry) ? 1 : limits::kAppliesPerStepMax;
-  const uint64_t enough = store().kv().work() + limits::kAppliedBytesPerStepMax;
-  const auto has_done_enough = [&] { return store().kv().work() >= enough; };
-  for (size_t i = 0; i < applies_max && store().applied() < until && !has_done_enough(); ++i) {
+  const Index last = BUGGIFY(kApplyOneEntry) ? std::min(until, store().applied().next()) : until;
+  while (store().applied() < last && !for_applying_.is_spent()) {
+    const TurnBudget::Piece piece(for_applying_);
     const Entry& entry = raft().log().at(store().applied().next());
     if (undecodable_.stops_at(entry)) {
       // A node that can't apply the log can't serve anybody, so it leaves leadership to others, like one that

@@ -156,7 +156,8 @@ class Node {
   Health health_;
   Index last_index_at_start_;  // of the log
   Checkpointer checkpointer_;
-  bool duties_wait_ = false;  // for the event Flush
+  TurnBudget for_applying_{context_.store.meter()};  // for all events up to the next Wake
+  bool duties_wait_ = false;                         // for the event Flush
 
   // The duties. Each knows the context, and at most two of those above it.
   Undecodable undecodable_;

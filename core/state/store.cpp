@@ -37,6 +37,7 @@ WriteResult apply_operation(std::tuple<Components...>& components, const Op& op,
 Applied Store::apply(const Entry& entry) {
   PATRONUS_ASSERT(entry.index == applied().next(), "entries are applied in order, each once");
   advance(base_, entry);
+  meter().add(limits::kRequestWork + work_of_bytes(entry.payload.size()));
   each_component(*this, [&](auto& component) {
     if constexpr (requires { component.expire(entry.stamp); }) component.expire(entry.stamp);
   });

@@ -96,6 +96,7 @@ class Store {
   }
   ListPage list(const ListQuery& query) const;
   const Keys& kv() const { return of<Keys>(); }
+  WorkMeter& meter() const { return kv().meter(); }
   Leases leases() const { return Leases(kv()); }
   // The stored response to this request, if it was executed before (KeyedWrites::answer).
   std::optional<WriteResult> stored_response(const IdempotencyKey& key) const {

@@ -19,12 +19,13 @@ struct Staged {
 };
 
 // nullopt: the rows don't fit together.
-std::optional<Staged> staged_content(const Staging& staging) {
-  std::optional<StagedCollections> collections = staged_collections(staging);
+std::optional<Staged> staged_content(const Staging& staging, WorkMeter& meter) {
+  std::optional<StagedCollections> collections = staged_collections(staging, meter);
   if (!collections) return std::nullopt;
   Staged staged{{}, std::move(*collections)};
   for (const auto& [id, collection] : staged.collections) staged.keys_cost += collection.cost();
   for (const auto& [number, piece] : staging.pieces()) {
+    meter.add(work_of_bytes(piece.size()));
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
       if (row->ns != kStagedTables) {
@@ -48,7 +49,7 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
     return staging.apply(op, authority ? authority->user : "", at, stamp, version(), quota());
   const Outcome outcome = staging.may_finish(*finish);
   if (outcome != Outcome::kOk || staging.last()->stage == RestoreStage::kDone) return refused(outcome);
-  const std::optional<Staged> staged = staged_content(staging);
+  const std::optional<Staged> staged = staged_content(staging, meter());
   if (!staged) return refused(Outcome::kMismatch);
   // Afterwards there are only the staged keys and the system's own, so the size is known now.
   const Keys& keys = of<Keys>();

@@ -1,6 +1,4 @@
-// Bounds the work for clients in one turn of the event loop, so that heartbeats, health checks and other
-// clients are served in between. Work is counted in bytes of output, since the driver has no clock within a
-// turn.
+// Where the work of clients waits if it doesn't fit into this turn of the event loop (core/base/work.h).
 #pragma once
 
 #include <cstddef>
@@ -8,6 +6,8 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "core/node/requests/request.h"
 #include "core/state/store.h"
@@ -15,18 +15,31 @@
 
 namespace patronus {
 
-class TurnBudget {
+// A queue for each application. They take turns.
+template <typename Item>
+class RoundRobin {
  public:
-  // One piece of work, which has produced so many bytes.
-  void spend(size_t bytes) { spent_ += limits::kTurnBytesEach + bytes; }
-  [[nodiscard]] bool is_spent() const { return spent_ >= limits::kTurnBytesMax; }
-  void renew() { spent_ = 0; }
+  void add(std::string_view application, Item item) {
+    queues_[std::string(application)].push_back(std::move(item));
+  }
+  // It must not be empty.
+  [[nodiscard]] Item take() {
+    auto at = queues_.upper_bound(last_);
+    if (at == queues_.end()) at = queues_.begin();
+    last_ = at->first;
+    Item item = std::move(at->second.front());
+    at->second.pop_front();
+    if (at->second.empty()) queues_.erase(at);
+    return item;
+  }
+  [[nodiscard]] bool empty() const { return queues_.empty(); }
 
  private:
-  size_t spent_ = 0;
+  std::map<std::string, std::deque<Item>> queues_;
+  std::string last_;
 };
 
-// Results of reads whose responses must wait for a later turn. Users take turns.
+// Results of reads whose responses must wait for a later turn.
 class PostponedReads {
  public:
   struct Read {
@@ -36,14 +49,13 @@ class PostponedReads {
     Instant since;
   };
 
-  void add(const std::string& user, Read&& read);
+  void add(std::string_view application, Read&& read) { reads_.add(application, std::move(read)); }
   // The next one, with a result that is true of the state as it is now.
   [[nodiscard]] std::optional<Read> take(const Store& store, Now now);
-  [[nodiscard]] bool empty() const { return by_user_.empty(); }
+  [[nodiscard]] bool empty() const { return reads_.empty(); }
 
  private:
-  std::map<std::string, std::deque<Read>> by_user_;
-  std::string last_user_;
+  RoundRobin<Read> reads_;
 };
 
 }  // namespace patronus

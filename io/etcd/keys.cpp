@@ -45,11 +45,20 @@ api::Step delete_range(api::Services& node, api::Call& call, Now) {
 }
 
 api::Step run_txn(const Client& client, TxnRequest&& request) {
-  std::variant<std::vector<StepResult>, Error> past = read_past(client.store(), request);
-  if (const auto* error = std::get_if<Error>(&past)) return error_response(*error);
   return client.run(std::move(request.batch),
-                    [txn = std::move(request.txn), past = std::get<0>(std::move(past))](
+                    [txn = std::move(request.txn), past = std::move(request.past)](
                         Out& out, const WriteResult& result) { put_txn(out, txn, past, result); });
+}
+
+// Each part of the reads is a read of its own, so other clients are served in between.
+api::Step read_past_and_run(const Client& client, TxnRequest&& request) {
+  const Consistency consistency = request.past.empty() ? Consistency::kLinearizable : Consistency::kStale;
+  return read_then(consistency, [client, request = std::move(request)](Now) mutable -> api::Step {
+    if (!client.may(Action::kWrite)) return error_response(permission_denied());
+    if (const std::optional<Error> error = read_past(client.store(), request)) return error_response(*error);
+    if (request.past.size() < request.past_reads.size()) return read_past_and_run(client, std::move(request));
+    return run_txn(client, std::move(request));
+  });
 }
 
 api::Step txn(api::Services& node, api::Call& call, Now) {
@@ -59,11 +68,7 @@ api::Step txn(api::Services& node, api::Call& call, Now) {
   const Client client(node, call);
   request.batch.ns = client.ns;
   if (request.past_reads.empty()) return run_txn(client, std::move(request));
-  return read_then(Consistency::kLinearizable,
-                   [client, request = std::move(request)](Now) mutable -> api::Step {
-                     if (!client.may(Action::kWrite)) return error_response(permission_denied());
-                     return run_txn(client, std::move(request));
-                   });
+  return read_past_and_run(client, std::move(request));
 }
 
 // In protocol version 1 all namespaces have one history. So this only says whether the revision is in it.

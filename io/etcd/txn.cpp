@@ -303,25 +303,26 @@ std::optional<Error> put_fault(const BatchStep& step) {
   return std::nullopt;
 }
 
-std::variant<std::vector<StepResult>, Error> read_past(const Store& store, const TxnRequest& request) {
-  std::vector<StepResult> results;
-  size_t bytes = 0;
-  uint64_t count = 0;
-  for (const RangeRequest& range : request.past_reads) {
+std::optional<Error> read_past(const Store& store, TxnRequest& request) {
+  const Work enough = store.meter().done() + limits::kTurnWork;
+  while (request.past.size() < request.past_reads.size() && store.meter().done() < enough) {
+    const RangeRequest& range = request.past_reads[request.past.size()];
     const std::variant<Found, TooMany, Error> read = find_keys(store, request.batch.ns, range);
     if (const auto* error = std::get_if<Error>(&read)) return *error;
     const auto* found = std::get_if<Found>(&read);
     if (found == nullptr) return too_much();
-    StepResult& result = results.emplace_back();
+    StepResult& result = request.past.emplace_back();
     result.count = found->count;
-    count += found->count;
+    request.past_count += found->count;
     for (const KeyView& one : found->keys) {
       result.keys.push_back({std::string(one.key), one.record()});
-      bytes += one.key.size() + one.value.size();
+      request.past_bytes += one.key.size() + one.value.size();
     }
-    if (bytes > limits::kBatchResultBytesMax || count > limits::kDeletePrefixKeysMax) return too_much();
+    if (request.past_bytes > limits::kBatchResultBytesMax ||
+        request.past_count > limits::kDeletePrefixKeysMax)
+      return too_much();
   }
-  return results;
+  return std::nullopt;
 }
 
 std::optional<Error> error_of(const WriteResult& result) {

@@ -31,6 +31,9 @@ struct TxnRequest {
   BatchOp batch;
   Txn txn;
   std::vector<RangeRequest> past_reads;  // they need no step, since the past doesn't change
+  std::vector<StepResult> past = {};     // what the first of them have found
+  size_t past_bytes = 0;
+  uint64_t past_count = 0;
 };
 
 // Reads a PutRequest or DeleteRangeRequest as a batch of one step. Batches lack their namespace.
@@ -40,10 +43,8 @@ struct TxnRequest {
 
 // Why this can't be stored; nullopt if it can.
 [[nodiscard]] std::optional<Error> put_fault(const BatchStep& step);
-// Copies what the reads find.
-[[nodiscard]] std::variant<std::vector<StepResult>, Error> read_past(const Store& store,
-                                                                     const TxnRequest& request);
-
+// Does the next reads at a revision, as many as fit into a turn.
+[[nodiscard]] std::optional<Error> read_past(const Store& store, TxnRequest& request);
 // The error of a batch, if etcd has one for it.
 [[nodiscard]] std::optional<Error> error_of(const WriteResult& result);
 

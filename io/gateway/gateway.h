@@ -92,6 +92,10 @@ class Gateway {
 
   // What codecs may know of the node.
   [[nodiscard]] const Store& store() const { return node_.store(); }
+  [[nodiscard]] WorkMeter& meter() const { return store().meter(); }
+  [[nodiscard]] std::string_view application_of(std::string_view user) const {
+    return store().registry().application_of(user);
+  }
   [[nodiscard]] Stamp cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
   [[nodiscard]] bool vouches(Now now) const { return node_.vouches(now); }
   [[nodiscard]] bool is_draining() const { return node_.is_draining(); }

@@ -42,6 +42,7 @@ struct Connection {
 
   // Its next command must wait for another one.
   [[nodiscard]] bool is_occupied() const { return is_busy || blocked || subscribing || listing; }
+  [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
 
   RequestReader reader;
@@ -67,6 +68,7 @@ struct Connection {
   // sent with it is refused too, or it would be done twice. Empty: nothing is refused.
   std::string_view refusal;
   bool is_busy = false;  // there is a group
+  bool is_held = false;  // its next command waits for a later turn
   bool is_paused = false;
   bool is_touched = false;
   bool input_ended = false;

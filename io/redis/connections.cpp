@@ -105,6 +105,7 @@ void Server::flush(Now now) {
     if (!read) break;
     finish(read->request, std::move(read->result), now);
   }
+  serve_held(now);
   // Clients whose commands were answered at once are touched again. Their turn comes after the other events.
   for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
   if (unwritten_ > options_.unwritten_bytes)
@@ -115,7 +116,7 @@ void Server::flush(Now now) {
 }
 
 Instant Server::deadline() const {
-  if (!touched_.empty() || !postponed_.empty() || !to_offer_.empty()) return Instant{};
+  if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty()) return Instant{};
   Instant next = holder_.deadline();
   const auto idle =
       std::ranges::find_if(blocked_, [&](const auto& one) { return !conns_.at(one.second)->is_busy; });
@@ -144,18 +145,18 @@ void Server::flush_one(ConnId conn, Now now) {
     const size_t sent = ports_.write(conn, std::exchange(one.output, {}));
     one.unwritten += size - sent;
     unwritten_ += size - sent;
-    const bool has_more = !one.tasks.empty() || one.reader.buffered_bytes() > 0;
-    if (has_more && one.unwritten == 0) touch(conn, one);
+    if (one.has_commands() && one.unwritten == 0) touch(conn, one);
   }
   if (one.unwritten == 0) {
     for (const Waiter& waiter : std::exchange(one.undelivered, {})) holder_.end_wait(waiter, true);
   }
-  const bool is_idle = !one.is_busy && !one.subscribing && !one.is_touched && one.unwritten == 0;
+  const bool is_idle =
+      !one.is_busy && !one.is_held && !one.subscribing && !one.is_touched && one.unwritten == 0;
   if ((one.closes && one.unwritten == 0) || (is_idle && (one.input_ended || is_draining_))) {
     ports_.close(conn);
     return ended(conn);
   }
-  const bool waits = one.is_occupied() || one.unwritten > 0 || one.is_touched;
+  const bool waits = one.is_occupied() || one.is_held || one.unwritten > 0 || one.is_touched;
   const size_t enough = one.unwritten > 0 ? limits::kRedisPipelineBytesMax : limits::kRedisInputEnough;
   const bool pause = waits && one.reader.buffered_bytes() > enough;
   if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(conn, pause);

@@ -32,6 +32,7 @@ bool KeyListing::step(const Store& store, ReplyWriter out) {
     return true;
   };
   past ? past->scan(visit) : KeysAt(store.kv(), ns_, range).scan(visit);
+  store.meter().add(work);
   if (names_.size() > limits::kRedisKeysBytesMax) {
     out.error("ERR the names of these keys have more than " +
               std::to_string(limits::kRedisKeysBytesMax / limits::kMiB) + " MiB together; use SCAN");

@@ -10,6 +10,7 @@
 namespace patronus::limits {
 
 inline constexpr size_t kRedisWordsMax = 200'002;       // of a command
+inline constexpr uint64_t kRedisParsingWork = 32;       // for a command, besides its bytes
 inline constexpr size_t kRedisOutputEnough = kMiB;      // then the next command waits until the client reads
 inline constexpr size_t kRedisInputEnough = 64 * kKiB;  // then the node stops reading while a command runs
 // Instead, while it doesn't read its replies: many clients send all of a pipeline first.

@@ -52,43 +52,49 @@ void put_back(Connection& one, std::vector<Task>& group, size_t first) {
 }  // namespace
 
 void Server::work(ConnId conn, Conn& one, Now now) {
-  if (one.listing) {
-    const size_t reply_at = one.output.size();
-    if (!for_reads_.is_spent() && one.listing->step(gateway_.store(), one.out())) {
-      one.listing.reset();
-      ++metrics_.redis_commands[{"keys", one.output[reply_at] == '-'}];
-    }
-    for_reads_.spend(limits::kTurnBytesMax / 4);
-    touch(conn, one);
-  }
   const auto may_begin = [&] {
     return !one.is_occupied() && !one.closes && one.unwritten == 0 &&
            one.output.size() < limits::kRedisOutputEnough;
   };
-  while (may_begin()) {
-    std::optional<Task> task = next_task(conn, one, now);
-    if (!task) {
+  const TurnBudget::Piece piece(for_commands_);
+  while (!one.is_held && (one.listing || may_begin())) {
+    if (for_commands_.is_spent() && (one.listing || one.has_commands())) {
+      one.is_held = true;
+      held_.add(gateway_.application_of(one.session.caller.user), conn);
+    } else if (one.listing) {
+      const size_t reply_at = one.output.size();
+      if (!one.listing->step(gateway_.store(), one.out())) continue;
+      one.listing.reset();
+      ++metrics_.redis_commands[{"keys", one.output[reply_at] == '-'}];
+    } else if (std::optional<Task> task = next_task(conn, one, now)) {
+      begin(conn, one, std::move(*task), now);
+    } else {
       one.refusal = {};
       if (one.reader.fault().empty()) break;
       one.out().error(one.reader.fault());
       one.closes = true;
-    } else if (task->kind == TaskKind::kLocal) {
-      run(conn, one, std::move(*task), false, now);
-    } else if (!one.refusal.empty()) {
-      std::vector<Task> refused;
-      refused.push_back(std::move(*task));
-      refuse_all(conn, one, refused, one.refusal);
-    } else {
-      // Stale reads are answered at once. Other clients must not wait for many lists.
-      const bool may_be_long = task->lists() || (task->kind == TaskKind::kRead && for_reads_.is_spent());
-      begin_group(conn, one, std::move(*task), now);
-      if (may_be_long) {
-        touch(conn, one);
-        break;
-      }
     }
   }
   recount(one);
+}
+
+void Server::begin(ConnId conn, Conn& one, Task&& task, Now now) {
+  if (task.kind == TaskKind::kLocal) return run(conn, one, std::move(task), false, now);
+  if (one.refusal.empty()) return begin_group(conn, one, std::move(task), now);
+  std::vector<Task> refused;
+  refused.push_back(std::move(task));
+  refuse_all(conn, one, refused, one.refusal);
+}
+
+void Server::serve_held(Now now) {
+  for_commands_.renew();
+  while (!held_.empty() && !for_commands_.is_spent()) {
+    const auto at = conns_.find(held_.take());
+    if (at == conns_.end()) continue;
+    at->second->is_held = false;
+    touch(at->first, *at->second);
+    work(at->first, *at->second, now);
+  }
 }
 
 void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
@@ -153,7 +159,7 @@ void Server::answered(RequestId request, const Answer& answer, Now now) {
   const auto at = conns_.find(request.value);
   if (read == nullptr || read->failure || at == conns_.end() || !for_reads_.is_spent())
     return finish(request, answer, now);
-  postponed_.add(at->second->session.caller.user, {request, *read, true, now.mono});
+  postponed_.add(gateway_.application_of(at->second->session.caller.user), {request, *read, true, now.mono});
 }
 
 void Server::finish(RequestId request, const Answer& answer, Now now) {
@@ -229,7 +235,8 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
   Context context = context_of(one, now);
   context.now.lease_ms = read.lease_ms;
   Overlay keys(&store.kv());
-  const size_t before = one.output.size();
+  const TurnBudget::Piece piece(for_reads_);
+  gateway_.meter().add(limits::kRequestWork);
   uint64_t work = 0;
   size_t done = 0;
   const auto has_done_enough = [&] {
@@ -252,7 +259,6 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
     }
   }
   put_back(one, group, done);
-  for_reads_.spend(std::max<size_t>(one.output.size() - before, work * limits::kRedisBytesPerWork / 4));
 }
 
 void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error) {

@@ -117,6 +117,9 @@ class Server final : private Gateway::Codec {
   // server.cpp: groups.
   // Begins the client's next commands, as far as possible.
   void work(ConnId conn, Conn& one, Now now);
+  // Goes on with connections that are held, as many as fit into this turn.
+  void serve_held(Now now);
+  void begin(ConnId conn, Conn& one, Task&& task, Now now);
   void begin_group(ConnId conn, Conn& one, Task&& first, Now now);
   void begin_reads(ConnId conn, bool may_be_stale, Now now);
   void begin_writes(ConnId conn, Conn& one, Now now);
@@ -177,7 +180,9 @@ class Server final : private Gateway::Codec {
   ClientRoom room_;        // all of conns_
   size_t unanswered_ = 0;  // groups, also of clients that have left
   std::vector<ConnId> touched_;
-  TurnBudget for_reads_;
+  TurnBudget for_commands_{gateway_.meter()};
+  RoundRobin<ConnId> held_;
+  TurnBudget for_reads_{gateway_.meter()};
   PostponedReads postponed_;  // they count as unanswered
   size_t buffered_ = 0;       // of all connections
   size_t unwritten_ = 0;

@@ -75,12 +75,14 @@ std::optional<Task> Server::next_task(ConnId conn, Conn& one, Now now) {
   if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
   if (task.kind != TaskKind::kLocal) make_unit(one, task, now);
   for (const std::string& word : task.words) task.bytes += word.size();
+  gateway_.meter().add(limits::kRedisParsingWork + work_of_bytes(task.bytes));
   return task;
 }
 
 // The node answers its own commands at once, so the unit has only their replies.
 void Server::make_transaction(Conn& one, Task& task, Now now) {
   std::string packed;
+  size_t looks = 0;
   int64_t database = one.session.database;
   Unpacker commands(task.unit.commands.view());
   for (Words words = commands.next(); !words.empty() && packed.size() <= limits::kRedisCommandBytesMax;
@@ -94,7 +96,7 @@ void Server::make_transaction(Conn& one, Task& task, Now now) {
     } else {
       database = selected_by(words).value_or(database);
       pack_with_place(packed, words, cursors_, redis_database(one.session.first_namespace, database),
-                      gateway_.store().kv(), gateway_.store().change_log());
+                      gateway_.store().kv(), gateway_.store().change_log(), looks);
     }
   }
   task.unit.commands = Blob(std::move(packed));
@@ -112,8 +114,9 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
   if (!task.unit.is_transaction) {
     std::string packed;
     if (task.lists()) {
+      size_t looks = 0;
       pack_with_place(packed, views_of(task.words), cursors_, one.session.ns(), store.kv(),
-                      store.change_log());
+                      store.change_log(), looks);
     } else {
       size_t bytes = 0;
       for (const std::string& word : task.words) bytes += word.size() + 3;
@@ -161,6 +164,7 @@ void Server::answer_own(Conn& one, const NodeCommand& command, Words words, Repl
   const auto sessions = [this] {
     std::vector<const Session*> all;
     all.reserve(conns_.size());
+    gateway_.meter().add(conns_.size() * limits::kRedisFindWork);
     for (const auto& [conn, other] : conns_) all.push_back(&other->session);
     std::ranges::sort(all, {}, &Session::id);
     return all;

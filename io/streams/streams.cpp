@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "io/clients/turn.h"
 #include "io/limits.h"
 
 namespace patronus {
@@ -61,14 +60,16 @@ void Streams::serve(Now now, bool drains) {
     schedule(conn, places_.at(conn), Instant::never());
     wake(conn);
   }
+  budget_.renew();
+  if (budget_.is_spent()) return;
   std::vector<ConnId> order(woken_.upper_bound(last_served_), woken_.end());
   order.insert(order.end(), woken_.begin(), woken_.upper_bound(last_served_));
-  TurnBudget budget;
+  const TurnBudget::Piece piece(budget_);
   for (const ConnId conn : order) {
-    if (budget.is_spent()) return;
+    if (budget_.is_spent()) return;
     woken_.erase(conn);
     last_served_ = conn;
-    budget.spend(take_turn(conn, now));
+    meter_.add(limits::kRequestWork + work_of_bytes(take_turn(conn, now)));
   }
   last_served_ = 0;
 }

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/work.h"
 #include "io/base/shares.h"
 #include "io/http/outlet.h"
 #include "io/limits.h"
@@ -23,7 +24,7 @@ namespace patronus {
 class Streams {
  public:
   // `touch` is called with each connection that has new output.
-  explicit Streams(std::function<void(ConnId)> touch) : touch_(std::move(touch)) {}
+  Streams(WorkMeter& meter, std::function<void(ConnId)> touch) : meter_(meter), touch_(std::move(touch)) {}
 
   [[nodiscard]] size_t size() const { return places_.size(); }
   // Whether this user may have another stream.
@@ -57,6 +58,8 @@ class Streams {
   size_t take_turn(ConnId conn, Now now);
   void schedule(ConnId conn, Place& place, Instant due);
 
+  WorkMeter& meter_;
+  TurnBudget budget_{meter_};
   std::function<void(ConnId)> touch_;
   // Ordered, because simulations are repeatable.
   std::map<ConnId, Place> places_;

@@ -91,7 +91,7 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
 
 [[noreturn]] void bark() {
   log_line(LogLevel::kError, "watchdog",
-           "the event loop has not turned for ten seconds; the process ends itself");
+           "the event loop has made no progress for ten seconds; the process ends itself");
   flush_log();
   std::abort();
 }
@@ -193,9 +193,11 @@ int Server::run() {
   if (exit_code_ == 0) {
     start_handles();
     start_signals();
+    driver_->node().store().meter().report_progress_to([this] { show_progress(); });
+    // First, since the driver begins to apply the log, and systemd limits the time of a start.
+    start_service();
     driver_->start();
     prober_->start();
-    start_service();
     loop_.run();
   }
   end_service();

@@ -139,6 +139,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   static constexpr Duration kCloseMargin = std::chrono::seconds(10);
   // In server_service.cpp.
   void start_service();
+  // Tells both watchdogs that the node works, although the event loop may not turn.
+  void show_progress();
   void end_service();
   void refresh_service();
   void on_hang_up();
@@ -150,6 +152,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   LogDirectory directory_;
   Loop loop_;
   Watchdog watchdog_;
+  Instant next_progress_;  // at which systemd is told again
   std::unique_ptr<Handle<uv_timer_t>> timer_;
   std::unique_ptr<Handle<uv_timer_t>> second_;
   std::unique_ptr<Handle<uv_check_t>> check_;

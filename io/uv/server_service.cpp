@@ -26,6 +26,14 @@ void Server::start_service() {
       heartbeat_->get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, 0, interval_ms);
 }
 
+void Server::show_progress() {
+  watchdog_.pat();
+  const std::optional<Duration> timeout = service_.watchdog_timeout();
+  if (!timeout || monotonic() < next_progress_) return;
+  next_progress_ = monotonic() + *timeout / 4;
+  service_.heartbeat();
+}
+
 void Server::end_service() {
   hang_up_.reset();
   // Ignore SIGHUP until the restarted program handles it, since the default would end the process.

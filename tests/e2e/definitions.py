@@ -12,7 +12,8 @@ USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/no
 # These only concern reads, or a node's own work.
 FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "kLookedKeyWork", "kChangedKeyWork",
         "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kKeyPlacesMax", "kPlacesPerKey",
-        "kMessageKinds", "kDigits", "kLeafBytes", "kChildrenMax", "kRedisCursorsMax", "kRedisCursorSearchMax"}
+        "kMessageKinds", "kDigits", "kLeafBytes", "kChildrenMax", "kRedisCursorsMax", "kRedisCursorSearchMax",
+        "kRedisCursorLooksMax", "kRequestWork", "kChangedElementWork"}
 NEVER_ENCODED = {"EditOutcome"}
 
 COMMENT = re.compile(r"//.*")

@@ -139,6 +139,7 @@ void Lane::begin_unit() {
   seed_ = redis::seed_of(node_.raft.log().last_index(), requests_.front().finished);
   mark_ = keys_.mark();
   calls_.clear();
+  looks_ = 0;
   call_.reset();
 }
 
@@ -157,7 +158,7 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
     for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
       const size_t at = calls_.size();
       redis::pack_with_place(calls_, words, cursors_, redis_database(application_, call_->context.database),
-                             node_.store.kv(), node_.store.change_log());
+                             node_.store.kv(), node_.store.change_log(), looks_);
       reply_.clear();
       call_->execute(redis::Unpacker(std::string_view(calls_).substr(at)).next());
       if (call_->scanned) cursors_.remember(*std::exchange(call_->scanned, std::nullopt));

@@ -86,6 +86,7 @@ class Lane {
   uint64_t seed_ = 0;
   redis::Overlay::Mark mark_;
   std::string calls_;
+  size_t looks_ = 0;  // for cursors
   std::string reply_;
   std::optional<redis::Call> call_;  // from its first question on
 };

@@ -24,6 +24,7 @@ std::optional<KeysAt> KeysAt::of(const Keys& keys, const ChangeLog& log, std::st
   if (revision < changes.oldest()) return std::nullopt;
   past.revision_ = revision;
   for (auto change = changes.after(revision); change != changes.end(); ++change) {
+    keys.meter().add(limits::kLookedKeyWork);
     if (!change->before || !range.contains(change->before.key())) continue;
     const KeyView old = change->before.view();
     if (old.version == 0) return std::nullopt;
@@ -39,6 +40,7 @@ void KeysAt::scan(const std::function<bool(const KeyView& one, bool exists)>& vi
   std::vector<const Item*> replaced = replaced_;
   auto at = space_.items.lower_bound(range_.first);
   for (bool goes_on = true; goes_on;) {
+    keys_.meter().add(limits::kLookedKeyWork);
     const bool has_present = at != space_.items.end() && range_.is_before_end(at->key());
     if (!replaced.empty() && (!has_present || replaced.front()->key() <= at->key())) {
       const KeyView old = replaced.front()->view();

@@ -48,7 +48,7 @@ void Elements::settle(All::iterator held) {
   if (is_unnamed) all_.erase(held);
 }
 
-Collection Elements::exchange(uint64_t id, Collection after) {
+Collection Elements::exchange(uint64_t id, Collection after, WorkMeter& meter) {
   const auto held = all_.try_emplace(id).first;
   std::string key = row_key(RowKind::kElement, id);
   Tree::diff(held->second.collection.rows, after.rows,
@@ -57,6 +57,8 @@ Collection Elements::exchange(uint64_t id, Collection after) {
                if (made || !MUTANT(kForgetErasedElement)) changes_.touch(key.append(name), *this);
                hash_ += element_hash(id, name, made) - element_hash(id, name, old);
                ++changed_;
+               meter.add(limits::kChangedElementWork +
+                         work_of_bytes(old.value_or("").size() + made.value_or("").size()));
              });
   count_ += after.size() - held->second.collection.size();
   std::swap(held->second.collection, after);
@@ -64,7 +66,7 @@ Collection Elements::exchange(uint64_t id, Collection after) {
   return after;
 }
 
-size_t Elements::reap(size_t count_max) {
+void Elements::reap(size_t count_max, WorkMeter& meter) {
   size_t removed = 0;
   while (!garbage_.empty() && removed < count_max) {
     const uint64_t id = *garbage_.begin();
@@ -76,9 +78,8 @@ size_t Elements::reap(size_t count_max) {
                     [&](const Tree::Entry& row) { return rest.rows.erase(row.key); });
     }
     removed += rows.size() - rest.size();
-    exchange(id, std::move(rest));
+    exchange(id, std::move(rest), meter);
   }
-  return removed;
 }
 
 std::optional<RowValue> Elements::row(std::string_view key) const {

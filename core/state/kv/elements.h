@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/work.h"
 #include "core/state/component.h"
 #include "core/state/kv/collection.h"
 
@@ -42,9 +43,9 @@ class Elements : public CustomComponent {
   // One more key names the collection, or one less.
   void refer(uint64_t id, ValueType type, bool adds);
   // Returns what it replaces.
-  Collection exchange(uint64_t id, Collection after);
-  // Removes garbage, at most so many rows. Returns how many.
-  size_t reap(size_t count_max);
+  Collection exchange(uint64_t id, Collection after, WorkMeter& meter);
+  // Removes garbage, at most so many rows.
+  void reap(size_t count_max, WorkMeter& meter);
 
   [[nodiscard]] std::optional<RowValue> row(std::string_view key) const;
   [[nodiscard]] std::optional<std::string> key_after(std::string_view key) const;

@@ -70,6 +70,7 @@ bool Keys::for_each(std::string_view ns, const KeyRange& range, size_t looked_ma
   for (auto at = keys.items.lower_bound(range.first);
        at != keys.items.end() && range.is_before_end(at->key()); ++at) {
     ++looked_;
+    meter_.add(limits::kLookedKeyWork);
     if (++looked > looked_max) return false;
     if (const KeyView one = at->view(); is_visible(keys, one) && !visit(one)) return true;
   }
@@ -140,13 +141,14 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
     const KeyView made = after.view();
     if (made.expires_lease_ms != 0) expiring.insert(after);
     count_in(space, after, made, true);
-    work_ += made.blob != nullptr && made.value.data() == old.value.data() ? 0 : made.value.size();
+    if (made.blob == nullptr || made.value.data() != old.value.data())
+      meter_.add(work_of_bytes(made.value.size()));
   } else if (ns == kLockNamespace) {
     ++released_;
   } else if (ns == kSettingsNamespace) {
     evicted_.erase(std::string(key));
   }
-  work_ += limits::kChangedKeyWork;
+  meter_.add(limits::kChangedKeyWork);
   settle(space);
   return before;
 }

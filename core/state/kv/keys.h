@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/work.h"
 #include "core/raft/entry.h"
 #include "core/state/component.h"
 #include "core/state/kv/elements.h"
@@ -118,8 +119,8 @@ class Keys : public CustomComponent {
   void expire(const Stamp& stamp) { lease_ms_ = std::max<int64_t>(stamp.lease_ms, 1); }
   std::optional<NextExpiry> next_expiry() const;
 
-  // These are not part of the state. How much work this process has done, in bytes of stored values.
-  uint64_t work() const { return work_ + looked_ * limits::kLookedKeyWork; }
+  // These are not part of the state. The meter counts all work of the node, also that of readers.
+  WorkMeter& meter() const { return meter_; }
   // How many keys for_each() has looked at.
   uint64_t looked() const { return looked_; }
   // Changes whenever a place in a lock's queue is removed, so that another one may be the first.
@@ -184,7 +185,7 @@ class Keys : public CustomComponent {
   uint64_t mark_ = 0;
   Index touched_from_;
   uint64_t released_ = 0;
-  uint64_t work_ = 0;
+  mutable WorkMeter meter_;
   mutable uint64_t looked_ = 0;
   Registry::ByName<uint64_t> evicted_;
   std::string scratch_;

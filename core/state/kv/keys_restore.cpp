@@ -16,6 +16,7 @@ void for_each_staged(const Staging& staging, const Transaction& keys, const auto
   for (const auto& [number, piece] : staging.pieces()) {
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
+      keys.keys().meter().add(limits::kLookedKeyWork + work_of_bytes(in.bytes().size()));
       const bool is_orphan = row->lease && !Leases(keys.keys()).lives(row->lease);
       if (!row->is_key() || (is_orphan && !MUTANT(kRestoreWithoutLease))) continue;
       KeyView one{row->key, {}, row->content_type, keys.expiry_after(row->ttl_ms), row->lease};
@@ -39,11 +40,16 @@ uint64_t remove_others(const Staging& staging, Transaction& keys) {
   for (const std::string& ns : namespaces) {
     std::vector<std::string_view>& names = staged[ns];
     // Long keys come in the order of their rows.
-    if (!std::ranges::is_sorted(names)) std::ranges::sort(names);
+    const auto is_less = [&](std::string_view a, std::string_view b) {
+      keys.keys().meter().add(1);
+      return a < b;
+    };
+    if (!std::ranges::is_sorted(names, is_less)) std::ranges::sort(names, is_less);
     const Space& space = keys.keys().space(ns);
     std::vector<Item> others;
     auto next = names.begin();
     for (const Item& item : space.items) {
+      keys.keys().meter().add(limits::kLookedKeyWork);
       while (next != names.end() && *next < item.key()) ++next;
       const bool is_cleared = space.is_cleared(item.view());
       if (!is_cleared && next != names.end() && *next == item.key()) continue;
@@ -62,10 +68,14 @@ std::string restore_collection(const KeyView& one, const Collection& staged,
   CollectionHead head = CollectionHead::of(one.head);
   head.size = staged.size();
   head.bytes = staged.cost();
+  keys.keys().meter().add(work_of_bytes(staged.cost()));
   bool is_equal = old && old->type == one.type;
   if (is_equal) {
     head.id = CollectionHead::of(old->head).id;
-    Tree::diff(keys.keys().elements().of(head.id).rows, staged.rows, [&](auto&&...) { is_equal = false; });
+    Tree::diff(keys.keys().elements().of(head.id).rows, staged.rows, [&](auto&&...) {
+      keys.keys().meter().add(limits::kLookedKeyWork);
+      is_equal = false;
+    });
   }
   if (is_equal) return head.encoded();
   head.id = keys.keys().elements().next_id();
@@ -75,12 +85,13 @@ std::string restore_collection(const KeyView& one, const Collection& staged,
 
 }  // namespace
 
-std::optional<StagedCollections> staged_collections(const Staging& staging) {
+std::optional<StagedCollections> staged_collections(const Staging& staging, WorkMeter& meter) {
   StagedCollections all;
   std::map<uint64_t, ValueType> types;
   for (const auto& [number, piece] : staging.pieces()) {
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
+      meter.add(limits::kChangedElementWork + work_of_bytes(in.bytes().size()));
       if (row->type != ValueType::kBytes &&
           !types.emplace(CollectionHead::of(row->value).id, row->type).second)
         return std::nullopt;

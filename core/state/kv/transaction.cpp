@@ -65,12 +65,12 @@ void Transaction::remove(std::string_view ns, std::string_view key) {
 }
 
 void Transaction::put_elements(uint64_t id, Collection after) {
-  replaced_.emplace_back(id, keys_.elements_.exchange(id, std::move(after)));
+  replaced_.emplace_back(id, keys_.elements_.exchange(id, std::move(after), keys_.meter()));
 }
 
 void Transaction::reap(size_t count_max) {
   PATRONUS_ASSERT(steps_.empty() && replaced_.empty(), "no key that is brought back names the garbage");
-  keys_.work_ += keys_.elements_.reap(count_max) * limits::kLookedKeyWork;
+  keys_.elements_.reap(count_max, keys_.meter());
   reaped_for_ = keys_.elements().changed();
 }
 
@@ -143,7 +143,7 @@ void Transaction::roll_back() {
     keys_.exchange(step.ns, (step.after ? step.after : step.before).key(), step.before, terms_.at);
   }
   for (; !replaced_.empty(); replaced_.pop_back())
-    keys_.elements_.exchange(replaced_.back().first, std::move(replaced_.back().second));
+    keys_.elements_.exchange(replaced_.back().first, std::move(replaced_.back().second), keys_.meter());
   has_clash_ = false;
 }
 
@@ -155,6 +155,7 @@ size_t Transaction::evict(std::string_view ns, size_t bytes, size_t count_max) {
   for (auto at = space.expiring.begin(); at != space.expiring.end() && freed < bytes; ++at) {
     const Item& item = MUTANT(kEvictLatest) && chosen.empty() ? space.expiring.back() : *at;
     const KeyView one = item.view();
+    keys_.meter().add(limits::kLookedKeyWork);
     if (one.mod_revision == terms_.at || (!chosen.empty() && chosen.front().key() == one.key)) continue;
     if (chosen.size() == count_max) break;
     chosen.push_back(item);

@@ -65,8 +65,6 @@ class Transaction {
   void remove(std::string_view ns, std::string_view key);
   // Replaces the elements of a collection. Before the commit, a key gets a head that describes them.
   void put_elements(uint64_t id, Collection after);
-  // Counts what an operation has done besides changing keys, as in Keys::work().
-  void add_work(uint64_t bytes) { keys_.work_ += bytes; }
 
   // Commits if the changes fit the quotas, or if they don't make anything grow. Otherwise it rolls back, and
   // returns the refusal. `ns` is the namespace that may have grown.
@@ -97,7 +95,9 @@ class Transaction {
   void sweep(std::string_view ns, size_t count_max);
   // Stores or removes a key and tells no history, for a restore that ends all of them.
   void overwrite(std::string_view ns, std::string_view key, Item item);
-  void overwrite_elements(uint64_t id, Collection after) { keys_.elements_.exchange(id, std::move(after)); }
+  void overwrite_elements(uint64_t id, Collection after) {
+    keys_.elements_.exchange(id, std::move(after), keys_.meter());
+  }
 
  private:
   struct Step {

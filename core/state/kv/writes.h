@@ -41,7 +41,7 @@ void tidy_up(Transaction& keys);
 
 // keys_restore.cpp: the staged collections by their staged ids; nullopt if their rows don't fit their keys.
 using StagedCollections = std::map<uint64_t, Collection>;
-std::optional<StagedCollections> staged_collections(const Staging& staging);
+std::optional<StagedCollections> staged_collections(const Staging& staging, WorkMeter& meter);
 // Replaces all keys but the system's own by the staged ones. Equal keys keep their revisions.
 RestoreCounts restore_keys(const Staging& staging, const StagedCollections& collections, Transaction& keys);
 

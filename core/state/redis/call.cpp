@@ -39,7 +39,11 @@ Ranks Ranks::between(int64_t first, int64_t last, size_t size) {
 }
 
 Call::Call(Overlay& overlay, const Context& its_context, std::string& reply)
-    : keys(overlay), context(its_context), out(reply, context.protocol), reply_(reply) {
+    : keys(overlay),
+      context(its_context),
+      out(reply, context.protocol),
+      reply_(reply),
+      meter_(keys.has_state() ? &keys.state().meter() : nullptr) {
   // A read shows a key until an entry is past its time, since a later read on another node may.
   keys.set_horizon(context.is_in_log && !MUTANT(kKeepExpired) ? context.now.lease_ms : 0);
 }
@@ -195,8 +199,10 @@ void Call::notify(std::string_view ns, char group, std::string_view event, std::
 }
 
 void Call::spend(uint64_t work, size_t bytes) {
-  work_ += std::min(work, limits::kRedisWorkMax + 1) + bytes / limits::kRedisBytesPerWork;
+  const Work more = std::min(work, limits::kRedisWorkMax + 1) + bytes / limits::kRedisBytesPerWork;
+  work_ += more;
   if (work_ > limits::kRedisWorkMax) throw TooMuchWork{};
+  if (meter_ != nullptr) meter_->add(more);
 }
 
 void Call::text(std::string_view bytes) {

@@ -152,6 +152,7 @@ class Call {
   void run(Words words);
 
   std::string& reply_;
+  WorkMeter* meter_;  // null in a script's process
   Words words_;
   const CommandInfo* command_ = nullptr;
   std::string ns_;

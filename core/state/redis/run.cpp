@@ -116,7 +116,6 @@ WriteResult EntryRun::run() {
     changes_.roll_back({});
     result_.units.push_back(std::move(ran.result));
   }
-  keys_.add_work(work * limits::kRedisBytesPerWork);
   return std::move(result_);
 }
 
@@ -145,7 +144,7 @@ bool EntryRun::commit_keys(Share share) {
     if (is_system_namespace(change.ns)) continue;
     if (change.key.empty()) {
       if (cleared.at(change.ns) != i) continue;
-      keys_.add_work(written_.size() * limits::kLookedKeyWork);
+      keys_.keys().meter().add(written_.size() * limits::kLookedKeyWork);
       for (const KeyView& one : written_in(change.ns)) keys_.remove(change.ns, one.key);
       continue;
     }

@@ -29,12 +29,20 @@ std::optional<uint64_t> read_cursor(std::string_view text) {
   return fault == std::errc() && end == text.data() + text.size() ? std::optional(cursor) : std::nullopt;
 }
 
+// A long key counts as several.
+bool may_look_at(std::string_view key, const Keys& keys, size_t& looks) {
+  const size_t weight = 1 + key.size() / 256;
+  keys.meter().add(weight * limits::kLookedKeyWork);
+  return (looks += weight) <= limits::kRedisCursorLooksMax;
+}
+
 // Looks at `keys_max` keys after `after` for the one that the cursor names, and returns the key before it.
 std::optional<std::string> key_before(uint64_t cursor, std::string_view ns, std::string_view after,
-                                      size_t keys_max, const Keys& keys) {
+                                      size_t keys_max, const Keys& keys, size_t& looks) {
   const auto& items = keys.space(ns).items;
   auto at = items.lower_bound(std::string(after) + '\0');
-  for (size_t looked = 0; at != items.end() && looked < keys_max; ++at, ++looked) {
+  for (size_t looked = 0; at != items.end() && looked < keys_max && may_look_at(at->key(), keys, looks);
+       ++at, ++looked) {
     if (cursor_of(ns, at->key()) == cursor) return std::string(after);
     after = at->key();
   }
@@ -135,15 +143,16 @@ void ScanCursors::remember(ScanPlace place) {
 }
 
 std::string ScanCursors::place_of(std::string_view cursor, std::string_view ns, const Keys& keys,
-                                  const ChangeLog& log) const {
+                                  const ChangeLog& log, size_t& looks) const {
   const std::optional<uint64_t> number = read_cursor(cursor);
   if (!number) return {};
   if (*number == 0) return {kAfterKey};
   // The place may be from an earlier scan, and another node may since have listed new keys that lie between
   // it and the cursor's key.
   if (const auto at = places_.find(*number); at != places_.end())
-    return kAfterKey + key_before(*number, ns, at->second, limits::kRedisScanMax, keys).value_or(at->second);
-  if (const auto before = key_before(*number, ns, "", limits::kRedisCursorSearchMax, keys))
+    return kAfterKey +
+           key_before(*number, ns, at->second, limits::kRedisScanMax, keys, looks).value_or(at->second);
+  if (const auto before = key_before(*number, ns, "", limits::kRedisCursorSearchMax, keys, looks))
     return kAfterKey + *before;
   // The key may have been deleted since.
   const ChangeList changes = log.of(ns);
@@ -151,6 +160,7 @@ std::string ScanCursors::place_of(std::string_view cursor, std::string_view ns, 
   size_t left = limits::kRedisCursorSearchMax;
   for (auto at = changes.end(); at != oldest && left > 0; --left) {
     const std::string_view key = (--at)->key();
+    if (!may_look_at(key, keys, looks)) break;
     if (cursor_of(ns, key) != *number) continue;
     return keys.get(ns, key) ? std::string(kUnknownPlace) : kAfterKey + std::string(key);
   }
@@ -158,9 +168,9 @@ std::string ScanCursors::place_of(std::string_view cursor, std::string_view ns, 
 }
 
 void pack_with_place(std::string& packed, Words words, const ScanCursors& cursors, std::string_view ns,
-                     const Keys& keys, const ChangeLog& log) {
+                     const Keys& keys, const ChangeLog& log, size_t& looks) {
   if (words.size() < 2 || !is_word(words[0], "scan")) return pack(packed, words);
-  const std::string place = cursors.place_of(words[1], ns, keys, log);
+  const std::string place = cursors.place_of(words[1], ns, keys, log, looks);
   std::vector<std::string_view> own(words.begin(), words.end());
   own[1] = place;
   pack(packed, own);

@@ -42,9 +42,10 @@ class Pattern {
 // node.
 class ScanCursors {
  public:
-  // What stands for the cursor that a client has sent.
+  // What stands for the cursor that a client has sent. `looks` counts the keys that were looked at for its
+  // unit. Beyond limits::kRedisCursorLooksMax, only the cursors of this node are known.
   [[nodiscard]] std::string place_of(std::string_view cursor, std::string_view ns, const Keys& keys,
-                                     const ChangeLog& log) const;
+                                     const ChangeLog& log, size_t& looks) const;
   void remember(ScanPlace place);
 
  private:
@@ -54,7 +55,7 @@ class ScanCursors {
 
 // Packs a command of a client, whose database is this namespace. A SCAN gets its place.
 void pack_with_place(std::string& packed, Words words, const ScanCursors& cursors, std::string_view ns,
-                     const Keys& keys, const ChangeLog& log);
+                     const Keys& keys, const ChangeLog& log, size_t& looks);
 
 // HSCAN, SSCAN and ZSCAN. `in_order` lists a small collection. `reply_payload` is null for a set.
 void scan_collection(Call& c, ValueType type, std::vector<Named> (*in_order)(Call& c, const Object& object),

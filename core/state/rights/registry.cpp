@@ -125,4 +125,11 @@ bool Registry::covers(const Principal& who, const LeaseScope& scope) const {
                              [&](const std::string& ns) { return permits(who, Action::kWrite, ns); });
 }
 
+std::string_view Registry::application_of(std::string_view id) const {
+  const ApiToken* found = token(id);
+  if (found == nullptr) return id;
+  if (!found->redis_namespace.empty()) return found->redis_namespace;
+  return found->etcd_namespace.empty() ? id : found->etcd_namespace;
+}
+
 }  // namespace patronus

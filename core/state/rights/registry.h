@@ -48,6 +48,9 @@ class Registry {
   // A key of the system has this value; nullopt: it is deleted. A value that makes no sense counts as none.
   void note(std::string_view ns, std::string_view key, std::optional<std::string_view> value);
 
+  // What is scarce is shared among applications: tokens with the same Redis name or etcd namespace are one,
+  // and any other token or user is one by itself. Valid as long as the id, and until the next entry.
+  [[nodiscard]] std::string_view application_of(std::string_view id) const;
   // Null if there is none. Valid until the next entry.
   [[nodiscard]] const ApiToken* token(std::string_view id) const;
   [[nodiscard]] const Group* group(std::string_view name) const;

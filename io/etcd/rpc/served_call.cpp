@@ -30,22 +30,16 @@ ServedCall::ServedCall(HttpServer& http, Owner& owner, grpc::CallId id, const Me
   if (!head_.token.empty() && head_.token.find(' ') == std::string::npos) head_.token.insert(0, "Bearer ");
 }
 
-void ServedCall::advance(Now now, TurnBudget& budget) {
-  if (method_.kind == Method::Kind::kDialogue) {
-    budget.spend(0);
+void ServedCall::advance(Now now, const TurnBudget& budget) {
+  if (method_.kind == Method::Kind::kDialogue)
     return has_asked_ ? http_.call_received(number_) : ask({}, now);
-  }
-  if (std::exchange(is_health_due_, false) && !has_ended_) {
-    budget.spend(0);
-    return ask({}, now);
-  }
+  if (std::exchange(is_health_due_, false) && !has_ended_) return ask({}, now);
   const bool repeats = method_.kind == Method::Kind::kRepeated;
   while (!has_ended_ && (repeats || !has_asked_) && under_way_ < limits::kGrpcRequestsOfCallMax &&
          unwritten() < limits::kStreamUnwrittenMax) {
     if (budget.is_spent()) return owner_.schedule(id_);
     std::optional<std::string> message = owner_.grpc().take_message(id_);
     if (!message) break;
-    budget.spend(message->size());
     method_.is_health_check() ? ask_for_health(*message, now) : ask(std::move(*message), now);
   }
   if (!owner_.grpc().is_input_done(id_)) return;

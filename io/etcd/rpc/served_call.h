@@ -36,7 +36,7 @@ class ServedCall final : public RpcCall {
   ServedCall& operator=(const ServedCall&) = delete;
 
   // Begins the requests that have arrived.
-  void advance(Now now, TurnBudget& budget);
+  void advance(Now now, const TurnBudget& budget);
   // The client has taken some output.
   void sent();
   // Called several times a second.

@@ -126,6 +126,7 @@ void Server::advance_calls(Now now) {
     one.touch();
     // One call each, since the others of its connection are behind those of other clients.
     if (one.scheduled.empty()) continue;
+    const TurnBudget::Piece piece(for_calls_);
     const grpc::CallId id = one.scheduled.extract(one.scheduled.begin()).value();
     if (const auto call = one.calls.find(id); call != one.calls.end()) call->second.advance(now, for_calls_);
     if (!one.scheduled.empty()) one.schedule(*one.scheduled.begin());

@@ -105,7 +105,7 @@ class Server {
   ClientRoom room_;
   std::vector<ConnId> touched_;
   std::deque<ConnId> queue_;  // they have scheduled calls, and take turns
-  TurnBudget for_calls_;
+  TurnBudget for_calls_{services_.gateway.meter()};
   size_t input_ = 0;
   size_t output_ = 0;
   Instant next_scan_;

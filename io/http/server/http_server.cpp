@@ -29,7 +29,7 @@ HttpServer::HttpServer(const ClientLimits& clients, api::Services& services, Lis
       ports_(services.ports),
       listener_(listener),
       clients_(clients),
-      streams_([this](ConnId conn) { touch(conn); }) {}
+      streams_(gateway_.meter(), [this](ConnId conn) { touch(conn); }) {}
 
 void HttpServer::accept(ConnId conn, const Remote& remote, Now now) {
   // Connections still arrive after the listener is closed if their TLS handshake had already begun.
@@ -147,9 +147,8 @@ void HttpServer::settle(ConnId conn, Now now) {
     room_.touch(conn);
     buffered_ += one.http.buffered_bytes() - one.buffered;
     one.buffered = one.http.buffered_bytes();
-    const size_t before = produced_;
+    const TurnBudget::Piece piece(for_requests_);
     handle(conn, incoming->id, std::move(incoming->request), now);
-    for_requests_.spend(produced_ - before);
   }
 }
 

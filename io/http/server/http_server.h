@@ -109,8 +109,10 @@ class HttpServer final : private Gateway::Codec {
   // Unanswered requests; and the bytes of unread responses, waiting requests and incomplete requests.
   size_t unanswered() const { return waiting_.size() + pauses_.all.size(); }
   size_t held_bytes() const { return unwritten_ + replay_bytes_ + buffered_; }
+  // True if requests wait for nothing but the next flush().
+  bool needs_turn() const { return !touched_.empty() || !held_.empty() || !postponed_.empty(); }
   Instant deadline() const {
-    if (!touched_.empty() || !held_.empty() || !postponed_.empty()) return Instant{};
+    if (needs_turn()) return Instant{};
     return std::min({services_.restore.deadline(), streams_.deadline(), relays_.deadline(),
                      services_.events.deadline(), services_.measurements.deadline(),
                      conns_.empty() ? Instant::never() : next_scan_,
@@ -270,10 +272,9 @@ class HttpServer final : private Gateway::Codec {
     Instant at;
   } shortage_;
   std::vector<ConnId> touched_;
-  size_t produced_ = 0;  // bytes of all responses so far
-  TurnBudget for_requests_;
+  TurnBudget for_requests_{gateway_.meter()};
   std::deque<ConnId> held_;  // their next request waits for a later turn
-  TurnBudget for_reads_;
+  TurnBudget for_reads_{gateway_.meter()};
   PostponedReads postponed_;                       // they stay in waiting_
   std::unordered_map<uint64_t, Waiting> waiting_;  // by request id
   uint64_t next_request_ = 1;

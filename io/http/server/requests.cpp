@@ -44,6 +44,7 @@ void HttpServer::handle(ConnId conn, http::StreamId stream, http::Request&& requ
 
 void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& request, Instant began,
                        bool caught_up, Now now) {
+  gateway_.meter().add(limits::kRequestWork + work_of_bytes(request.body.size()));
   Waiting waiting{conn, stream, api::find(request), request.method, request_id_of(request), began};
   const RequestId id{next_request_++};
   waiting.caught_up = caught_up;
@@ -218,7 +219,7 @@ void HttpServer::answer(const Waiting& waiting, http::Response&& response, Now n
   if (waiting.validators && !response.streams)
     api::apply_validators(*waiting.validators, origin_of(waiting), response);
   waiting.target.translate(response);
-  produced_ += response.body.size();
+  gateway_.meter().add(work_of_bytes(response.body.size()));
   count_request(waiting.target.path(), waiting.method, response.status, now.mono - waiting.began);
   tell_failure(waiting, response, now);
   if (relays_.asker(waiting.conn) != nullptr) return answer_relay(waiting, std::move(response));

@@ -221,13 +221,14 @@ void HttpServer::answered(RequestId request, const Answer& core_answer, Now now)
   if (at == waiting_.end()) return;
   const Waiting& waiting = at->second;
   const bool may_be_large = waiting.reads_state || !read->page.items.empty() ||
-                            (read->record && (read->record->value.size() > limits::kTurnBytesEach ||
+                            (read->record && (read->record->value.size() > limits::kSmallValueBytes ||
                                               api::may_be_collection(*read->record)));
-  if (for_reads_.is_spent() && may_be_large && !read->failure)
-    return postponed_.add(waiting.user, {request, *read, waiting.reads_state, now.mono});
-  const size_t before = produced_;
+  if (!may_be_large || read->failure) return finish(request, core_answer, now);
+  if (for_reads_.is_spent())
+    return postponed_.add(gateway_.application_of(waiting.user),
+                          {request, *read, waiting.reads_state, now.mono});
+  const TurnBudget::Piece piece(for_reads_);
   finish(request, core_answer, now);
-  for_reads_.spend(produced_ - before);
 }
 
 void HttpServer::serve_postponed(Now now) {
@@ -235,15 +236,15 @@ void HttpServer::serve_postponed(Now now) {
   while (!for_reads_.is_spent()) {
     std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
     if (!read) return;
-    const size_t before = produced_;
+    const TurnBudget::Piece piece(for_reads_);
     finish(read->request, std::move(read->result), now);
-    for_reads_.spend(produced_ - before);
   }
 }
 
 void HttpServer::finish(RequestId request, const Answer& core_answer, Now now) {
   std::optional<Waiting> waiting = take_waiting(request.value);
   if (!waiting) return;
+  gateway_.meter().add(limits::kRequestWork);
   const auto* read = std::get_if<ReadResult>(&core_answer);
   if (waiting->replay) {
     replay_bytes_ -= waiting->replay->body.size();

@@ -143,10 +143,12 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   // Does what the server has asked for, until it asks for nothing more.
   void work() {
     server_.flush(node.now());
-    while (!tasks_.empty()) {
-      const std::function<void()> task = std::move(tasks_.front());
-      tasks_.pop_front();
-      task();
+    while (!tasks_.empty() || server_.needs_turn()) {
+      if (!tasks_.empty()) {
+        const std::function<void()> task = std::move(tasks_.front());
+        tasks_.pop_front();
+        task();
+      }
       server_.flush(node.now());
     }
   }

@@ -26,7 +26,7 @@ void expect_turns(const std::string& line, const std::string& body, size_t clien
       if (sent.starts_with("HTTP/1.1 200")) ++answered;
     }
     // What came before the flush, and what was left for it.
-    EXPECT_LT(bytes, 2 * (limits::kTurnBytesMax + 2 * kValueBytes)) << line;
+    EXPECT_LT(bytes, 2 * (limits::kTurnWork * limits::kRedisBytesPerWork + 2 * kValueBytes)) << line;
   }
 }
 
@@ -46,6 +46,32 @@ TEST(Turns, AnotherUserDoesNotWaitForAllOfThem) {
   const auto sent = api.one_turn();
   EXPECT_TRUE(sent.contains(late));
   EXPECT_LT(sent.size(), kClients);
+}
+
+TEST(Turns, ReadsAtAnOldRevisionCountWhatTheyPass) {
+  test::ApiNode api;
+  ASSERT_EQ(api.ask("PUT /api/v1/state/etcd/a", "old").status, 201);
+  const Store& store = (*api.node).store();
+  const std::string read =
+      R"({"request_range":{"key":"YQ==","revision":)" + std::to_string(store.applied().value) + "}}";
+  EditOp later{"etcd", {{.key = "a"}}};
+  for (int i = 0; i < 5'000; ++i) later.edits.push_back({.key = std::to_string(i)});
+  ASSERT_TRUE(api.node.write(later));
+  std::string reads = read;
+  for (int i = 1; i < 100; ++i) reads += "," + read;
+  const ConnId conn = api.send("POST /v3/kv/txn", R"({"success":[)" + reads + "]}");
+  std::string response;
+  int turns = 0;
+  for (; response.empty() && turns < 100; ++turns) {
+    const Work before = store.meter().done();
+    response = api.one_turn()[conn];
+    EXPECT_LT(store.meter().done() - before, 2 * limits::kTurnWork);
+  }
+  EXPECT_GT(turns, 10);
+  size_t found = 0;
+  for (size_t at = response.find("b2xk"); at != std::string::npos; at = response.find("b2xk", at + 1))
+    ++found;
+  EXPECT_EQ(found, 100U);
 }
 
 }  // namespace

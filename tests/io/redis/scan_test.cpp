@@ -36,7 +36,8 @@ ScanPlace place_after(const Store& store, const char* count) {
 }
 
 std::string find(const ScanCursors& cursors, uint64_t cursor, const Store& store) {
-  return cursors.place_of(std::to_string(cursor), "redis", store.kv(), store.change_log());
+  size_t looks = 0;
+  return cursors.place_of(std::to_string(cursor), "redis", store.kv(), store.change_log(), looks);
 }
 
 TEST(RedisScan, AnotherNodeFindsTheCursor) {

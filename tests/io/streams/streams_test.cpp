@@ -55,7 +55,8 @@ class StreamsTest : public ::testing::Test {
   std::map<ConnId, std::unique_ptr<http::Connection>> https_;
   std::map<ConnId, int> turns_;
   std::vector<ConnId> touched_;
-  Streams streams_{[this](ConnId conn) { touched_.push_back(conn); }};
+  WorkMeter meter_;
+  Streams streams_{meter_, [this](ConnId conn) { touched_.push_back(conn); }};
 };
 
 TEST_F(StreamsTest, ASlowReaderGetsNoMoreThanItsBudget) {
