@@ -139,8 +139,8 @@ Step read_by_commands(Services& node, Call& call, Now) {
     const std::optional<Principal> who = gateway.store().principal(caller.user, caller.is_program());
     if (!who) return unauthorized("the session or token has ended");
     const Stamp stamp{read.lease_ms, gateway.cluster_stamp(now).wall_ms};
-    const redis::Context context{ns, who, 2, stamp,
-                                 read.revision.value + static_cast<uint64_t>(stamp.wall_ms)};
+    redis::Context context{ns, who, 2, stamp, read.revision.value + static_cast<uint64_t>(stamp.wall_ms)};
+    context.version = redis::version_of_reads(gateway.store().version());
     return resp_response(read_units(gateway.store(), context, units));
   };
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, std::move(respond));

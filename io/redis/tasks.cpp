@@ -156,7 +156,8 @@ Context Server::context_of(const Conn& one, Now now) const {
           .protocol = session.protocol,
           .now = gateway_.cluster_stamp(now),
           .seed = static_cast<uint64_t>(now.mono.ns) + session.id,
-          .database = session.database};
+          .database = session.database,
+          .version = version_of_reads(gateway_.store().version())};
 }
 
 void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, Now now) {

@@ -18,7 +18,8 @@ redis::Context context_of(const Job& job, const JobUnit& unit) {
           .now = job.now,
           .is_in_log = true,
           .database = unit.database,
-          .open_space = job.open_space};
+          .open_space = job.open_space,
+          .version = job.version};
 }
 
 // Only the leader knows where a cursor of SCAN stands. Without known keys, an attempt would cost an

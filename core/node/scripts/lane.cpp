@@ -38,6 +38,7 @@ void Lane::hold(const Blob& command) {
 std::optional<redis::Context> Lane::context_of(const Command& command) const {
   redis::Context context{application_, std::nullopt, std::get<RedisOp>(command.op).protocol,
                          now_,         seed_,        true};
+  context.version = node_.store.version();
   if (!command.authority) return context;
   context.who = node_.store.principal(command.authority->user, command.authority->session.empty());
   return context.who ? std::optional(context) : std::nullopt;
@@ -112,6 +113,7 @@ Job Lane::begin_job(Now now) {
   const Command& first = requests_.front().command;
   const uint8_t database = requests_.front().units.front().database;
   Job job{first.authority ? first.authority->user : "", application_, now_};
+  job.version = node_.store.version();
   const std::optional<Principal> who = context_of(first).value().who;
   if (std::string ns = redis_database(application_, database);
       !namespace_fault(ns) && (!who || node_.store.registry().permits(*who, Action::kWrite, ns)))

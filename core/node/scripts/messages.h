@@ -58,6 +58,7 @@ struct Job {
   std::string open_space = {};  // redis::Context::open_space, in which the keys are
   std::vector<KnownKey> keys = {};
   std::vector<JobUnit> units = {};
+  protocol::Version version = protocol::kCollections;  // of the cluster
 
   void serialize(auto& ar) {
     ar(caller, limits::kAccountIdBytesMax);
@@ -67,6 +68,7 @@ struct Job {
     ar(open_space, limits::kNamespaceBytesMax);
     ar(keys, limits::kRedisUnitsMax, 16);
     ar(units, limits::kScriptsAtOnceMax, 7);
+    ar(version);
   }
 };
 

@@ -71,7 +71,7 @@ void Call::run(Words words) {
   words_ = words;
   command_ = find_command(words);
   spend(limits::kRedisFindWork + words.size());
-  if (command_ == nullptr) fail(unknown_command(words));
+  if (command_ == nullptr || command_->since > context.version) fail(unknown_command(words));
   if (!command_->takes(words.size())) fail(wrong_word_count(command_->name));
   if (command_->has(kReads) || command_->has(kWrites)) {
     ns_ = space(command_->has(kShared) ? 0 : context.database,

@@ -43,6 +43,7 @@ struct Context {
   std::optional<Waiter> waiter = {};
   // For an overlay without a state: the one namespace that the caller is known to have all rights to.
   std::string_view open_space = {};
+  protocol::Version version = kSince2;  // of the cluster
 };
 
 // A collection that a command has opened. It changes its own copy, and saves it.
@@ -92,9 +93,9 @@ class Call {
   [[nodiscard]] size_t count() const { return words_.size(); }
   [[nodiscard]] Words from(size_t at) const { return words_.subspan(at); }
   [[nodiscard]] std::string_view name() const { return command_->name; }
-  // False beyond the last word.
+  // False beyond the last word, and for an option that the command lacks in the cluster's version.
   [[nodiscard]] bool is(size_t at, std::string_view word) const {
-    return at < count() && is_word(words_[at], word);
+    return at < count() && is_word(words_[at], word) && command_->has_option(word, context.version);
   }
   [[nodiscard]] int64_t integer(size_t at, std::string_view error = kNoInteger) const;
   [[nodiscard]] size_t at_least(int64_t least, size_t at, std::string_view error) const;

@@ -97,17 +97,21 @@ void set_key_events(Call& c) {
 
 constexpr uint8_t kReadsShared = kReads | kShared;
 constexpr CommandInfo kChannelCommands[] = {
-    {"publish", publish, 3, kWrites | kShared, kNoKeys, "Sends a message to the subscribers on all nodes"},
-    {"spublish", publish, 3, kWrites | kShared, kOneKey, "Sends a message to those of a shard channel"},
-    {"pubsub|channels", list_channels, -2, kReadsShared, kNoKeys, "Lists the channels with subscribers"},
+    {"publish", publish, 3, kWrites | kShared, kNoKeys, "Sends a message to the subscribers on all nodes",
+     kSince2},
+    {"spublish", publish, 3, kWrites | kShared, kOneKey, "Sends a message to those of a shard channel",
+     kSince2},
+    {"pubsub|channels", list_channels, -2, kReadsShared, kNoKeys, "Lists the channels with subscribers",
+     kSince2},
     {"pubsub|numpat", [](Call& c) { c.number(names_of(c, ChannelKind::kPattern, "*").size()); }, 2,
-     kReadsShared, kNoKeys, "Counts the patterns with subscribers"},
-    {"pubsub|numsub", count_subscribers, -2, kReadsShared, kNoKeys, "Counts the subscribers of channels"},
+     kReadsShared, kNoKeys, "Counts the patterns with subscribers", kSince2},
+    {"pubsub|numsub", count_subscribers, -2, kReadsShared, kNoKeys, "Counts the subscribers of channels",
+     kSince2},
     {"pubsub|shardchannels", list_channels, -2, kReadsShared, kNoKeys,
-     "Lists the shard channels with subscribers"},
+     "Lists the shard channels with subscribers", kSince2},
     {"pubsub|shardnumsub", count_subscribers, -2, kReadsShared, kNoKeys,
-     "Counts the subscribers of shard channels"},
-    {"@events", set_key_events, 2, kWrites | kShared, kNoKeys, ""},
+     "Counts the subscribers of shard channels", kSince2},
+    {"@events", set_key_events, 2, kWrites | kShared, kNoKeys, "", kSince2},
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/number_text.h"
 #include "core/state/redis/call.h"
 #include "core/state/redis/text.h"
 
@@ -13,7 +14,8 @@ namespace {
 
 constexpr size_t kShownBytesMax = 128;  // of what an unknown command was given
 
-// What Redis has and Patronus leaves out, with the commands between blanks.
+// What Redis has and Patronus leaves out, with the commands between blanks. One that is added later stays
+// here, since earlier versions must give the same error.
 constexpr std::pair<std::string_view, std::string_view> kLeftOut[] = {
     {"geospatial commands",
      " geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch "
@@ -66,7 +68,7 @@ void list_subcommands(Call& c) {
   const std::string_view prefix = c.name().substr(0, c.name().find('|') + 1);
   std::vector<std::string> lines;
   for (const CommandInfo* command : by_name()) {
-    if (command->name.starts_with(prefix))
+    if (command->name.starts_with(prefix) && command->since <= c.context.version)
       lines.push_back(std::string(command->name.substr(prefix.size())) + ": " +
                       std::string(command->summary));
   }
@@ -76,22 +78,34 @@ void list_subcommands(Call& c) {
 
 constexpr std::string_view kHelp = "Lists the subcommands";
 constexpr CommandInfo kConnectionCommands[] = {
-    {"memory|help", list_subcommands, 2, 0, kNoKeys, kHelp},
-    {"object|help", list_subcommands, 2, 0, kNoKeys, kHelp},
-    {"pubsub|help", list_subcommands, 2, 0, kNoKeys, kHelp},
-    {"script|help", list_subcommands, 2, 0, kNoKeys, kHelp},
-    {"xinfo|help", list_subcommands, 2, 0, kNoKeys, kHelp},
-    {"echo", [](Call& c) { c.text(c[1]); }, 2, 0, kNoKeys, "Returns its argument"},
-    {"ping", ping, -1, 0, kNoKeys, "Returns PONG, or its argument"},
-    {"select", select, 2, 0, kNoKeys, "Chooses the database"},
-    {"time", tell_time, 1, 0, kNoKeys, "Returns the cluster's time"},
+    {"memory|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
+    {"object|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
+    {"pubsub|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
+    {"script|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
+    {"xinfo|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
+    {"echo", [](Call& c) { c.text(c[1]); }, 2, 0, kNoKeys, "Returns its argument", kSince2},
+    {"ping", ping, -1, 0, kNoKeys, "Returns PONG, or its argument", kSince2},
+    {"select", select, 2, 0, kNoKeys, "Chooses the database", kSince2},
+    {"time", tell_time, 1, 0, kNoKeys, "Returns the cluster's time", kSince2},
     // For a command in a transaction that the client's node has answered.
-    {"@reply", [](Call& c) { c.out.raw(c[1]); }, 2, 0, kNoKeys, ""},
+    {"@reply", [](Call& c) { c.out.raw(c[1]); }, 2, 0, kNoKeys, "", kSince2},
     // A script's calls have their own version of the protocol.
-    {"@protocol", [](Call& c) { c.out.set_protocol(c[1] == "3" ? 3 : 2); }, 2, 0, kNoKeys, ""},
+    {"@protocol", [](Call& c) { c.out.set_protocol(c[1] == "3" ? 3 : 2); }, 2, 0, kNoKeys, "", kSince2},
 };
 
 }  // namespace
+
+bool CommandInfo::has_option(std::string_view word, protocol::Version version) const {
+  for (std::string_view rest = options; !rest.empty();) {
+    const std::string_view option = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(std::min(option.size() + 1, rest.size()));
+    const size_t mark = option.find('@');
+    if (option.substr(0, mark) == word)
+      return mark == std::string_view::npos ||
+             exact_number(option.substr(mark + 1)).value_or(INT64_MAX) <= version;
+  }
+  return false;
+}
 
 std::span<const CommandInfo> connection_commands() { return kConnectionCommands; }
 

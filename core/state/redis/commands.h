@@ -1,6 +1,7 @@
 // The commands that run on keys. Each family lists its own in a table at the end of its file.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -8,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/protocol.h"
 #include "core/state/redis/redis_ops.h"
 
 namespace patronus::redis {
@@ -34,6 +36,13 @@ inline constexpr KeyPositions kOneKey{1, 1, 1};
 inline constexpr KeyPositions kTwoKeys{1, 2, 1};
 inline constexpr KeyPositions kAllKeys{1, -1, 1};
 
+inline constexpr protocol::Version kSince2 = protocol::kCollections;
+
+// A cluster of version 1 has no commands in its log, and reads as one of version 2 does.
+[[nodiscard]] constexpr protocol::Version version_of_reads(protocol::Version cluster) {
+  return std::max(cluster, kSince2);
+}
+
 struct CommandInfo {
   // In lower case; a subcommand follows after '|'. Those that begin with '@' are not for clients.
   std::string_view name;
@@ -42,8 +51,15 @@ struct CommandInfo {
   uint8_t flags;
   KeyPositions keys;
   std::string_view summary;
+  // In a cluster of an earlier version it is unknown, as it is to that version's nodes. 0 for the commands
+  // that a node answers by itself, which are never in the log.
+  protocol::Version since = 0;
+  // All words that it takes for options, with blanks between them. One that came after the command has its
+  // version, as in "nx xx gt@3".
+  std::string_view options = {};
 
   [[nodiscard]] bool has(uint8_t flag) const { return (flags & flag) == flag; }
+  [[nodiscard]] bool has_option(std::string_view word, protocol::Version version) const;
   [[nodiscard]] bool is_internal() const { return name.starts_with('@'); }
   [[nodiscard]] bool takes(size_t count) const {
     return words >= 0 ? std::cmp_equal(count, words) : std::cmp_greater_equal(count, -words);

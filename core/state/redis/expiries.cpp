@@ -66,15 +66,17 @@ void time_to_live(Call& c) {
 }
 
 constexpr CommandInfo kExpiryCommands[] = {
-    {"expire", expire, -3, kWrites, kOneKey, "Lets a key expire after seconds"},
-    {"expireat", expire, -3, kWrites, kOneKey, "Lets a key expire at a time in seconds"},
-    {"expiretime", time_to_live, 2, kReads, kOneKey, "Returns when a key expires, in seconds"},
-    {"persist", persist, 2, kWrites, kOneKey, "Lets a key live for ever"},
-    {"pexpire", expire, -3, kWrites, kOneKey, "Lets a key expire after milliseconds"},
-    {"pexpireat", expire, -3, kWrites, kOneKey, "Lets a key expire at a time in milliseconds"},
-    {"pexpiretime", time_to_live, 2, kReads, kOneKey, "Returns when a key expires, in milliseconds"},
-    {"pttl", time_to_live, 2, kReads, kOneKey, "Returns after how many milliseconds a key expires"},
-    {"ttl", time_to_live, 2, kReads, kOneKey, "Returns after how many seconds a key expires"},
+    {"expire", expire, -3, kWrites, kOneKey, "Lets a key expire after seconds", kSince2, "nx xx gt lt"},
+    {"expireat", expire, -3, kWrites, kOneKey, "Lets a key expire at a time in seconds", kSince2,
+     "nx xx gt lt"},
+    {"expiretime", time_to_live, 2, kReads, kOneKey, "Returns when a key expires, in seconds", kSince2},
+    {"persist", persist, 2, kWrites, kOneKey, "Lets a key live for ever", kSince2},
+    {"pexpire", expire, -3, kWrites, kOneKey, "Lets a key expire after milliseconds", kSince2, "nx xx gt lt"},
+    {"pexpireat", expire, -3, kWrites, kOneKey, "Lets a key expire at a time in milliseconds", kSince2,
+     "nx xx gt lt"},
+    {"pexpiretime", time_to_live, 2, kReads, kOneKey, "Returns when a key expires, in milliseconds", kSince2},
+    {"pttl", time_to_live, 2, kReads, kOneKey, "Returns after how many milliseconds a key expires", kSince2},
+    {"ttl", time_to_live, 2, kReads, kOneKey, "Returns after how many seconds a key expires", kSince2},
 };
 
 }  // namespace

@@ -64,8 +64,8 @@ Held release(Overlay& keys, std::string_view key) {
 uint64_t end_held(std::string_view key, bool gives_back, Transaction& changes) {
   Overlay keys(&changes.keys());
   const Held held = release(keys, key);
-  const Context context{
-      held.application, std::nullopt, 2, {changes.keys().lease_ms(), changes.terms().wall_ms}};
+  Context context{held.application, std::nullopt, 2, {changes.keys().lease_ms(), changes.terms().wall_ms}};
+  context.version = changes.terms().version;
   uint64_t work = (held.indexed.size() + 1) * limits::kRedisChangeWork;
   if (gives_back && !held.give_back.empty() && held.database < limits::kRedisDatabases &&
       !MUTANT(kLoseUndelivered))

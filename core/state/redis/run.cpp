@@ -91,6 +91,7 @@ WriteResult EntryRun::run() {
   const Terms& terms = keys_.terms();
   Context context{
       op_.application, terms.caller, op_.protocol, {keys_.keys().lease_ms(), terms.wall_ms}, 0, true};
+  context.version = terms.version;
   uint64_t work = 0;
   result_.units.reserve(op_.units.size());
   for (size_t i = 0; i < op_.units.size() && work < limits::kRedisEntryWork; ++i) {

@@ -64,7 +64,7 @@ ScanOptions read_scan_options(const Call& c, size_t at) {
       options.count = std::min(static_cast<size_t>(c.integer(at + 1)), limits::kRedisScanMax);
     } else if (c.is(at, "match")) {
       options.pattern = Pattern(c[at + 1]);
-    } else if (c.is(at, "type") && c.name() == "scan") {
+    } else if (c.is(at, "type")) {
       options.type = c[at + 1];
     } else {
       fail(kSyntaxError);
@@ -126,8 +126,8 @@ void all_keys(Call& c) {
 }
 
 constexpr CommandInfo kScanCommands[] = {
-    {"keys", all_keys, 2, kReads, kNoKeys, "Lists all keys that match a pattern"},
-    {"scan", scan, -2, kReads, kNoKeys, "Lists keys, some at a time"},
+    {"keys", all_keys, 2, kReads, kNoKeys, "Lists all keys that match a pattern", kSince2},
+    {"scan", scan, -2, kReads, kNoKeys, "Lists keys, some at a time", kSince2, "match count type"},
 };
 
 }  // namespace

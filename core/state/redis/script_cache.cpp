@@ -81,17 +81,20 @@ void needs_process(Call&) { fail("ERR scripts can't run here"); }
 
 constexpr uint8_t kIsScript = kReads | kRunsScripts | kNotInScripts;
 constexpr CommandInfo kScriptCommands[] = {
-    {"eval", needs_process, -3, kIsScript, kNoKeys, "Runs a script"},
-    {"eval_ro", needs_process, -3, kIsScript, kNoKeys, "Runs a script that only reads"},
-    {"evalsha", needs_process, -3, kIsScript, kNoKeys, "Runs a loaded script"},
-    {"evalsha_ro", needs_process, -3, kIsScript, kNoKeys, "Runs a loaded script that only reads"},
-    {"script|exists", script_exists, -3, kReads | kNotInScripts, kNoKeys, "Tells which scripts are loaded"},
-    {"script|flush", script_flush, -2, kWrites | kNotInScripts, kNoKeys, "Forgets all scripts"},
+    {"eval", needs_process, -3, kIsScript, kNoKeys, "Runs a script", kSince2},
+    {"eval_ro", needs_process, -3, kIsScript, kNoKeys, "Runs a script that only reads", kSince2},
+    {"evalsha", needs_process, -3, kIsScript, kNoKeys, "Runs a loaded script", kSince2},
+    {"evalsha_ro", needs_process, -3, kIsScript, kNoKeys, "Runs a loaded script that only reads", kSince2},
+    {"script|exists", script_exists, -3, kReads | kNotInScripts, kNoKeys, "Tells which scripts are loaded",
+     kSince2},
+    {"script|flush", script_flush, -2, kWrites | kNotInScripts, kNoKeys, "Forgets all scripts", kSince2,
+     "sync async"},
     {"script|kill", [](Call&) { fail("NOTBUSY No scripts in execution right now."); }, 2, kNotInScripts,
-     kNoKeys, "Says that scripts end by themselves"},
-    {"script|load", needs_process, 3, kWrites | kRunsScripts | kNotInScripts, kNoKeys, "Loads a script"},
-    {"@keep", keep_script, 3, kWrites, kNoKeys, ""},
-    {"@script", script_text, 2, kReads, kNoKeys, ""},
+     kNoKeys, "Says that scripts end by themselves", kSince2},
+    {"script|load", needs_process, 3, kWrites | kRunsScripts | kNotInScripts, kNoKeys, "Loads a script",
+     kSince2},
+    {"@keep", keep_script, 3, kWrites, kNoKeys, "", kSince2},
+    {"@script", script_text, 2, kReads, kNoKeys, "", kSince2},
 };
 
 }  // namespace

@@ -33,7 +33,7 @@ SortOptions read_sort_options(const Call& c) {
     } else if (c.is(i, "limit") && left >= 2) {
       is.offset = c.integer(++i);
       is.count = c.integer(++i);
-    } else if (c.is(i, "store") && left >= 1 && c.name() == "sort") {
+    } else if (c.is(i, "store") && left >= 1) {
       is.store = c[++i];
     } else if (c.is(i, "by") && left >= 1) {
       is.by = c[++i];
@@ -125,8 +125,9 @@ void sort_key(Call& c) {
 }
 
 constexpr CommandInfo kSortCommands[] = {
-    {"sort", sort_key, -2, kAdds, kOneKey, "Sorts a list or set, and perhaps stores it"},
-    {"sort_ro", sort_key, -2, kReads, kOneKey, "Sorts a list or set"},
+    {"sort", sort_key, -2, kAdds, kOneKey, "Sorts a list or set, and perhaps stores it", kSince2,
+     "by limit get asc desc alpha store"},
+    {"sort_ro", sort_key, -2, kReads, kOneKey, "Sorts a list or set", kSince2, "by limit get asc desc alpha"},
 };
 
 }  // namespace

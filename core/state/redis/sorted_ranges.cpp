@@ -78,18 +78,16 @@ struct RangeOptions {
 };
 
 RangeOptions read_range_options(const Call& c, size_t at) {
-  const bool stores = c.name() == "zrangestore";
-  const bool is_general = stores || c.name() == "zrange";
   RangeOptions is{range_named_in(c.name()), c.name().starts_with("zrev")};
   for (; at < c.count(); ++at) {
-    if (!stores && c.is(at, "withscores")) {
+    if (c.is(at, "withscores")) {
       is.with_scores = true;
     } else if (c.is(at, "limit") && at + 2 < c.count()) {
       is.offset = c.integer(++at);
       is.count = c.integer(++at);
-    } else if (is_general && !is.is_reversed && c.is(at, "rev")) {
+    } else if (!is.is_reversed && c.is(at, "rev")) {
       is.is_reversed = true;
-    } else if (is_general && is.by == RangeBy::kRank && (c.is(at, "byscore") || c.is(at, "bylex"))) {
+    } else if (is.by == RangeBy::kRank && (c.is(at, "byscore") || c.is(at, "bylex"))) {
       is.by = c.is(at, "byscore") ? RangeBy::kScore : RangeBy::kLex;
     } else {
       fail(kSyntaxError);
@@ -134,19 +132,25 @@ void zremrange(Call& c) {
 }
 
 constexpr CommandInfo kSortedRangeCommands[] = {
-    {"zcount", zcount, 4, kReads, kOneKey, "Counts the members between two scores"},
-    {"zlexcount", zcount, 4, kReads, kOneKey, "Counts the members between two others"},
-    {"zrange", zrange, -4, kReads, kOneKey, "Returns a range of members"},
-    {"zrangebylex", zrange, -4, kReads, kOneKey, "Returns the members between two others"},
-    {"zrangebyscore", zrange, -4, kReads, kOneKey, "Returns the members between two scores"},
-    {"zrangestore", zrange, -5, kAdds, kTwoKeys, "Stores a range of members"},
-    {"zremrangebylex", zremrange, 4, kWrites, kOneKey, "Removes the members between two others"},
-    {"zremrangebyrank", zremrange, 4, kWrites, kOneKey, "Removes the members between two ranks"},
-    {"zremrangebyscore", zremrange, 4, kWrites, kOneKey, "Removes the members between two scores"},
-    {"zrevrange", zrange, -4, kReads, kOneKey, "Returns a range of members, the highest first"},
-    {"zrevrangebylex", zrange, -4, kReads, kOneKey, "Returns the members between two others, the last first"},
+    {"zcount", zcount, 4, kReads, kOneKey, "Counts the members between two scores", kSince2},
+    {"zlexcount", zcount, 4, kReads, kOneKey, "Counts the members between two others", kSince2},
+    {"zrange", zrange, -4, kReads, kOneKey, "Returns a range of members", kSince2,
+     "byscore bylex rev limit withscores"},
+    {"zrangebylex", zrange, -4, kReads, kOneKey, "Returns the members between two others", kSince2,
+     "limit withscores"},
+    {"zrangebyscore", zrange, -4, kReads, kOneKey, "Returns the members between two scores", kSince2,
+     "limit withscores"},
+    {"zrangestore", zrange, -5, kAdds, kTwoKeys, "Stores a range of members", kSince2,
+     "byscore bylex rev limit"},
+    {"zremrangebylex", zremrange, 4, kWrites, kOneKey, "Removes the members between two others", kSince2},
+    {"zremrangebyrank", zremrange, 4, kWrites, kOneKey, "Removes the members between two ranks", kSince2},
+    {"zremrangebyscore", zremrange, 4, kWrites, kOneKey, "Removes the members between two scores", kSince2},
+    {"zrevrange", zrange, -4, kReads, kOneKey, "Returns a range of members, the highest first", kSince2,
+     "limit withscores"},
+    {"zrevrangebylex", zrange, -4, kReads, kOneKey, "Returns the members between two others, the last first",
+     kSince2, "limit withscores"},
     {"zrevrangebyscore", zrange, -4, kReads, kOneKey,
-     "Returns the members between two scores, the highest first"},
+     "Returns the members between two scores, the highest first", kSince2, "limit withscores"},
 };
 
 }  // namespace

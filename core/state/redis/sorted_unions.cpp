@@ -57,15 +57,14 @@ Combination read_combination(Call& c, size_t at) {
     is.count_max = read_count_limit(c, at);
     return is;
   }
-  const bool has_weights = !c.name().starts_with("zdiff");
   for (; at < c.count(); ++at) {
-    if (has_weights && c.is(at, "weights") && at + keys < c.count()) {
+    if (c.is(at, "weights") && at + keys < c.count()) {
       for (Source& source : is.sources) source.weight = c.real(++at, "ERR weight value is not a float");
-    } else if (has_weights && c.is(at, "aggregate") && at + 1 < c.count()) {
+    } else if (c.is(at, "aggregate") && at + 1 < c.count()) {
       ++at;
       is.aggregate = c.is(at, "min") ? Aggregate::kMin : c.is(at, "max") ? Aggregate::kMax : Aggregate::kSum;
       if (is.aggregate == Aggregate::kSum && !c.is(at, "sum")) fail(kSyntaxError);
-    } else if (!c.name().ends_with("store") && c.is(at, "withscores")) {
+    } else if (c.is(at, "withscores")) {
       is.with_scores = true;
     } else {
       fail(kSyntaxError);
@@ -135,13 +134,20 @@ void combine_sorted(Call& c) {
 }
 
 constexpr CommandInfo kSortedUnionCommands[] = {
-    {"zdiff", combine_sorted, -3, kReads, kNoKeys, "Returns the members that only the first set has"},
-    {"zdiffstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members that only the first set has"},
-    {"zinter", combine_sorted, -3, kReads, kNoKeys, "Returns the members that all sets have"},
-    {"zintercard", combine_sorted, -3, kReads, kNoKeys, "Counts the members that all sets have"},
-    {"zinterstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members that all sets have"},
-    {"zunion", combine_sorted, -3, kReads, kNoKeys, "Returns the members of all sets"},
-    {"zunionstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members of all sets"},
+    {"zdiff", combine_sorted, -3, kReads, kNoKeys, "Returns the members that only the first set has", kSince2,
+     "withscores"},
+    {"zdiffstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members that only the first set has",
+     kSince2},
+    {"zinter", combine_sorted, -3, kReads, kNoKeys, "Returns the members that all sets have", kSince2,
+     "weights aggregate sum min max withscores"},
+    {"zintercard", combine_sorted, -3, kReads, kNoKeys, "Counts the members that all sets have", kSince2,
+     "limit"},
+    {"zinterstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members that all sets have", kSince2,
+     "weights aggregate sum min max"},
+    {"zunion", combine_sorted, -3, kReads, kNoKeys, "Returns the members of all sets", kSince2,
+     "weights aggregate sum min max withscores"},
+    {"zunionstore", combine_sorted, -4, kAdds, kOneKey, "Stores the members of all sets", kSince2,
+     "weights aggregate sum min max"},
 };
 
 }  // namespace

@@ -327,17 +327,19 @@ void xinfo(Call& c) {
 }
 
 constexpr CommandInfo kStreamCommands[] = {
-    {"xadd", xadd, -5, kAdds, kOneKey, "Appends an entry"},
-    {"xdel", xdel, -3, kWrites, kOneKey, "Removes entries"},
-    {"xinfo|groups", xinfo, 3, kReads, {2, 2, 1}, "Says that there are no consumer groups"},
-    {"xinfo|stream", xinfo, -3, kReads, {2, 2, 1}, "Describes a stream"},
-    {"xlen", [](Call& c) { c.number(open_stream(c, c[1]).size()); }, 2, kReads, kOneKey,
-     "Counts the entries"},
-    {"xrange", xrange, -4, kReads, kOneKey, "Returns a range of entries"},
-    {"xread", xread, -4, kReads | kBlocks, kNoKeys, "Returns later entries, or waits for them"},
-    {"xrevrange", xrange, -4, kReads, kOneKey, "Returns a range of entries, the last first"},
-    {"xsetid", xsetid, -3, kWrites, kOneKey, "Sets the last id"},
-    {"xtrim", xtrim, -4, kWrites, kOneKey, "Removes the oldest entries"},
+    {"xadd", xadd, -5, kAdds, kOneKey, "Appends an entry", kSince2, "nomkstream maxlen minid limit"},
+    {"xdel", xdel, -3, kWrites, kOneKey, "Removes entries", kSince2},
+    {"xinfo|groups", xinfo, 3, kReads, {2, 2, 1}, "Says that there are no consumer groups", kSince2},
+    {"xinfo|stream", xinfo, -3, kReads, {2, 2, 1}, "Describes a stream", kSince2, "full count"},
+    {"xlen", [](Call& c) { c.number(open_stream(c, c[1]).size()); }, 2, kReads, kOneKey, "Counts the entries",
+     kSince2},
+    {"xrange", xrange, -4, kReads, kOneKey, "Returns a range of entries", kSince2, "count"},
+    {"xread", xread, -4, kReads | kBlocks, kNoKeys, "Returns later entries, or waits for them", kSince2,
+     "count block streams group noack"},
+    {"xrevrange", xrange, -4, kReads, kOneKey, "Returns a range of entries, the last first", kSince2,
+     "count"},
+    {"xsetid", xsetid, -3, kWrites, kOneKey, "Sets the last id", kSince2, "entriesadded maxdeletedid"},
+    {"xtrim", xtrim, -4, kWrites, kOneKey, "Removes the oldest entries", kSince2, "maxlen minid limit"},
 };
 
 }  // namespace

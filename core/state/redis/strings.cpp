@@ -45,20 +45,19 @@ struct SetOptions {
 };
 
 SetOptions read_set_options(const Call& c, size_t at) {
-  const bool is_set = c.name() == "set";
   SetOptions is;
   for (; at < c.count(); ++at) {
     std::string word = lower_case(c[at].substr(0, 8));
+    if (!c.is(at, word)) fail(kSyntaxError);
     const bool has_time =
         (word == "ex" || word == "px" || word == "exat" || word == "pxat") && at + 1 < c.count();
-    if (is_set && word == "nx" && !is.xx) {
+    if (word == "nx" && !is.xx) {
       is.nx = true;
-    } else if (is_set && word == "xx" && !is.nx) {
+    } else if (word == "xx" && !is.nx) {
       is.xx = true;
-    } else if (is_set && word == "get") {
+    } else if (word == "get") {
       is.get = true;
-    } else if ((has_time || word == (is_set ? "keepttl" : "persist")) &&
-               (is.life.empty() || is.life == word)) {
+    } else if ((has_time || word == "keepttl" || word == "persist") && (is.life.empty() || is.life == word)) {
       is.life = std::move(word);
       if (has_time) is.time_at = ++at;
     } else {
@@ -264,31 +263,34 @@ void lcs(Call& c) {
 
 constexpr KeyPositions kEverySecondWord{1, -1, 2};
 constexpr CommandInfo kStringCommands[] = {
-    {"append", append, 3, kAdds, kOneKey, "Appends to a value"},
-    {"decr", add_to_string, 2, kAdds, kOneKey, "Subtracts one from a number"},
-    {"decrby", add_to_string, 3, kAdds, kOneKey, "Subtracts from a number"},
-    {"get", [](Call& c) { reply_string(c, c.find_string(c[1])); }, 2, kReads, kOneKey, "Returns a value"},
-    {"getdel", getdel, 2, kWrites, kOneKey, "Returns a value and deletes the key"},
-    {"getex", getex, -2, kWrites, kOneKey, "Returns a value and changes when the key expires"},
-    {"getrange", getrange, 4, kReads, kOneKey, "Returns a part of a value"},
+    {"append", append, 3, kAdds, kOneKey, "Appends to a value", kSince2},
+    {"decr", add_to_string, 2, kAdds, kOneKey, "Subtracts one from a number", kSince2},
+    {"decrby", add_to_string, 3, kAdds, kOneKey, "Subtracts from a number", kSince2},
+    {"get", [](Call& c) { reply_string(c, c.find_string(c[1])); }, 2, kReads, kOneKey, "Returns a value",
+     kSince2},
+    {"getdel", getdel, 2, kWrites, kOneKey, "Returns a value and deletes the key", kSince2},
+    {"getex", getex, -2, kWrites, kOneKey, "Returns a value and changes when the key expires", kSince2,
+     "ex px exat pxat persist"},
+    {"getrange", getrange, 4, kReads, kOneKey, "Returns a part of a value", kSince2},
     {"getset", [](Call& c) { set_string(c, c[2], {.get = true}); }, 3, kAdds, kOneKey,
-     "Sets a value and returns the old one"},
-    {"incr", add_to_string, 2, kAdds, kOneKey, "Adds one to a number"},
-    {"incrby", add_to_string, 3, kAdds, kOneKey, "Adds to a number"},
-    {"incrbyfloat", incrbyfloat, 3, kAdds, kOneKey, "Adds to a number with a fraction"},
-    {"lcs", lcs, -3, kReads, kTwoKeys, "Finds the longest common subsequence of two values"},
-    {"mget", mget, -2, kReads, kAllKeys, "Returns several values"},
-    {"mset", mset, -3, kAdds, kEverySecondWord, "Sets several values at once"},
-    {"msetnx", mset, -3, kAdds, kEverySecondWord, "Sets several values if none of the keys exists"},
-    {"psetex", setex, 4, kAdds, kOneKey, "Sets a value that expires after milliseconds"},
-    {"set", set_value, -3, kAdds, kOneKey, "Sets a value"},
-    {"setex", setex, 4, kAdds, kOneKey, "Sets a value that expires after seconds"},
+     "Sets a value and returns the old one", kSince2},
+    {"incr", add_to_string, 2, kAdds, kOneKey, "Adds one to a number", kSince2},
+    {"incrby", add_to_string, 3, kAdds, kOneKey, "Adds to a number", kSince2},
+    {"incrbyfloat", incrbyfloat, 3, kAdds, kOneKey, "Adds to a number with a fraction", kSince2},
+    {"lcs", lcs, -3, kReads, kTwoKeys, "Finds the longest common subsequence of two values", kSince2,
+     "len idx minmatchlen withmatchlen"},
+    {"mget", mget, -2, kReads, kAllKeys, "Returns several values", kSince2},
+    {"mset", mset, -3, kAdds, kEverySecondWord, "Sets several values at once", kSince2},
+    {"msetnx", mset, -3, kAdds, kEverySecondWord, "Sets several values if none of the keys exists", kSince2},
+    {"psetex", setex, 4, kAdds, kOneKey, "Sets a value that expires after milliseconds", kSince2},
+    {"set", set_value, -3, kAdds, kOneKey, "Sets a value", kSince2, "nx xx get ex px exat pxat keepttl"},
+    {"setex", setex, 4, kAdds, kOneKey, "Sets a value that expires after seconds", kSince2},
     {"setnx", [](Call& c) { c.number(set_string(c, c[2], {.nx = true}) ? 1 : 0); }, 3, kAdds, kOneKey,
-     "Sets a value if the key doesn't exist"},
-    {"setrange", setrange, 4, kAdds, kOneKey, "Overwrites a part of a value"},
+     "Sets a value if the key doesn't exist", kSince2},
+    {"setrange", setrange, 4, kAdds, kOneKey, "Overwrites a part of a value", kSince2},
     {"strlen", [](Call& c) { c.number(text_of(c.find_string(c[1])).size()); }, 2, kReads, kOneKey,
-     "Returns the size of a value"},
-    {"substr", getrange, 4, kReads, kOneKey, "Returns a part of a value"},
+     "Returns the size of a value", kSince2},
+    {"substr", getrange, 4, kReads, kOneKey, "Returns a part of a value", kSince2},
 };
 
 }  // namespace
