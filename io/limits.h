@@ -69,6 +69,10 @@ inline constexpr size_t kAcceptsPerTurn = 64;  // per event loop turn, so that n
 inline constexpr Duration kHttpScanInterval = 250ms;     // precision of HTTP timeouts
 inline constexpr Duration kRequestTimeoutDefault = 10s;  // then a write gets 504 and a read 503
 
+// Writes that wait for room in their application's share.
+inline constexpr size_t kWaitingWritesFactor = 4;  // times as many bytes as may be pending
+inline constexpr int64_t kCommitTimeShare = 5;     // this part of the request timeout is left for the commit
+
 // What load balancers say about their certificates, for /metrics.
 inline constexpr size_t kBalancersMax = 16;
 // After its last write; then it may have been removed, and must cause no alert. One that is only a spare

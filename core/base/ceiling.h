@@ -26,6 +26,8 @@ enum class Ceiling : uint8_t {
   kPiecesDropped,     // limits::kStagedPiecesDroppedPerApplyMax
   kRemovedNodes,      // limits::kRemovedNodesKept
   kSessionsBytes,     // limits::kSessionsBytesMax
+  kAdmittedWork,      // limits::kAdmittedWorkMax
+  kFirstAllowance,    // the work that Redis commands may do at their first attempt
   kSegmentBytes,      // limits::kWalSegmentBytes, of real files
 };
 inline constexpr size_t kCeilings = static_cast<size_t>(Ceiling::kSegmentBytes) + 1;

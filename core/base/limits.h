@@ -101,8 +101,9 @@ inline constexpr size_t kResponsesEvictedPerWriteMax = 1'024;
 inline constexpr size_t kKeyedAnswerBytesMax = 16 * kKiB;  // a keyed batch with a larger response is refused
 inline constexpr Duration kKeyedWriteKept = 24h;           // at most
 inline constexpr size_t kKeyedExpiredPerApplyMax = 64;     // bounds the work of one apply
-inline constexpr size_t kWritesInFlightMax = 4'096;   // that one node waits for; its deduplication window
-inline constexpr uint64_t kSequenceBitsPerBoot = 40;  // sequence number of a write = boot << 40 | n
+inline constexpr size_t kWritesInFlightMax = 4'096;        // that one node waits for
+inline constexpr size_t kWideWindowWrites = 1'048'576;     // from the oldest of them to the newest
+inline constexpr uint64_t kSequenceBitsPerBoot = 40;       // sequence number of a write = boot << 40 | n
 
 inline constexpr size_t kPendingWriteBytesMax = 32 * kMiB;  // in total, since they may all be sent at once
 
@@ -113,6 +114,12 @@ inline constexpr uint64_t kRequestWork = 128;         // of a request or an entr
 inline constexpr uint64_t kLookedKeyWork = 4;         // to pass a key, or a change in a history
 inline constexpr uint64_t kChangedKeyWork = 80;
 inline constexpr uint64_t kChangedElementWork = 40;
+// Of the writes that a leader has admitted and not applied: one of the largest, and small ones beside it.
+inline constexpr uint64_t kAdmittedWorkMax = 6'300'000;
+// The work that an entry is allowed (RedisOp::allowance).
+inline constexpr uint64_t kRedisAllowanceMin = 2'000;
+inline constexpr uint64_t kRedisWordAllowance = 100;
+inline constexpr uint64_t kRedisSecondAllowance = 100'000;  // more, if that wasn't enough
 
 // Accounts and sessions, as replicated.
 inline constexpr size_t kUsersMax = 10'000;
@@ -320,8 +327,10 @@ inline constexpr int64_t kRedisHolderMs = 5'000;
 inline constexpr size_t kScriptsMax = 1'024;  // that one application has loaded; then the oldest goes
 inline constexpr size_t kScriptsBytesMax = 8 * kMiB;
 inline constexpr Duration kScriptTimeMax = 2s;
-inline constexpr size_t kScriptProcessesMax = 4;          // each runs one application's scripts at a time
-inline constexpr size_t kScriptsAtOnceMax = 128;          // that a process gets together
+inline constexpr Duration kReaderScriptPatience =
+    50ms;                                         // of writes, for the scripts of a token that only reads
+inline constexpr size_t kScriptProcessesMax = 4;  // each runs one application's scripts at a time
+inline constexpr size_t kScriptsAtOnceMax = 128;  // that a process gets together
 inline constexpr size_t kScriptValueBytesMax = 4 * kKiB;  // of a key that it gets with them
 
 // Leases and locks. These times determine what an entry does, so another value would need a new protocol
@@ -381,6 +390,7 @@ static_assert(kListBytesMax >= kWideValueBytesMax, "a page holds at least one it
 static_assert(kBatchResultBytesMax >= kWideValueBytesMax + kBatchOpsMax * (kKeyBytesMax + 64),
               "a batch may get any value");
 static_assert(kWritesInFlightMax < (uint64_t{1} << kSequenceBitsPerBoot));
+static_assert(kAdmittedWorkMax > kRedisWorkMax && kAdmittedWorkMax < 2 * kRedisWorkMax);
 static_assert(kStateBytesMax < kLogBytesMax);
 static_assert(kEntryBytesMax >= kHistoryRowBytes + kWideValueBytesMax + kWideKeyBytesMax + kKiB,
               "a row of a history is no larger than an entry");

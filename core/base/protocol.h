@@ -10,7 +10,7 @@ namespace patronus::protocol {
 using Version = uint16_t;
 
 inline constexpr Version kOldest = 1;  // that this program understands
-inline constexpr Version kNewest = 2;  // that this program speaks
+inline constexpr Version kNewest = 3;  // that this program speaks
 static_assert(kNewest <= UINT8_MAX, "a command in the log has one byte for it");
 
 // The first release counted from 4 to 7, and its nodes must never be taken for those of a later version.
@@ -34,5 +34,7 @@ inline constexpr Version kCollections = 2;        // collections, and Redis comm
 inline constexpr Version kEtcdClients = 2;        // compaction; tokens with an etcd namespace or certificates
 inline constexpr Version kInvitations = 2;        // and the audit log names whose sessions were ended
 inline constexpr Version kCompanyLogin = 2;       // factors, and accounts of an OpenID Connect provider
+inline constexpr Version kWorkAllowances = 3;     // an entry of Redis commands says how much work it may do
+inline constexpr Version kWideWindows = 3;        // many later writes of a node can overtake one that waits
 
 }  // namespace patronus::protocol

@@ -10,6 +10,7 @@
 #include "core/node/effect.h"
 #include "core/node/event.h"
 #include "core/node/member_reports.h"
+#include "core/node/requests/intake.h"
 #include "core/raft/raft.h"
 #include "core/state/members/contradictions.h"
 #include "core/state/store.h"
@@ -70,6 +71,7 @@ struct NodeContext {
   EpochStore epochs;
   MemberReports reports;
   Raft raft;
+  Intake intake{raft};
   Store store;
   std::map<NodeId, Link> links;
   std::map<Incarnation, protocol::Version> protocols;  // of members, as they said when they connected

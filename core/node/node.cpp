@@ -63,7 +63,7 @@ auto Node::duties(Self& node) {
   using std::ref;
   return std::make_tuple(
       part<&Node::try_bootstrap>(node), ref(node.leadership_), ref(node.requests_),
-      part<&Node::apply_committed, &Node::next_apply>(node),
+      part<&Node::apply_committed, &Node::next_apply>(node), part<&Intake::step>(node.context_.intake),
       part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.database_),
       ref(node.state_transfer_), ref(node.rollback_guard_), part<&Requests::serve_reads>(node.requests_),
       ref(node.upkeep_), ref(node.comparison_), ref(node.log_comparison_),
@@ -377,7 +377,9 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
   const protocol::Version version = store().version();
   const Stamp stamp = store().base().stamp;
   const uint64_t elements = store().kv().elements().changed();
+  const Work work_before = store().meter().done();
   Applied applied = context_.store.apply(entry);
+  context_.intake.applied(entry.index, store().meter().done() - work_before);
   if (cluster && store().members().configuration().cluster_id != cluster) {
     state_transfer_.cluster_began(entry.index);
     checkpointer_.hurry();

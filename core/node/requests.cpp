@@ -37,7 +37,7 @@ void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
   // the others can.
   const bool lacks_leader =
       node_.stops || node_.is_stuck || node_.refuses_clients(now) || node_.has_no_leader(now) || !origin_;
-  if (!writes_->has_room() || lacks_leader || BUGGIFY(kWritesFull))
+  if (!writes_->has_room(store_.version()) || lacks_leader || BUGGIFY(kWritesFull))
     return refuse_write(event.request, lacks_leader ? Outcome::kNoLeader : Outcome::kBusy, false, out);
   const uint64_t sequence = writes_->next_sequence();
   // The client's request id is only needed for operations that all nodes log.
@@ -53,7 +53,8 @@ void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
   if (!is_valid) return refuse_write(event.request, Outcome::kNotFound, false, out);
   if (protocol_of_command(bytes) > store_.version() && !raises_version(bytes))
     return refuse_write(event.request, Outcome::kTooOld, false, out);
-  writes_->add({event.request, Blob(std::move(bytes)), event.deadline, now.mono, false, Term{}});
+  const Charge charge = charge_of(command, bytes.size(), store_);
+  writes_->add({event.request, Blob(std::move(bytes)), event.deadline, now.mono, false, Term{}, charge});
   // After a change of leader, this write is sent together with the others that wait.
   const bool leader_knows_the_rest =
       !node_.known_leader.empty() && node_.known_leader == raft_.leader() && node_.known_term == raft_.term();
@@ -97,31 +98,33 @@ void Requests::on_forwarded(Now now, const PeerMessage& event, const ForwardWrit
     const std::optional<Origin> origin = decode_origin(command.view());
     // A node may only send writes of its own clients.
     if (!origin || origin->incarnation != sender) continue;
-    if (!decode_command(command.view()) && !MUTANT(kAppendUndecodable)) {
+    const std::optional<Command> decoded = decode_command(command.view());
+    if (!decoded && !MUTANT(kAppendUndecodable)) {
       refused[Outcome::kTooOld].push_back(origin->sequence);
       continue;
     }
-    const std::optional<Outcome> why = propose(now, command, out);
+    const Charge charge = decoded ? charge_of(*decoded, command.size(), store_) : Charge{};
+    const std::optional<Outcome> why = propose(now, command, charge, out);
     if (why && why != Outcome::kNoLeader) refused[*why].push_back(origin->sequence);
     // The sender keeps the write, and sends it to the next leader if there is one.
     if (why == Outcome::kNoLeader && postponed_bytes_ + command.size() <= limits::kPendingWriteBytesMax) {
       postponed_bytes_ += command.size();
-      postponed_.push_back(command);
+      postponed_.emplace_back(command, charge);
     }
   }
   for (auto& [why, sequences] : refused)
     node_.send(event.from, WritesRefused{why, std::move(sequences)}, out);
 }
 
-std::optional<Outcome> Requests::propose(Now now, const Blob& command, Effects& out) {
+std::optional<Outcome> Requests::propose(Now now, const Blob& command, Charge charge, Effects& out) {
   if (const std::optional<Outcome> obstacle = version_obstacle(node_, command.view())) return obstacle;
   const std::optional<MemberOp> op = raft_.is_leader() ? decode_membership(command.view()) : std::nullopt;
   if (const std::optional<Outcome> obstacle = op ? changes_.obstacle(now, *op) : std::nullopt)
     return obstacle;
-  if (const std::optional<Outcome> taken = scripts_.take(command, out))
+  if (node_.intake.has(command)) return std::nullopt;
+  if (const std::optional<Outcome> taken = scripts_.take(command, charge, out))
     return taken == Outcome::kOk ? std::nullopt : taken;
-  const Proposed proposed =
-      raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()));
+  const Proposed proposed = node_.intake.propose(now, command, charge, out);
   if (proposed == Proposed::kTransferring) return Outcome::kNoLeader;
   if (proposed != Proposed::kAccepted) return proposed == Proposed::kFull ? Outcome::kFull : Outcome::kBusy;
   if (op) node_.last_member_op = raft_.log().last_index();
@@ -165,12 +168,12 @@ void Requests::follow_origin(Effects& out) {
 }
 
 void Requests::end_transfer(Now now, Effects& out) {
-  const std::vector<Blob> postponed = std::exchange(postponed_, {});
+  const auto postponed = std::exchange(postponed_, {});
   postponed_bytes_ = 0;
   if (!raft_.is_leader()) return;  // the other nodes send their writes to the new leader
   node_.known_leader.clear();      // so that follow_leader() proposes this node's own writes again
   // If one is refused, the other node sends it again.
-  for (const Blob& command : postponed) (void)propose(now, command, out);
+  for (const auto& [command, charge] : postponed) (void)propose(now, command, charge, out);
 }
 
 void Requests::follow_leader(Now now, Effects& out) {
@@ -200,7 +203,7 @@ void Requests::follow_leader(Now now, Effects& out) {
 std::optional<Outcome> Requests::send_write(Now now, PendingWrite& write, Effects& out) {
   write.sent_at = now.mono;
   if (raft_.is_leader()) {
-    const std::optional<Outcome> refused = propose(now, write.command, out);
+    const std::optional<Outcome> refused = propose(now, write.command, write.charge, out);
     if (refused) return refused == Outcome::kNoLeader ? std::nullopt : refused;
     write.sent = true;
     write.proposed_in = raft_.term();

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/node/context.h"
@@ -64,9 +65,9 @@ class Requests : public Duty {
   size_t unanswered() const { return writes_->size() + reads_.size(); }
 
  private:
-  // Appends a write to this leader's log, or returns why not. kNoLeader: this leader is transferring
+  // Accepts a write for this leader's log, or returns why not. kNoLeader: this leader is transferring
   // leadership, so the write is for the next one.
-  std::optional<Outcome> propose(Now now, const Blob& command, Effects& out);
+  std::optional<Outcome> propose(Now now, const Blob& command, Charge charge, Effects& out);
   void follow_leader(Now now, Effects& out);
   // Everything that was committed before this is applied here; nullopt if that is unknown.
   std::optional<Instant> fresh_as_of() const;
@@ -95,7 +96,7 @@ class Requests : public Duty {
   size_t to_forward_bytes_ = 0;
   Instant next_retry_ = Instant::never();
   // Writes of other nodes that arrived during a leadership transfer. The rest is sent again by those nodes.
-  std::vector<Blob> postponed_;
+  std::vector<std::pair<Blob, Charge>> postponed_;
   size_t postponed_bytes_ = 0;
 };
 

@@ -151,7 +151,7 @@ Outcome Store::authorize(const Command& command, const Stamp& stamp, Terms& term
 WriteResult Store::execute(const Command& command, const Stamp& stamp, Applied& applied) {
   Terms own = terms(stamp, &applied.news);
   // The origin has seen the first one in the log and has answered; nobody waits for a second one.
-  const bool is_first = of<Deduplication>().note(command.origin) == Deduplication::Verdict::kFirst;
+  const bool is_first = of<Deduplication>().note(command.origin, version()) == Deduplication::Verdict::kFirst;
   Outcome outcome = !is_first           ? Outcome::kRefused
                     : command.authority ? authorize(command, stamp, own)
                                         : Outcome::kOk;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/requests/charge.h"
 #include "core/state/redis/commands.h"
 #include "core/state/redis/run.h"
 #include "io/api/access.h"
@@ -146,16 +147,33 @@ Step read_by_commands(Services& node, Call& call, Now) {
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, std::move(respond));
 }
 
-Step write_by_commands(Services&, Call& call, Now) {
+// The response has at least one reply, so an entry whose allowance didn't suffice for that is sent again.
+Step write_units(protocol::Version version, const Caller& caller, RedisOp op, int short_entries) {
+  size_t words = 0;
+  size_t bytes = 0;
+  for (const redis::Unit& unit : op.units) {
+    words += redis::Unpacker(unit.commands.view()).next().size();
+    bytes += unit.bytes();
+  }
+  op.allowance = allowance_for(words, bytes, short_entries, version);
+  ClientWrite write = write_by(caller, op);
+  auto go_on = [version, caller, short_entries, op = std::move(op)](const WriteResult& result,
+                                                                    Now) mutable -> Step {
+    if (result.outcome != Outcome::kOk) return write_problem(result);
+    if (result.units.empty() && op.allowance > 0)
+      return write_units(version, caller, std::move(op), short_entries + 1);
+    std::string replies;
+    for (const redis::UnitResult& unit : result.units) replies += unit.reply;
+    return resp_response(std::move(replies));
+  };
+  return Write{std::move(write), std::move(go_on)};
+}
+
+Step write_by_commands(Services& node, Call& call, Now) {
   auto units = units_in(call.request, true);
   if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
   RedisOp op{.application = call.request.segments[3], .units = std::get<0>(std::move(units))};
-  return Write{write_by(*call.caller, std::move(op)), [](const WriteResult& result, Now) -> Step {
-                 if (result.outcome != Outcome::kOk) return write_problem(result);
-                 std::string replies;
-                 for (const redis::UnitResult& unit : result.units) replies += unit.reply;
-                 return resp_response(std::move(replies));
-               }};
+  return write_units(node.gateway.store().version(), *call.caller, std::move(op), 0);
 }
 
 constexpr std::string_view kRespDescription =

@@ -154,6 +154,7 @@ void Driver::wake() {
   now_ = ports_.now();
   if (boot_is_durable_) links_.wake(now_.mono);
   http_.wake(now_);
+  gateway_.serve_waiting(now_);
   check_log_health();
   if (node_.deadline() <= now_.mono) step(Wake{});
 }
@@ -432,7 +433,8 @@ void Driver::flush() {
     ports_.wake_at(Instant::never());
     return;
   }
-  Instant next = std::min({node_.deadline(), http_.deadline(), redis_.deadline(), etcd_.deadline()});
+  Instant next = std::min(
+      {node_.deadline(), gateway_.deadline(), http_.deadline(), redis_.deadline(), etcd_.deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);

@@ -7,7 +7,9 @@
 #include "core/node/member_reports.h"
 #include "core/state/accounts/api_token.h"
 
+#include "core/node/requests/charge.h"
 #include "io/gateway/version_one.h"
+#include "io/limits.h"
 
 namespace patronus {
 namespace {
@@ -24,7 +26,7 @@ Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto,
       crypto_(crypto),
       core_(core),
       identifier_(node, crypto),
-      shares_(options.write_bytes) {}
+      writes_(options.write_bytes) {}
 
 Identification Gateway::identify(const shown::Credentials& credentials, Now now, bool stale_will_do) {
   Identification who =
@@ -62,15 +64,46 @@ void Gateway::submit(Asker asker, CoreRequest&& request, Now now, std::optional<
   ask(id, std::move(request), now, patience.value_or(request_timeout_));
 }
 
-bool Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
+void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
                              Now now) {
-  const size_t share = shares_.take(user, bytes);
-  if (share == 0) return false;
   Pending& pending = take_place(asker);
-  pending.user = user;
-  pending.share = share;
-  ask(pending.id, std::move(write), now, request_timeout_);
-  return true;
+  WriteQueue::Claim& claim = pending.claim;
+  claim.bytes = bytes;
+  claim.work = expected_work(write.op, bytes, store().version());
+  claim.account = application_of(user);
+  if (claim.work == 0) claim.account += " reserve";
+  if (writes_.grant(claim)) return ask(pending.id, std::move(write), now, request_timeout_);
+  write.request = pending.id;
+  write.deadline = now.mono + request_timeout_;
+  const Instant until = now.mono + (request_timeout_ - request_timeout_ / limits::kCommitTimeShare);
+  if (!writes_.add({claim, std::move(write), until})) turn_away(pending, now);
+}
+
+void Gateway::serve_waiting(Now now) {
+  // An answer that comes at once leads here again.
+  if (writes_.empty() || std::exchange(serves_waiting_, true)) return;
+  while (std::optional<WriteQueue::Waiting> next = writes_.take_next(now.mono)) {
+    Pending& pending = pending_[(next->write.request.value & kPlaceMask) - 1];
+    pending.claim = std::move(next->claim);
+    if (pending.claim.taken == 0 || pending.asker.codec->is_abandoned(pending.asker.ticket)) {
+      turn_away(pending, now);
+    } else {
+      const Duration patience = next->write.deadline - now.mono;
+      ask(pending.id, std::move(next->write), now, patience);
+    }
+  }
+  serves_waiting_ = false;
+}
+
+void Gateway::turn_away(Pending& pending, Now now) {
+  const Asker asker = free_place(pending);
+  asker.codec->turned_away(asker.ticket, now);
+}
+
+Gateway::Asker Gateway::free_place(Pending& pending) {
+  writes_.give_back(pending.claim);
+  unused_.push_back(static_cast<uint32_t>((std::exchange(pending.id, {}).value & kPlaceMask) - 1));
+  return pending.asker;
 }
 
 Gateway::Pending& Gateway::take_place(Asker asker) {
@@ -102,12 +135,9 @@ void Gateway::ask(RequestId id, CoreRequest&& request, Now now, Duration patienc
 void Gateway::answered(RequestId request, const Answer& answer, Now now) {
   const uint64_t number = request.value & kPlaceMask;
   if (number == 0 || number > pending_.size() || pending_[number - 1].id != request) return;
-  Pending& pending = pending_[number - 1];
-  if (pending.share > 0) shares_.give_back(pending.user, std::exchange(pending.share, 0));
-  pending.id = {};
-  unused_.push_back(static_cast<uint32_t>(number - 1));
   // The codec may submit another request, which takes this place.
-  const Asker asker = pending.asker;
+  const Asker asker = free_place(pending_[number - 1]);
+  serve_waiting(now);
   if (asker.codec != nullptr) asker.codec->answered(asker.ticket, answer, now);
 }
 

@@ -15,12 +15,12 @@
 #include "core/node/node.h"
 #include "core/node/requests/request.h"
 #include "io/auth/crypto.h"
-#include "io/base/shares.h"
 #include "io/gateway/caller.h"
 #include "io/gateway/credentials.h"
 #include "io/gateway/identifier.h"
 #include "io/gateway/token_uses.h"
 #include "io/gateway/watches.h"
+#include "io/gateway/write_queue.h"
 
 namespace patronus {
 
@@ -44,6 +44,10 @@ class Gateway {
    public:
     virtual ~Codec() = default;
     virtual void answered(RequestId ticket, const Answer& answer, Now now) = 0;
+    // Instead of answered(), for a counted write that has found no room or is abandoned. Nothing was done.
+    virtual void turned_away(RequestId ticket, Now now) { answered(ticket, refused(Outcome::kBusy), now); }
+    // True if a write that has waited for room needn't be done, since its client's connection is gone.
+    [[nodiscard]] virtual bool is_abandoned(RequestId /*ticket*/) const { return false; }
   };
   // Who gets an answer.
   struct Asker {
@@ -78,10 +82,13 @@ class Gateway {
   // Gives the request its id and deadline, and passes it to the core. The answer may come before this
   // returns. Without `patience`, the core has the request timeout.
   void submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience = std::nullopt);
-  // The same for a write whose `bytes` count for the user's share until it is answered. Returns false, and
-  // does nothing, if the user has too many pending writes, in all protocols together.
-  [[nodiscard]] bool submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
-                                    Now now);
+  // The same for a write whose `bytes` and work count for the share of the user's application, in all
+  // protocols together, until it is answered. It waits if the share has no room.
+  void submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes, Now now);
+  // Passes on the waiting writes that have room, and turns away those whose time is over. Call it at
+  // deadline().
+  void serve_waiting(Now now);
+  [[nodiscard]] Instant deadline() const { return writes_.deadline(); }
   // The core's answer, once it may be seen.
   void answered(RequestId request, const Answer& answer, Now now);
   [[nodiscard]] size_t unanswered() const { return pending_.size() - unused_.size(); }
@@ -115,11 +122,12 @@ class Gateway {
   struct Pending {
     RequestId id;  // 0: the place is unused
     Asker asker;
-    std::string user;
-    size_t share = 0;  // of the user, in shares_
+    WriteQueue::Claim claim;  // of a counted write
   };
 
   Pending& take_place(Asker asker);
+  Asker free_place(Pending& pending);
+  void turn_away(Pending& pending, Now now);
   void ask(RequestId id, CoreRequest&& request, Now now, Duration patience);
 
   const Duration request_timeout_;
@@ -127,7 +135,8 @@ class Gateway {
   auth::Crypto& crypto_;
   Core& core_;
   Identifier identifier_;
-  WriteShares shares_;
+  WriteQueue writes_;
+  bool serves_waiting_ = false;
   Watches watches_;
   TokenUses token_uses_;
   std::vector<Pending> pending_;

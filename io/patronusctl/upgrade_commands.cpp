@@ -1,5 +1,6 @@
 // patronusctl upgrade status, hold and finish.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <thread>
@@ -82,11 +83,20 @@ int show_upgrade(Cluster& cluster) {
 
 int hold_upgrade(Cluster& cluster) { return print_upgrade(cluster, change_hold(cluster, "hold")); }
 
+// As far as it can: a node may speak less than the newest version.
+bool has_risen(const picojson::value& upgrade) {
+  const auto speaks_no_more = [&](const picojson::value& node) {
+    return text_of(node, "speaks") == text_of(upgrade, "cluster_version");
+  };
+  return text_of(upgrade, "state") == "done" ||
+         std::ranges::any_of(array_of(upgrade, "nodes"), speaks_no_more);
+}
+
 int finish_upgrade(Cluster& cluster) {
   if (!may_go_on(cluster, "finish the upgrade, so that no node can be downgraded any more")) return kUsage;
   HttpReply reply = change_hold(cluster, "finish");
   const auto until = std::chrono::steady_clock::now() + kRisePatience;
-  while (reply.status == 200 && text_of(json_of(reply), "state") != "done") {
+  while (reply.status == 200 && !has_risen(json_of(reply))) {
     if (std::chrono::steady_clock::now() > until) {
       (void)print_upgrade(cluster, reply);
       print_error(

@@ -51,7 +51,8 @@ struct Connection {
   Transaction transaction;
   std::deque<Task> tasks;                    // understood, but not begun
   std::vector<Task> group;                   // the core works on them
-  Instant repeats_since = Instant::never();  // its scripts, without any effect
+  Instant repeats_since = Instant::never();  // its group, without any effect
+  int short_entries = 0;                     // in a row, that have stopped before the last command
 
   std::vector<Watched> watched;
   size_t watched_bytes = 0;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/node/requests/charge.h"
 #include "core/state/redis/run.h"
 
 namespace patronus::redis {
@@ -135,23 +136,23 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
                    static_cast<uint8_t>(session.protocol)};
   EditOp edits;
   size_t bytes = 0;
+  size_t words = 0;
   for (const Task& task : one.group) {
+    words += task.word_count;
     bytes += task.bytes;
     if (task.edits.empty()) commands.units.push_back(task.unit);
     for (const Write& write : task.edits)
       edits.edits.insert(edits.edits.end(), write.edits.begin(), write.edits.end());
   }
+  if (first.kind == TaskKind::kWrite)
+    commands.allowance = allowance_for(words, bytes, one.short_entries, gateway_.store().version());
   if (commands.units.empty()) edits.ns = session.ns();
   WriteOp op = commands.units.empty() ? WriteOp(std::move(edits)) : WriteOp(std::move(commands));
   // The answer may come at once.
   one.is_busy = true;
   ++unanswered_;
-  if (gateway_.submit_counted({this, RequestId{conn}}, write_by(session.caller, std::move(op)),
-                              session.caller.user, bytes, now))
-    return;
-  one.is_busy = false;
-  --unanswered_;
-  refuse_all(conn, one, std::exchange(one.group, {}), kBusy);
+  gateway_.submit_counted({this, RequestId{conn}}, write_by(session.caller, std::move(op)),
+                          session.caller.user, bytes, now);
 }
 
 void Server::answered(RequestId request, const Answer& answer, Now now) {
@@ -195,11 +196,15 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
     }
     return;
   }
-  if (!result.units.empty() || one.repeats_since == Instant::never())
-    one.repeats_since = result.units.empty() ? now.mono : Instant::never();
-  if (result.units.empty() && now.mono - one.repeats_since >= gateway_.request_timeout()) {
-    one.repeats_since = Instant::never();
-    return refuse_all(conn, one, group, kOutdated);
+  const bool has_scripts = group.front().kind == TaskKind::kScript;
+  one.short_entries =
+      has_scripts || result.units.size() == group.size() ? 0 : std::min(one.short_entries + 1, 2);
+  one.repeats_since = result.units.empty() ? std::min(one.repeats_since, now.mono) : Instant::never();
+  if (result.units.empty()) {
+    if (now.mono - one.repeats_since >= gateway_.request_timeout())
+      return refuse_all(conn, one, group, has_scripts ? kOutdated : kBusy);
+    one.group = std::move(group);
+    return begin_writes(conn, one, now);
   }
   for (size_t i = 0; i < result.units.size(); ++i)
     finish_unit(conn, one, std::move(group[i]), result.units[i], now);
@@ -263,6 +268,8 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
 
 void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error) {
   if (error == kNoLeader || error == kBusy || error == kOutdated) one.refusal = error;
+  one.repeats_since = Instant::never();
+  one.short_entries = 0;
   unblock(conn, one);
   for (const Task& task : group) {
     if (task.unit.waiter) holder_.end_wait(*task.unit.waiter, false);

@@ -125,6 +125,7 @@ class Server final : private Gateway::Codec {
   void begin_writes(ConnId conn, Conn& one, Now now);
   // A connection has one group at a time, so its number is the ticket.
   void answered(RequestId request, const Answer& answer, Now now) override;
+  bool is_abandoned(RequestId request) const override { return !conns_.contains(request.value); }
   void finish(RequestId request, const Answer& answer, Now now);
   void finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read, Now now);
   void finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result, Now now);

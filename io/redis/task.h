@@ -33,6 +33,7 @@ struct Task {
   std::vector<Write> edits = {};        // for each command of the unit
   std::optional<int64_t> selects = {};  // the database after a transaction
   size_t bytes = 0;
+  size_t word_count = 0;  // of the unit
 
   [[nodiscard]] static Task failed(const CommandInfo* info, std::string_view error) {
     return {.info = info, .error = std::string(error)};

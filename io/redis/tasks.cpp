@@ -87,6 +87,7 @@ void Server::make_transaction(Conn& one, Task& task, Now now) {
   Unpacker commands(task.unit.commands.view());
   for (Words words = commands.next(); !words.empty() && packed.size() <= limits::kRedisCommandBytesMax;
        words = commands.next()) {
+    task.word_count += words.size();
     if (const NodeCommand* own = find_node_command(words[0])) {
       std::string reply;
       answer_own(one, *own, words, {reply, one.session.protocol}, now);
@@ -125,6 +126,7 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
     }
     task.unit.commands = Blob(std::move(packed));
   }
+  task.word_count += task.words.size() + task.unit.watched.size();
   task.words = {};
   task.unit.database = static_cast<uint8_t>(one.session.database);
   task.bytes = task.unit.bytes();

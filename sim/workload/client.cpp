@@ -274,7 +274,9 @@ void Client::on_response(const HttpAnswer& response) {
   // No client ends these sessions, so no node may refuse them, even after a failover.
   if (response.status == 401)
     throw Violation("sessions", "client " + std::to_string(op.client) + " is refused: " + response.body);
-  if (response.status == 503 || response.status == 504 || response.status == 507) {
+  const bool lacks_share = response.status == 429 && profile_.has_low(Ceiling::kAdmittedWork) &&
+                           response.body.find("too_many_writes") != std::string::npos;
+  if (response.status == 503 || response.status == 504 || response.status == 507 || lacks_share) {
     const bool maybe = response.body.find("\"maybe_applied\":true") != std::string::npos;
     maybe_applied_ = maybe_applied_ || maybe;
     if (may_repeat(op)) {

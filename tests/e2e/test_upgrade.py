@@ -33,12 +33,12 @@ class Upgrade(Ctl):
                     refused = run_at(cluster.nodes, home, "upgrade", "finish")
                     self.ok(refused, CONFLICT)
                     self.assertIn(f"node {node} speaks only version 1", refused.stderr)
-                    self.restart(cluster, node, "2")
+                    self.restart(cluster, node, "3")
                     writers.wait_for_more(100)
                 wait_for("all to be upgraded", lambda: upgrade("status") == (1, True, "held"))
                 self.assertIn("upgrade finish", self.ok(run_at(cluster.nodes, home, "doctor")))
                 table = self.ok(run_at(cluster.nodes, home, "upgrade", "status"))
-                self.assertEqual(upgrade("finish"), (2, False, "done"))
+                self.assertEqual(upgrade("finish"), (3, False, "done"))
                 writers.wait_for_more(100)
                 # The setting doesn't take back what the node has stored.
                 cluster.wait_ready()
@@ -47,8 +47,16 @@ class Upgrade(Ctl):
                 writes = writers.finish()
             for node in cluster.nodes:
                 check_stored(node, writes)
-                self.assertEqual(node.status()["cluster_version"], 2)
+                self.assertEqual(node.status()["cluster_version"], 3)
             self.saw(f"{len(writes)} writes, none lost or refused; while it was held:\n{table}")
+
+    def test_an_upgrade_can_be_finished_below_the_newest_version(self) -> None:
+        with Cluster(1, settings={"PATRONUS_PROTOCOL_MAX": "1"}).start() as cluster:
+            home = self.operator(cluster).home
+            self.ok(run_at(cluster.nodes, home, "upgrade", "hold"))
+            self.restart(cluster, cluster.nodes[0], "2")
+            said = self.shown(run_at(cluster.nodes, home, "upgrade", "finish", "-o", "json"))
+            self.assertEqual((said["cluster_version"], said["state"]), (2, "mixed"))
 
     def test_without_a_hold_it_rises_with_the_last_node(self) -> None:
         with Cluster(settings={"PATRONUS_PROTOCOL_MAX": "1"}).start() as cluster:

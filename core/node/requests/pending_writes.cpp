@@ -4,6 +4,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/state/idempotency/deduplication.h"
 
 namespace patronus {
 
@@ -13,13 +14,14 @@ PendingWrites::PendingWrites(uint64_t boot) : next_((boot << limits::kSequenceBi
   if (MUTANT(kSequenceFromZero)) next_ = 1;
 }
 
-bool PendingWrites::has_room() const {
-  return next_ - resolved_below() < limits::kWritesInFlightMax - 1 &&
+bool PendingWrites::has_room(protocol::Version version) const {
+  return pending_.size() < limits::kWritesInFlightMax - 1 &&
+         next_ - resolved_below() < window_of(version) - 1 &&
          bytes_ < CEILING(kPendingBytes, limits::kPendingWriteBytesMax);
 }
 
 void PendingWrites::add(PendingWrite write) {
-  PATRONUS_ASSERT(has_room(), "the caller asks for room first");
+  PATRONUS_ASSERT(has_room(protocol::kNewest), "the caller asks for room first");
   bytes_ += write.command.size();
   deadlines_.emplace(write.deadline, next_);
   pending_.emplace_hint(pending_.end(), next_, std::move(write));

@@ -12,6 +12,7 @@
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
+#include "core/node/requests/charge.h"
 
 namespace patronus {
 
@@ -22,6 +23,7 @@ struct PendingWrite {
   Instant sent_at;
   bool sent = false;  // it may be in some node's log
   Term proposed_in;   // the term in which this node appended it to its own log
+  Charge charge = {};
 };
 
 class PendingWrites {
@@ -30,7 +32,7 @@ class PendingWrites {
   explicit PendingWrites(uint64_t boot);
 
   // False if too many writes are pending: a new one must be refused.
-  bool has_room() const;
+  bool has_room(protocol::Version version) const;
   // The sequence number of the next write, and the lowest one that is still pending.
   uint64_t next_sequence() const { return next_; }
   uint64_t resolved_below() const { return pending_.empty() ? next_ : pending_.begin()->first; }

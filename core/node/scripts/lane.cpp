@@ -19,20 +19,48 @@ RedisOp& op_of(Command& command) { return std::get<RedisOp>(command.op); }
 
 }  // namespace
 
-void Lane::add(const Blob& command) {
-  Request request{decode_command(command.view()).value(), {}, command.size()};
-  if (!origins_.emplace(request.command.origin.incarnation, request.command.origin.sequence).second) return;
+void Lane::add(const Blob& command, Charge charge) {
+  Request request{decode_command(command.view()).value(), {}, command.size(), charge};
   RedisOp& op = op_of(request.command);
   request.units.swap(op.units);
   op.has_scripts = false;
   op.request_hash = hash64(command.view());
+  if (const auto context = context_of(request.command); context && context->who && !request.units.empty()) {
+    const std::string ns = redis_database(application_, request.units.front().database);
+    request.is_readers = !node_.store.registry().permits(*context->who, Action::kWrite, ns);
+  }
+  queue(std::move(request));
+}
+
+void Lane::queue(Request&& request) {
+  if (!origins_.emplace(request.command.origin.incarnation, request.command.origin.sequence).second) return;
   bytes_ += request.bytes;
   requests_.push_back(std::move(request));
 }
 
-void Lane::hold(const Blob& command) {
-  held_.push_back(command);
+void Lane::forget(const Request& request) {
+  origins_.erase({request.command.origin.incarnation, request.command.origin.sequence});
+  bytes_ -= request.bytes;
+}
+
+void Lane::hold(const Blob& command, Charge charge) {
+  held_.emplace_back(command, charge);
   bytes_ += command.size();
+}
+
+bool Lane::delays_writers() const {
+  return is_running() && requests_.front().is_readers &&
+         (!held_.empty() || !std::ranges::all_of(requests_, &Request::is_readers));
+}
+
+void Lane::pass_readers_to(Lane& other) {
+  const auto stays = [](const Request& one) { return !one.is_readers || one.in_job > 0; };
+  const auto first = std::stable_partition(requests_.begin(), requests_.end(), stays);
+  for (auto request = first; request != requests_.end(); ++request) {
+    forget(*request);
+    if (other.bytes_ < limits::kPendingWriteBytesMax) other.queue(std::move(*request));
+  }
+  requests_.erase(first, requests_.end());
 }
 
 std::optional<redis::Context> Lane::context_of(const Command& command) const {
@@ -62,30 +90,35 @@ void Lane::catch_up() {
     std::optional<redis::Context> context = command ? context_of(*command) : std::nullopt;
     if (!context) continue;
     context->now = {std::max<int64_t>(entry.stamp.lease_ms, 1), entry.stamp.wall_ms};
-    const std::vector<redis::Unit>& units = op_of(*command).units;
-    uint64_t work = 0;
-    for (size_t i = 0; i < units.size() && work < limits::kRedisEntryWork; ++i) {
-      context->seed = redis::seed_of(entry.index, i);
-      const redis::Ran ran = redis::run_unit(keys_, *context, units[i], entry.index);
-      work += ran.work;
-      if (ran.is_outdated) break;
+    redis::EntryUnits units(op_of(*command), *context, entry.index);
+    while (units.run_next(keys_)) {
     }
-    all_work += work;
+    all_work += units.work();
     is_behind_ = all_work > limits::kRedisEntryWork;
+  }
+}
+
+void Lane::propose_held(Now now, Effects& out) {
+  for (const auto& [command, charge] : std::exchange(held_, {})) {
+    bytes_ -= command.size();
+    (void)node_.intake.propose(now, command, charge, out);
   }
 }
 
 bool Lane::prepare(Now now, Effects& out) {
   if (is_running() || (is_behind_ && applied_ == node_.store.applied())) return false;
-  // If the log refuses one, its node sends it again or gives up.
-  for (const Blob& command : std::exchange(held_, {})) {
-    bytes_ -= command.size();
-    (void)node_.raft.propose(now, EntryKind::kCommand, command, out, false);
+  // Writes and jobs alternate. If the log refuses a write, its node sends it again or gives up.
+  if (!waits_for_intake_) {
+    propose_held(now, out);
+    awaited_ = node_.intake.last_number();
   }
   // An entry without units lets apply() judge the caller, and makes its node try again.
   while (!requests_.empty() && (requests_.front().units.empty() || !context_of(requests_.front().command)))
     propose_first(now, out);
-  if (requests_.empty()) return false;
+  waits_for_intake_ =
+      !requests_.empty() && node_.intake.has_waiting(requests_.front().charge.application, awaited_);
+  if (requests_.empty()) propose_held(now, out);
+  if (requests_.empty() || waits_for_intake_) return false;
   catch_up();
   return !is_behind_;
 }
@@ -228,12 +261,12 @@ void Lane::abandon(Now now, std::string_view error, Effects& out) {
 
 void Lane::propose_first(Now now, Effects& out) {
   const Request& request = requests_.front();
-  const Proposed proposed =
-      node_.raft.propose(now, EntryKind::kCommand, Blob(encode_command(request.command)), out, false);
+  const Charge charge{request.charge.application,
+                      std::min(request.charge.work + request.work, limits::kRedisWorkMax)};
+  const Proposed proposed = node_.intake.propose(now, Blob(encode_command(request.command)), charge, out);
   if (proposed != Proposed::kAccepted) applied_.reset();
   if (request.in_job > 0) seen_ = node_.raft.log().last_index();
-  origins_.erase({request.command.origin.incarnation, request.command.origin.sequence});
-  bytes_ -= request.bytes;
+  forget(request);
   requests_.pop_front();
 }
 

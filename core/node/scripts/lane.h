@@ -25,15 +25,20 @@ class Lane {
       : node_(node), cursors_(cursors), application_(std::move(application)), keys_(&node.store.kv()) {}
 
   // A command whose RedisOp has scripts. One that waits here already is dropped.
-  void add(const Blob& command);
+  void add(const Blob& command, Charge charge);
   // Another write of the application. It waits while a job runs, as in Redis, so that it can't outdate it.
-  void hold(const Blob& command);
-  [[nodiscard]] bool holds_writes() const { return is_running() || is_behind_; }
+  void hold(const Blob& command, Charge charge);
+  [[nodiscard]] bool holds_writes() const { return is_running() || is_behind_ || waits_for_intake_; }
   [[nodiscard]] size_t bytes() const { return bytes_; }
   [[nodiscard]] bool is_running() const { return !requests_.empty() && requests_.front().in_job > 0; }
   [[nodiscard]] bool is_idle() const { return requests_.empty() && held_.empty(); }
 
-  // Appends the writes that have waited. True if a job can begin.
+  // True if the job is one of a caller who may not write, and others wait for it.
+  [[nodiscard]] bool delays_writers() const;
+  // Moves the requests of callers who may not write, unless they are in the job.
+  void pass_readers_to(Lane& other);
+
+  // Proposes the writes that have waited. True if a job can begin.
   [[nodiscard]] bool prepare(Now now, Effects& out);
   [[nodiscard]] Job begin_job(Now now);
   // These concern the job's current unit. nullopt: it can't go on, and `why` is its error.
@@ -49,7 +54,9 @@ class Lane {
     Command command;  // its RedisOp gets the units that have run
     std::vector<redis::Unit> units;
     size_t bytes = 0;
-    size_t in_job = 0;  // of its units
+    Charge charge = {};
+    bool is_readers = false;  // its caller may not write
+    size_t in_job = 0;        // of its units
     size_t finished = 0;
     size_t entry_bytes = 0;
     uint64_t work = 0;
@@ -58,6 +65,9 @@ class Lane {
 
   // nullopt if the caller is unknown here.
   [[nodiscard]] std::optional<redis::Context> context_of(const Command& command) const;
+  void queue(Request&& request);
+  void forget(const Request& request);
+  void propose_held(Now now, Effects& out);
   void catch_up();
   void add_known_keys(const redis::Unit& unit, Job& job, std::set<std::string_view>& named);
   // Makes the current unit ready for its first question.
@@ -73,9 +83,11 @@ class Lane {
   std::string application_;
   std::deque<Request> requests_;
   std::set<std::pair<Incarnation, uint64_t>> origins_;  // of requests_
-  std::vector<Blob> held_;
+  std::vector<std::pair<Blob, Charge>> held_;
   size_t bytes_ = 0;  // of both
 
+  bool waits_for_intake_ = false;  // writes that would outdate the next job are not in the log yet
+  uint64_t awaited_ = 0;           // the Intake::last_number() of those
   redis::Overlay keys_;
   std::optional<Index> applied_;  // when the overlay was begun
   Index seen_;                    // it has the entries up to here

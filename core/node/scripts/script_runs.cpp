@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kJobTime = std::chrono::milliseconds(250);
 constexpr std::string_view kProcessEnded = "ERR the process that ran the script has ended; nothing was done";
 
+std::string readers_of(const std::string& application) { return "the readers of " + application; }
+
 }  // namespace
 
 void ScriptRuns::follow_term(Effects& out) {
@@ -24,7 +26,7 @@ void ScriptRuns::follow_term(Effects& out) {
   }
 }
 
-std::optional<Outcome> ScriptRuns::take(const Blob& command, Effects& out) {
+std::optional<Outcome> ScriptRuns::take(const Blob& command, Charge charge, Effects& out) {
   const std::optional<RedisOp> head = decode_redis_head(command.view());
   if (!head) return std::nullopt;
   follow_term(out);
@@ -34,7 +36,11 @@ std::optional<Outcome> ScriptRuns::take(const Blob& command, Effects& out) {
   scripts::Lane& lane =
       lanes_.try_emplace(head->application, node_, cursors_, head->application).first->second;
   if (lane.bytes() + command.size() > limits::kPendingWriteBytesMax) return Outcome::kBusy;
-  head->has_scripts ? lane.add(command) : lane.hold(command);
+  head->has_scripts ? lane.add(command, charge) : lane.hold(command, charge);
+  if (head->has_scripts && lanes_.size() > 1) {
+    if (const auto aside = lanes_.find(readers_of(head->application)); aside != lanes_.end())
+      lane.pass_readers_to(aside->second);
+  }
   return Outcome::kOk;
 }
 
@@ -58,6 +64,7 @@ void ScriptRuns::begin_job(Now now, const std::string& application, scripts::Lan
   process->application = last_begun_ = application;
   process->deadline = now.mono + limits::kScriptTimeMax;
   process->job_ends = now.mono + kJobTime;
+  process->patience_ends = now.mono + limits::kReaderScriptPatience;
   scripts::Job job = lane.begin_job(now);
   job.forgets = std::exchange(process->forgets, false);
   out.emplace_back(TellScripts{process->number, serialized(scripts::ToProcess{std::move(job)})});
@@ -67,6 +74,19 @@ void ScriptRuns::end_process(Now now, Process& process, std::string_view error, 
   if (process.is_busy()) lanes_.at(process.application).abandon(now, error, out);
   out.emplace_back(EndScripts{process.number});
   process = {};
+}
+
+Instant ScriptRuns::end_of_patience(const Process& process) const {
+  return process.is_busy() && lanes_.at(process.application).delays_writers() ? process.patience_ends
+                                                                              : Instant::never();
+}
+
+void ScriptRuns::set_readers_aside(Now now, Process& process, Effects& out) {
+  const std::string application = process.application;
+  end_process(now, process, {}, out);
+  scripts::Lane& aside =
+      lanes_.try_emplace(readers_of(application), node_, cursors_, application).first->second;
+  lanes_.at(application).pass_readers_to(aside);
 }
 
 void ScriptRuns::on_said(Now now, const ScriptSaid& said, Effects& out) {
@@ -100,6 +120,7 @@ void ScriptRuns::step(Now now, Effects& out) {
   follow_term(out);
   if (lanes_.empty()) return;
   for (Process& process : processes_) {
+    if (now.mono >= end_of_patience(process)) set_readers_aside(now, process, out);
     if (now.mono < process.deadline) continue;
     const std::string limit = std::to_string(in_ms(limits::kScriptTimeMax)) + " ms";
     out.emplace_back(
@@ -115,7 +136,11 @@ void ScriptRuns::step(Now now, Effects& out) {
 }
 
 Instant ScriptRuns::deadline() const {
-  return std::ranges::min_element(processes_, {}, &Process::deadline)->deadline;
+  Instant next = Instant::never();
+  if (lanes_.empty()) return next;
+  for (const Process& process : processes_)
+    next = std::min({next, process.deadline, end_of_patience(process)});
+  return next;
 }
 
 }  // namespace patronus

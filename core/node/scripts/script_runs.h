@@ -22,7 +22,7 @@ class ScriptRuns : public Duty {
 
   // For each valid command that this leader would append. nullopt: append it. kOk: it is done later, or never
   // if the leadership ends before.
-  [[nodiscard]] std::optional<Outcome> take(const Blob& command, Effects& out);
+  [[nodiscard]] std::optional<Outcome> take(const Blob& command, Charge charge, Effects& out);
   void on_said(Now now, const ScriptSaid& said, Effects& out);
   void on_ended(Now now, const ScriptsEnded& ended, Effects& out);
 
@@ -37,6 +37,7 @@ class ScriptRuns : public Duty {
     std::string application;              // of its latest job
     Instant deadline = Instant::never();  // of its current unit; never: it has no job
     Instant job_ends;                     // after the current unit, so that the other writes get their turn
+    Instant patience_ends;                // of writers, if the job is one of a reader
     bool forgets = false;
 
     [[nodiscard]] bool is_busy() const { return deadline != Instant::never(); }
@@ -47,11 +48,15 @@ class ScriptRuns : public Duty {
   // Null if there is none.
   [[nodiscard]] Process* process_numbered(uint64_t number);
   [[nodiscard]] Process* free_process_for(std::string_view application);
+  // When the process must make way for writers.
+  [[nodiscard]] Instant end_of_patience(const Process& process) const;
+  void set_readers_aside(Now now, Process& process, Effects& out);
   void begin_job(Now now, const std::string& application, scripts::Lane& lane, Effects& out);
   // `error` is for the unit that it runs, if any.
   void end_process(Now now, Process& process, std::string_view error, Effects& out);
 
-  std::map<std::string, scripts::Lane, std::less<>> lanes_;  // by application
+  // By application. One whose readers have slow scripts has a second lane for those, which holds no writes.
+  std::map<std::string, scripts::Lane, std::less<>> lanes_;
   std::string last_begun_;  // applications take turns if there are more than processes
   std::array<Process, limits::kScriptProcessesMax> processes_;
   uint64_t last_number_ = 0;

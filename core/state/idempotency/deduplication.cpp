@@ -24,11 +24,12 @@ uint64_t fact(char kind, Incarnation incarnation, uint64_t number) {
 
 }  // namespace
 
-Deduplication::Verdict Deduplication::note(const Origin& origin) {
+Deduplication::Verdict Deduplication::note(const Origin& origin, protocol::Version version) {
   const auto at = windows_.find(origin.incarnation);
   if (at == windows_.end()) return Verdict::kRefused;
   Window& window = at->second;
-  if (origin.sequence < window.floor || window.applied.contains(origin.sequence)) {
+  const uint64_t offset = origin.sequence - window.floor;
+  if (origin.sequence < window.floor || (offset < window.applied.size() && window.applied[offset])) {
     return MUTANT(kNoDeduplication) ? Verdict::kFirst : Verdict::kRepeated;
   }
   if (!MUTANT(kForgetWindowRow) && std::exchange(window.touched, changes_.mark()) != changes_.mark())
@@ -36,16 +37,25 @@ Deduplication::Verdict Deduplication::note(const Origin& origin) {
   if (origin.resolved_below > window.floor) {
     hash_ +=
         fact('f', origin.incarnation, origin.resolved_below) - fact('f', origin.incarnation, window.floor);
+    forget(origin.incarnation, window, origin.resolved_below - window.floor);
     window.floor = origin.resolved_below;
-    while (!window.applied.empty() && *window.applied.begin() < window.floor) {
-      hash_ -= fact('a', origin.incarnation, *window.applied.begin());
-      window.applied.erase(window.applied.begin());
-    }
   }
-  if (origin.sequence - window.floor >= limits::kWritesInFlightMax) return Verdict::kRefused;
-  window.applied.insert(origin.sequence);
-  hash_ += fact('a', origin.incarnation, origin.sequence);
+  if (origin.sequence - window.floor >= window_of(version)) return Verdict::kRefused;
+  add(origin.incarnation, window, origin.sequence - window.floor);
   return Verdict::kFirst;
+}
+
+void Deduplication::add(Incarnation origin, Window& window, uint64_t offset) {
+  while (window.applied.size() <= offset) window.applied.push_back(false);
+  window.applied[offset] = true;
+  hash_ += fact('a', origin, window.floor + offset);
+}
+
+void Deduplication::forget(Incarnation origin, Window& window, uint64_t count) {
+  for (uint64_t offset = 0; offset < count && !window.applied.empty(); ++offset) {
+    if (window.applied.front()) hash_ -= fact('a', origin, window.floor + offset);
+    window.applied.pop_front();
+  }
 }
 
 void Deduplication::set_origins(const std::vector<Incarnation>& origins) {
@@ -56,7 +66,7 @@ void Deduplication::set_origins(const std::vector<Incarnation>& origins) {
     }
     touch(at->first);
     hash_ -= fact('f', at->first, at->second.floor);
-    for (const uint64_t sequence : at->second.applied) hash_ -= fact('a', at->first, sequence);
+    forget(at->first, at->second, at->second.applied.size());
     at = windows_.erase(at);
   }
   for (const Incarnation origin : origins) {
@@ -71,8 +81,19 @@ RowValue Deduplication::encoded(const Window& window) {
   RowValue value;
   Writer out(value.head);
   out.u64(window.floor);
-  out.u32(static_cast<uint32_t>(window.applied.size()));
-  for (const uint64_t sequence : window.applied) out.u64(sequence);
+  const std::deque<bool>& applied = window.applied;
+  const size_t listed = std::min(applied.size(), limits::kWritesInFlightMax);
+  out.u32(static_cast<uint32_t>(
+      std::count(applied.begin(), applied.begin() + static_cast<std::ptrdiff_t>(listed), true)));
+  for (size_t offset = 0; offset < listed; ++offset) {
+    if (applied[offset]) out.u64(window.floor + offset);
+  }
+  for (size_t offset = listed; offset < applied.size(); offset += 8) {
+    unsigned bits = 0;
+    for (size_t bit = 0; bit < 8 && offset + bit < applied.size(); ++bit)
+      bits |= applied[offset + bit] ? 1U << bit : 0;
+    out.u8(static_cast<uint8_t>(bits));
+  }
   return value;
 }
 
@@ -89,25 +110,30 @@ std::optional<RowValue> Deduplication::row(std::string_view key) const {
 
 std::optional<std::string> Deduplication::load_row(std::string_view key, std::string_view value,
                                                    const Loading&) {
-  const std::optional<uint64_t> incarnation = row_number(key);
+  constexpr const char* kNoSense = "a deduplication window makes no sense";
+  const Incarnation origin{row_number(key).value_or(0)};
   Reader in(value);
   Window window;
   window.floor = in.u64();
-  const size_t count = in.count(limits::kWritesInFlightMax, 8);
-  for (size_t i = 0; i < count; ++i) {
+  for (size_t left = in.count(limits::kWritesInFlightMax, 8); left > 0; --left) {
     const uint64_t sequence = in.u64();
-    const bool fits = sequence >= window.floor && sequence - window.floor < limits::kWritesInFlightMax &&
-                      (window.applied.empty() || *window.applied.rbegin() < sequence);
-    if (!fits) in.fail();
-    window.applied.insert(window.applied.end(), sequence);
+    const uint64_t offset = sequence - window.floor;
+    if (sequence < window.floor || offset >= limits::kWritesInFlightMax || offset < window.applied.size())
+      return kNoSense;
+    add(origin, window, offset);
   }
-  if (!incarnation || *incarnation == 0 || !in.done() || window.floor == 0)
-    return "a deduplication window makes no sense";
+  const std::string_view bits = in.raw(in.remaining());
+  if (!origin || !in.done() || window.floor == 0 || bits.ends_with('\0') ||
+      limits::kWritesInFlightMax + 8 * bits.size() > limits::kWideWindowWrites)
+    return kNoSense;
+  for (size_t bit = 0; bit < 8 * bits.size(); ++bit) {
+    if ((static_cast<uint8_t>(bits[bit / 8]) & 1U << bit % 8) != 0)
+      add(origin, window, limits::kWritesInFlightMax + bit);
+  }
   if (windows_.size() >= limits::kWindowsMax + limits::kReplicasMax)
     return "there are too many deduplication windows";
-  hash_ += fact('f', Incarnation{*incarnation}, window.floor);
-  for (const uint64_t sequence : window.applied) hash_ += fact('a', Incarnation{*incarnation}, sequence);
-  windows_.emplace(Incarnation{*incarnation}, std::move(window));
+  hash_ += fact('f', origin, window.floor);
+  windows_.emplace(origin, std::move(window));
   return std::nullopt;
 }
 

@@ -201,8 +201,14 @@ void Call::notify(std::string_view ns, char group, std::string_view event, std::
 void Call::spend(uint64_t work, size_t bytes) {
   const Work more = std::min(work, limits::kRedisWorkMax + 1) + bytes / limits::kRedisBytesPerWork;
   work_ += more;
-  if (work_ > limits::kRedisWorkMax) throw TooMuchWork{};
+  if (work_ > context.work_max) throw TooMuchWork{};
   if (meter_ != nullptr) meter_->add(more);
+}
+
+// In version 2, an element that can't be stored may end the command with another error first.
+void Call::expect_changes(size_t elements) {
+  const Work work = elements * limits::kRedisChangeWork;
+  if (work_ + work > context.work_max && context.version >= protocol::kWorkAllowances) spend(work);
 }
 
 void Call::text(std::string_view bytes) {

@@ -22,7 +22,7 @@ namespace patronus::redis {
 
 // Ends the command with this error. What it has changed is undone.
 [[noreturn]] void fail(std::string_view error);
-// Thrown out of Call::execute() if the commands need more than limits::kRedisWorkMax.
+// Thrown out of Call::execute() if the commands need more than Context::work_max.
 struct TooMuchWork {};
 
 inline constexpr std::string_view kWrongType =
@@ -44,6 +44,7 @@ struct Context {
   // For an overlay without a state: the one namespace that the caller is known to have all rights to.
   std::string_view open_space = {};
   protocol::Version version = kSince2;  // of the cluster
+  Work work_max = limits::kRedisWorkMax;
 };
 
 // A collection that a command has opened. It changes its own copy, and saves it.
@@ -129,6 +130,8 @@ class Call {
   void notify(std::string_view ns, char group, std::string_view event, std::string_view key);
 
   void spend(uint64_t work, size_t bytes = 0);
+  // The command will change so many elements. If that is too much work, it ends at once.
+  void expect_changes(size_t elements);
   // Replies that count their work.
   void text(std::string_view bytes);
   void text_or_null(const std::optional<std::string_view>& bytes) { bytes ? text(*bytes) : out.null(); }

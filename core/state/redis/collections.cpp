@@ -69,6 +69,7 @@ void remove_ranks(Call& c, Object& object, Ranks ranks, bool removes_others) {
   const size_t removed = removes_others ? all.size() - ranks.size() : ranks.size();
   // What is kept becomes a new collection, and later entries remove the old one.
   const bool is_rebuilt = removed > all.size() - removed;
+  c.expect_changes(is_rebuilt ? all.size() - removed : removed);
   if (is_rebuilt) {
     object.elements = {};
     object.head.id = 0;

@@ -149,6 +149,9 @@ struct RedisOp {
   uint8_t protocol = 2;  // of the replies
   std::vector<redis::Unit> units = {};
   uint64_t request_hash = 0;  // of the encoded command that had the scripts
+  // The entry stops before a unit with which it would do more work than this. So a leader knows what it
+  // admits. 0: any unit may do as much as limits::kRedisWorkMax.
+  uint32_t allowance = 0;
 
   void serialize_head(auto& ar) {
     ar(application, limits::kNamespaceBytesMax);
@@ -160,6 +163,8 @@ struct RedisOp {
     ar.check(protocol == 2 || protocol == 3);
     ar(units, limits::kRedisUnitsMax, 12);
     ar(request_hash);
+    ar.added(protocol::kWorkAllowances, allowance);
+    if (ar.has(protocol::kWorkAllowances)) ar.check(allowance < limits::kRedisWorkMax);
     ar.needs(protocol::kCollections);
   }
   friend bool operator==(const RedisOp&, const RedisOp&) = default;

@@ -92,14 +92,11 @@ WriteResult EntryRun::run() {
   Context context{
       op_.application, terms.caller, op_.protocol, {keys_.keys().lease_ms(), terms.wall_ms}, 0, true};
   context.version = terms.version;
-  uint64_t work = 0;
   result_.units.reserve(op_.units.size());
-  for (size_t i = 0; i < op_.units.size() && work < limits::kRedisEntryWork; ++i) {
-    const Unit& unit = op_.units[i];
-    context.seed = seed_of(terms.at, i);
-    Ran ran = run_unit(changes_, context, unit, terms.at);
-    work += ran.work;
-    if (ran.is_outdated) break;
+  EntryUnits units(op_, context, terms.at);
+  while (std::optional<Ran> next = units.run_next(changes_)) {
+    const Unit& unit = op_.units[result_.units.size()];
+    Ran& ran = *next;
     bool has_keys = false;
     for (size_t n = 0; n < changes_.changes(); ++n) has_keys |= !is_system_namespace(changes_.change(n).ns);
     // A script that has changed keys is done, whether or not there is room to keep its text.
@@ -228,6 +225,17 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
   ran.scanned = std::move(call.scanned);
   ran.work = call.work();
   ran.adds = call.adds();
+  return ran;
+}
+
+std::optional<Ran> EntryUnits::run_next(Overlay& keys) {
+  if (next_ == op_.units.size() || work_ >= limits::kRedisEntryWork) return std::nullopt;
+  context_.seed = seed_of(at_, next_);
+  if (op_.allowance > 0) context_.work_max = op_.allowance - work_;
+  Ran ran = run_unit(keys, context_, op_.units[next_++], at_);
+  if (ran.is_too_much && op_.allowance > 0) return std::nullopt;
+  work_ += ran.work;
+  if (ran.is_outdated) return std::nullopt;
   return ran;
 }
 

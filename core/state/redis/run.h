@@ -22,6 +22,24 @@ struct Ran {
 // `at` is the unit's entry, if it has one.
 Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at = {});
 
+// Runs the units of an entry one after the other, as far as the entry goes.
+class EntryUnits {
+ public:
+  // The operation must outlive it.
+  EntryUnits(const RedisOp& op, const Context& context, Index at) : op_(op), context_(context), at_(at) {}
+
+  // nullopt: the entry stops, and this unit has done nothing.
+  [[nodiscard]] std::optional<Ran> run_next(Overlay& keys);
+  [[nodiscard]] Work work() const { return work_; }
+
+ private:
+  const RedisOp& op_;
+  Context context_;
+  Index at_;
+  size_t next_ = 0;
+  Work work_ = 0;
+};
+
 // What the unit at this position of an entry draws its random numbers from.
 [[nodiscard]] inline uint64_t seed_of(Index at, size_t position) {
   return at.value * limits::kRedisUnitsMax + position;

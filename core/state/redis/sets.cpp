@@ -82,6 +82,7 @@ void spop(Call& c) {
   if (c.count() > 3) fail(kSyntaxError);
   const size_t count = c.count() == 2 ? 1 : c.at_least(0, 2, kNotPositive);
   const Object before = open_set(c, c[1]);
+  if (count < before.size()) c.expect_changes(count);
   const std::vector<Named> drawn = random_named(c, before, static_cast<int64_t>(count));
   Object set = before;
   if (drawn.size() == set.size()) set.elements = {};
@@ -141,6 +142,7 @@ void combine_sets(Call& c) {
                                : c.name().starts_with("sdiff") ? filtered(c, sets, false, SIZE_MAX)
                                                                : set_union(c, sets);
   if (!stores) return reply_members(c, sorted_if_few(c, std::move(members)));
+  c.expect_changes(members.size());
   Object made{c[1], ValueType::kSet};
   for (const Named& member : members) put_named(c, made, member.name, {});
   c.replace(made, c.name());

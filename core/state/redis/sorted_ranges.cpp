@@ -117,6 +117,7 @@ void zrange(Call& c) {
   const std::vector<Named> members =
       scored_members(c, range.set, limited(range.ranks, is, range.set.size()), is.is_reversed);
   if (!stores) return reply_scored(c, members, is.with_scores);
+  c.expect_changes(members.size());
   Object made{c[1], ValueType::kSortedSet};
   for (const Named& member : members) add_scored(c, made, member.name, score_in(member.payload));
   c.replace(made, "zrangestore");

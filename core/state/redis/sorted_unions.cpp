@@ -119,6 +119,7 @@ void combine_sorted(Call& c) {
       c.name().starts_with("zunion") ? sorted_union(c, is) : sorted_filter(c, is, !is_difference);
   if (c.name() == "zintercard") return c.number(all.size());
   if (stores) {
+    c.expect_changes(all.size());
     Object made{c[1], ValueType::kSortedSet};
     for (const auto& [score, member] : all) add_scored(c, made, member, score);
     return c.replace(made, c.name());

@@ -137,6 +137,7 @@ class HttpServer final : private Gateway::Codec {
     // Who reads which namespace. The state that answers may be later than the one that has admitted them.
     std::optional<std::pair<Caller, std::string>> reader = {};
     size_t body_bytes = 0;
+    bool has_written = false;  // before its latest write
     Instant write_began = Instant::never();
     // What follows, once the result is there.
     std::variant<std::monostate, std::function<api::Step(const WriteResult&, Now)>,
@@ -230,6 +231,8 @@ class HttpServer final : private Gateway::Codec {
   // once.
   Waiting& await_core(RequestId id, Waiting&& waiting, const ClientRead* read = nullptr);
   void answered(RequestId request, const Answer& answer, Now now) override;
+  void turned_away(RequestId request, Now now) override;
+  bool is_abandoned(RequestId request) const override;
   void finish(RequestId request, const Answer& answer, Now now);
   // Answers postponed reads, as many as fit into this turn.
   void serve_postponed(Now now);

@@ -58,13 +58,22 @@ void HttpServer::perform(RequestId, Waiting&& waiting, api::Problem&& problem, N
 // share.
 void HttpServer::perform(RequestId id, Waiting&& waiting, api::Write&& step, Now now) {
   step.write.x_request_id = waiting.request_id;
-  const Instant former_write = std::exchange(waiting.write_began, now.mono);
+  waiting.has_written = std::exchange(waiting.write_began, now.mono) != Instant::never();
   waiting.then = std::move(step.then);
   Waiting& kept = await_core(id, std::move(waiting));
   if (step.patience) return gateway_.submit({this, id}, std::move(step.write), now, step.patience);
-  if (gateway_.submit_counted({this, id}, std::move(step.write), kept.user, kept.body_bytes, now)) return;
-  kept.write_began = former_write;
-  const std::optional<Waiting> refused = take_waiting(id.value);
+  gateway_.submit_counted({this, id}, std::move(step.write), kept.user, kept.body_bytes, now);
+}
+
+// A request that has written once goes on, since its next write may undo the first.
+bool HttpServer::is_abandoned(RequestId request) const {
+  const Waiting& waiting = waiting_.at(request.value);
+  return !waiting.has_written && !conns_.contains(waiting.conn) && !calls_.contains(waiting.conn) &&
+         relays_.asker(waiting.conn) == nullptr;
+}
+
+void HttpServer::turned_away(RequestId request, Now now) {
+  const std::optional<Waiting> refused = take_waiting(request.value);
   answer(*refused,
          api::Problem::too_many_requests("too_many_writes",
                                          "you have too many writes under way; wait for some of them", 1),

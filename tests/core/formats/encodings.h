@@ -30,7 +30,7 @@ class Story {
     apply(EntryKind::kConfiguration, encode_configuration(configuration()));
     apply(EntryKind::kLeader, serialized(LeaderRecord{"a", LeaderCause::kCrash, 5}));
 #ifdef HAS_VERSION_2
-    if (version >= 2) write(RaiseVersionOp{2});
+    if (version >= 2) write(RaiseVersionOp{static_cast<protocol::Version>(version)});
 #endif
     accounts();
     tables();
@@ -54,6 +54,9 @@ class Story {
       write(ClearOp{"cleared"});
       write(CompactOp{"compacted", Index{2}});
     }
+#endif
+#ifdef HAS_VERSION_3
+    if (version >= 3) overtake_with_allowance();
 #endif
     apply(EntryKind::kCommand, "\x01 malformed");
   }
@@ -168,6 +171,17 @@ class Story {
     write(RedisHolderOp{9, true, {{"app", redis::ChannelKind::kChannel, "news", 2}}});
     run({"BLPOP", "list", "0"}, redis::Waiter{9, 1});
     run({"BLPOP", "empty", "0"}, redis::Waiter{9, 2});
+  }
+#endif
+#ifdef HAS_VERSION_3
+  // The allowance suffices for one of the two commands.
+  void overtake_with_allowance() {
+    std::string packed;
+    redis::pack(packed, {"INCR", "count"});
+    const redis::Unit unit{0, Blob(packed)};
+    apply(EntryKind::kCommand, encode_command({{Incarnation{11}, sequence_ + 4'105, sequence_},
+                                               {},
+                                               RedisOp{"app", false, 2, {unit, unit}, 0, 100}}));
   }
 #endif
   void restore(const std::string& id, bool finishes) {

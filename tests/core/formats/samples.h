@@ -14,6 +14,9 @@
 #include "core/state/members/divergences.h"
 #define HAS_VERSION_2
 #endif
+#if __has_include("core/node/requests/intake.h")
+#define HAS_VERSION_3
+#endif
 
 namespace patronus::formats {
 
@@ -145,6 +148,9 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
                           true}}}}};
 #ifdef HAS_VERSION_2
   if (version >= 2) add_operations_of_version_2(all);
+#endif
+#ifdef HAS_VERSION_3
+  if (version >= 3) all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {}, 0, 162});
 #endif
   return all;
 }

@@ -26,7 +26,7 @@ class DeduplicationTest : public ::testing::Test {
 #endif
 
   Verdict note(Incarnation who, uint64_t sequence, uint64_t resolved_below = 1) {
-    return deduplication_.note({who, sequence, resolved_below});
+    return deduplication_.note({who, sequence, resolved_below}, protocol::kOldest);
   }
 
   Deduplication deduplication_;
@@ -135,7 +135,7 @@ RC_GTEST_PROP(DeduplicationModel, AgreesWithOneThatForgetsNothing, ()) {
     const bool repeated = sequence < floor || noted.contains(sequence);
     if (!repeated) floor = std::max(floor, resolved_below);
     const Verdict expected = expected_verdict(noted, floor, sequence);
-    RC_ASSERT(deduplication.note({kA, sequence, resolved_below}) == expected);
+    RC_ASSERT(deduplication.note({kA, sequence, resolved_below}, protocol::kOldest) == expected);
     if (expected == Verdict::kFirst) noted.insert(sequence);
   }
 }
@@ -146,10 +146,12 @@ RC_GTEST_PROP(DeduplicationModel, TheHashIsOfWhatIsRemembered, ()) {
   Deduplication forwards;
   Deduplication backwards;
   for (Deduplication* one : {&forwards, &backwards}) one->set_origins({kA});
-  for (auto at = sequences.begin(); at != sequences.end(); ++at) (void)forwards.note({kA, *at, 1});
-  for (auto at = sequences.rbegin(); at != sequences.rend(); ++at) (void)backwards.note({kA, *at, 1});
+  for (auto at = sequences.begin(); at != sequences.end(); ++at)
+    (void)forwards.note({kA, *at, 1}, protocol::kOldest);
+  for (auto at = sequences.rbegin(); at != sequences.rend(); ++at)
+    (void)backwards.note({kA, *at, 1}, protocol::kOldest);
   RC_ASSERT(forwards.hash() == backwards.hash());
-  (void)forwards.note({kA, 2000, 1});
+  (void)forwards.note({kA, 2000, 1}, protocol::kOldest);
   RC_ASSERT(forwards.hash() != backwards.hash());
 }
 
@@ -158,9 +160,27 @@ TEST(DeduplicationModel, TheHashForgetsRemovedWindows) {
   Deduplication deduplication;
   const uint64_t nothing = deduplication.hash();
   deduplication.set_origins({kA, kB});
-  for (uint64_t i = 1; i < 50; ++i) (void)deduplication.note({i % 2 == 0 ? kA : kB, i, i / 2});
+  for (uint64_t i = 1; i < 50; ++i)
+    (void)deduplication.note({i % 2 == 0 ? kA : kB, i, i / 2}, protocol::kOldest);
   deduplication.set_origins({});
   EXPECT_EQ(deduplication.hash(), nothing);
+}
+
+TEST_F(DeduplicationTest, AWideWindowKeepsEachNumberInItsRow) {
+  constexpr protocol::Version kWide = protocol::kWideWindows;
+  const std::set<uint64_t> applied{2, 4'096, 4'097, 4'105, limits::kWideWindowWrites};
+  for (const uint64_t sequence : applied)
+    EXPECT_EQ(deduplication_.note({kA, sequence, 1}, kWide), Verdict::kFirst);
+  EXPECT_EQ(deduplication_.note({kA, limits::kWideWindowWrites + 1, 1}, kWide), Verdict::kRefused);
+  Deduplication loaded;
+  for_each_row_of(deduplication_, [&](std::string_view key, const RowValue& value) {
+    EXPECT_EQ(loaded.load_row(key, value.text(), {}), std::nullopt);
+    EXPECT_NE(Deduplication().load_row(key, value.text() + '\0', {}), std::nullopt);
+  });
+  EXPECT_EQ(loaded.hash(), deduplication_.hash());
+  for (uint64_t sequence = 1; sequence < 4'200; ++sequence)
+    EXPECT_EQ(loaded.note({kA, sequence, 1}, kWide) == Verdict::kRepeated, applied.contains(sequence))
+        << sequence;
 }
 
 }  // namespace

@@ -133,5 +133,19 @@ TEST_P(RedisUnits, SubscribersCountUntilTheirNodeEndsAndLeaveNothingBehind) {
   EXPECT_EQ(store.system_keys(), 0U);
 }
 
+TEST_P(RedisUnits, AnEntryStopsBeforeAUnitBeyondItsAllowanceWithoutDoingItsWork) {
+  write(RaiseVersionOp{protocol::kWorkAllowances});
+  std::string command = "ZADD z";
+  for (int i = 0; i < 1'000; ++i) command += " 1 " + std::to_string(i);
+  run(command);
+  const RedisOp op{"r", false,
+                   2,   {unit_of("INCR n"), unit_of("INCR n; ZREMRANGEBYRANK z 0 499"), unit_of("INCR n")},
+                   0,   10'000};
+  const Work before = store.meter().done();
+  EXPECT_EQ(write(op).units.size(), 1U);
+  EXPECT_LT(store.meter().done(), before + 1'000);
+  EXPECT_EQ(run("GET n; ZCARD z"), "*2 1 :1000");
+}
+
 }  // namespace
 }  // namespace patronus::test::redis_units_test

@@ -160,16 +160,22 @@ TEST(DriverClients, OneUsersPendingWritesTakeHalfOfTheMemoryForWrites) {
   };
   for (int round = 0; round < 3; ++round) {
     node.holds_log = true;
-    for (const char* response : {"", "", "", "HTTP/1.1 429"}) {
+    // Three are pending, and thirteen wait.
+    for (int i = 0; i <= 16; ++i) {
+      const char* response = i < 16 ? "" : "HTTP/1.1 429";
       const ConnId conn = node.connect(kFlood);
       EXPECT_EQ(put(conn, greedy), response) << round;
       if (round == 0) node->ended(conn, LinkEnd::kEndOfFile);
     }
     const ConnId conn = node.connect(kFlood);
     EXPECT_EQ(put(conn, other), "");
+    const Index before = node->node().store().applied();
+    EXPECT_EQ(node->node().unanswered(), 4U);
     node.holds_log = false;
     node.pass(1ms);
     EXPECT_TRUE(node.read(conn).starts_with("HTTP/1.1 20"));
+    node.pass(10ms);
+    EXPECT_EQ(node->node().store().applied().value - before.value, round == 0 ? 4U : 17U);
   }
 }
 

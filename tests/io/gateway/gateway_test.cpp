@@ -21,7 +21,11 @@ using Tickets = std::vector<uint64_t>;
 struct Listener : Gateway::Codec {
   void answered(RequestId ticket, const Answer&, Now) override { tickets.push_back(ticket.value); }
 
+  void turned_away(RequestId, Now) override { ++refusals; }
+  [[nodiscard]] bool is_abandoned(RequestId) const override { return is_gone; }
   Tickets tickets;
+  int refusals = 0;
+  bool is_gone = false;
 };
 
 class GatewayTest : public ::testing::Test {
@@ -32,9 +36,11 @@ class GatewayTest : public ::testing::Test {
   void read(Listener& codec, uint64_t ticket) {
     gateway_.submit({&codec, RequestId{ticket}}, ClientRead{}, node_.now());
   }
-  // Takes all that one user may.
-  bool write(Listener& codec, const std::string& user) {
-    return gateway_.submit_counted({&codec, RequestId{1}}, {}, user, kRoom * 2 / 5, node_.now());
+  // Takes all that one application may. True if the core gets it at once.
+  bool write(Listener& codec, const std::string& user, WriteOp op = {}, size_t bytes = kRoom * 2 / 5) {
+    const size_t before = core_.asked.size();
+    gateway_.submit_counted({&codec, RequestId{1}}, {{}, std::move(op), {}, {}}, user, bytes, node_.now());
+    return core_.asked.size() > before;
   }
   // Answers the request that the core got at this position.
   void answer(size_t position) {
@@ -110,7 +116,32 @@ TEST_F(GatewayTest, AUsersWritesCountInAllProtocolsUntilTheyAreAnswered) {
   EXPECT_FALSE(write(redis_, "u"));
   EXPECT_EQ(core_.asked.size(), 1U);
   answer(0);
-  EXPECT_TRUE(write(redis_, "u"));
+  EXPECT_EQ(core_.asked.size(), 2U);
+  EXPECT_EQ(redis_.refusals, 0);
+}
+
+TEST_F(GatewayTest, TokensOfOneApplicationShareItsWorkButNotItsReserve) {
+  const Blob token(encode(ApiToken{"bot", UserRole::kOperator, {}, 0, 0, "u", "shop"}));
+  for (const char* id : {"a", "b"})
+    (void)node_.write(BatchOp{"_tokens", {}, {{StepKind::kPut, id, token, ""}}, {}});
+  EXPECT_TRUE(write(redis_, "a", RedisOp{}, 1));
+  EXPECT_FALSE(write(redis_, "b", RedisOp{}, 1));
+  EXPECT_TRUE(write(http_, "b", LeaseOp{RenewLeaseOp{}}, 1));
+  EXPECT_TRUE(write(redis_, "other", RedisOp{}, 1));
+}
+
+TEST_F(GatewayTest, AWaitingWriteIsTurnedAwayIfItsClientIsGoneOrItsTimeIsOver) {
+  for (Listener* codec : {&http_, &redis_, &http_, &http_}) write(*codec, "u");
+  redis_.is_gone = true;
+  answer(0);
+  EXPECT_EQ(redis_.refusals, 1);
+  EXPECT_EQ(http_.refusals, 0);
+  ASSERT_LT(gateway_.deadline(), node_.now().mono + kTimeout);
+  gateway_.serve_waiting({gateway_.deadline(), {}});
+  EXPECT_EQ(http_.refusals, 1);
+  answer(1);
+  EXPECT_EQ(core_.asked.size(), 2U);
+  EXPECT_EQ(gateway_.unanswered(), 0U);
 }
 
 }  // namespace

@@ -52,6 +52,19 @@ TEST_F(RedisScripts, AScriptThatTakesTooLongDoesNothingAndHoldsUpOnlyItsApplicat
   EXPECT_EQ(say(kDoubles, 2), kOk + number(2));
 }
 
+TEST_F(RedisScripts, ASlowScriptOfAReaderDoesNotHoldUpWrites) {
+  log_in(2, make_token("reader", UserRole::kViewer));
+  scripts_hang_ = true;
+  EXPECT_EQ(say(R"(EVAL_RO "while true do end" 0)", 2), "");
+  EXPECT_EQ(say("SET k 1"), "");
+  pass(limits::kReaderScriptPatience);
+  EXPECT_EQ(heard(kConn), kOk);
+  scripts_hang_ = false;
+  EXPECT_EQ(say("INCR k\r\n" + kDoubles), number(2) + number(4));
+  pass(limits::kScriptTimeMax);
+  EXPECT_EQ(heard(2), error("ERR the script was ended after 2000 ms; nothing was done"));
+}
+
 TEST_F(RedisScripts, ASlowPipelineOfScriptsLetsOtherWritesIn) {
   EXPECT_EQ(say("SET k 1"), kOk);
   log_in(2);

@@ -295,7 +295,7 @@ TEST_F(RedisServer, PipelinesStoreLittleAtATime) {
     replies += number(static_cast<int64_t>(size + i));
   }
   EXPECT_EQ(send(all), replies);
-  EXPECT_EQ(core_requests_ - before, 3U);
+  EXPECT_EQ(core_requests_ - before, 5U) << "two with an allowance, and three of the full size";
 }
 
 TEST_F(RedisServer, ClientsAuthenticate) {

@@ -95,7 +95,7 @@ TEST_F(PendingWritesTest, TheWindowBeginsWithTheOldestPendingWrite) {
   PendingWrites writes(1);
   const uint64_t first = writes.next_sequence();
   writes.add(write(1));
-  while (writes.has_room()) {
+  while (writes.has_room(protocol::kOldest)) {
     writes.add(write(2));
     ASSERT_TRUE(writes.resolve(writes.next_sequence() - 1));
   }
@@ -103,8 +103,9 @@ TEST_F(PendingWritesTest, TheWindowBeginsWithTheOldestPendingWrite) {
   EXPECT_EQ(writes.resolved_below(), first);
   EXPECT_LT(writes.next_sequence() - first, limits::kWritesInFlightMax) << "within the deduplication window";
   EXPECT_GT(writes.next_sequence() - first, limits::kWritesInFlightMax / 2);
+  EXPECT_TRUE(writes.has_room(protocol::kWideWindows));
   EXPECT_TRUE(writes.resolve(first));
-  EXPECT_TRUE(writes.has_room());
+  EXPECT_TRUE(writes.has_room(protocol::kOldest));
   EXPECT_EQ(writes.resolved_below(), writes.next_sequence());
 }
 
@@ -114,7 +115,7 @@ TEST_F(PendingWritesTest, TheirBytesAreLimitedAndFreedWhenTheyEnd) {
   large.command = Blob(std::string(limits::kPendingWriteBytesMax / 4, 'x'));
   const auto fill = [&] {
     size_t count = 0;
-    for (; writes.has_room(); ++count) writes.add(large);
+    for (; writes.has_room(protocol::kOldest); ++count) writes.add(large);
     return count;
   };
   EXPECT_EQ(fill(), 4U);

@@ -1,0 +1,80 @@
+#include "core/node/requests/charge.h"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/base/ceiling.h"
+#include "core/base/hash.h"
+#include "core/state/store.h"
+
+namespace patronus {
+namespace {
+
+// All ranges of a batch share one limit of keys.
+Work work_of_batch(const BatchOp& batch) {
+  size_t parts = 0;
+  Work for_key_in_range = 0;
+  const auto count_compares = [&](const std::vector<Compare>& all) {
+    parts += all.size();
+    for (const Compare& one : all) {
+      if (!one.end.empty()) for_key_in_range = std::max(for_key_in_range, limits::kLookedKeyWork);
+    }
+  };
+  const auto count_steps = [&](const std::vector<BatchStep>& all) {
+    parts += all.size();
+    for (const BatchStep& step : all) {
+      if (step.end.empty() && step.kind != StepKind::kDeletePrefix) continue;
+      const Work each = step.kind == StepKind::kGet ? limits::kLookedKeyWork : limits::kChangedKeyWork;
+      for_key_in_range = std::max(for_key_in_range, each);
+    }
+  };
+  count_compares(batch.compare);
+  count_steps(batch.then);
+  if (batch.otherwise) count_steps(*batch.otherwise);
+  for (const BatchBranch& branch : batch.branches) {
+    count_compares(branch.compare);
+    count_steps(branch.then);
+    count_steps(branch.otherwise);
+  }
+  return parts * limits::kChangedKeyWork + limits::kDeletePrefixKeysMax * for_key_in_range;
+}
+
+// Scripts are charged once the leader has run them. A cluster without allowances takes all commands for small
+// ones, or it would commit them one at a time.
+Work work_of_commands(const RedisOp& op, protocol::Version version) {
+  if (op.has_scripts || version < protocol::kWorkAllowances) return op.units.size() * limits::kChangedKeyWork;
+  return op.allowance > 0 ? op.allowance : limits::kRedisWorkMax;
+}
+
+}  // namespace
+
+Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
+  const Work entry = limits::kRequestWork + work_of_bytes(bytes);
+  if (const auto* commands = std::get_if<RedisOp>(&op)) return entry + work_of_commands(*commands, version);
+  const std::string* ns = namespace_of(op);
+  if (ns == nullptr || is_system_namespace(*ns)) return 0;
+  if (const auto* batch = std::get_if<BatchOp>(&op)) return entry + work_of_batch(*batch);
+  const auto* edits = std::get_if<EditOp>(&op);
+  return entry + (edits != nullptr ? edits->edits.size() : 1) * limits::kChangedKeyWork;
+}
+
+Charge charge_of(const Command& command, size_t bytes, const Store& store) {
+  if (!command.authority) return {};
+  return {hash64(store.registry().application_of(command.authority->user)),
+          expected_work(command.op, bytes, store.version())};
+}
+
+uint32_t allowance_for(size_t words, size_t bytes, int short_entries, protocol::Version version) {
+  if (version < protocol::kWorkAllowances || short_entries >= 2) return 0;
+  Work work = limits::kRedisAllowanceMin + words * limits::kRedisWordAllowance + 2 * work_of_bytes(bytes);
+  work = short_entries == 0 ? CEILING(kFirstAllowance, work) : work + limits::kRedisSecondAllowance;
+  return work < limits::kRedisWorkMax ? static_cast<uint32_t>(work) : 0;
+}
+
+bool fits_beside(Work under_way, Work more) {
+  return under_way == 0 || under_way + more <= CEILING(kAdmittedWork, limits::kAdmittedWorkMax);
+}
+
+}  // namespace patronus

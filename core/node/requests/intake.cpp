@@ -1,0 +1,87 @@
+#include "core/node/requests/intake.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace patronus {
+namespace {
+
+std::pair<Incarnation, uint64_t> name_of_write(const Blob& command) {
+  const Origin origin = decode_origin(command.view()).value_or(Origin{});
+  return {origin.incarnation, origin.sequence};
+}
+
+}  // namespace
+
+bool Intake::has(const Blob& command) const {
+  return !origins_.empty() && term_ == raft_.term() && origins_.contains(name_of_write(command));
+}
+
+bool Intake::has_waiting(uint64_t application, uint64_t number_max) const {
+  const auto at = queues_.find(application);
+  return at != queues_.end() && at->second.writes.front().number <= number_max;
+}
+
+void Intake::follow_term() {
+  const Term term = raft_.is_leader() ? raft_.term() : Term{};
+  if (std::exchange(term_, term) == term) return;
+  queues_.clear();
+  origins_.clear();
+  admitted_.clear();
+  admitted_work_ = 0;
+}
+
+Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& out) {
+  if (charge.work == 0)
+    return raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()));
+  follow_term();
+  if (raft_.is_transferring()) return Proposed::kTransferring;
+  if (queues_.empty() && fits_beside(admitted_work_, charge.work)) return append(now, command, charge, out);
+  Queue& queue = queues_[charge.application];
+  if (queue.writes.empty()) queue.served = clock_;
+  if (queue.bytes >= limits::kProposalsUncommittedBytesMax) return Proposed::kBusy;
+  queue.bytes += command.size();
+  queue.writes.push_back({command, charge.work, ++last_number_});
+  origins_.insert(name_of_write(command));
+  step(now, out);
+  return Proposed::kAccepted;
+}
+
+Proposed Intake::append(Now now, const Blob& command, Charge charge, Effects& out) {
+  const Proposed proposed = raft_.propose(now, EntryKind::kCommand, command, out, false);
+  if (proposed != Proposed::kAccepted) return proposed;
+  admitted_.push_back({raft_.log().last_index(), charge});
+  admitted_work_ += charge.work;
+  return proposed;
+}
+
+void Intake::applied(Index index, Work work) {
+  if (admitted_.empty() || admitted_.front().index != index) return;
+  const Charge charge = admitted_.front().charge;
+  admitted_.pop_front();
+  admitted_work_ -= charge.work;
+  const auto at = queues_.find(charge.application);
+  if (at != queues_.end() && work > charge.work) at->second.served += work - charge.work;
+}
+
+void Intake::step(Now now, Effects& out) {
+  if (queues_.empty()) return;
+  follow_term();
+  while (!queues_.empty()) {
+    const auto next =
+        std::ranges::min_element(queues_, {}, [](const auto& one) { return one.second.next_ends(); });
+    auto& [application, queue] = *next;
+    const Waiting& write = queue.writes.front();
+    if (!fits_beside(admitted_work_, write.work)) return;
+    const Proposed proposed = append(now, write.command, {application, write.work}, out);
+    if (proposed != Proposed::kAccepted && proposed != Proposed::kFull) return;
+    queue.served += write.work;
+    clock_ = std::max(clock_, queue.served);
+    queue.bytes -= write.command.size();
+    origins_.erase(name_of_write(write.command));
+    queue.writes.pop_front();
+    if (queue.writes.empty()) queues_.erase(next);
+  }
+}
+
+}  // namespace patronus

@@ -1,0 +1,57 @@
+// Each application's share of a node's pending writes, and the writes that wait for room in it. They wait
+// here rather than at the leader, since only a write that has not left its node can be given up with
+// certainty.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/base/work.h"
+#include "core/node/requests/request.h"
+#include "io/base/shares.h"
+
+namespace patronus {
+
+class WriteQueue {
+ public:
+  // What a write takes of a share.
+  struct Claim {
+    std::string account;
+    size_t bytes = 0;
+    Work work = 0;
+    size_t taken = 0;  // of the bytes for pending writes; 0: the claim isn't granted
+  };
+  struct Waiting {
+    Claim claim;
+    ClientWrite write;
+    Instant until;
+    size_t room = 0;  // that it takes while it waits
+  };
+
+  // `bytes_max` is for all pending writes.
+  explicit WriteQueue(size_t bytes_max);
+
+  // False if the share has no room, or other writes wait for it.
+  [[nodiscard]] bool grant(Claim& claim) { return !waiting_.contains(claim.account) && take(claim); }
+  void give_back(Claim& claim);
+  // False if too much waits already.
+  [[nodiscard]] bool add(Waiting&& waiting);
+  // The next write whose claim is granted, or whose time is over.
+  [[nodiscard]] std::optional<Waiting> take_next(Instant now);
+  [[nodiscard]] bool empty() const { return waiting_.empty(); }
+  [[nodiscard]] Instant deadline() const;
+
+ private:
+  [[nodiscard]] bool take(Claim& claim);
+
+  WriteShares pending_;
+  WriteShares waiting_room_;
+  // By account. None is 0 or empty.
+  std::map<std::string, Work> work_;
+  std::map<std::string, std::deque<Waiting>> waiting_;
+};
+
+}  // namespace patronus
