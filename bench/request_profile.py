@@ -50,6 +50,7 @@ PARTS = [
     ("TLS between nodes", r"patronus::(tls|uv::Tls)|^(SSL|BIO|EVP|CRYPTO|OPENSSL|aes|gcm|ossl|ssl3?|tls)_|libssl|libcrypto"),
     ("HTTP", r"patronus::http::|llhttp"),
     ("API, permissions and requests under way", r"patronus::(api|auth|json|redis|web|HttpServer|ClientRoom|Shares|Streams"
+     r"|Dispatcher|ConnectionTable"
                                                 r"|Gateway|Identifier|Watches|Requests|Pending|Sessions?\b|SessionKeeper)"),
     ("metrics", r"patronus::(Metrics|\w*Histogram|history::)"),
     ("messages between nodes", r"patronus::(peer::|PeerLinks|(de|en)code_message|.*Message)"),

@@ -21,7 +21,7 @@ using namespace patronus;
 
 constexpr size_t kValueBytes = 32;
 constexpr double kPieceMsMax = 10;
-constexpr double kFinishMsMax = 2'000;  // well within the usual election timeout
+constexpr double kFinishMsMax = 10;
 
 double computed_ms() {
   timespec used{};
@@ -34,6 +34,7 @@ class Bench {
   explicit Bench(uint64_t keys) : keys_(keys) {
     const Configuration alone{{{1, 2}}, {{"a", Incarnation{1}, "a:1", "a:2", MemberState::kVoter}}};
     (void)store_.apply({Index{1}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(alone))});
+    (void)apply(RaiseVersionOp{protocol::kNewest});
   }
 
   double run(const char* what, const std::string& prefix, char fill) {
@@ -60,6 +61,7 @@ class Bench {
     const RestoreCounts& counts = store_.staging().last()->counts;
     double drop = 0;
     while (!store_.staging().pieces().empty()) drop = std::max(drop, apply(DropStagedOp{id, false}));
+    while (store_.has_chores()) store_.do_chore();
     std::printf("%-28s %9.1f ms; a piece %5.2f ms, a drop %5.2f ms; %llu put, %llu deleted, %llu unchanged\n",
                 what, took, slowest, drop, static_cast<unsigned long long>(counts.put),
                 static_cast<unsigned long long>(counts.deleted),
@@ -80,7 +82,7 @@ class Bench {
   bool ok() const { return ok_; }
 
  private:
-  double apply(RestoreOp op) {
+  double apply(WriteOp op) {
     const Command command{{Incarnation{1}, ++sequence_, sequence_}, {}, std::move(op)};
     const Entry entry{
         store_.applied().next(), Term{1}, EntryKind::kCommand, {1000, 1000}, Blob(encode_command(command))};

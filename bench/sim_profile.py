@@ -27,7 +27,7 @@ PARTS = [
     ("simulated machines and their disks", r"sim::(Host|Disk|Database|SimCrypto|difference)"),
     ("the rest of the simulated world", r"sim::"),
     ("checksums and hashes", r"patronus::(crc32c|hash64)|^crc32|XXH"),
-    ("HTTP and the API", r"patronus::(http|api|json)::|HttpServer|Gateway|Identifier|llhttp"),
+    ("HTTP and the API", r"patronus::(http|api|json)::|HttpServer|Dispatcher|Gateway|Identifier|llhttp"),
     ("passwords and tokens", r"patronus::auth::"),
     ("frames between nodes", r"patronus::(peer::|PeerLinks|encode_message|decode_message|.*[Mm]essage.*codec)|(de|en)code_message"),
     ("the log's format", r"patronus::wal::"),

@@ -115,7 +115,7 @@ add_library(patronus_redis_server STATIC ${REDIS_SERVER_SOURCES})
 target_link_libraries(patronus_redis_server PRIVATE patronus_options PUBLIC patronus_gateway patronus_redis)
 
 # The driver with its servers and its links to other nodes, shared by production and the simulator.
-file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS driver/*.cpp etcd/rpc/*.cpp http/server/*.cpp peer/*.cpp)
+file(GLOB DRIVER_SOURCES CONFIGURE_DEPENDS calls/*.cpp driver/*.cpp etcd/rpc/*.cpp http/server/*.cpp peer/*.cpp)
 list(FILTER DRIVER_SOURCES EXCLUDE REGEX "peer/session\\.cpp$")
 add_library(patronus_driver STATIC ${DRIVER_SOURCES})
 target_link_libraries(patronus_driver PRIVATE patronus_options PUBLIC patronus_api patronus_peer patronus_redis_server)

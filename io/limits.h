@@ -44,21 +44,33 @@ inline constexpr Duration kBootstrapPatience = 3s;  // then a silent address doe
 
 // File descriptors. The reserved ones are for the node's own files and for links to other nodes.
 inline constexpr size_t kDescriptorsReserved = 320;
-inline constexpr size_t kDescriptorsSpare = 16;      // with fewer left, /health/ready?verbose reports it
-inline constexpr size_t kClientSocketsMax = 14'336;  // in use, in a TLS handshake, or closing
+inline constexpr size_t kDescriptorsSpare = 16;  // with fewer left, /health/ready?verbose reports it
+
+// Connections and streams of clients. Settings change the defaults.
+inline constexpr size_t kHttpConnectionsDefault = 8'192;
+inline constexpr size_t kRedisConnectionsDefault = 10'000;
+inline constexpr size_t kGrpcConnectionsDefault = 10'000;
+inline constexpr size_t kHttpStreamsDefault = 4'096;
+inline constexpr size_t kGrpcStreamsDefault = 32'768;
+inline constexpr size_t kClientLimitMin = 16;
+inline constexpr size_t kClientLimitMax = 100'000;
+// Beyond a limit of connections there is room for those whose client hasn't said yet who it is.
+inline constexpr size_t kNewcomersShare = 16;
+inline constexpr size_t kNewcomersMax = 512;
+inline constexpr uint64_t kSocketWork = 200;                   // to write to one, besides the bytes
+inline constexpr size_t kRedisInputBytesMax = 128 * kMiB;      // unfinished commands of all clients
+inline constexpr size_t kRedisUnwrittenBytesMax = 128 * kMiB;  // replies that clients haven't read yet
+inline constexpr Duration kShortageShown = 10s;  // after a client was disconnected to admit another one
+inline constexpr size_t kProxyWeight = 8;  // a trusted proxy may have this many times a client's connections
 
 // HTTP.
-inline constexpr size_t kHttpConnectionsMax = 8'192;
-inline constexpr size_t kRedisConnectionsMax =
-    2'048;  // other limits of that protocol are in io/redis/limits.h
-inline constexpr size_t kGrpcConnectionsMax = 2'048;  // and in io/grpc/limits.h
-inline constexpr Duration kShortageShown = 10s;       // after a client was disconnected to admit another one
-inline constexpr size_t kProxyWeight = 8;  // a trusted proxy may have this many times a client's connections
 inline constexpr size_t kHttpTargetBytesMax = 8 * kKiB;
 inline constexpr size_t kHttpHeaderBytesMax = 16 * kKiB;
 inline constexpr size_t kHttpHeadersMax = 100;
 inline constexpr size_t kHttpBodyBytesMax = 2 * kMiB + 64 * kKiB;  // the largest value fits in base64
 inline constexpr size_t kHttpFileBytesMax = 8 * kMiB;              // of an import
+inline constexpr size_t kJsonBytesReadPerWork = 2;
+inline constexpr size_t kJsonBytesWrittenPerWork = 4;
 inline constexpr size_t kHttpPipelineMax = 16;
 inline constexpr size_t kHttpFlushesPerTurn = 1'024;      // pipelined responses in one turn of the event loop
 inline constexpr size_t kSmallValueBytes = 2 * kKiB;      // a read of it never waits for a later turn
@@ -93,7 +105,6 @@ inline constexpr size_t kWebRequestsMax = 128;  // that wait for a thread
 inline constexpr size_t kWebAnswerBytesMax = 256 * kKiB;
 
 // Streams: watches and WebSockets.
-inline constexpr size_t kStreamsMax = 4'096;              // through one node
 inline constexpr size_t kStreamUnwrittenMax = 64 * kKiB;  // a client with more unread bytes is sent nothing
 inline constexpr size_t kStreamMessagesPerTurn = 64;      // from a gRPC client
 inline constexpr size_t kWatchesMax = 50'000;             // of all streams
@@ -164,10 +175,8 @@ static_assert(kPeerOutputBytesMax >= kPendingWriteBytesMax + kEntryBytesMax + kI
               "a resend fits a link");
 static_assert(kTlsControlBytesMax >= kTlsChainBytesMax + 32 * kKiB, "a handshake with any chain fits");
 static_assert(kTlsFileBytesMax >= 64 * kTlsRevokedMax, "a full list of revoked certificates can be read");
-static_assert(kClientSocketsMax >= kHttpConnectionsMax + kRedisConnectionsMax + 2 * kTlsHandshakesMax,
-              "connections that are about to close have room too");
-static_assert(2 * kStreamsMax <= kHttpConnectionsMax, "streams leave connections for requests");
-static_assert(kStreamsMax * kStreamUnwrittenMax <= kHttpUnwrittenBytesMax);
+static_assert(2 * kHttpStreamsDefault <= kHttpConnectionsDefault, "streams leave connections for requests");
+static_assert(kHttpStreamsDefault * kStreamUnwrittenMax <= kHttpUnwrittenBytesMax);
 static_assert(kWatchListBytesMax >= kWatchesPerStream * (kKeyBytesMax + kNamespaceBytesMax + 64));
 static_assert(kSocketSilenceMax > 3 * kSocketCheckInterval, "some pings were not answered");
 static_assert(kDescriptorsReserved >= kPeerConnectionsMax + 128, "links and files fit what is reserved");

@@ -28,7 +28,6 @@
 #include "io/uv/log.h"
 #include "io/uv/node_settings.h"
 #include "io/uv/process.h"
-#include "io/uv/process_limits.h"
 #include "io/uv/script_child.h"
 #include "io/uv/server.h"
 #include "io/uv/service_notifier.h"
@@ -228,7 +227,6 @@ int main(int argc, char** argv) {
   // A reload before the server runs has nothing to do. The server installs its own handlers.
   std::signal(SIGHUP, SIG_IGN);
   patronus::ignore_stray_signals();
-  (void)patronus::uv::raise_descriptor_limit();
   patronus::set_assertion_handler(patronus::on_broken_assertion);
   const int exit_code = patronus::run(argc, argv);
   patronus::flush_log();

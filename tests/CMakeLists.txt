@@ -44,6 +44,7 @@ patronus_tests(io/api test_driver_headers patronus_driver patronus_sim_crypto pa
 patronus_tests(io/auth test_headers patronus_secrets patronus_sim_crypto)
 patronus_tests(io/backup test_driver_headers patronus_backup)
 patronus_tests(io/base test_headers patronus_io_base)
+patronus_tests(io/calls test_driver_headers patronus_driver)
 patronus_tests(io/clients test_driver_headers patronus_gateway)
 patronus_tests(io/config test_headers patronus_config)
 patronus_tests(io/driver test_driver_headers patronus_driver patronus_secrets patronus_sim_crypto patronus_sim_scripts)

@@ -28,6 +28,7 @@ enum class Ceiling : uint8_t {
   kSessionsBytes,     // limits::kSessionsBytesMax
   kAdmittedWork,      // limits::kAdmittedWorkMax
   kFirstAllowance,    // the work that Redis commands may do at their first attempt
+  kTurnWork,          // limits::kTurnWork
   kSegmentBytes,      // limits::kWalSegmentBytes, of real files
 };
 inline constexpr size_t kCeilings = static_cast<size_t>(Ceiling::kSegmentBytes) + 1;

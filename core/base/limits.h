@@ -114,6 +114,10 @@ inline constexpr uint64_t kRequestWork = 128;         // of a request or an entr
 inline constexpr uint64_t kLookedKeyWork = 4;         // to pass a key, or a change in a history
 inline constexpr uint64_t kChangedKeyWork = 80;
 inline constexpr uint64_t kChangedElementWork = 40;
+inline constexpr uint64_t kChangedRowWork = 120;   // of accounts, tables and histories
+inline constexpr uint64_t kCopiedRowWork = 16;     // for a checkpoint or the database
+inline constexpr uint64_t kParsedByteWork = 2;     // of a spreadsheet, or of the rows that it becomes
+inline constexpr size_t kRestoreStepRows = 1'024;  // that a restore compares or frees at a time
 // Of the writes that a leader has admitted and not applied: one of the largest, and small ones beside it.
 inline constexpr uint64_t kAdmittedWorkMax = 6'300'000;
 // The work that an entry is allowed (RedisOp::allowance).

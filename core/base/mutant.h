@@ -176,6 +176,10 @@ enum class Mutant {
   kForgetChallenges,  // the answer to a challenge, such as that of a passkey, works again
   kTakeUsedTotp,      // a code of an authenticator app works again
   kFailKeyRequests,   // every request for keys is answered with 500
+  kEndlessTurn,       // a turn of the event loop has no budget
+  kAdmitEverything,   // writes get into the log as they come, whatever work is there already
+  kRestoreMissesWrites,      // restored keys continue from what the present ones were when they were staged
+  kCheckpointKeepsReplaced,  // the checkpoint after a restore has only what was written since
 };
 
 #ifdef PATRONUS_MUTANTS

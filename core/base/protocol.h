@@ -36,5 +36,6 @@ inline constexpr Version kInvitations = 2;        // and the audit log names who
 inline constexpr Version kCompanyLogin = 2;       // factors, and accounts of an OpenID Connect provider
 inline constexpr Version kWorkAllowances = 3;     // an entry of Redis commands says how much work it may do
 inline constexpr Version kWideWindows = 3;        // many later writes of a node can overtake one that waits
+inline constexpr Version kPreparedRestores = 3;   // the last entry of a restore only switches to the keys
 
 }  // namespace patronus::protocol

@@ -8,7 +8,9 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/ceiling.h"
 #include "core/base/limits.h"
+#include "core/base/mutant.h"
 
 namespace patronus {
 
@@ -60,10 +62,11 @@ class TurnBudget {
   explicit TurnBudget(const WorkMeter& meter) : meter_(meter) {}
 
   [[nodiscard]] bool is_spent() const {
-    return spent_ + (open_pieces_ > 0 ? meter_.done() - began_ : 0) >= limits::kTurnWork;
+    return spent_ + (open_pieces_ > 0 ? meter_.done() - began_ : 0) >= of_turn() && !MUTANT(kEndlessTurn);
   }
   // Another turn begins.
-  void renew() { spent_ = std::clamp(spent_, limits::kTurnWork, limits::kRedisWorkMax) - limits::kTurnWork; }
+  void renew() { spent_ = std::clamp(spent_, of_turn(), limits::kRedisWorkMax) - of_turn(); }
+  [[nodiscard]] static Work of_turn() { return CEILING(kTurnWork, limits::kTurnWork); }
 
  private:
   const WorkMeter& meter_;

@@ -43,8 +43,7 @@ void Checkpointer::step(Instant now, Store& store, Effects& out) {
   if (!pieces_.under_way()) {
     if (!is_due(now)) return;
     rebuilds_ = std::exchange(needs_rebuild_, false);
-    piece.all = rebuilds_;
-    pieces_.begin(store, rebuilds_);
+    piece.all = pieces_.begin(store, rebuilds_);
     bytes_ = 0;
     first_at_.reset();
     was_hurried_ = std::exchange(hurries_, false);

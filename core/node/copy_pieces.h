@@ -23,10 +23,10 @@ class CopyPieces {
   // True if a piece is being written.
   bool waits() const { return waits_; }
 
-  // Begins a copy of all rows, or of those that changed since the last copy began.
-  void begin(Store& store, bool all) {
-    store.begin_copy(to_, all);
+  // As Store::begin_copy().
+  bool begin(Store& store, bool all) {
     under_way_ = store.checkpoint_end();
+    return store.begin_copy(to_, all);
   }
   // Takes the rows of the next piece. Returns what the copy contains if it is the last piece.
   [[nodiscard]] std::optional<CheckpointEnd> next(Store& store, std::vector<Row>& rows) {

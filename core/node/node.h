@@ -157,7 +157,8 @@ class Node {
   Index last_index_at_start_;  // of the log
   Checkpointer checkpointer_;
   TurnBudget for_applying_{context_.store.meter()};  // for all events up to the next Wake
-  bool duties_wait_ = false;                         // for the event Flush
+  TurnBudget for_chores_{context_.store.meter()};
+  bool duties_wait_ = false;  // for the event Flush
 
   // The duties. Each knows the context, and at most two of those above it.
   Undecodable undecodable_;

@@ -299,8 +299,6 @@ ReadResult Requests::answer(const Query& query) const {
   result.revision = store_.applied();
   if (const auto* get = std::get_if<GetQuery>(&query)) {
     if (const std::optional<KeyView> one = store_.get(get->ns, get->key)) result.record = one->record();
-  } else if (const auto* list = std::get_if<ListQuery>(&query)) {
-    result.page = store_.list(*list);
   } else if (std::holds_alternative<HistoryQuery>(query)) {
     result.history = store_.history();
   }

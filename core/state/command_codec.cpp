@@ -91,6 +91,11 @@ bool corrects_time(std::string_view bytes) {
   return op && corrects_time(WriteOp(*op));
 }
 
+bool finishes_restore(std::string_view bytes) {
+  const std::optional<RestoreOp> op = decode_only<RestoreOp>(bytes);
+  return op && std::holds_alternative<FinishRestoreOp>(*op);
+}
+
 protocol::Version protocol_of_command(std::string_view bytes) {
   return bytes.empty() ? protocol::kOldest : static_cast<uint8_t>(bytes.front());
 }

@@ -7,6 +7,7 @@
 // not be that of a row; with an empty key, it is the first row.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -84,6 +85,12 @@ class RowFeed {
     }
   }
   bool taking() const { return !pending_.empty() || !early_.empty() || cursor_; }
+  // Forgets at most so many changes, and returns how many. No copy may follow.
+  size_t drop_changes(size_t count_max) {
+    const size_t count = std::min(count_max, dirty_.size());
+    for (size_t i = 0; i < count; ++i) dirty_.erase(dirty_.begin());
+    return count;
+  }
   // How many copies have begun, and one more.
   uint64_t begun() const { return begun_; }
   // True if rows have changed since the last copy began.
@@ -114,6 +121,7 @@ class Changes {
   // Call it before this row changes.
   template <typename Table>
   void touch(std::string_view key, const Table& table) {
+    ++touched_;
     checkpoint_.touch(key, table);
     if (database_) database_->touch(key, table);
   }
@@ -124,6 +132,9 @@ class Changes {
     PATRONUS_ASSERT(!database_, "the database has its own copies");
     return checkpoint_.begun();
   }
+  // How often touch() was called.
+  uint64_t touched() const { return touched_; }
+  bool is_in_checkpoint() const { return checkpoint_.taking(); }
   // For the database, only while track_for_database() is on.
   RowFeed& feed(CopyTo to) { return to == CopyTo::kCheckpoint ? checkpoint_ : *database_; }
   void track_for_database(bool on) {
@@ -132,6 +143,7 @@ class Changes {
   bool has_changes_for_database() const { return database_ && database_->has_changes(); }
 
  private:
+  uint64_t touched_ = 0;
   RowFeed checkpoint_;
   std::optional<RowFeed> database_;
 };

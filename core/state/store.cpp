@@ -79,6 +79,7 @@ Applied Store::apply(const Entry& entry) {
       break;
     }
   }
+  if (next_.keys) next_.keys->follow(of<Keys>());
   return applied;
 }
 
@@ -99,37 +100,6 @@ std::optional<Command> Store::command_in(std::string_view bytes) const {
 void Store::skip_revisions(uint64_t count) {
   base_.index = Index{base_.index.value + count};
   of<ChangeLog>().forget(base_.index, registry());
-}
-
-Outcome Store::check(const Authority& authority, const Stamp& stamp) const {
-  return authority.session.empty() ? check_token(authority, stamp) : accounts().check(authority, stamp);
-}
-
-Outcome Store::check_token(const Authority& authority, const Stamp& stamp) const {
-  const ApiToken* token = api_token(authority.user);
-  if (token == nullptr || has_expired(*token, stamp)) return Outcome::kUnauthorized;
-  return includes(token->role, authority.role) ? Outcome::kOk : Outcome::kForbidden;
-}
-
-std::optional<Principal> Store::principal(std::string_view id, bool is_program) const {
-  if (!is_program) {
-    const User* user = accounts().user(id);
-    return user == nullptr ? std::nullopt : std::optional(Principal{user->id, user->role});
-  }
-  const auto token = registry().tokens().find(id);
-  if (token == registry().tokens().end()) return std::nullopt;
-  return Principal{token->first, token->second.role, &token->second};
-}
-
-ListPage Store::list(const ListQuery& query) const {
-  const ListRange bounds(query);
-  return KeysAt(kv(), query.ns, bounds.range()).list(query);
-}
-
-size_t Store::bytes() const {
-  size_t bytes = 0;
-  each_component(*this, [&](const auto& component) { bytes += component.quota_bytes(); });
-  return bytes;
 }
 
 Terms Store::terms(const Stamp& stamp, std::vector<News>* news) const {
@@ -216,29 +186,24 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
         } else if constexpr (requires { run(op, keys); }) {
           return run(op, keys);
         } else {
-          return apply_operation(components_, op, terms.at, stamp);
+          const uint64_t touched = rows_touched();
+          WriteResult own = apply_operation(components_, op, terms.at, stamp);
+          meter().add((rows_touched() - touched) * limits::kChangedRowWork);
+          return own;
         }
       },
       command.op);
   const bool concerns_tables = std::holds_alternative<TableOp>(command.op) ||
                                std::holds_alternative<RestoreOp>(command.op) ||
                                std::holds_alternative<RaiseVersionOp>(command.op);
-  if (concerns_tables && version() >= protocol::kPathSelection) of<Tables>().select_paths(terms.at, stamp);
+  if (concerns_tables && version() >= protocol::kPathSelection) {
+    of<Tables>().select_paths(terms.at, stamp);
+    meter().add(tables().paths().size() * limits::kRedisFindWork);
+  }
   const std::string* ns = namespace_of(command.op);
   if (keys.has_changed_keys() && ns != nullptr && terms.caller && terms.caller->token == nullptr)
     applied.audit_record = audit_of_keys(terms.caller->id, *ns, terms.at, stamp, tables().audit_log());
   return result;
-}
-
-std::optional<NextExpiry> Store::next_expiry() const {
-  NextExpiry next{limits::kStampMax, 0};
-  each_component(*this, [&](const auto& component) {
-    if constexpr (requires { component.next_expiry(); }) {
-      const std::optional<NextExpiry> own = component.next_expiry();
-      if (own) next = {std::min(next.lease_ms, own->lease_ms), next.count + own->count};
-    }
-  });
-  return next.count == 0 ? std::nullopt : std::optional(next);
 }
 
 uint64_t Store::hash() const {

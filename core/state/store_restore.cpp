@@ -6,8 +6,12 @@
 // groups, the settings of namespaces, stored responses and the audit log stay as they are, so nothing that
 // was revoked or changed since the snapshot comes back. Leases, locks and fencing tokens are keys of the
 // system, so they never go back either.
-#include "core/state/store.h"
+#include <memory>
+#include <utility>
+
+#include "core/base/mutant.h"
 #include "core/state/kv/writes.h"
+#include "core/state/store.h"
 
 namespace patronus {
 namespace {
@@ -40,31 +44,87 @@ std::optional<Staged> staged_content(const Staging& staging, WorkMeter& meter) {
 
 }  // namespace
 
+bool Store::prepares_restore() const {
+  return staging().last() && staging().last()->stage == RestoreStage::kStaging &&
+         version() >= protocol::kPreparedRestores;
+}
+
+bool Store::is_restore_behind() const {
+  return prepares_restore() && (!next_.keys || next_.keys->is_behind(staging()));
+}
+
+bool Store::is_prepared_for(const Entry& entry) const {
+  return !is_restore_behind() || entry.kind != EntryKind::kCommand || !finishes_restore(entry.payload.view());
+}
+
+void Store::do_chore() {
+  meter().add(limits::kRequestWork);
+  is_restore_behind() ? next_keys().step(staging(), kv()) : retired_.free_some(meter());
+}
+
+NextKeys& Store::next_keys() {
+  if (!next_.keys) next_.keys = std::make_unique<NextKeys>(of<Keys>());
+  return *next_.keys;
+}
+
+void Store::abandon_next_keys() {
+  if (next_.keys) retired_.add(std::move(*next_.keys).abandon(of<Keys>()));
+  next_.keys.reset();
+}
+
+bool Store::fits_quota(size_t keys_bytes, const Tables& restored) const {
+  const size_t others = bytes() - kv().quota_bytes() - tables().entity_bytes();
+  return others + keys_bytes + restored.quota_bytes() <= with_reserve(quota(), version());
+}
+
+Outcome Store::switch_keys(RestoreCounts& counts) {
+  NextKeys& next = next_keys();
+  if (!next.complete(staging(), of<Keys>(), applied())) return Outcome::kMismatch;
+  if (!fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
+  of<Tables>().become(next.tables(), applied(), counts);
+  retired_.add(std::move(next).replace(of<Keys>(), counts));
+  next_.keys.reset();
+  has_other_keys_ = !MUTANT(kCheckpointKeepsReplaced);
+  return Outcome::kOk;
+}
+
+Outcome Store::rewrite_keys(const Stamp& stamp, RestoreCounts& counts) {
+  const std::optional<Staged> staged = staged_content(staging(), meter());
+  if (!staged) return Outcome::kMismatch;
+  if (!fits_quota(staged->keys_cost + kv().system_bytes(), staged->tables)) return Outcome::kQuotaExceeded;
+  Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
+  counts = restore_keys(staging(), staged->collections, changes);
+  of<Tables>().become(staged->tables, applied(), counts);
+  return Outcome::kOk;
+}
+
 WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Authority>& authority,
                                    const Stamp& stamp) {
   const Index at = applied();
   Staging& staging = of<Staging>();
   const auto* finish = std::get_if<FinishRestoreOp>(&op);
-  if (finish == nullptr)
-    return staging.apply(op, authority ? authority->user : "", at, stamp, version(), quota());
-  const Outcome outcome = staging.may_finish(*finish);
+  if (finish == nullptr) {
+    const size_t staged_bytes = staging.bytes();
+    WriteResult result = staging.apply(op, authority ? authority->user : "", at, stamp, version(), quota());
+    meter().add(work_of_bytes(growth(staging.bytes(), staged_bytes)));
+    if (!prepares_restore() || staging.last()->since == at) abandon_next_keys();
+    // So pieces come no faster than they are prepared.
+    if (is_restore_behind()) do_chore();
+    return result;
+  }
+  Outcome outcome = staging.may_finish(*finish);
   if (outcome != Outcome::kOk || staging.last()->stage == RestoreStage::kDone) return refused(outcome);
-  const std::optional<Staged> staged = staged_content(staging, meter());
-  if (!staged) return refused(Outcome::kMismatch);
-  // Afterwards there are only the staged keys and the system's own, so the size is known now.
-  const Keys& keys = of<Keys>();
-  const size_t keys_bytes = staged->keys_cost + keys.system_bytes();
-  const size_t tables_bytes = staged->tables.quota_bytes() - tables().entity_bytes();
-  if (bytes() - keys.quota_bytes() + keys_bytes + tables_bytes > with_reserve(quota(), version()))
-    return refused(Outcome::kQuotaExceeded);
-  Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
-  RestoreCounts counts = restore_keys(staging, staged->collections, changes);
+  RestoreCounts counts;
+  outcome =
+      prepares_restore() && !MUTANT(kRestoreKeepsOthers) ? switch_keys(counts) : rewrite_keys(stamp, counts);
+  abandon_next_keys();
+  if (outcome != Outcome::kOk) return refused(outcome);
   of<ChangeLog>().forget(at, registry());
-  of<Tables>().become(staged->tables, at, counts);
   // The administrator who restores stays logged in, to see the result.
   if (finish->end_sessions)
     counts.sessions_ended =
         of<Accounts>().end_all_sessions(authority ? std::string_view(authority->session) : "");
+  meter().add(counts.sessions_ended * limits::kChangedRowWork);
   staging.finish(at, stamp, counts);
   return WriteResult{};
 }

@@ -65,7 +65,14 @@ void Store::for_each_projected_row(const RowVisitor& visit) const {
   if (version() >= protocol::kAccessInDatabase) for_each_row_of(AccessKeys(of<Keys>()), visit);
 }
 
-void Store::begin_copy(CopyTo to, bool all) {
+uint64_t Store::rows_touched() const {
+  uint64_t touched = 0;
+  each_table_in(CopyTo::kCheckpoint, *this, [&](const auto& table) { touched += table.changes().touched(); });
+  return touched;
+}
+
+bool Store::begin_copy(CopyTo to, bool all) {
+  if (to == CopyTo::kCheckpoint && std::exchange(has_other_keys_, false)) all = true;
   each_table_in(to, *this, [&](auto& table) { table.changes().feed(to).begin(all); });
   if (to == CopyTo::kDatabase && version() >= protocol::kAccessInDatabase) {
     std::optional<RowFeed>& feed = of<Keys>().access_feed();
@@ -73,10 +80,12 @@ void Store::begin_copy(CopyTo to, bool all) {
     const bool is_first = !feed;
     (is_first ? feed.emplace() : *feed).begin(all || is_first);
   }
+  return all;
 }
 
 bool Store::take_rows(CopyTo to, RowBudget budget, std::vector<Row>& out) {
-  bool more = false;
+  const RowBudget whole = budget;
+  bool more = to == CopyTo::kCheckpoint && retired_.take_rows(budget, out);
   const auto take = [&](RowFeed& feed, const auto& table) {
     feed.take(table, budget, out);
     more = more || feed.taking();
@@ -84,6 +93,7 @@ bool Store::take_rows(CopyTo to, RowBudget budget, std::vector<Row>& out) {
   each_table_in_order(to, *this, [&](auto& table) { take(table.changes().feed(to), table); });
   if (std::optional<RowFeed>& feed = of<Keys>().access_feed(); feed && to == CopyTo::kDatabase)
     take(*feed, AccessKeys(of<Keys>()));
+  meter().add((whole.rows - budget.rows) * limits::kCopiedRowWork);
   // The last piece for the database may be empty.
   return more || (to == CopyTo::kDatabase && budget.spent());
 }

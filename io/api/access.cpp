@@ -110,8 +110,16 @@ Who identify_at_application(Gateway& gateway, auth::Crypto& crypto, const http::
   return who_of(gateway.identify(shown::Sessions{ids}, now, stale_will_do));
 }
 
-Who identify_by_certificate(Gateway& gateway, const Remote& remote, Now now, bool stale_will_do) {
-  return who_of(gateway.identify(shown::Certificate{remote.token, remote.key}, now, stale_will_do));
+Who identify_rpc(Gateway& gateway, std::string_view token, const Remote& remote, Now now,
+                 bool stale_will_do) {
+  if (token.empty() && remote.key.empty()) return Nobody{};
+  if (token.empty())
+    return who_of(gateway.identify(shown::Certificate{remote.token, remote.key}, now, stale_will_do));
+  // Most clients send the token alone.
+  const std::variant<auth::BearerToken, std::string> bearer =
+      token.find(' ') == std::string_view::npos ? auth::BearerToken{token} : auth::read_bearer(token);
+  if (const auto* reason = std::get_if<std::string>(&bearer)) return unauthorized(*reason);
+  return who_of(gateway.identify(shown::Token{std::get<auth::BearerToken>(bearer).text}, now, stale_will_do));
 }
 
 std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& request, Now now) {

@@ -28,9 +28,9 @@ using Who = std::variant<Nobody, Caller, NotYet, Problem>;
 [[nodiscard]] Who identify_at_application(Gateway& gateway, auth::Crypto& crypto,
                                           const http::Request& request, std::string_view host, Now now,
                                           bool stale_will_do);
-// By the certificate that the client has shown.
-[[nodiscard]] Who identify_by_certificate(Gateway& gateway, const Remote& remote, Now now,
-                                          bool stale_will_do);
+// For a call of gRPC: by its token, or without one by the certificate of its connection.
+[[nodiscard]] Who identify_rpc(Gateway& gateway, std::string_view token, const Remote& remote, Now now,
+                               bool stale_will_do);
 // By a session's refresh token ("Session …") or the cluster secret's recovery_token() ("Recovery …"). Nullopt
 // if the request has neither.
 [[nodiscard]] std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& request, Now now);

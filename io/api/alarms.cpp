@@ -19,6 +19,7 @@ namespace {
 sdwan::Alarms current_alarms(const Services& node, Now now) {
   const Tables& tables = node.node.store().tables();
   if (tables.sites().empty()) return {};
+  node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kCopiedRowWork);
   const NodeId leader = node.control.leader_id();
   const bool is_cut_off = json::is_true(all_reports(node, now)[leader], "probes_cut_off");
   return sdwan::find_alarms(tables, node.node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId());

@@ -170,7 +170,7 @@ bool is_applications(const LiveSettings& settings, std::string_view url) {
 
 // Cookie and Authorization are what the application may see of the client's own headers. So load balancers
 // only copy headers, and need no rules about cookies.
-http::Response identity(const Store& store, const http::Request& request, const Caller& caller) {
+http::Response identity(const StateView& store, const http::Request& request, const Caller& caller) {
   http::Response response;
   const auto tell = [&](std::string_view name, std::string_view value) {
     if (!value.empty()) response.headers.push_back({std::string(name), std::string(value)});

@@ -246,7 +246,7 @@ Problem batch_problem(const std::vector<std::string>& compares, const WriteResul
   }
 }
 
-std::string results_json(const Store& store, std::string_view ns, const WriteResult& result) {
+std::string results_json(const StateView& store, std::string_view ns, const WriteResult& result) {
   static constexpr std::array<std::string_view, 5> kNames{"", "put", "get", "delete", "delete_prefix"};
   std::string body;
   json::Writer out(body);

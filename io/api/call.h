@@ -23,15 +23,24 @@
 
 namespace patronus::api {
 
+// A request of a gRPC client. The response has messages of protobuf too.
+struct Rpc {
+  std::string message;
+  std::string token;
+};
+
 // A request whose caller may make it.
 struct Call {
-  http::Request request;
+  http::Request request = {};
   Origin origin = {};
   std::optional<Caller> caller = {};    // set if the operation needs a role
   std::optional<Problem> unknown = {};  // if it needs none: why the caller's token or cookie doesn't count
   Remote remote = {};
   ConnId conn = {};
-  RequestId id = {};  // for Later
+  RequestId id = {};            // for Later
+  std::optional<Rpc> rpc = {};  // instead of the request
+
+  [[nodiscard]] const std::string& body() const { return rpc ? rpc->message : request.body; }
 };
 
 struct Step;
@@ -103,7 +112,7 @@ struct BeginStream {
   std::unique_ptr<Stream> stream;
 };
 
-// The response follows through HttpServer::pursue_restore(), with the call's id.
+// The response follows through Dispatcher::pursue_restore(), with the call's id.
 struct Later {};
 
 using AnyStep = std::variant<http::Response, Problem, Write, Read, ChangeLeader, HashPassword, AskSnapshots,

@@ -108,7 +108,7 @@ bool is_degraded(const Status& status) {
          has_no_spare || findings::is_quota_full(status.state_bytes, status.state_quota_bytes);
 }
 
-void put_namespace_survey(json::Writer& out, const Store& store) {
+void put_namespace_survey(json::Writer& out, const StateView& store) {
   out.field("memory_needed_bytes",
             limits::kNodeMemory.needed_for(store.quota() + history_budgets(store.registry())));
   if (const std::vector<NamespaceFigures> near = namespaces_near_quota(store); !near.empty()) {
@@ -126,7 +126,7 @@ void put_namespace_survey(json::Writer& out, const Store& store) {
   }
 }
 
-void put_zones(json::Writer& out, const Status& status, const Store& store) {
+void put_zones(json::Writer& out, const Status& status, const StateView& store) {
   number_or_null(out, "zone_tolerance", status.zone_tolerance);
   if (const std::string* zone = store.registry().cluster_settings().find(kLeaderZoneSetting))
     out.field("leader_zone", *zone);
@@ -218,7 +218,7 @@ const Object kLeaderHistory{
      {"revision", kInteger},
      {"divergences", list_of(kDivergence), "Nodes whose state differed within a year."}}};
 
-void put_divergences(json::Writer& out, const Store& store) {
+void put_divergences(json::Writer& out, const StateView& store) {
   out.begin_array("divergences");
   for (const Divergence& one : divergences_in(store)) {
     out.begin_object().field("node", one.node).field("index", one.index.value);

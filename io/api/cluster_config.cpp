@@ -117,7 +117,7 @@ SettingTexts default_settings(const SettingTexts& present) {
 }
 
 http::Response present_config(const Services& node, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   const SettingTexts texts = cluster_texts(store);
   const Index revision = revision_of_key(store, kConfigNamespace, kClusterSettingsKey);
   std::string body;
@@ -177,7 +177,7 @@ std::optional<SettingError> check_factor_roles(SettingTexts& texts) {
   return std::nullopt;
 }
 
-bool would_lack_factor(const Store& store, const Caller& caller, const SettingTexts& texts) {
+bool would_lack_factor(const StateView& store, const Caller& caller, const SettingTexts& texts) {
   const auto roles = texts.find(kFactorRolesSetting);
   return !caller.is_program() && roles != texts.end() &&
          lacks_factor(*store.accounts().user(caller.user), roles->second);
@@ -246,7 +246,7 @@ Step submit_settings(Services& node, const Call& call, std::string value, Index 
 // The values were checked against the present ones, so the write counts only if those are still there.
 Step write_settings(Services& node, const Call& call, Now now, SettingTexts wanted,
                     std::optional<uint64_t> rolled_back_to) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   Problem problem;
   Expected expected;
   if (!settings_conditions(call.request, expected, problem)) return problem;
@@ -291,7 +291,7 @@ std::optional<std::string> setting_text(const picojson::value& value) {
 }
 
 Step change_config(Services& node, Call& call, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   const auto read = [&](json::Fields& in, SettingTexts& texts) {
     texts = cluster_texts(store);
@@ -315,7 +315,7 @@ Step change_config(Services& node, Call& call, Now now) {
 }
 
 Step roll_back_config(Services& node, Call& call, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   std::variant<int64_t, Problem> body =
       read_body<int64_t>(call.request, limits::kOperatorBodyBytesMax,
@@ -338,7 +338,7 @@ Step roll_back_config(Services& node, Call& call, Now now) {
   return write_settings(node, call, now, std::move(wanted), version);
 }
 
-void put_change(json::Writer& out, const SettingsChange& change, const Store& store) {
+void put_change(json::Writer& out, const SettingsChange& change, const StateView& store) {
   const auto put_text = [&](std::string_view name, const std::optional<std::string>& text) {
     if (text) {
       out.field(name, *text);
@@ -364,7 +364,7 @@ void put_change(json::Writer& out, const SettingsChange& change, const Store& st
 
 Step get_config_history(Services& node, Call& call, Now) {
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, [&node](const ReadResult&, Now) {
-    const Store& store = node.gateway.store();
+    const StateView& store = node.gateway.store();
     std::string body;
     json::Writer out(body);
     out.begin_object().begin_array("changes");

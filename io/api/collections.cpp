@@ -78,7 +78,7 @@ void put_element(json::Writer& out, ValueType type, const Tree::Entry& row) {
 
 bool may_be_collection(const Record& record) { return apparent_type(record) != ValueType::kBytes; }
 
-KeyView typed_view(const Store& store, std::string_view ns, std::string_view key, const Record& record) {
+KeyView typed_view(const StateView& store, std::string_view ns, std::string_view key, const Record& record) {
   KeyView one = view_of(key, record);
   one.type = apparent_type(record);
   if (!one.is_collection()) return one;
@@ -87,7 +87,7 @@ KeyView typed_view(const Store& store, std::string_view ns, std::string_view key
   return one;
 }
 
-std::vector<KeyView> typed_views(const Store& store, std::string_view ns, const ListPage& page,
+std::vector<KeyView> typed_views(const StateView& store, std::string_view ns, const ListPage& page,
                                  Index revision) {
   std::vector<KeyView> views;
   views.reserve(page.items.size());
@@ -109,8 +109,8 @@ std::vector<KeyView> typed_views(const Store& store, std::string_view ns, const 
   return views;
 }
 
-Step collection_response(const Store& store, std::string_view ns, const KeyView& one, const PageWanted& page,
-                         int64_t lease_ms) {
+Step collection_response(const StateView& store, std::string_view ns, const KeyView& one,
+                         const PageWanted& page, int64_t lease_ms) {
   std::string body;
   json::Writer out(body);
   put_name(out.begin_object(), one.key);

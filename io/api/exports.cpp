@@ -14,7 +14,7 @@
 namespace patronus::api {
 
 // Any operator can write these keys, so one that is no report is skipped.
-void put_exports(json::Writer& out, const Store& store, const Stamp& now) {
+void put_exports(json::Writer& out, const StateView& store, const Stamp& now) {
   constexpr size_t kExportsMax = 16;
   bool is_first = true;
   const std::string end = end_of_prefix(kExportRecordPrefix);

@@ -1,7 +1,7 @@
 // What exporters to PostgreSQL have reported about themselves (io/base/export_record.h).
 #pragma once
 
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/api/schema.h"
 #include "io/json/writer.h"
 
@@ -16,6 +16,6 @@ inline const Object kExport{
      {"lags", kBoolean, "The next report is overdue."}}};
 
 // Adds the array "exports" to an object, unless there are none.
-void put_exports(json::Writer& out, const Store& store, const Stamp& now);
+void put_exports(json::Writer& out, const StateView& store, const Stamp& now);
 
 }  // namespace patronus::api

@@ -41,7 +41,7 @@ const Object kGroupChange{"",
                            {"name", optional(kText), "Ignored."},
                            {"mod_revision", optional(kInteger), "Ignored; use If-Match."}}};
 
-void put_group(json::Writer& out, const Store& store, std::string_view name, const Group& group,
+void put_group(json::Writer& out, const StateView& store, std::string_view name, const Group& group,
                Index revision) {
   out.begin_object().field("name", name).begin_array("users");
   for (const std::string& id : group.users) {
@@ -50,7 +50,7 @@ void put_group(json::Writer& out, const Store& store, std::string_view name, con
   out.end().field("mod_revision", revision.value).end();
 }
 
-http::Response group_response(int status, const Store& store, const std::string& name, const Group& group,
+http::Response group_response(int status, const StateView& store, const std::string& name, const Group& group,
                               Index revision) {
   std::string body;
   json::Writer out(body);
@@ -65,7 +65,7 @@ Problem no_such_group(const std::string& name) {
 }
 
 Step respond_with_groups(Services& node, const http::Request& request, const ReadResult& read, Now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   const auto& groups = store.registry().groups();
   PageWanted wanted = page_in(request);
   const auto first = groups.upper_bound(wanted.after);
@@ -92,7 +92,7 @@ Step list_groups(Services& node, Call& call, Now) {
 }
 
 Step respond_with_group(Services& node, const http::Request& request, const ReadResult&, Now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   const std::string& name = request.segments[3];
   const Group* group = store.registry().group(name);
   if (group == nullptr) return no_such_group(name);
@@ -104,7 +104,7 @@ Step get_group(Services& node, Call& call, Now) {
 }
 
 // Checks the ids, and sorts them. A deleted user whom the group still has is left out.
-Group group_of(json::Fields& in, const Store& store, const std::string& name,
+Group group_of(json::Fields& in, const StateView& store, const std::string& name,
                const std::vector<std::string>& ids) {
   const Registry& registry = store.registry();
   std::set<std::string> users;
@@ -133,7 +133,7 @@ struct NamedGroup {
 };
 
 // `name_in_path` is null for a body that has the name.
-std::variant<NamedGroup, Problem> read_group(const http::Request& request, const Store& store,
+std::variant<NamedGroup, Problem> read_group(const http::Request& request, const StateView& store,
                                              const std::string* name_in_path) {
   if (std::optional<Problem> refusal = refuse_version_one(store)) return std::move(*refusal);
   const auto read = [&](json::Fields& in, NamedGroup& body) {
@@ -164,7 +164,7 @@ std::variant<NamedGroup, Problem> read_group(const http::Request& request, const
 }
 
 Step create_group(Services& node, Call& call, Now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   std::variant<NamedGroup, Problem> body = read_group(call.request, store, nullptr);
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
   const auto& wanted = std::get<NamedGroup>(body);
@@ -179,7 +179,7 @@ Step create_group(Services& node, Call& call, Now) {
 }
 
 Step replace_group(Services& node, Call& call, Now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   const std::string& name = call.request.segments[3];
   if (const auto fault = group_name_fault(name)) return Problem::invalid("invalid_group", *fault);
   std::variant<NamedGroup, Problem> body = read_group(call.request, store, &name);

@@ -67,6 +67,7 @@ Step get_ready(Services& node, Call& call, Now) {
   std::vector<ComponentView> shown = status.components;
   if (call.request.param("verbose") == nullptr)
     std::erase_if(shown, [](const ComponentView& component) { return component.ok; });
+  for (ComponentView& one : shown) one.reason = one.reason.substr(0, one.reason.find(kBeforeClientName));
   write_components(out, shown, exclude == nullptr ? "" : *exclude);
   out.finish();
   // 404 means draining. HAProxy's option disable-on-404 then sends no new clients, but lets those that stick

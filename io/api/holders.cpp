@@ -39,7 +39,7 @@ const Object kLockOfCluster{"",
 const Object kLockList{"", {{"items", list_of(kLockOfCluster)}, {"cursor", or_null(kText)}}};
 
 // Adds fields to an object.
-void put_lease_holder(json::Writer& out, const Store& store, LeaseId id, const Stamp& now) {
+void put_lease_holder(json::Writer& out, const StateView& store, LeaseId id, const Stamp& now) {
   const LeaseView lease = store.leases().lease(id).value_or(LeaseView{});
   const std::string creator = lease.scope ? lease.scope->creator : "";
   const User* user = store.accounts().user(creator);
@@ -69,7 +69,8 @@ void put_holdings(json::Writer& out, const Keys& keys, LeaseId id) {
   out.end();
 }
 
-void put_lock_of_cluster(json::Writer& out, const Store& store, const std::string& lock, const Stamp& now) {
+void put_lock_of_cluster(json::Writer& out, const StateView& store, const std::string& lock,
+                         const Stamp& now) {
   const std::string_view ns = namespace_of_lock(lock);
   const FencingToken token = store.leases().holder(lock);
   out.begin_object().field("namespace", ns).field("name", std::string_view(lock).substr(ns.size() + 1));
@@ -98,7 +99,7 @@ void put_lock_of_cluster(json::Writer& out, const Store& store, const std::strin
 
 // A page of the keys of a system namespace. `name_of(key)` is the part that names an item; `put` writes one.
 template <typename NameOf, typename Put>
-Step list_system_keys(const Store& store, const http::Request& request, std::string_view ns,
+Step list_system_keys(const StateView& store, const http::Request& request, std::string_view ns,
                       const NameOf& name_of, const Put& put) {
   Problem problem;
   const std::optional<PageWanted> page = page_wanted(request, problem);
@@ -124,7 +125,7 @@ Step list_system_keys(const Store& store, const http::Request& request, std::str
 }
 
 Step list_all_locks(Services& node, Call& call, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   const Stamp stamp = node.gateway.cluster_stamp(now);
   // The name of kLastTokenKey is empty, like the first cursor.
   return list_system_keys(
@@ -134,7 +135,7 @@ Step list_all_locks(Services& node, Call& call, Now now) {
 }
 
 Step list_all_leases(Services& node, Call& call, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   const Stamp stamp = node.gateway.cluster_stamp(now);
   return list_system_keys(
       store, call.request, kLeaseNamespace, [](std::string_view key) { return key; },

@@ -31,7 +31,7 @@ std::string encode(const StoredAuthority& authority) {
   return bytes;
 }
 
-std::optional<StoredAuthority> stored_authority(const Store& store) {
+std::optional<StoredAuthority> stored_authority(const StateView& store) {
   const std::optional<KeyView> record = store.get(kJoinNamespace, kAuthorityKey);
   if (!record) return std::nullopt;
   Reader in(record->value);
@@ -54,12 +54,12 @@ std::string encode(const StoredToken& token) {
   return bytes;
 }
 
-std::optional<StoredToken> stored_token(const Store& store, const std::string& id) {
+std::optional<StoredToken> stored_token(const StateView& store, const std::string& id) {
   const std::optional<KeyView> record = store.get(kJoinNamespace, std::string(kTokenPrefix) + id);
   return !record ? std::nullopt : decode_token(record->value);
 }
 
-std::vector<std::pair<std::string, StoredToken>> stored_tokens(const Store& store) {
+std::vector<std::pair<std::string, StoredToken>> stored_tokens(const StateView& store) {
   std::vector<std::pair<std::string, StoredToken>> tokens;
   const ListQuery all{std::string(kJoinNamespace), std::string(kTokenPrefix), "", limits::kJoinTokensMax + 1,
                       false};

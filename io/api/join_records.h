@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/state/kv/access_keys.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 
 namespace patronus::api {
 
@@ -25,15 +25,15 @@ struct StoredAuthority {
   int64_t not_after = 0;
 };
 [[nodiscard]] std::string encode(const StoredAuthority& authority);
-[[nodiscard]] std::optional<StoredAuthority> stored_authority(const Store& store);
+[[nodiscard]] std::optional<StoredAuthority> stored_authority(const StateView& store);
 
 struct StoredToken {
   int64_t expires_ms = 0;  // in the cluster's wall time
   std::string used_by;     // hash of the request that used the token; empty if unused
 };
 [[nodiscard]] std::string encode(const StoredToken& token);
-[[nodiscard]] std::optional<StoredToken> stored_token(const Store& store, const std::string& id);
+[[nodiscard]] std::optional<StoredToken> stored_token(const StateView& store, const std::string& id);
 // All tokens by their keys in the namespace.
-[[nodiscard]] std::vector<std::pair<std::string, StoredToken>> stored_tokens(const Store& store);
+[[nodiscard]] std::vector<std::pair<std::string, StoredToken>> stored_tokens(const StateView& store);
 
 }  // namespace patronus::api

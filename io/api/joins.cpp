@@ -107,7 +107,7 @@ const Object kJoinToken{"", {{"token", kText}, {"expires_at", kTime}}};
 
 Step create_join_token(Services& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const Store& store = node.node.store();
+  const StateView& store = node.node.store();
   const std::optional<StoredAuthority> authority = stored_authority(store);
   const Configuration& configuration = node.node.raft().log().configuration();
   if (!authority || configuration.empty()) return no_node_authority();
@@ -360,7 +360,8 @@ const Operation kJoinOperations[] = {
 
 }  // namespace
 
-std::optional<BatchOp> missing_authority(JoinSettings& settings, const Store& store, auth::Crypto& crypto) {
+std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView& store,
+                                         auth::Crypto& crypto) {
   if (!settings.authority) return std::nullopt;
   const std::optional<KeyView> record = store.get(kJoinNamespace, kAuthorityKey);
   const std::optional<StoredAuthority> stored = stored_authority(store);
@@ -384,7 +385,7 @@ std::optional<BatchOp> missing_authority(JoinSettings& settings, const Store& st
   return op;
 }
 
-std::optional<BatchOp> rewrapped_authority(const Store& store, auth::ClusterSecrets& secrets) {
+std::optional<BatchOp> rewrapped_authority(const StateView& store, auth::ClusterSecrets& secrets) {
   std::optional<StoredAuthority> stored = stored_authority(store);
   std::optional<std::string> key = stored ? secrets.unwrap(stored->wrapped_key, kKeyPlace) : std::nullopt;
   if (!key) return std::nullopt;

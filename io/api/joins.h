@@ -15,11 +15,12 @@ namespace patronus::api {
 
 // The authority from this node's files, if it must be written to the state: the state has none, or one that
 // expires earlier. Once the state has it, this node forgets the files' content.
-[[nodiscard]] std::optional<BatchOp> missing_authority(JoinSettings& settings, const Store& store,
+[[nodiscard]] std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView& store,
                                                        auth::Crypto& crypto);
 
 // The authority with its key encrypted by the active secret, if the state has it under another one.
-[[nodiscard]] std::optional<BatchOp> rewrapped_authority(const Store& store, auth::ClusterSecrets& secrets);
+[[nodiscard]] std::optional<BatchOp> rewrapped_authority(const StateView& store,
+                                                         auth::ClusterSecrets& secrets);
 
 // The error if the state has no authority.
 [[nodiscard]] Problem no_node_authority();

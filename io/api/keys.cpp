@@ -93,7 +93,7 @@ std::optional<Index> revision_wanted(const http::Request& request, Problem& prob
   return revision ? std::optional(revision) : std::nullopt;
 }
 
-std::variant<KeysAt, Problem> past_keys(const Store& store, const std::string& ns, const KeyRange& range,
+std::variant<KeysAt, Problem> past_keys(const StateView& store, const std::string& ns, const KeyRange& range,
                                         Index revision) {
   if (revision > store.applied()) {
     return Problem::bad_request("future_revision", "the latest revision that this read can see is " +
@@ -288,8 +288,8 @@ Step delete_key(Services& node, Call& call, Now) {
 }
 
 // With `lease_ms`, the items say when they end.
-http::Response list_response(const Store& store, std::string_view ns, const ListPage& page, Index revision,
-                             bool keys_only, std::optional<int64_t> lease_ms) {
+http::Response list_response(const StateView& store, std::string_view ns, const ListPage& page,
+                             Index revision, bool keys_only, std::optional<int64_t> lease_ms) {
   std::string body;
   json::Writer out(body);
   out.begin_object().begin_array("items");
@@ -354,19 +354,16 @@ Step list_keys(Services& node, Call& call, Now) {
   const auto life = [wanted = *meta](const ReadResult& read) {
     return wanted ? std::optional(read.lease_ms) : std::nullopt;
   };
-  if (!*revision) {
-    const auto respond = [&node, ns = query.ns, is_short = *keys_only, life](const ReadResult& read, Now) {
-      return list_response(node.gateway.store(), ns, read.page, read.revision, is_short, life(read));
-    };
-    return read_for(request, std::move(query), Consistency::kLinearizable, respond);
-  }
   const auto respond = [&node, query = std::move(query), at = *revision, life](const ReadResult& read,
                                                                                Now) -> Step {
+    const StateView& state = node.gateway.store();
+    if (!at)
+      return list_response(state, query.ns, state.list(query), read.revision, query.keys_only, life(read));
     const ListRange bounds(query);
-    std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), query.ns, bounds.range(), at);
+    std::variant<KeysAt, Problem> keys = past_keys(state, query.ns, bounds.range(), at);
     if (auto* wrong = std::get_if<Problem>(&keys)) return std::move(*wrong);
-    return list_response(node.gateway.store(), query.ns, std::get<KeysAt>(keys).list(query), at,
-                         query.keys_only, life(read));
+    return list_response(state, query.ns, std::get<KeysAt>(keys).list(query), at, query.keys_only,
+                         life(read));
   };
   return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
 }

@@ -207,7 +207,7 @@ struct Cookies {
 // The log decides whether the generation is current, so that of two requests only one succeeds.
 Step refresh_with(Services& node, Cookies cookies, Now now) {
   const auth::RefreshToken token = cookies.take();
-  const Store& store = node.node.store();
+  const StateView& store = node.node.store();
   const int64_t presented =
       presented_lease_ms(store.accounts().session(token.sid), token.generation, store.base().stamp.lease_ms,
                          node.node.cluster_stamp(now).lease_ms);

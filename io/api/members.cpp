@@ -169,7 +169,7 @@ std::variant<std::string, Problem> node_id_of(const http::Request& request) {
 // before.
 Step remove_and_revoke(Services& node, const Call& call, Now now, const RemoveNodeOp& op,
                        const NodeChange& change) {
-  const Store& store = node.node.store();
+  const StateView& store = node.node.store();
   const bool is_wanted = store.members().wanted(op.id) != nullptr;
   if (store.version() < protocol::kRefusals) return write_problem(refused(Outcome::kTooOld));
   if (!revoke_node_keys(store, op.id)) {

@@ -17,7 +17,7 @@ namespace {
 // Where Redis clients without databases of their own keep their keys.
 constexpr std::string_view kOfRedisClients = "redis";
 
-NamespaceFigures figures_of_namespace(const Store& store, const std::string& name) {
+NamespaceFigures figures_of_namespace(const StateView& store, const std::string& name) {
   const NamespaceSettings& settings = store.registry().settings(name);
   const Space& space = store.kv().space(name);
   return {.name = name,
@@ -29,7 +29,7 @@ NamespaceFigures figures_of_namespace(const Store& store, const std::string& nam
           .evicted = store.kv().evicted(name)};
 }
 
-bool has_readers_below_admin(const Store& store) {
+bool has_readers_below_admin(const StateView& store) {
   const auto reads_by_role = [](UserRole role) {
     return role == UserRole::kViewer || role == UserRole::kOperator;
   };
@@ -38,13 +38,14 @@ bool has_readers_below_admin(const Store& store) {
       return true;
   }
   const Accounts& accounts = store.accounts();
+  store.meter().add(accounts.user_count() * limits::kLookedKeyWork);
   return std::ranges::any_of(accounts.users_after("", accounts.user_count()),
                              [&](const User* user) { return reads_by_role(user->role) && !user->disabled; });
 }
 
 }  // namespace
 
-std::vector<NamespaceFigures> measured_namespaces(const Store& store) {
+std::vector<NamespaceFigures> measured_namespaces(const StateView& store) {
   const auto& configured = store.registry().configured();
   std::vector<const Keys::Spaces::value_type*> others;
   size_t looked = 0;
@@ -53,6 +54,7 @@ std::vector<NamespaceFigures> measured_namespaces(const Store& store) {
     if (!is_system_namespace(one.first) && one.second.count() > 0 && !configured.contains(one.first))
       others.push_back(&one);
   }
+  store.meter().add((looked + configured.size()) * limits::kRedisFindWork);
   const auto end =
       others.begin() + static_cast<ptrdiff_t>(std::min(others.size(), limits::kMeasuredNamespaces));
   // Equal sizes go by name, so that scrapes agree.
@@ -67,8 +69,9 @@ std::vector<NamespaceFigures> measured_namespaces(const Store& store) {
   return all;
 }
 
-std::vector<NamespaceFigures> namespaces_near_quota(const Store& store) {
+std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store) {
   std::vector<NamespaceFigures> found;
+  store.meter().add(store.registry().configured().size() * limits::kLookedKeyWork);
   for (const auto& [name, settings] : store.registry().configured()) {
     if (found.size() == limits::kNamespacesInStatusMax) break;
     if (settings.quota_bytes && settings.eviction == Eviction::kNone &&
@@ -78,11 +81,12 @@ std::vector<NamespaceFigures> namespaces_near_quota(const Store& store) {
   return found;
 }
 
-std::vector<std::string> exposed_namespaces(const Store& store) {
+std::vector<std::string> exposed_namespaces(const StateView& store) {
   // Before that version, no command helps.
   if (store.version() < protocol::kNamespaces) return {};
   std::set<std::string> found;
   const auto look_at = [&](std::string name) {
+    store.meter().add(limits::kLookedKeyWork);
     const bool is_exposed = store.kv().count(name) > 0 && !store.registry().settings(name).is_private;
     if (is_exposed && found.size() < limits::kNamespacesInStatusMax) found.insert(std::move(name));
   };

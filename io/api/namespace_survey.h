@@ -5,19 +5,19 @@
 #include <string>
 #include <vector>
 
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/metrics/metrics.h"
 
 namespace patronus::api {
 
 // All namespaces that have settings, and the limits::kMeasuredNamespaces largest others.
-[[nodiscard]] std::vector<NamespaceFigures> measured_namespaces(const Store& store);
+[[nodiscard]] std::vector<NamespaceFigures> measured_namespaces(const StateView& store);
 
 // The namespaces that don't evict and have nearly used up their quota.
-[[nodiscard]] std::vector<NamespaceFigures> namespaces_near_quota(const Store& store);
+[[nodiscard]] std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store);
 
 // The namespaces of Redis and etcd clients that have keys and aren't private, if some user or unlimited token
 // below administrator can read them.
-[[nodiscard]] std::vector<std::string> exposed_namespaces(const Store& store);
+[[nodiscard]] std::vector<std::string> exposed_namespaces(const StateView& store);
 
 }  // namespace patronus::api

@@ -63,7 +63,7 @@ const Object kNamespaceChange{
 const Object kNamespaceCleared{"", {{"deleted", kInteger, "The number of keys."}, {"revision", kInteger}}};
 
 // A grant may name a group before it exists.
-bool is_known_grantee(const Store& store, const Grant& grant) {
+bool is_known_grantee(const StateView& store, const Grant& grant) {
   return grant.kind == Grantee::kGroup || store.principal(grant.name, grant.kind == Grantee::kToken);
 }
 
@@ -76,12 +76,12 @@ struct NamespaceView {
   bool shows_grants = false;
 };
 
-NamespaceView present_view(const Store& store, std::string_view name, const Caller& caller) {
+NamespaceView present_view(const StateView& store, std::string_view name, const Caller& caller) {
   return {name, store.registry().settings(name), revision_of_key(store, kSettingsNamespace, name),
           sees_grants(caller)};
 }
 
-void put_namespace(json::Writer& out, const Store& store, const NamespaceView& view) {
+void put_namespace(json::Writer& out, const StateView& store, const NamespaceView& view) {
   const NamespaceSettings& settings = view.settings;
   out.begin_object().field("name", view.name);
   number_or_null(out, "quota_bytes", settings.quota_bytes);
@@ -104,7 +104,7 @@ void put_namespace(json::Writer& out, const Store& store, const NamespaceView& v
   out.field("oldest_revision", store.change_log().of(view.name).oldest().value).end().end();
 }
 
-http::Response namespace_response(int status, const Store& store, const NamespaceView& view) {
+http::Response namespace_response(int status, const StateView& store, const NamespaceView& view) {
   std::string body;
   json::Writer out(body);
   put_namespace(out, store, view);
@@ -113,7 +113,7 @@ http::Response namespace_response(int status, const Store& store, const Namespac
 
 http::Response namespace_page(const Gateway& gateway, const Caller& caller, const PageWanted& wanted,
                               const ReadResult& read) {
-  const Store& store = gateway.store();
+  const StateView& store = gateway.store();
   const Keys::Spaces& spaces = store.kv().spaces();
   const auto& configured = store.registry().configured();
   auto space = spaces.upper_bound(wanted.after);
@@ -147,7 +147,7 @@ Step get_namespace(Services& node, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
                   [&node, caller = *call.caller, name = call.request.segments[3]](const ReadResult&, Now) {
-                    const Store& store = node.gateway.store();
+                    const StateView& store = node.gateway.store();
                     return namespace_response(200, store, present_view(store, name, caller));
                   });
 }
@@ -158,7 +158,7 @@ bool has_grantee(const NamespaceSettings& settings, const Grant& grant) {
 }
 
 // Adds a grant to `wanted`. A deleted user or token that `present` still names is left out.
-void read_grant(json::Fields& in, const Store& store, const NamespaceSettings& present,
+void read_grant(json::Fields& in, const StateView& store, const NamespaceSettings& present,
                 NamespaceSettings& wanted) {
   const size_t errors = in.errors().size();
   Grant grant;
@@ -195,7 +195,7 @@ void check_history_budget(json::Fields& in, const Registry& registry, uint64_t p
 }
 
 std::variant<NamespaceSettings, Problem> read_namespace_settings(const http::Request& request,
-                                                                 const Store& store) {
+                                                                 const StateView& store) {
   const NamespaceSettings& present = store.registry().settings(request.segments[3]);
   const auto read = [&](json::Fields& in, NamespaceSettings& wanted) {
     if (const auto bytes = in.optional_int("quota_bytes", 1, kNamespaceQuotaMax))
@@ -218,7 +218,7 @@ std::variant<NamespaceSettings, Problem> read_namespace_settings(const http::Req
 }
 
 Step set_namespace(Services& node, Call& call, Now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   std::variant<NamespaceSettings, Problem> body = read_namespace_settings(call.request, store);

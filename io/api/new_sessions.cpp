@@ -57,7 +57,7 @@ std::optional<Problem> refuse_login(Services& node, const http::Request& request
 }
 
 std::optional<Problem> refuse_old_login(const Services& node, const Caller& caller, Now now) {
-  const Store& store = node.node.store();
+  const StateView& store = node.node.store();
   if (auto problem = refuse_version_one(store)) return problem;
   if (caller.is_program()) return std::nullopt;
   const int64_t age_ms =

@@ -8,7 +8,7 @@
 #include "core/base/archive.h"
 #include "core/base/limits.h"
 #include "core/state/kv/access_keys.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 
 namespace patronus::api {
 namespace {
@@ -41,7 +41,7 @@ std::string key_of_node(const NodeId& id, const std::string& key) { return id + 
 std::string used_name(const std::string& key) { return std::string(kUsedPrefix) + key; }
 std::string revoked_name(const std::string& key) { return std::string(kRevokedPrefix) + key; }
 
-std::vector<std::pair<std::string, UsedKey>> used_keys(const Store& store) {
+std::vector<std::pair<std::string, UsedKey>> used_keys(const StateView& store) {
   std::vector<std::pair<std::string, UsedKey>> keys;
   const std::string first(kUsedPrefix);
   store.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
@@ -55,7 +55,7 @@ std::vector<std::pair<std::string, UsedKey>> used_keys(const Store& store) {
 
 }  // namespace
 
-std::optional<BatchOp> missing_node_key(const Store& store, const NodeId& id, const std::string& key,
+std::optional<BatchOp> missing_node_key(const StateView& store, const NodeId& id, const std::string& key,
                                         int64_t not_after, int64_t now_s) {
   const std::string own = key_of_node(id, key);
   const std::optional<KeyView> record = store.get(kJoinNamespace, used_name(own));
@@ -70,7 +70,7 @@ std::optional<BatchOp> missing_node_key(const Store& store, const NodeId& id, co
   return op;
 }
 
-std::optional<BatchOp> revoke_node_keys(const Store& store, const NodeId& id) {
+std::optional<BatchOp> revoke_node_keys(const StateView& store, const NodeId& id) {
   const auto leaving = store.members().leaving().find(id);
   const RevokedKey revoked{
       id, leaving == store.members().leaving().end() ? Incarnation{} : leaving->second.incarnation};
@@ -87,7 +87,7 @@ std::optional<BatchOp> revoke_node_keys(const Store& store, const NodeId& id) {
   return has_keys ? std::optional(std::move(op)) : std::nullopt;
 }
 
-bool is_revoked_key(const Store& store, const Configuration& latest, const NodeId& id,
+bool is_revoked_key(const StateView& store, const Configuration& latest, const NodeId& id,
                     const std::string& key) {
   const std::optional<KeyView> record = store.get(kJoinNamespace, revoked_name(key_of_node(id, key)));
   if (!record) return false;
@@ -96,7 +96,7 @@ bool is_revoked_key(const Store& store, const Configuration& latest, const NodeI
          !store.members().configuration().is_member(revoked.node, revoked.incarnation);
 }
 
-std::vector<NodeId> removed_with_valid_keys(const Store& store, int64_t now_s) {
+std::vector<NodeId> removed_with_valid_keys(const StateView& store, int64_t now_s) {
   std::vector<NodeId> nodes;
   for (const auto& [key, used] : used_keys(store)) {
     const bool is_valid = used.not_after > now_s && !store.get(kJoinNamespace, revoked_name(key));

@@ -12,7 +12,7 @@
 #include "core/state/kv/key_ops.h"
 
 namespace patronus {
-class Store;
+class StateView;
 struct Configuration;
 }  // namespace patronus
 
@@ -20,19 +20,19 @@ namespace patronus::api {
 
 // A write that records this key of the node, and forgets expired ones; nullopt if it is recorded. Times are
 // in Unix seconds.
-[[nodiscard]] std::optional<BatchOp> missing_node_key(const Store& store, const NodeId& id,
+[[nodiscard]] std::optional<BatchOp> missing_node_key(const StateView& store, const NodeId& id,
                                                       const std::string& key, int64_t not_after,
                                                       int64_t now_s);
 
 // A write that puts all recorded keys of the node on the deny list; nullopt if none is recorded.
-[[nodiscard]] std::optional<BatchOp> revoke_node_keys(const Store& store, const NodeId& id);
+[[nodiscard]] std::optional<BatchOp> revoke_node_keys(const StateView& store, const NodeId& id);
 
 // A key stays usable while its node's removal is under way, since that may need the node's vote. `latest`:
 // the last configuration in the log.
-[[nodiscard]] bool is_revoked_key(const Store& store, const Configuration& latest, const NodeId& id,
+[[nodiscard]] bool is_revoked_key(const StateView& store, const Configuration& latest, const NodeId& id,
                                   const std::string& key);
 
 // Removed nodes with a key that is neither expired nor on the deny list.
-[[nodiscard]] std::vector<NodeId> removed_with_valid_keys(const Store& store, int64_t now_s);
+[[nodiscard]] std::vector<NodeId> removed_with_valid_keys(const StateView& store, int64_t now_s);
 
 }  // namespace patronus::api

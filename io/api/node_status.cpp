@@ -280,7 +280,7 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
 
 Status status_of(const Node& node, Now now) {
   const Raft& raft = node.raft();
-  const Store& store = node.store();
+  const StateView& store = node.store();
   Status status;
   status.id = node.context().boot.id;
   status.cluster_id = raft.hard_state().cluster_id;
@@ -332,6 +332,7 @@ Status status_of(const Node& node, Now now) {
   status.is_version_held = store.is_version_held();
   status.compared = node.comparison().standing(status.id).at;
   status.divergences = store.kv().count(kDivergenceNamespace);
+  status.work = node.store().meter().done();
   status.malformed_entries = node.context().malformed_entries;
   status.log_first = raft.log().base_index().next();
   status.checkpoint_applied = node.checkpoint_applied();

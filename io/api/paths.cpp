@@ -55,6 +55,7 @@ Step paths_response(Services& node, const http::Request& request, const ReadResu
   Page page(wanted, read);
   bool is_past_cursor = wanted.after.empty();
   for (const auto& [key, state] : node.node.store().tables().paths()) {
+    node.gateway.meter().add(limits::kRedisFindWork);
     std::string id = path_id(key);
     if (!is_past_cursor) {
       is_past_cursor = id == wanted.after;
@@ -247,6 +248,7 @@ void put_path_counts(json::Writer& out, const Tables& tables) {
 
 Step summary_response(Services& node, const http::Request&, const ReadResult& read, Now) {
   const Tables& tables = node.node.store().tables();
+  node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kRedisFindWork);
   std::array<size_t, 3> sites{};  // active, degraded, inactive
   size_t reachable = 0;
   size_t never_seen = 0;

@@ -29,26 +29,26 @@ bool stands_out(const NodeContext& node, const Member& member) {
   });
 }
 
-std::string record_of(const Store& store, std::string_view ns, const NodeId& id) {
+std::string record_of(const StateView& store, std::string_view ns, const NodeId& id) {
   const std::optional<KeyView> stored = store.get(ns, id);
   return stored ? std::string(stored->value) : std::string();
 }
 
 }  // namespace
 
-std::string zone_of(const Store& store, const NodeId& id) { return record_of(store, kZoneNamespace, id); }
+std::string zone_of(const StateView& store, const NodeId& id) { return record_of(store, kZoneNamespace, id); }
 
-std::string etcd_address_of(const Store& store, const NodeId& id) {
+std::string etcd_address_of(const StateView& store, const NodeId& id) {
   return record_of(store, kEtcdAddressNamespace, id);
 }
 
-std::optional<BatchOp> missing_record(const Store& store, std::string_view ns, const NodeId& id,
+std::optional<BatchOp> missing_record(const StateView& store, std::string_view ns, const NodeId& id,
                                       const std::string& text) {
   if (record_of(store, ns, id) == text || store.rooms().system < limits::kKiB) return std::nullopt;
   return settings_batch(ns, id, text.empty() ? std::nullopt : std::optional(text), std::nullopt);
 }
 
-std::optional<BatchOp> outdated_placement(const Store& store) {
+std::optional<BatchOp> outdated_placement(const StateView& store) {
   for (const auto& [ns, prefix] : {std::pair{kZoneNamespace, std::string_view()},
                                    {kEtcdAddressNamespace, ""},
                                    {kConfigNamespace, kWeightKeyPrefix}}) {
@@ -62,7 +62,7 @@ std::optional<BatchOp> outdated_placement(const Store& store) {
   return std::nullopt;
 }
 
-uint8_t weight_of(const Store& store, const NodeId& id) {
+uint8_t weight_of(const StateView& store, const NodeId& id) {
   const std::optional<KeyView> stored = store.get(kConfigNamespace, std::string(kWeightKeyPrefix) + id);
   const int64_t weight = stored ? exact_number(stored->value).value_or(kFullWeight) : kFullWeight;
   return static_cast<uint8_t>(std::clamp<int64_t>(weight, 0, kFullWeight));

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "core/node/context.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/status/status.h"
 
 namespace patronus::api {
@@ -22,15 +22,15 @@ inline constexpr std::string_view kEtcdAddressNamespace = "_etcd_addresses";
 inline constexpr std::string_view kLeaderZoneSetting = "leader_zone";
 
 // Empty if it has none.
-[[nodiscard]] std::string zone_of(const Store& store, const NodeId& id);
-[[nodiscard]] std::string etcd_address_of(const Store& store, const NodeId& id);
+[[nodiscard]] std::string zone_of(const StateView& store, const NodeId& id);
+[[nodiscard]] std::string etcd_address_of(const StateView& store, const NodeId& id);
 // A write that records this text of the member in one of the two namespaces; nullopt if it is recorded.
-[[nodiscard]] std::optional<BatchOp> missing_record(const Store& store, std::string_view ns, const NodeId& id,
-                                                    const std::string& text);
+[[nodiscard]] std::optional<BatchOp> missing_record(const StateView& store, std::string_view ns,
+                                                    const NodeId& id, const std::string& text);
 // A write that deletes a record or the weight of a node that was removed; nullopt if there is none.
-[[nodiscard]] std::optional<BatchOp> outdated_placement(const Store& store);
+[[nodiscard]] std::optional<BatchOp> outdated_placement(const StateView& store);
 
-[[nodiscard]] uint8_t weight_of(const Store& store, const NodeId& id);
+[[nodiscard]] uint8_t weight_of(const StateView& store, const NodeId& id);
 
 // While an upgrade is held, a voter with a reduced weight or another program than most is a canary, and
 // leaves leadership to the others. Unless those are no majority.

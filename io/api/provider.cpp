@@ -45,7 +45,7 @@ Step metadata_read(Services& node, const Discovery& work, const WebAnswer& answe
 
 }  // namespace
 
-std::optional<ProviderSetup> provider_setup(const Store& store) {
+std::optional<ProviderSetup> provider_setup(const StateView& store) {
   const std::optional<KeyView> stored = store.get(kConfigNamespace, kProviderKey);
   const std::optional<ProviderRecord> record =
       stored ? deserialized<ProviderRecord>(stored->value) : std::nullopt;
@@ -75,7 +75,7 @@ std::optional<std::string> client_secret(const ProviderSetup& setup, auth::Crypt
                                       : crypto.unwrap(setup.wrapped_secret, kClientSecretPlace);
 }
 
-std::optional<BatchOp> rewrapped_client_secret(const Store& store, auth::ClusterSecrets& secrets) {
+std::optional<BatchOp> rewrapped_client_secret(const StateView& store, auth::ClusterSecrets& secrets) {
   std::optional<ProviderSetup> setup = provider_setup(store);
   if (!setup || client_secret(*setup, secrets.active())) return std::nullopt;
   const std::optional<std::string> secret = client_secret(*setup, secrets);

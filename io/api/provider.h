@@ -9,7 +9,7 @@
 #include <string_view>
 #include <variant>
 
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/api/call.h"
 #include "io/auth/cluster_secrets.h"
 #include "io/oidc/provider.h"
@@ -26,7 +26,7 @@ struct ProviderSetup {
   std::string wrapped_secret;
   Index revision;
 };
-[[nodiscard]] std::optional<ProviderSetup> provider_setup(const Store& store);
+[[nodiscard]] std::optional<ProviderSetup> provider_setup(const StateView& store);
 // `change` is for the audit log.
 [[nodiscard]] BatchOp provider_batch(const ProviderSetup& setup, std::string change);
 
@@ -35,7 +35,7 @@ struct ProviderSetup {
 // nullopt if this node can't decrypt it.
 [[nodiscard]] std::optional<std::string> client_secret(const ProviderSetup& setup, auth::Crypto& crypto);
 // The write that encrypts it with the active cluster secret; nullopt if none is needed.
-[[nodiscard]] std::optional<BatchOp> rewrapped_client_secret(const Store& store,
+[[nodiscard]] std::optional<BatchOp> rewrapped_client_secret(const StateView& store,
                                                              auth::ClusterSecrets& secrets);
 
 struct KnownProvider {

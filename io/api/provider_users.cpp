@@ -34,7 +34,7 @@ Problem not_admitted(Services& node, const Visitor& visitor, const User* user, c
 }
 
 // The next change of a group; nullopt if all are right. Limits only keep a user out of a group.
-std::optional<BatchOp> next_group_change(const Store& store, const Arrival& arrival) {
+std::optional<BatchOp> next_group_change(const StateView& store, const Arrival& arrival) {
   const Registry& registry = store.registry();
   for (const auto& [name, belongs] : arrival.groups) {
     if (registry.is_in_group(arrival.user_id, name) == belongs) continue;

@@ -112,7 +112,7 @@ void append_scan(std::string& replies, std::string_view reply, const redis::Scan
   out.raw(reply.substr(cursor_bytes + kRespLineEnd.size()));
 }
 
-std::string read_units(const Store& store, const redis::Context& context,
+std::string read_units(const StateView& store, const redis::Context& context,
                        const std::vector<redis::Unit>& units) {
   redis::Overlay keys(&store.kv());
   std::string replies;

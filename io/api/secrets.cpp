@@ -38,7 +38,7 @@ using Fingerprints = std::optional<std::vector<std::string>>;
 
 // Of all members and replicas.
 std::map<NodeId, Fingerprints> secrets_of_nodes(const Services& node, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   std::map<NodeId, Fingerprints> all;
   for (const Member& member : store.members().configuration().members) all[member.id];
   for (const auto& [id, replica] : store.replicas().all()) all[id];
@@ -50,8 +50,9 @@ std::map<NodeId, Fingerprints> secrets_of_nodes(const Services& node, Now now) {
   return all;
 }
 
-std::vector<std::string> probe_inputs_of(const Store& store) {
+std::vector<std::string> probe_inputs_of(const StateView& store) {
   std::vector<std::string> inputs;
+  store.meter().add(store.tables().sites().size() * limits::kRedisFindWork);
   for (const auto& [id, site] : store.tables().sites())
     inputs.push_back(sdwan::probe_key_input(id, site.fields.key_generation));
   return inputs;
@@ -149,7 +150,7 @@ Step retire_secret(Services& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   if (const auto refusal = refuse_without_secret(node)) return *refusal;
   if (node.crypto.record().previous.empty()) return secret_status(node, now);
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   if (!auth::opens_signing_key(node.crypto.active(), store.accounts()) ||
       rewrapped_authority(store, node.crypto) || rewrapped_client_secret(store, node.crypto))
     return Problem::conflict("still_in_use",

@@ -6,23 +6,27 @@
 
 namespace patronus::api {
 
-SettingTexts cluster_texts(const Store& store) {
+SettingTexts cluster_texts(const StateView& store) {
   SettingTexts texts;
   for (const SettingValue& one : store.registry().cluster_settings().values)
     texts.emplace(one.name, one.text);
   return texts;
 }
 
-SettingsInUse::SettingsInUse(OwnSettings own, const Store& store) : own_(std::move(own)) { follow(store); }
+SettingsInUse::SettingsInUse(OwnSettings own, const StateView& store) : own_(std::move(own)) {
+  follow(store);
+}
 
-void SettingsInUse::follow(const Store& store) { resolved_ = resolve_settings(own_, cluster_texts(store)); }
+void SettingsInUse::follow(const StateView& store) {
+  resolved_ = resolve_settings(own_, cluster_texts(store));
+}
 
-void SettingsInUse::set_own(OwnSettings own, const Store& store) {
+void SettingsInUse::set_own(OwnSettings own, const StateView& store) {
   own_ = std::move(own);
   follow(store);
 }
 
-void SettingsInUse::write_report(json::Writer& out, const Store& store) const {
+void SettingsInUse::write_report(json::Writer& out, const StateView& store) const {
   if (!own_.texts.empty()) {
     out.begin_object("own_settings");
     for (const auto& [name, text] : own_.texts) out.field(name, text);

@@ -5,13 +5,13 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/config/live_settings.h"
 #include "io/json/writer.h"
 
 namespace patronus::api {
 
-[[nodiscard]] SettingTexts cluster_texts(const Store& store);
+[[nodiscard]] SettingTexts cluster_texts(const StateView& store);
 
 // The result of reading the node's file again.
 struct ReloadOutcome {
@@ -21,11 +21,11 @@ struct ReloadOutcome {
 
 class SettingsInUse {
  public:
-  SettingsInUse(OwnSettings own, const Store& store);
+  SettingsInUse(OwnSettings own, const StateView& store);
 
   // The cluster's settings may have changed.
-  void follow(const Store& store);
-  void set_own(OwnSettings own, const Store& store);
+  void follow(const StateView& store);
+  void set_own(OwnSettings own, const StateView& store);
   void note_reload(ReloadOutcome outcome) { reload_ = std::move(outcome); }
 
   // The reference stays valid, and shows every change.
@@ -33,7 +33,7 @@ class SettingsInUse {
   [[nodiscard]] const OwnSettings& own() const { return own_; }
 
   // Adds what differs from the cluster, and how the last reload ended, to a node's report.
-  void write_report(json::Writer& out, const Store& store) const;
+  void write_report(json::Writer& out, const StateView& store) const;
 
  private:
   OwnSettings own_;

@@ -9,12 +9,12 @@
 
 namespace patronus::api {
 
-std::optional<Problem> refuse_version_one(const Store& store) {
+std::optional<Problem> refuse_version_one(const StateView& store) {
   if (store.version() >= protocol::kNamespaces) return std::nullopt;
   return write_problem(refused(Outcome::kTooOld));
 }
 
-Index revision_of_key(const Store& store, std::string_view ns, std::string_view key) {
+Index revision_of_key(const StateView& store, std::string_view ns, std::string_view key) {
   const std::optional<KeyView> stored = store.get(ns, key);
   return stored ? stored->mod_revision : Index{};
 }
@@ -45,7 +45,7 @@ BatchOp settings_batch(std::string_view ns, const std::string& key, std::optiona
   return op;
 }
 
-Step write_settings_key(const Store& store, const Call& call, std::string_view ns, const std::string& key,
+Step write_settings_key(const StateView& store, const Call& call, std::string_view ns, const std::string& key,
                         std::optional<std::string>&& value,
                         std::function<Step(const Record& stored)>&& respond) {
   Problem problem;

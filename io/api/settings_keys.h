@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "core/state/kv/key_ops.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/api/call.h"
 #include "io/api/problem.h"
 #include "io/json/writer.h"
@@ -17,10 +17,10 @@
 namespace patronus::api {
 
 // 409 upgrade_pending while the cluster's version has no namespaces with settings; otherwise nullopt.
-[[nodiscard]] std::optional<Problem> refuse_version_one(const Store& store);
+[[nodiscard]] std::optional<Problem> refuse_version_one(const StateView& store);
 
 // The key's mod_revision; 0 if it doesn't exist.
-[[nodiscard]] Index revision_of_key(const Store& store, std::string_view ns, std::string_view key);
+[[nodiscard]] Index revision_of_key(const StateView& store, std::string_view ns, std::string_view key);
 
 // Like write_conditions(). It also takes If-Match: "0", which is the ETag of settings that nobody has set.
 [[nodiscard]] bool settings_conditions(const http::Request& request, Expected& expected, Problem& problem);
@@ -32,7 +32,7 @@ namespace patronus::api {
                                      std::optional<std::string>&& value, const Expected& expected);
 // Writes such a batch with the request's If-Match, If-None-Match and Idempotency-Key. After a success,
 // `respond` gets the key's new revisions, which are 0 if it was deleted.
-[[nodiscard]] Step write_settings_key(const Store& store, const Call& call, std::string_view ns,
+[[nodiscard]] Step write_settings_key(const StateView& store, const Call& call, std::string_view ns,
                                       const std::string& key, std::optional<std::string>&& value,
                                       std::function<Step(const Record& stored)>&& respond);
 

@@ -178,7 +178,7 @@ Step add_certificate(Services& node, Call& call, Now) {
           in.error("key", "is not lower-case hexadecimal");
       });
   if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   const std::string& id = call.request.segments[3];
   const ApiToken* present = store.api_token(id);

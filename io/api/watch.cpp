@@ -208,12 +208,12 @@ Step begin_watch(Services& node, const Call& call, std::variant<WatchList, Probl
 }
 
 Step watch_keys(Services& node, Call& call, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   return begin_watch(node, call, understand_watch(call.request, store.change_log(), store.applied()), now);
 }
 
 Step watch_lists(Services& node, Call& call, Now now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   const auto check = [&](std::string_view ns) {
     return namespace_problem(node.gateway, *call.caller, Action::kRead, ns);
   };

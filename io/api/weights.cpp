@@ -44,7 +44,7 @@ Step get_weight(Services& node, Call& call, Now) {
 }
 
 Step set_weight(Services& node, Call& call, Now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   std::variant<int64_t, Problem> body = read_body<int64_t>(
       call.request, limits::kOperatorBodyBytesMax,

@@ -56,12 +56,12 @@ void ClusterSecrets::take(std::vector<ClusterSecret> secrets) {
   wipe_kept_keys();
 }
 
-void ClusterSecrets::replace(std::vector<ClusterSecret> secrets, const Store& store) {
+void ClusterSecrets::replace(std::vector<ClusterSecret> secrets, const StateView& store) {
   take(std::move(secrets));
   follow(store);
 }
 
-void ClusterSecrets::follow(const Store& store) {
+void ClusterSecrets::follow(const StateView& store) {
   const std::optional<KeyView> stored = store.get(kConfigNamespace, kSecretKey);
   if (std::optional<SecretRecord> record =
           stored ? deserialized<SecretRecord>(stored->value) : std::nullopt) {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "core/state/rights/cluster_settings.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/auth/crypto.h"
 
 namespace patronus::auth {
@@ -40,9 +40,9 @@ class ClusterSecrets final : public Crypto {
   ClusterSecrets& operator=(const ClusterSecrets&) = delete;
 
   // The node's settings have other secrets.
-  void replace(std::vector<ClusterSecret> secrets, const Store& store);
+  void replace(std::vector<ClusterSecret> secrets, const StateView& store);
   // Call it when the state's record or its signing key may have changed.
-  void follow(const Store& store);
+  void follow(const StateView& store);
 
   // Of all that the node's settings have.
   [[nodiscard]] const std::vector<std::string>& fingerprints() const { return fingerprints_; }

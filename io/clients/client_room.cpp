@@ -1,8 +1,5 @@
 #include "io/clients/client_room.h"
 
-#include <algorithm>
-#include <iterator>
-
 #include "core/base/assert.h"
 #include "io/limits.h"
 
@@ -26,15 +23,6 @@ void ClientRoom::touch(ConnId conn) {
   if (at == places_.end()) return;
   std::list<ConnId>& connections = at->second.holder->second.connections;
   connections.splice(connections.end(), connections, at->second.at);
-}
-
-void ClientRoom::move(ConnId conn, std::string_view address, bool is_proxy) {
-  const auto at = places_.find(conn);
-  if (at == places_.end()) return;
-  // A copy: `address` may be the key of the holder that release() erases.
-  const std::string to(address);
-  release(at->second);
-  take(at->second, conn, to, is_proxy);
 }
 
 void ClientRoom::take(Place& place, ConnId conn, std::string_view address, bool is_proxy) {
@@ -70,39 +58,9 @@ std::optional<ConnId> ClientRoom::first_to_go() const {
   return by_load_.rbegin()->second->second.connections.front();
 }
 
-std::vector<ConnId> ClientRoom::largest(const std::vector<std::pair<ConnId, size_t>>& held,
-                                        size_t bytes) const {
-  struct Client {
-    size_t bytes = 0;
-    std::vector<std::pair<size_t, ConnId>> connections;
-  };
-  std::map<std::string, Client> clients;
-  for (const auto& [conn, own] : held) {
-    Client& client = clients[address_of(conn)];
-    client.bytes += own;
-    client.connections.emplace_back(own, conn);
-  }
-  std::set<std::pair<size_t, std::string>> by_bytes;
-  for (auto& [address, client] : clients) {
-    // Sorted so that the last one is closed first; of two with equal size that is the older one.
-    std::sort(client.connections.begin(), client.connections.end(), [](const auto& a, const auto& b) {
-      return a.first != b.first ? a.first < b.first : a.second > b.second;
-    });
-    by_bytes.emplace(client.bytes, address);
-  }
-  std::vector<ConnId> chosen;
-  size_t freed = 0;
-  while (!by_bytes.empty() && (chosen.empty() || freed < bytes)) {
-    const std::string address = by_bytes.extract(std::prev(by_bytes.end())).value().second;
-    Client& client = clients.at(address);
-    const auto [own, conn] = client.connections.back();
-    client.connections.pop_back();
-    client.bytes -= own;
-    if (!client.connections.empty()) by_bytes.emplace(client.bytes, address);
-    chosen.push_back(conn);
-    freed += own;
-  }
-  return chosen;
+size_t ClientRoom::load_of(std::string_view address) const {
+  const auto holder = holders_.find(address);
+  return holder == holders_.end() ? 0 : holder->second.load;
 }
 
 const std::string& ClientRoom::address_of(ConnId conn) const {

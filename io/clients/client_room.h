@@ -1,6 +1,6 @@
-// Decides which client loses a connection when the node has no room for another one: the client (by source
-// address) with the most connections loses the one that it used least recently. So a client that floods a
-// node with connections only disconnects itself.
+// Decides which client loses a connection when the node has no room for another one: the client (an address,
+// or an application) with the most connections loses the one that it used least recently. So a client that
+// floods a node with connections only disconnects itself.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,6 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
-#include <vector>
 
 #include "io/ports.h"
 
@@ -27,16 +26,12 @@ class ClientRoom {
   void remove(ConnId conn);
   // The connection was used just now.
   void touch(ConnId conn);
-  // Counts the connection for another address: for the client's while a proxy passes on that client's
-  // request.
-  void move(ConnId conn, std::string_view address, bool is_proxy);
 
   // The connection to close next; nullopt if there is none.
   [[nodiscard]] std::optional<ConnId> first_to_go() const;
-  // The connections to close so that this many bytes are freed, at least one if any holds some: those of the
-  // clients that hold the most, each client's largest first. `held` has what each connection holds.
-  [[nodiscard]] std::vector<ConnId> largest(const std::vector<std::pair<ConnId, size_t>>& held,
-                                            size_t bytes) const;
+  // What the client with the most holds, and what this one does. A connection counts limits::kProxyWeight.
+  [[nodiscard]] size_t highest_load() const { return by_load_.empty() ? 0 : by_load_.rbegin()->first.first; }
+  [[nodiscard]] size_t load_of(std::string_view address) const;
   // The address that the connection counts for. The connection must exist.
   [[nodiscard]] const std::string& address_of(ConnId conn) const;
   [[nodiscard]] size_t size() const { return places_.size(); }

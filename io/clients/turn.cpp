@@ -5,7 +5,7 @@
 
 namespace patronus {
 
-std::optional<PostponedReads::Read> PostponedReads::take(const Store& store, Now now) {
+std::optional<PostponedReads::Read> PostponedReads::take(const StateView& store, Now now) {
   if (reads_.empty()) return std::nullopt;
   Read read = reads_.take();
   if (read.result.staleness) *read.result.staleness += now.mono - read.since;

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "core/node/requests/request.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/limits.h"
 
 namespace patronus {
@@ -21,6 +21,7 @@ class RoundRobin {
  public:
   void add(std::string_view application, Item item) {
     queues_[std::string(application)].push_back(std::move(item));
+    ++size_;
   }
   // It must not be empty.
   [[nodiscard]] Item take() {
@@ -30,13 +31,16 @@ class RoundRobin {
     Item item = std::move(at->second.front());
     at->second.pop_front();
     if (at->second.empty()) queues_.erase(at);
+    --size_;
     return item;
   }
   [[nodiscard]] bool empty() const { return queues_.empty(); }
+  [[nodiscard]] size_t size() const { return size_; }
 
  private:
   std::map<std::string, std::deque<Item>> queues_;
   std::string last_;
+  size_t size_ = 0;
 };
 
 // Results of reads whose responses must wait for a later turn.
@@ -51,7 +55,7 @@ class PostponedReads {
 
   void add(std::string_view application, Read&& read) { reads_.add(application, std::move(read)); }
   // The next one, with a result that is true of the state as it is now.
-  [[nodiscard]] std::optional<Read> take(const Store& store, Now now);
+  [[nodiscard]] std::optional<Read> take(const StateView& store, Now now);
   [[nodiscard]] bool empty() const { return reads_.empty(); }
 
  private:

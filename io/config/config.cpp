@@ -136,6 +136,13 @@ const std::vector<Setting>& settings() {
       {"ETCD_ADDR", "off",
        "where etcd's gRPC API is served, with the certificate of HTTPS: such as 0.0.0.0:2379; on a loopback "
        "address also without TLS"},
+      {"HTTP_CONNECTIONS", "8192", "how many connections of HTTP clients this node takes"},
+      {"REDIS_CONNECTIONS", "10000", "how many connections of Redis clients this node takes"},
+      {"ETCD_CONNECTIONS", "10000", "how many connections of etcd's gRPC clients this node takes"},
+      {"HTTP_STREAMS", "4096",
+       "how many event streams and WebSockets this node serves; one user or token can have half"},
+      {"ETCD_STREAMS", "32768",
+       "how many gRPC streams of watches this node serves; one user or token can have half"},
       {"ADVERTISE_ADDR", "the address of HTTPS or plain HTTP",
        "host:port under which clients reach this node; the host's name stands for a wildcard"},
       {"PEER_ADDR", "0.0.0.0:7443", "where the other nodes reach this one; without TLS 127.0.0.1:7443"},

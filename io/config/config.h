@@ -15,6 +15,7 @@
 #include "io/config/address.h"
 #include "io/config/limits.h"
 #include "io/config/live_settings.h"
+#include "io/limits.h"
 
 namespace patronus {
 
@@ -49,6 +50,11 @@ struct Config {
   bool redis_reads_stale = false;
   // Uses https_tls if there is one. On a loopback address clients may also do without.
   std::optional<Address> listen_etcd;
+  size_t http_connections = limits::kHttpConnectionsDefault;
+  size_t redis_connections = limits::kRedisConnectionsDefault;
+  size_t etcd_connections = limits::kGrpcConnectionsDefault;
+  size_t http_streams = limits::kHttpStreamsDefault;
+  size_t etcd_streams = limits::kGrpcStreamsDefault;
   Address peer_address;
   std::optional<TlsPaths> peer_tls;           // without it nodes use plain text, on loopback only
   std::optional<PathSetting> revocations;     // revocation lists, signed by peer_tls's authority

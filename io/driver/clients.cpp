@@ -9,12 +9,22 @@
 #include "io/limits.h"
 
 namespace patronus {
+namespace {
+
+std::string holder_of(const ConnectionTable::Shortage& shortage, const StateView& state) {
+  const std::string& name = shortage.application;
+  if (name.empty()) return "a client at " + shortage.address + " that has not logged in";
+  if (const ApiToken* token = state.api_token(name)) return "the token " + token->name;
+  return (state.accounts().user(name) != nullptr ? "the user " : "the application ") + name;
+}
+
+}  // namespace
 
 // Shown in /health/ready?verbose; the node stays ready.
 void Driver::follow_shortage() {
-  std::string shortage = http_.shortage(now_);
-  if (shortage.empty()) shortage = redis_.shortage(now_);
-  if (shortage.empty()) shortage = etcd_.shortage(now_);
+  std::string shortage;
+  if (const ConnectionTable::Shortage* latest = clients_.shortage(now_.mono))
+    shortage = latest->limit + std::string(kBeforeClientName) + holder_of(*latest, node_.store());
   if (process_.max_fds > 0 && process_.open_fds + limits::kDescriptorsSpare > process_.max_fds) {
     shortage = std::to_string(static_cast<uint64_t>(process_.open_fds)) + " of " +
                std::to_string(static_cast<uint64_t>(process_.max_fds)) +
@@ -63,7 +73,7 @@ void Driver::on_peer_message(const PeerIdentity& from, Message&& message) {
 }
 
 void Driver::on_relayed(const PeerIdentity& from, std::string_view bytes) {
-  if (takes_part(from)) http_.relayed(from.id, bytes, now_);
+  if (takes_part(from)) dispatcher_.relayed(from.id, bytes, now_);
 }
 
 // Without a deadline of its own: a node that has peers wakes for heartbeats anyway.

@@ -30,14 +30,14 @@ void Driver::start_wanted_snapshot() {
     late.ticket = snapshot_->ticket;
     late.failure = "no checkpoint of the state was done in time; the disk is full or slow";
     snapshot_.reset();
-    http_.snapshot_answered(std::move(late), now_);
+    dispatcher_.snapshot_answered(std::move(late), now_);
   }
 }
 
 void Driver::snapshot_answered(SnapshotAnswer&& answer) {
   now_ = ports_.now();
   if (snapshot_ && snapshot_->ticket == answer.ticket) snapshot_.reset();
-  http_.snapshot_answered(std::move(answer), now_);
+  dispatcher_.snapshot_answered(std::move(answer), now_);
 }
 
 bool Driver::perform_snapshot(Effect& effect) {

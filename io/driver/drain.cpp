@@ -13,7 +13,7 @@ void Driver::drain(Duration grace) {
   const Instant listener_closes =
       draining_ ? std::min(draining_->listener_closes, now_.mono + grace) : now_.mono + grace;
   draining_ = Draining{listener_closes, listener_closes + limits::kDrainTimeout};
-  http_.set_draining(true);
+  dispatcher_.set_draining(true);
   step(Drain{true});
 }
 
@@ -31,7 +31,7 @@ bool Driver::drain_for_operator(bool on, const std::string& by) {
 void Driver::drain_if_leaving() {
   if (draining_ || !node_.is_leaving()) return;
   draining_ = Draining{now_.mono + leave_grace_, Instant::never(), false, true};
-  http_.set_draining(true);
+  dispatcher_.set_draining(true);
 }
 
 void Driver::continue_drain() {
@@ -80,7 +80,7 @@ void Driver::leave_as_removed(std::string reason) {
     draining_->until_removed = false;
   } else {
     draining_ = Draining{now_.mono, leave_by};
-    http_.set_draining(true);
+    dispatcher_.set_draining(true);
   }
 }
 

@@ -46,9 +46,12 @@ Driver::Driver(DriverOptions options, Ports& ports)
                  with_timing(std::move(options.settings), node_.context().boot), std::move(options.joins),
                  std::move(options.web_directory), std::move(options.zone), std::move(options.ctl_command)},
                 node_, gateway_, secrets_, ports, *this, metrics_),
-      http_(options.clients, services_, *this),
-      redis_(std::move(options.redis), gateway_, ports, metrics_),
-      etcd_(std::move(options.etcd), services_, http_),
+      clients_(options.clients, ports, metrics_),
+      dispatcher_(services_, clients_, *this),
+      http_(services_, clients_, dispatcher_),
+      redis_(std::move(options.redis), gateway_, ports, clients_, metrics_),
+      etcd_(gateway_, ports, clients_, dispatcher_),
+      etcd_address_(std::move(options.etcd_address)),
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
                node_.raft().hard_state()),
       segments_(options.log_segments),
@@ -59,7 +62,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       settings_told_(texts_of(services_.settings.own().values)) {
   const Boot& boot = node_.context().boot;
   tuned_ = {boot.election_timeout, boot.heartbeat_interval, boot.leader_priority, false};
-  redis_.trust(services_.settings.own().values.trusted_proxies);
+  clients_.trust(services_.settings.own().values.trusted_proxies);
   if (options.advertises_https) services_.redirect_scheme = "https://";
 }
 
@@ -84,7 +87,7 @@ ConnId Driver::accepted(ListenPort listen_port, const Remote& remote) {
   const ConnId conn = next_conn_++;
   if (listen_port == ListenPort::kPeer) return links_.accept(conn, now_.mono, remote.ip) ? conn : 0;
   if (listen_port == ListenPort::kRedis) {
-    redis_.accept(conn, remote);
+    redis_.accept(conn, remote, now_);
   } else if (listen_port == ListenPort::kEtcd) {
     etcd_.accept(conn, remote, now_);
   } else {
@@ -108,12 +111,8 @@ void Driver::received(ConnId conn, std::string_view bytes) {
   now_ = ports_.now();
   if (links_.owns(conn)) {
     links_.received(conn, bytes, now_.mono);
-  } else if (redis_.owns(conn)) {
-    redis_.received(conn, bytes, now_);
-  } else if (etcd_.owns(conn)) {
-    etcd_.received(conn, bytes, now_);
-  } else {
-    http_.received(conn, bytes, now_);
+  } else if (ClientServer* server = clients_.server_of(conn)) {
+    server->received(conn, bytes, now_);
   }
 }
 
@@ -121,12 +120,8 @@ void Driver::end_of_input(ConnId conn) {
   now_ = ports_.now();
   if (links_.owns(conn)) {
     links_.ended(conn, LinkEnd::kEndOfFile, now_.mono);
-  } else if (redis_.owns(conn)) {
-    redis_.end_of_input(conn);
-  } else if (etcd_.owns(conn)) {
-    etcd_.close(conn);
-  } else {
-    http_.end_of_input(conn, now_);
+  } else if (ClientServer* server = clients_.server_of(conn)) {
+    server->end_of_input(conn, now_);
   }
 }
 
@@ -134,20 +129,16 @@ void Driver::ended(ConnId conn, LinkEnd how) {
   now_ = ports_.now();
   if (links_.owns(conn)) {
     links_.ended(conn, how, now_.mono);
-  } else if (redis_.owns(conn)) {
-    redis_.ended(conn);
-  } else if (etcd_.owns(conn)) {
-    etcd_.ended(conn);
-  } else {
-    http_.ended(conn);
+  } else if (ClientServer* server = clients_.server_of(conn)) {
+    server->ended(conn);
   }
 }
 
 void Driver::written(ConnId conn, size_t bytes) {
-  if (links_.owns(conn)) return;
+  ClientServer* server = clients_.server_of(conn);
+  if (server == nullptr) return;
   now_ = ports_.now();
-  if (etcd_.owns(conn)) return etcd_.written(conn, bytes, now_);
-  redis_.owns(conn) ? redis_.written(conn, bytes) : http_.written(conn, bytes, now_);
+  server->written(conn, bytes, now_);
 }
 
 void Driver::wake() {
@@ -352,12 +343,12 @@ void Driver::force_new_cluster() {
 
 void Driver::fetched(const WebAnswer& answer) {
   now_ = ports_.now();
-  http_.fetched(answer, now_);
+  dispatcher_.fetched(answer, now_);
 }
 
 void Driver::password_done(auth::PasswordDone&& done) {
   now_ = ports_.now();
-  http_.password_done(std::move(done), now_);
+  dispatcher_.password_done(std::move(done), now_);
 }
 
 void Driver::update_peer_targets() {
@@ -414,6 +405,8 @@ void Driver::flush() {
   links_.flush(now_.mono);
   write_log();
   etcd_.prepare(now_);
+  http_.prepare(now_);
+  dispatcher_.serve(now_);
   http_.flush(now_);
   etcd_.flush(now_);
   redis_.flush(now_);
@@ -433,8 +426,8 @@ void Driver::flush() {
     ports_.wake_at(Instant::never());
     return;
   }
-  Instant next = std::min(
-      {node_.deadline(), gateway_.deadline(), http_.deadline(), redis_.deadline(), etcd_.deadline()});
+  Instant next = std::min({node_.deadline(), gateway_.deadline(), dispatcher_.deadline(), http_.deadline(),
+                           redis_.deadline(), etcd_.deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);

@@ -48,10 +48,10 @@ struct DriverOptions {
   std::string web_directory;  // Config::web_directory
   std::string ctl_command;    // Config::ctl_command
   redis::Options redis;
-  etcd::ServerOptions etcd;
+  std::string etcd_address;  // at which gRPC clients reach this node; empty if it serves none
 };
 
-class Driver final : private PeerLinks::Listener, private HttpServer::Listener, private Gateway::Core {
+class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, private Gateway::Core {
  public:
   Driver(DriverOptions options, Ports& ports);
   ~Driver() override = default;
@@ -150,8 +150,9 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
     size_t effects = 0;  // waiting for a log write
   };
   Kept kept() const {
-    return {std::max(node_.unanswered(), gateway_.unanswered()), http_.unanswered() + redis_.unanswered(),
-            http_.held_bytes() + redis_.held_bytes() + etcd_.held_bytes(), gate_.held() + to_write_.size()};
+    return {std::max(node_.unanswered(), gateway_.unanswered()),
+            dispatcher_.unanswered() + redis_.unanswered(), clients_.held_bytes() + dispatcher_.held_bytes(),
+            gate_.held() + to_write_.size()};
   }
 
   const Node& node() const { return node_; }
@@ -182,7 +183,7 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   }
   void on_link_lost(const NodeId& peer, LinkEnd how) override {
     report_search();
-    http_.lost_link(peer, now_);
+    dispatcher_.lost_link(peer, now_);
     step(LinkLost{peer, how});
   }
   void on_peer_gone(const NodeId& peer, bool on_purpose) override { step(PeerGone{peer, on_purpose}); }
@@ -198,7 +199,7 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   // Gateway::Core
   void on_request(CoreRequest&& request) override;
   void on_session_used(const std::string& id) override { report(SessionUsed{id}); }
-  // HttpServer::Listener
+  // Dispatcher::Listener
   bool relay(const NodeId& to, std::string_view bytes) override { return links_.relay(to, bytes); }
   Status node_status() const override { return status_of(node_, now_); }
   bool hash_password(auth::PasswordJob&& job) override { return ports_.hash_password(std::move(job)); }
@@ -268,9 +269,12 @@ class Driver final : private PeerLinks::Listener, private HttpServer::Listener, 
   PeerLinks links_;
   Gateway gateway_;
   api::Services services_;
+  ConnectionTable clients_;
+  Dispatcher dispatcher_;
   HttpServer http_;
   redis::Server redis_;
   etcd::Server etcd_;
+  std::string etcd_address_;
   Gate gate_;
   wal::Encoder encoder_;
   wal::SegmentIndex segments_;

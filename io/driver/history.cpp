@@ -21,7 +21,7 @@ std::vector<history::Record> Driver::take_history(Duration loop_delay) {
 
 void Driver::history_answered(const history::Answer& answer) {
   now_ = ports_.now();
-  http_.history_answered(answer, now_);
+  dispatcher_.history_answered(answer, now_);
 }
 
 }  // namespace patronus

@@ -33,7 +33,7 @@ void Driver::use_settings() {
       changes.append(changes.empty() ? "" : ", ").append(name + "=" + text);
   }
   settings_told_ = std::move(texts);
-  redis_.trust(values.trusted_proxies);
+  clients_.trust(values.trusted_proxies);
   ports_.settings_changed(values);
   ports_.log({NoticeKind::kSettings, "this node works with " + changes});
 }

@@ -16,7 +16,7 @@ constexpr size_t kUsualResponseBytes = 256;
 
 Client::Client(api::Services& services, const api::Call& call)
     : node(&services),
-      encoding(call.request.is_grpc ? Encoding::kProtobuf : Encoding::kJson),
+      encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson),
       caller(call.caller.value_or(Caller{})),
       ns(services.gateway.etcd_namespace(caller)) {}
 

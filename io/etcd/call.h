@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/api/call.h"
 #include "io/api/parameters.h"
 #include "io/api/responses.h"
@@ -34,16 +34,16 @@ template <typename Result>
 
 // The same for each message of a request.
 template <typename Result>
-[[nodiscard]] std::variant<std::vector<Result>, Error> understand_all(const http::Request& request, Call call,
+[[nodiscard]] std::variant<std::vector<Result>, Error> understand_all(const api::Call& request, Call call,
                                                                       const auto& read) {
   std::vector<Result> results;
-  if (request.is_grpc) {
-    std::variant<Result, Error> result = understand_one<Result>(std::string_view(request.body), read);
+  if (request.rpc) {
+    std::variant<Result, Error> result = understand_one<Result>(std::string_view(request.body()), read);
     if (const auto* error = std::get_if<Error>(&result)) return *error;
     results.push_back(std::get<Result>(std::move(result)));
     return results;
   }
-  const std::variant<std::vector<picojson::value>, Error> parsed = parse_messages(request.body, call);
+  const std::variant<std::vector<picojson::value>, Error> parsed = parse_messages(request.body(), call);
   if (const auto* error = std::get_if<Error>(&parsed)) return *error;
   for (const picojson::value& message : std::get<std::vector<picojson::value>>(parsed)) {
     std::variant<Result, Error> result = understand_one<Result>(message, read);
@@ -55,7 +55,7 @@ template <typename Result>
 
 // The same for a call that has one message.
 template <typename Result>
-[[nodiscard]] std::variant<Result, Error> understand(const http::Request& request, const auto& read) {
+[[nodiscard]] std::variant<Result, Error> understand(const api::Call& request, const auto& read) {
   std::variant<std::vector<Result>, Error> all = understand_all<Result>(request, Call::kSingle, read);
   if (const auto* error = std::get_if<Error>(&all)) return *error;
   return std::move(std::get<std::vector<Result>>(all).front());
@@ -69,7 +69,7 @@ using PutResult = std::function<void(Out& out, const WriteResult& result)>;
 struct Client {
   Client(api::Services& services, const api::Call& call);
 
-  [[nodiscard]] const Store& store() const { return node->gateway.store(); }
+  [[nodiscard]] const StateView& store() const { return node->gateway.store(); }
   [[nodiscard]] bool may(Action action) const {
     return node->gateway.authorize(caller, action, ns) == Permission::kGiven;
   }

@@ -24,7 +24,7 @@ api::Step version(api::Services&, api::Call&, Now) {
 // The password is the secret of a program's token, and so is the token that this returns.
 api::Step authenticate(api::Services& node, api::Call& call, Now now) {
   using Credentials = std::pair<std::string, std::string>;
-  const std::variant<Credentials, Error> read = understand<Credentials>(call.request, [](const Message& in) {
+  const std::variant<Credentials, Error> read = understand<Credentials>(call, [](const Message& in) {
     return Credentials{in.text({1, "name"}), std::string(trimmed(in.text({2, "password"})))};
   });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
@@ -40,7 +40,7 @@ api::Step authenticate(api::Services& node, api::Call& call, Now now) {
 
 // Those of the listener that the client has used. A node may have none for gRPC.
 std::vector<std::string> urls_of(const api::Services& node, const api::Call& call, const NodeView& member) {
-  if (!call.request.is_grpc) return {node.redirect_scheme + member.address};
+  if (!call.rpc) return {node.redirect_scheme + member.address};
   const std::string address = api::etcd_address_of(node.gateway.store(), member.id);
   if (address.empty()) return {};
   return {(call.remote.secure ? "https://" : "http://") + address};
@@ -60,7 +60,7 @@ api::Step list_members(api::Services& node, api::Call& call, Now) {
 }
 
 api::Step status(api::Services& node, api::Call& call, Now) {
-  const Store& store = node.gateway.store();
+  const StateView& store = node.gateway.store();
   return Client(node, call).respond([&](Out& out) {
     out.text({2, "version"}, kVersion);
     out.number({3, "dbSize"}, store.bytes());
@@ -75,9 +75,8 @@ api::Step status(api::Services& node, api::Call& call, Now) {
 // The only alarm is that of a full quota. It ends by itself.
 api::Step alarm(api::Services& node, api::Call& call, Now) {
   enum Action : uint8_t { kGet, kActivate };
-  const std::variant<size_t, Error> action = understand<size_t>(call.request, [](const Message& in) {
-    return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"});
-  });
+  const std::variant<size_t, Error> action = understand<size_t>(
+      call, [](const Message& in) { return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"}); });
   if (const auto* error = std::get_if<Error>(&action)) return error_response(*error);
   if (std::get<size_t>(action) == kActivate)
     return error_response(error(Code::kInvalidArgument, "only a full quota raises an alarm"));

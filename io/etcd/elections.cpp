@@ -201,7 +201,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
 
 template <bool kIsLock>
 api::Step compete(api::Services& node, api::Call& call, Now) {
-  std::variant<Place, Error> place = understand<Place>(call.request, [](const Message& in) {
+  std::variant<Place, Error> place = understand<Place>(call, [](const Message& in) {
     return Place{.name = in.bytes(kElectionName),
                  .lease = read_lease(in, 2),
                  .value = kIsLock ? "" : in.bytes({3, "value"})};
@@ -212,7 +212,7 @@ api::Step compete(api::Services& node, api::Call& call, Now) {
 
 api::Step unlock(api::Services& node, api::Call& call, Now) {
   const std::variant<Place, Error> read =
-      understand<Place>(call.request, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; });
+      understand<Place>(call, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& place = std::get<Place>(read);
   if (const std::optional<Error> fault = put_fault(place.put())) return error_response(*fault);
@@ -232,7 +232,7 @@ std::variant<Place, Error> read_leader(const Message& in) {
 }
 
 api::Step proclaim(api::Services& node, api::Call& call, Now) {
-  const std::variant<Place, Error> read = understand<Place>(call.request, read_leader);
+  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& place = std::get<Place>(read);
   const Client client(node, call);
@@ -245,7 +245,7 @@ api::Step proclaim(api::Services& node, api::Call& call, Now) {
 }
 
 api::Step resign(api::Services& node, api::Call& call, Now) {
-  const std::variant<Place, Error> read = understand<Place>(call.request, read_leader);
+  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& place = std::get<Place>(read);
   return Client(node, call)
@@ -329,7 +329,7 @@ api::Step observe_from(const Client& client, ConnId conn, const Queue& queue,
 template <bool kObserves>
 api::Step leader(api::Services& node, api::Call& call, Now) {
   const std::variant<std::string, Error> name =
-      understand<std::string>(call.request, [](const Message& in) { return in.bytes(kElectionName); });
+      understand<std::string>(call, [](const Message& in) { return in.bytes(kElectionName); });
   if (const auto* error = std::get_if<Error>(&name)) return error_response(*error);
   return read_then(Consistency::kLinearizable,
                    [client = Client(node, call), conn = call.conn,

@@ -40,7 +40,9 @@ Error error_of_problem(const http::Response& response) {
     case 413:
       return error(Code::kInvalidArgument, "request is too large");
     case 429:
-      return error(Code::kUnavailable, "too many requests");
+      return error(Code::kUnavailable, problem == "too_many_connections"
+                                           ? "too many connections of this application"
+                                           : "too many requests");
     case 503:
       return problem == "no_leader" ? no_leader()
                                     : error(Code::kUnavailable, "unavailable: " + std::string(problem));

@@ -14,7 +14,7 @@ namespace patronus::etcd {
 namespace {
 
 api::Step range(api::Services& node, api::Call& call, Now) {
-  std::variant<RangeRequest, Error> read = understand<RangeRequest>(call.request, read_range);
+  std::variant<RangeRequest, Error> read = understand<RangeRequest>(call, read_range);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& request = std::get<RangeRequest>(read);
   const Consistency consistency = request.is_stale ? Consistency::kStale : Consistency::kLinearizable;
@@ -29,7 +29,7 @@ api::Step range(api::Services& node, api::Call& call, Now) {
 }
 
 api::Step put(api::Services& node, api::Call& call, Now) {
-  std::variant<BatchOp, Error> batch = understand<BatchOp>(call.request, read_put);
+  std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_put);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
   return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
     put_put(out, result.steps.front());
@@ -37,7 +37,7 @@ api::Step put(api::Services& node, api::Call& call, Now) {
 }
 
 api::Step delete_range(api::Services& node, api::Call& call, Now) {
-  std::variant<BatchOp, Error> batch = understand<BatchOp>(call.request, read_deletion);
+  std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_deletion);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
   return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
     put_deletion(out, result.steps.front());
@@ -62,7 +62,7 @@ api::Step read_past_and_run(const Client& client, TxnRequest&& request) {
 }
 
 api::Step txn(api::Services& node, api::Call& call, Now) {
-  std::variant<TxnRequest, Error> read = understand<TxnRequest>(call.request, read_txn);
+  std::variant<TxnRequest, Error> read = understand<TxnRequest>(call, read_txn);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& request = std::get<TxnRequest>(read);
   const Client client(node, call);
@@ -82,7 +82,7 @@ api::Step pretend_to_compact(const Client& client, Index revision) {
 
 api::Step compact(api::Services& node, api::Call& call, Now) {
   const std::variant<int64_t, Error> wanted =
-      understand<int64_t>(call.request, [](const Message& in) { return in.integer({1, "revision"}); });
+      understand<int64_t>(call, [](const Message& in) { return in.integer({1, "revision"}); });
   if (const auto* error = std::get_if<Error>(&wanted)) return error_response(*error);
   const Index revision{static_cast<uint64_t>(std::max<int64_t>(std::get<int64_t>(wanted), 0))};
   const Client client(node, call);

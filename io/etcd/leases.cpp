@@ -30,7 +30,7 @@ LeaseId read_id(const Message& in, uint32_t number) {
 
 api::Step grant(api::Services& node, api::Call& call, Now) {
   const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
-      call.request, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
+      call, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& request = std::get<LeaseRequest>(read);
   if (request.ttl > limits::kKeyTtlSecondsMax)
@@ -52,7 +52,7 @@ api::Step grant(api::Services& node, api::Call& call, Now) {
 
 api::Step revoke(api::Services& node, api::Call& call, Now) {
   const std::variant<LeaseId, Error> read =
-      understand<LeaseId>(call.request, [](const Message& in) { return read_id(in, 1); });
+      understand<LeaseId>(call, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   return api::Write{write_by(*call.caller, LeaseOp{EndLeaseOp{std::get<LeaseId>(read)}}),
                     [client = Client(node, call)](const WriteResult& result, Now) -> api::Step {
@@ -83,7 +83,7 @@ api::Step renew_next(const Client& client, std::deque<LeaseId> leases, std::stri
 
 api::Step keep_alive(api::Services& node, api::Call& call, Now) {
   const std::variant<std::vector<LeaseId>, Error> read =
-      understand_all<LeaseId>(call.request, Call::kStream, [](const Message& in) { return read_id(in, 1); });
+      understand_all<LeaseId>(call, Call::kStream, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& leases = std::get<std::vector<LeaseId>>(read);
   return renew_next(Client(node, call), {leases.begin(), leases.end()}, "");
@@ -91,13 +91,12 @@ api::Step keep_alive(api::Services& node, api::Call& call, Now) {
 
 api::Step time_to_live(api::Services& node, api::Call& call, Now) {
   const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
-      call.request,
-      [](const Message& in) { return LeaseRequest{read_id(in, 1), 0, in.boolean({2, "keys"})}; });
+      call, [](const Message& in) { return LeaseRequest{read_id(in, 1), 0, in.boolean({2, "keys"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   return read_then(
       Consistency::kLinearizable,
       [client = Client(node, call), request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
-        const Store& store = client.store();
+        const StateView& store = client.store();
         const std::optional<LeaseView> lease = store.leases().lease(request.id);
         return client.respond([&](Out& out) {
           put_id(out, request.id);

@@ -67,7 +67,7 @@ RangeRequest read_range(const Message& in) {
   return request;
 }
 
-std::variant<Found, TooMany, Error> find_keys(const Store& store, std::string_view ns,
+std::variant<Found, TooMany, Error> find_keys(const StateView& store, std::string_view ns,
                                               const RangeRequest& request) {
   if (request.key.empty()) return no_key();
   const Index revision{positive(request.revision)};

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/state/kv/key_range.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/etcd/errors.h"
 #include "io/etcd/message.h"
 #include "io/etcd/responses.h"
@@ -55,7 +55,7 @@ struct Found {
 struct TooMany {};
 
 // What the state has. It is valid until the next entry.
-[[nodiscard]] std::variant<Found, TooMany, Error> find_keys(const Store& store, std::string_view ns,
+[[nodiscard]] std::variant<Found, TooMany, Error> find_keys(const StateView& store, std::string_view ns,
                                                             const RangeRequest& request);
 // Adds the fields of a RangeResponse, besides the header. Selects, sorts and limits the keys as requested.
 void put_found(Out& out, const RangeRequest& request, Found&& found);

@@ -303,7 +303,7 @@ std::optional<Error> put_fault(const BatchStep& step) {
   return std::nullopt;
 }
 
-std::optional<Error> read_past(const Store& store, TxnRequest& request) {
+std::optional<Error> read_past(const StateView& store, TxnRequest& request) {
   const Work enough = store.meter().done() + limits::kTurnWork;
   while (request.past.size() < request.past_reads.size() && store.meter().done() < enough) {
     const RangeRequest& range = request.past_reads[request.past.size()];

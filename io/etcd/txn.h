@@ -44,7 +44,7 @@ struct TxnRequest {
 // Why this can't be stored; nullopt if it can.
 [[nodiscard]] std::optional<Error> put_fault(const BatchStep& step);
 // Does the next reads at a revision, as many as fit into a turn.
-[[nodiscard]] std::optional<Error> read_past(const Store& store, TxnRequest& request);
+[[nodiscard]] std::optional<Error> read_past(const StateView& store, TxnRequest& request);
 // The error of a batch, if etcd has one for it.
 [[nodiscard]] std::optional<Error> error_of(const WriteResult& result);
 

@@ -223,9 +223,9 @@ class WatchesOfClient final : public Stream {
 api::Step watch(api::Services& node, api::Call& call, Now now) {
   const Client client(node, call);
   auto stream = std::make_unique<WatchesOfClient>(client, call.conn, now);
-  if (call.request.is_grpc) return api::BeginStream{client.response({}), std::move(stream)};
+  if (call.rpc) return api::BeginStream{client.response({}), std::move(stream)};
   std::variant<std::vector<WatchWish>, Error> read =
-      understand_all<WatchWish>(call.request, Call::kStream, read_wish);
+      understand_all<WatchWish>(call, Call::kStream, read_wish);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& wishes = std::get<std::vector<WatchWish>>(read);
   if (!node.gateway.watches().has_room(client.caller.user, wishes.size())) return api::too_many_watches();

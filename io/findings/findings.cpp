@@ -40,7 +40,7 @@ std::string component_remedy(const std::string& component, const std::string& no
       {"keys", "give it the PATRONUS_CLUSTER_SECRET of the other nodes, and reload or restart it"},
       {"admission",
        "check that the voters reach its peer address, and that the cluster's upgrade is finished"},
-      {"clients", "close connections that aren't needed, or let the process open more files (LimitNOFILE)"}};
+      {"clients", "find out why that client needs so much, or raise the limit if one is named"}};
   const auto at = kRemedies.find(component);
   return at != kRemedies.end() ? at->second : "restart node " + node + "; its log says more";
 }
@@ -222,7 +222,12 @@ class Diagnosis {
   void look_at_components(const Examined& one) {
     for (const picojson::value& component : array_of(one.ready, "components")) {
       const std::string name = text_of(component, "name");
-      const std::string reason = text_of(component, "reason");
+      std::string reason = text_of(component, "reason");
+      // The report needs a login, so it may say more, such as which client is the cause.
+      for (const picojson::value& reported : array_of(one.report, "components")) {
+        if (text_of(reported, "name") == name && text_of(reported, "reason").starts_with(reason))
+          reason = text_of(reported, "reason");
+      }
       if (is_true(component, "ok") || is_reported_otherwise(one, name)) continue;
       if (name == "clock") {
         add(Severity::kWarning, "clock", one.node, "node " + one.node + ": " + reason,

@@ -98,7 +98,7 @@ class Gateway {
   [[nodiscard]] TokenUses& token_uses() { return token_uses_; }
 
   // What codecs may know of the node.
-  [[nodiscard]] const Store& store() const { return node_.store(); }
+  [[nodiscard]] const StateView& store() const { return node_.store(); }
   [[nodiscard]] WorkMeter& meter() const { return store().meter(); }
   [[nodiscard]] std::string_view application_of(std::string_view user) const {
     return store().registry().application_of(user);

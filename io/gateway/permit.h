@@ -32,7 +32,7 @@ class Permit {
   }
   // By this node's state, however old that is.
   [[nodiscard]] bool is_over(Now now) const {
-    const Store& store = gateway_.store();
+    const StateView& store = gateway_.store();
     if (store.check(caller_.authority(role_), gateway_.cluster_stamp(now)) != Outcome::kOk) return true;
     return !caller_.is_program() && lacks_factor(*store.accounts().user(caller_.user), store.registry());
   }

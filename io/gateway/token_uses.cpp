@@ -15,19 +15,19 @@ namespace {
 // A key for each token that was used. Its value is the time in milliseconds, in decimal digits.
 constexpr std::string_view kTokenUseNamespace = "_token_uses";
 
-int64_t stored_use(const Store& store, const std::string& token_id) {
+int64_t stored_use(const StateView& store, const std::string& token_id) {
   const std::optional<KeyView> use = store.kv().get(kTokenUseNamespace, token_id);
   return use ? exact_number(use->value).value_or(0) : 0;
 }
 
 }  // namespace
 
-int64_t TokenUses::last(const Store& store, const std::string& token_id) const {
+int64_t TokenUses::last(const StateView& store, const std::string& token_id) const {
   const auto own = uses_.find(token_id);
   return std::max(stored_use(store, token_id), own == uses_.end() ? 0 : own->second.wall_ms);
 }
 
-std::optional<BatchOp> TokenUses::take_write(const Store& store, int64_t wall_ms) {
+std::optional<BatchOp> TokenUses::take_write(const StateView& store, int64_t wall_ms) {
   std::erase_if(uses_, [&](const auto& use) { return store.api_token(use.first) == nullptr; });
   if (store.version() < protocol::kNamespaces) return std::nullopt;
   BatchOp op{std::string(kTokenUseNamespace), {}, {}, std::nullopt};

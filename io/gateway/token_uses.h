@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/state/kv/key_ops.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 
 namespace patronus {
 
@@ -16,9 +16,9 @@ class TokenUses {
  public:
   void note(const std::string& token_id, int64_t wall_ms) { uses_[token_id].wall_ms = wall_ms; }
   // The latest use that this node knows of; 0 if there was none.
-  [[nodiscard]] int64_t last(const Store& store, const std::string& token_id) const;
+  [[nodiscard]] int64_t last(const StateView& store, const std::string& token_id) const;
   // What the state lacks, or nullopt. The write also removes the records of revoked tokens.
-  [[nodiscard]] std::optional<BatchOp> take_write(const Store& store, int64_t wall_ms);
+  [[nodiscard]] std::optional<BatchOp> take_write(const StateView& store, int64_t wall_ms);
 
  private:
   struct Use {

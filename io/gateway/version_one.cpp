@@ -22,7 +22,7 @@ bool has_binary(const std::vector<BatchStep>& steps) {
 
 }  // namespace
 
-bool has_binary_key(const Store& store, const WriteOp& op) {
+bool has_binary_key(const StateView& store, const WriteOp& op) {
   if (store.version() >= protocol::kWideKeys) return false;
   if (const auto* put = std::get_if<PutOp>(&op)) return is_binary(put->key);
   if (const auto* edits = std::get_if<EditOp>(&op))
@@ -35,7 +35,7 @@ bool has_binary_key(const Store& store, const WriteOp& op) {
          });
 }
 
-bool lacks_room_for_edits(const Store& store) {
+bool lacks_room_for_edits(const StateView& store) {
   return store.version() < protocol::kQuotaByGrowth &&
          store.room() < store.quota() / limits::kEditsReservedShare;
 }

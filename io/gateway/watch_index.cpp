@@ -15,14 +15,19 @@ void WatchIndex::remove(SubscriptionId id, std::string_view ns, std::string_view
   if (of_namespace->second.empty()) namespaces_.erase(of_namespace);
 }
 
-void WatchIndex::find(std::string_view ns, std::string_view key, std::set<SubscriptionId>& out) const {
+size_t WatchIndex::find(std::string_view ns, std::string_view key, std::set<SubscriptionId>& out) const {
+  size_t steps = 1;
   const auto of_namespace = namespaces_.find(ns);
-  if (of_namespace == namespaces_.end()) return;
+  if (of_namespace == namespaces_.end()) return steps;
   for (const auto& [length, prefixes] : of_namespace->second) {
-    if (length > key.size()) return;
+    if (length > key.size()) break;
+    ++steps;
     const auto at = prefixes.find(key.substr(0, length));
-    if (at != prefixes.end()) out.insert(at->second.begin(), at->second.end());
+    if (at == prefixes.end()) continue;
+    out.insert(at->second.begin(), at->second.end());
+    steps += at->second.size();
   }
+  return steps;
 }
 
 void WatchIndex::find_all(std::string_view ns, std::set<SubscriptionId>& out) const {

@@ -19,8 +19,8 @@ class WatchIndex {
     namespaces_[ns][prefix.size()][prefix].insert(id);
   }
   void remove(SubscriptionId id, std::string_view ns, std::string_view prefix);
-  // Adds the streams with a watch on this key.
-  void find(std::string_view ns, std::string_view key, std::set<SubscriptionId>& out) const;
+  // Adds the streams with a watch on this key. Returns the number of steps.
+  size_t find(std::string_view ns, std::string_view key, std::set<SubscriptionId>& out) const;
   void find_all(std::string_view ns, std::set<SubscriptionId>& out) const;
   [[nodiscard]] bool has(std::string_view ns) const { return namespaces_.contains(ns); }
   [[nodiscard]] bool empty() const { return namespaces_.empty(); }

@@ -18,7 +18,7 @@ void Watches::unsubscribe(SubscriptionId id) {
   subscriptions_.erase(at);
 }
 
-std::set<ConnId> Watches::update(const Store& store) {
+std::set<ConnId> Watches::update(const StateView& store) {
   const Index before = std::exchange(matched_, store.applied());
   if (before == matched_ || subscriptions_.empty()) return {};
   std::set<SubscriptionId> concerned;
@@ -33,9 +33,15 @@ std::set<ConnId> Watches::update(const Store& store) {
   }
   for (const std::string_view ns : changed) {
     const ChangeList changes = log.of(ns);
-    if (changes.compacted() > before) index_.find_all(ns, concerned);
-    for (auto at = changes.after(before); at != changes.end(); ++at) index_.find(ns, at->key(), concerned);
+    // If that takes too long, each subscriber looks for itself when it has its turn.
+    size_t steps = 0;
+    auto at = changes.after(before);
+    for (; at != changes.end() && steps < limits::kWatchComparesPerTurn; ++at)
+      steps += index_.find(ns, at->key(), concerned);
+    if (changes.compacted() > before || at != changes.end()) index_.find_all(ns, concerned);
+    store.meter().add(steps * limits::kLookedKeyWork);
   }
+  store.meter().add(concerned.size() * limits::kRedisFindWork);
   std::set<ConnId> conns;
   for (const SubscriptionId id : concerned) {
     const Subscription& one = subscriptions_.at(id);

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/base/types.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/base/shares.h"
 #include "io/gateway/watch_index.h"
 #include "io/limits.h"
@@ -41,7 +41,7 @@ class Watches {
   void unsubscribe(SubscriptionId id);
 
   // Tells those who watch something of what was applied since the last call, and returns their connections.
-  [[nodiscard]] std::set<ConnId> update(const Store& store);
+  [[nodiscard]] std::set<ConnId> update(const StateView& store);
   // Everything up to here was compared with the watches.
   [[nodiscard]] Index matched() const { return matched_; }
 

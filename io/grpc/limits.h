@@ -10,18 +10,18 @@
 namespace patronus::limits {
 
 // Of one connection.
-inline constexpr uint32_t kGrpcCallsMax = 1'024;
+inline constexpr uint32_t kGrpcCallsMax = 16'384;
 inline constexpr size_t kGrpcHeaderBytesMax = 16 * kKiB;  // of a call, counted as in RFC 9113, section 6.5.2
 inline constexpr size_t kGrpcMessageBytesMax = 2 * kMiB;
 inline constexpr size_t kGrpcCallInputMax =
-    kGrpcMessageBytesMax + 64 * kKiB;                                      // messages that aren't taken yet
-inline constexpr size_t kGrpcInputMax = 64 * kMiB;                         // the same, of all its calls
-inline constexpr size_t kGrpcCallBytes = kKiB;                             // what a call counts besides
-inline constexpr uint32_t kGrpcResetsAtOnce = 4 * kGrpcCallsMax;           // calls that the client cancels,
-inline constexpr Duration kGrpcResetInterval = 1ms;                        // and then one in this time
-inline constexpr size_t kGrpcFramesQueuedMax = size_t{4} * kGrpcCallsMax;  // then nothing more is read
-inline constexpr size_t kGrpcUnwrittenMax = 256 * kKiB;                    // given to the socket
-inline constexpr size_t kGrpcRequestsOfCallMax = 64;                       // under way, such as renewals
+    kGrpcMessageBytesMax + 64 * kKiB;                         // messages that aren't taken yet
+inline constexpr size_t kGrpcInputMax = 64 * kMiB;            // the same, of all its calls
+inline constexpr size_t kGrpcCallBytes = kKiB;                // what a call counts besides
+inline constexpr uint32_t kGrpcResetsAtOnce = kGrpcCallsMax;  // calls that the client cancels,
+inline constexpr Duration kGrpcResetInterval = 1ms;           // and then one in this time
+inline constexpr size_t kGrpcFramesQueuedMax = 4'096;         // then nothing more is read
+inline constexpr size_t kGrpcUnwrittenMax = 256 * kKiB;       // given to the socket
+inline constexpr size_t kGrpcRequestsOfCallMax = 64;          // under way, such as renewals
 inline constexpr Duration kGrpcGreetingPatience = 10s;
 inline constexpr Duration kGrpcPatience = 30s;         // for the rest of a request, and for a client to read
 inline constexpr Duration kGrpcFarewellDelay = 1s;     // for calls that cross the first GOAWAY

@@ -65,6 +65,8 @@ class Connection final : public Outlet {
   // respond().
   [[nodiscard]] std::optional<Incoming> next_request();
   [[nodiscard]] bool has_request() const { return ready_at_ != ready_.size(); }
+  // What next_request() would return. There must be one.
+  [[nodiscard]] const Request& waiting_request() const { return ready_[ready_at_].request; }
 
   // Answers a request, in any order; responses are sent in the order of the requests. Ignores a second
   // response to the same request, and responses to requests that the connection has dropped.

@@ -36,7 +36,6 @@ struct Request {
   std::vector<Header> headers;
   std::string body;
   bool keep_alive = true;  // whether the connection may stay open (RFC 9112 section 9.3)
-  bool is_grpc = false;    // the body is a message of protobuf, and the response has such messages
 
   // The value of the first header or parameter with that name, or null. Valid as long as the request.
   [[nodiscard]] const std::string* header(std::string_view lower_name) const;

@@ -120,6 +120,8 @@ void state_families(Families& all, const Status& status) {
         static_cast<double>(status.compared.value));
   gauge(all, "patronus_state_divergences", "Records of states that differed, within a year",
         static_cast<double>(status.divergences));
+  counter(all, "patronus_work_total", "Work that the node has counted, in steps of about 25 ns",
+          static_cast<double>(status.work));
   counter(all, "patronus_malformed_entries_total", "Entries of the log that every node ignores",
           static_cast<double>(status.malformed_entries));
   gauge(all, "patronus_cluster_version", "Version by which the cluster works", status.cluster_version);

@@ -27,8 +27,9 @@ size_t subscription_bytes(std::string_view name) {
 
 uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now) {
   const auto [at, is_new] = channels_.try_emplace(channel);
-  std::set<ConnId>& clients = at->second;
-  const bool changes = is_subscribed ? clients.insert(conn).second : clients.erase(conn) > 0;
+  std::map<ConnId, uint64_t>& clients = at->second;
+  gateway_.meter().add(limits::kChangedKeyWork);
+  const bool changes = is_subscribed ? clients.emplace(conn, last_message_).second : clients.erase(conn) > 0;
   const auto count = static_cast<uint32_t>(clients.size());
   const auto& [application, kind, name] = channel;
   Listening& all = listening_[application];
@@ -128,8 +129,9 @@ void Server::follow_holder(Now now) {
   if (holder_.take_loss(now)) {
     // They connect again, to a node that the cluster hears.
     std::set<ConnId> lost = subscribing_;
-    for (const auto& [channel, clients] : std::exchange(channels_, {}))
-      lost.insert(clients.begin(), clients.end());
+    for (const auto& [channel, clients] : std::exchange(channels_, {})) {
+      for (const auto& [conn, since] : clients) lost.insert(conn);
+    }
     listening_.clear();
     for (const auto& [until, conn] : blocked_) lost.insert(conn);
     for (const ConnId conn : lost) {
@@ -153,27 +155,77 @@ void Server::follow_holder(Now now) {
   }
 }
 
-void Server::deliver(const Channel& channel, std::string_view message, std::string_view ns, Now now) {
+void Server::pass_on(Message&& message, Now now) {
+  const std::string application = std::get<0>(message.channel);
+  if (!listening_.contains(application)) return;
+  message.number = ++last_message_;
+  const auto own = backlog_.find(application);
+  if (own == backlog_.end() && !for_messages_.is_spent()) return deliver(message, now);
+  // An application may have as much as is left for the others.
+  if (own == backlog_.end() || own->second + backlog_bytes_ <= table_.limits().redis.output_bytes)
+    return queue(std::move(message));
+  if (!std::exchange(announced_[application].has_dropped_all, true))
+    drop_subscribers(application, std::nullopt);
+}
+
+void Server::queue(Message&& message) {
+  auto& [application, bytes] = *backlog_.try_emplace(std::get<0>(message.channel)).first;
+  bytes += message.bytes();
+  backlog_bytes_ += message.bytes();
+  messages_.add(application, std::move(message));
+}
+
+void Server::serve_messages(Now now) {
+  for_messages_.renew();
+  while (!messages_.empty() && !for_messages_.is_spent()) {
+    const Message message = messages_.take();
+    const auto own = backlog_.find(std::get<0>(message.channel));
+    own->second -= message.bytes();
+    backlog_bytes_ -= message.bytes();
+    if (own->second == 0) backlog_.erase(own);
+    if (message.resumes == 0) {
+      deliver(message, now);
+    } else if (const auto at = conns_.find(message.resumes); at != conns_.end()) {
+      at->second->has_waited = true;
+      held_.add(at->second->place.application, at->first);
+    }
+  }
+}
+
+bool Server::is_behind_messages(const Conn& one) const {
+  const auto own = backlog_.find(one.session.first_namespace);
+  if (own == backlog_.end() || one.has_waited || !one.session.is_known()) return false;
+  if (!one.subscriptions.empty()) return one.has_commands() || is_draining_;
+  return one.has_published && one.has_commands() && own->second > limits::kRedisNewsEnough;
+}
+
+void Server::deliver(const Message& message, Now now) {
+  const TurnBudget::Piece piece(for_messages_);
+  gateway_.meter().add(limits::kRedisDeliveryWork);
+  const Channel& channel = message.channel;
   const std::string& application = std::get<0>(channel);
   const std::string& name = std::get<2>(channel);
   Announced& announced = announced_[application];
   const auto send = [&](const auto& subscribed) {
     const auto& [own_application, own_kind, own_name] = subscribed.first;
     const std::pair wanted(own_kind, own_name);
-    for (const ConnId conn : subscribed.second) {
+    for (const auto& [conn, since] : subscribed.second) {
+      gateway_.meter().add(limits::kRedisVisitWork);
       Conn& one = *conns_.at(conn);
-      if (one.closes || one.is_overrun || !one.subscriptions.contains(wanted)) continue;
+      if (message.number <= since || one.closes || one.is_overrun || !one.subscriptions.contains(wanted))
+        continue;
       touch(conn, one);
       const auto may_read = [&](std::string_view space) {
         return gateway_.authorize(one.session.caller, Action::kRead, space) == Permission::kGiven;
       };
       // One that stayed without the right could get it back, and would not know what it has missed.
       one.closes = !gateway_.confirm(one.session.caller, now) || !may_read(application);
-      if (one.closes || (ns != application && !may_read(ns))) continue;
-      one.is_overrun = one.output.size() + one.unwritten > limits::kRedisSubscriberBytesMax ||
-                       announced.bytes > options_.unwritten_bytes;
+      if (one.closes || (message.ns != application && !may_read(message.ns))) continue;
+      one.is_overrun = one.output.size() + one.place.output > limits::kRedisSubscriberBytesMax ||
+                       announced.bytes > table_.limits().redis.output_bytes;
       if (one.is_overrun) continue;
-      announced.bytes += message.size() + name.size();
+      announced.bytes += message.text.size() + name.size();
+      gateway_.meter().add(limits::kRedisDeliveryWork + work_of_bytes(message.text.size() + name.size()));
       ReplyWriter out = one.out();
       out.push(own_kind == ChannelKind::kPattern ? 4 : 3);
       out.text(own_kind == ChannelKind::kPattern ? "pmessage"
@@ -181,7 +233,7 @@ void Server::deliver(const Channel& channel, std::string_view message, std::stri
                                                  : "message");
       if (own_kind == ChannelKind::kPattern) out.text(own_name);
       out.text(name);
-      out.text(message);
+      out.text(message.text);
     }
   };
   if (const auto direct = channels_.find(channel); direct != channels_.end()) send(*direct);
@@ -190,17 +242,20 @@ void Server::deliver(const Channel& channel, std::string_view message, std::stri
   for (auto at = channels_.lower_bound({application, ChannelKind::kPattern, ""});
        at != end && announced.work <= limits::kRedisWorkMax; ++at) {
     const Pattern pattern(std::get<2>(at->first));
-    announced.work += pattern.work_for(name);
+    const Work work = pattern.work_for(name);
+    announced.work += work;
+    gateway_.meter().add(work);
     if (announced.work <= limits::kRedisWorkMax && pattern.matches(name)) send(*at);
-    if (announced.work > limits::kRedisWorkMax) drop_pattern_subscribers(application);
+    if (announced.work > limits::kRedisWorkMax) drop_subscribers(application, ChannelKind::kPattern);
   }
 }
 
 // They miss messages, and must learn of it.
-void Server::drop_pattern_subscribers(const std::string& application) {
-  const auto end = channels_.lower_bound({application, ChannelKind::kShard, ""});
-  for (auto at = channels_.lower_bound({application, ChannelKind::kPattern, ""}); at != end; ++at) {
-    for (const ConnId conn : at->second) {
+void Server::drop_subscribers(const std::string& application, std::optional<ChannelKind> kind) {
+  for (auto at = channels_.lower_bound({application, ChannelKind::kChannel, ""});
+       at != channels_.end() && std::get<0>(at->first) == application; ++at) {
+    if (kind && std::get<1>(at->first) != *kind) continue;
+    for (const auto& [conn, since] : at->second) {
       conns_.at(conn)->is_overrun = true;
       touch(conn, *conns_.at(conn));
     }
@@ -220,11 +275,13 @@ void Server::announce_key_event(const News& news, Now now) {
     if (!is_wanted || database >= limits::kRedisDatabases) continue;
     const std::string suffix = '@' + std::to_string(database) + "__:";
     if (has('K'))
-      deliver({application, ChannelKind::kChannel, "__keyspace" + suffix + news.name}, news.text, news.space,
-              now);
+      pass_on(
+          {{application, ChannelKind::kChannel, "__keyspace" + suffix + news.name}, news.text, news.space},
+          now);
     if (has('E'))
-      deliver({application, ChannelKind::kChannel, "__keyevent" + suffix + news.text}, news.name, news.space,
-              now);
+      pass_on(
+          {{application, ChannelKind::kChannel, "__keyevent" + suffix + news.text}, news.name, news.space},
+          now);
   }
 }
 
@@ -244,7 +301,7 @@ void Server::announce(const std::vector<News>& all, Now now) {
     } else {
       const ChannelKind kind =
           news.kind == News::Kind::kShardMessage ? ChannelKind::kShard : ChannelKind::kChannel;
-      deliver({news.space, kind, news.name}, news.text, news.space, now);
+      pass_on({{news.space, kind, news.name}, news.text, news.space}, now);
     }
   }
 }

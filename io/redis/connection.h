@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/clients/connection_table.h"
 #include "io/redis/key_listing.h"
 #include "io/redis/protocol/request_reader.h"
 #include "io/redis/session.h"
@@ -38,13 +39,15 @@ struct Subscribing {
 };
 
 struct Connection {
-  explicit Connection(const RequestLimits& limits) : reader(limits) {}
+  Connection(ConnectionTable::Place& own_place, const RequestLimits& limits)
+      : place(own_place), reader(limits) {}
 
   // Its next command must wait for another one.
   [[nodiscard]] bool is_occupied() const { return is_busy || blocked || subscribing || listing; }
   [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
 
+  ConnectionTable::Place& place;  // its output is what the port has not sent yet
   RequestReader reader;
   Session session;
   std::string output;
@@ -62,6 +65,8 @@ struct Connection {
   std::set<std::pair<ChannelKind, std::string>> subscriptions;  // that it was told of
   size_t shard_channels = 0;                                    // among them
   std::optional<Subscribing> subscribing;
+  bool has_published = false;
+  bool has_waited = false;  // for the messages before its next command
   bool is_overrun = false;  // it has missed a message, since it reads too slowly
   std::optional<KeyListing> listing;
 
@@ -73,9 +78,7 @@ struct Connection {
   bool is_paused = false;
   bool is_touched = false;
   bool input_ended = false;
-  bool closes = false;   // once the output is written
-  size_t buffered = 0;   // bytes of its commands, when last counted
-  size_t unwritten = 0;  // bytes given to the port that are not sent yet
+  bool closes = false;  // once the output is written
 };
 
 }  // namespace patronus::redis

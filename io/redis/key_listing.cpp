@@ -8,7 +8,7 @@
 
 namespace patronus::redis {
 
-bool KeyListing::step(const Store& store, ReplyWriter out) {
+bool KeyListing::step(const StateView& store, ReplyWriter out) {
   const Pattern pattern(pattern_);
   const std::string first = std::max(next_, pattern.prefix());
   const std::string end = end_of_prefix(pattern.prefix());

@@ -8,20 +8,20 @@
 #include <utility>
 
 #include "core/state/redis/reply_writer.h"
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 
 namespace patronus::redis {
 
 class KeyListing {
  public:
-  KeyListing(const Store& store, std::string ns, std::string pattern)
+  KeyListing(const StateView& store, std::string ns, std::string pattern)
       : ns_(std::move(ns)),
         pattern_(std::move(pattern)),
         revision_(store.applied()),
         lease_ms_(store.kv().lease_ms()) {}
 
   // Returns true once it has written the reply.
-  [[nodiscard]] bool step(const Store& store, ReplyWriter out);
+  [[nodiscard]] bool step(const StateView& store, ReplyWriter out);
   [[nodiscard]] size_t bytes() const { return names_.size(); }
 
  private:

@@ -15,10 +15,8 @@ inline constexpr size_t kRedisOutputEnough = kMiB;      // then the next command
 inline constexpr size_t kRedisInputEnough = 64 * kKiB;  // then the node stops reading while a command runs
 // Instead, while it doesn't read its replies: many clients send all of a pipeline first.
 inline constexpr size_t kRedisPipelineBytesMax = 64 * kMiB;
-inline constexpr size_t kRedisInputBytesMax = 128 * kMiB;      // unfinished commands of all clients
-inline constexpr size_t kRedisUnwrittenBytesMax = 128 * kMiB;  // replies that clients haven't read yet
-inline constexpr size_t kRedisKeysBytesMax = 96 * kMiB;        // the reply of KEYS
-inline constexpr size_t kRedisNameBytesMax = 128;              // of CLIENT SETNAME
+inline constexpr size_t kRedisKeysBytesMax = 96 * kMiB;  // the reply of KEYS
+inline constexpr size_t kRedisNameBytesMax = 128;        // of CLIENT SETNAME
 
 inline constexpr size_t kRedisSubscriptionsMax = 65'536;  // of one connection
 // What one application's subscriptions at a node count: each name twice, and this.
@@ -27,6 +25,9 @@ inline constexpr size_t kRedisSubscriptionBytesMax = 16 * kMiB;
 inline constexpr size_t kRedisPatternBytesMax = kMiB;    // among them; each message is compared with all
 inline constexpr size_t kRedisSentinelChannelsMax = 32;  // of one without a login
 inline constexpr size_t kRedisSubscriberBytesMax = 32 * kMiB;  // unread; then it is disconnected
+// With so many bytes of messages that wait to be passed on, their publishers wait too.
+inline constexpr size_t kRedisNewsEnough = kMiB;
+inline constexpr uint64_t kRedisDeliveryWork = 12;  // of a message to a subscriber, besides its bytes
 inline constexpr Duration kRedisHolderRenewal = 1'500ms;
 inline constexpr Duration kRedisHolderRetry = 100ms;
 // A waiting client takes an element that those before it have left for so long: their node may be dead.

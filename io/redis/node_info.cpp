@@ -31,7 +31,7 @@ bool may_read(const Asked& asked, std::string_view ns) {
   return asked.server.gateway.authorize(asked.session.caller, Action::kRead, ns) == Permission::kGiven;
 }
 
-size_t voters_of(const Store& store) {
+size_t voters_of(const StateView& store) {
   return static_cast<size_t>(
       std::ranges::count(store.members().configuration().members, MemberState::kVoter, &Member::state));
 }
@@ -48,7 +48,7 @@ struct Memory {
   std::string policy;
 
   explicit Memory(const Asked& asked) {
-    const Store& store = asked.server.gateway.store();
+    const StateView& store = asked.server.gateway.store();
     const std::string ns = asked.session.ns();
     const NamespaceSettings& settings = store.registry().settings(ns);
     const std::optional<size_t> quota =

@@ -54,14 +54,17 @@ void put_back(Connection& one, std::vector<Task>& group, size_t first) {
 
 void Server::work(ConnId conn, Conn& one, Now now) {
   const auto may_begin = [&] {
-    return !one.is_occupied() && !one.closes && one.unwritten == 0 &&
+    return !one.is_occupied() && !one.closes && one.place.output == 0 &&
            one.output.size() < limits::kRedisOutputEnough;
   };
   const TurnBudget::Piece piece(for_commands_);
   while (!one.is_held && (one.listing || may_begin())) {
-    if (for_commands_.is_spent() && (one.listing || one.has_commands())) {
+    if (!backlog_.empty() && is_behind_messages(one)) {
       one.is_held = true;
-      held_.add(gateway_.application_of(one.session.caller.user), conn);
+      queue({.channel = {one.session.first_namespace, ChannelKind::kChannel, ""}, .resumes = conn});
+    } else if (for_commands_.is_spent() && (one.listing || one.has_commands())) {
+      one.is_held = true;
+      held_.add(one.place.application, conn);
     } else if (one.listing) {
       const size_t reply_at = one.output.size();
       if (!one.listing->step(gateway_.store(), one.out())) continue;
@@ -76,6 +79,7 @@ void Server::work(ConnId conn, Conn& one, Now now) {
       one.closes = true;
     }
   }
+  if (!one.is_held) one.has_waited = false;
   recount(one);
 }
 
@@ -160,7 +164,7 @@ void Server::answered(RequestId request, const Answer& answer, Now now) {
   const auto at = conns_.find(request.value);
   if (read == nullptr || read->failure || at == conns_.end() || !for_reads_.is_spent())
     return finish(request, answer, now);
-  postponed_.add(gateway_.application_of(at->second->session.caller.user), {request, *read, true, now.mono});
+  postponed_.add(at->second->place.application, {request, *read, true, now.mono});
 }
 
 void Server::finish(RequestId request, const Answer& answer, Now now) {
@@ -236,7 +240,7 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
   if (group.front().kind == TaskKind::kLocal) return run(conn, one, std::move(group.front()), true, now);
   // The token may have been revoked since the commands came. Each checks its own rights.
   if (!gateway_.confirm(one.session.caller, now)) return refuse_all(conn, one, group, kNoAuthentication);
-  const Store& store = gateway_.store();
+  const StateView& store = gateway_.store();
   Context context = context_of(one, now);
   context.now.lease_ms = read.lease_ms;
   Overlay keys(&store.kv());

@@ -21,8 +21,7 @@
 #include "core/state/redis/news.h"
 #include "core/state/redis/scans.h"
 #include "core/state/redis/unit_result.h"
-#include "io/auth/remote.h"
-#include "io/clients/client_room.h"
+#include "io/clients/connection_table.h"
 #include "io/clients/turn.h"
 #include "io/gateway/gateway.h"
 #include "io/metrics/metrics.h"
@@ -36,27 +35,21 @@ namespace patronus::redis {
 struct Options {
   std::string version = {};
   bool reads_are_stale = false;  // answer reads from this node's state, without asking the leader
-  // For all clients together.
-  size_t connections = limits::kRedisConnectionsMax;
-  size_t input_bytes = limits::kRedisInputBytesMax;
-  size_t unwritten_bytes = limits::kRedisUnwrittenBytesMax;
-  Address address = {};  // at which clients reach this node
+  Address address = {};          // at which clients reach this node
 };
 
-class Server final : private Gateway::Codec {
+class Server final : public ClientServer, private Gateway::Codec {
  public:
-  Server(Options options, Gateway& gateway, Ports& ports, Metrics& metrics);
+  Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable& table, Metrics& metrics);
 
-  // For the clients that connect from then on.
-  void trust(const auth::TrustedProxies& proxies) { proxies_ = proxies; }
-  // A client connected. If there is no room, another client is disconnected.
-  void accept(ConnId conn, const Remote& remote);
-  bool owns(ConnId conn) const { return conns_.contains(conn); }
-  void received(ConnId conn, std::string_view bytes, Now now);
-  void end_of_input(ConnId conn);
-  void ended(ConnId conn);
-  void written(ConnId conn, size_t bytes);
-  // Passes what an entry has published to this node's subscribers.
+  void accept(ConnId conn, const Remote& remote, Now now) override;
+  void received(ConnId conn, std::string_view bytes, Now now) override;
+  void end_of_input(ConnId conn, Now now) override;
+  void written(ConnId conn, size_t bytes, Now now) override;
+  void ended(ConnId conn) override;
+  bool is_busy(ConnId conn) const override;
+
+  // Passes what an entry has published to this node's subscribers, as far as that fits into this turn.
   void announce(const std::vector<News>& all, Now now);
 
   // Writes out the replies since the last flush, and begins what clients have sent meanwhile.
@@ -67,12 +60,9 @@ class Server final : private Gateway::Codec {
   // After close_listener(): true if all connections are closed, and the cluster knows.
   bool may_end() const { return conns_.empty() && orphans_.empty() && holder_.is_quiet(); }
 
-  // Unanswered requests to the core; and bytes of commands and of unread replies.
+  // Unanswered requests to the core.
   size_t unanswered() const { return unanswered_; }
-  size_t held_bytes() const { return buffered_ + unwritten_; }
   Instant deadline() const;
-  // Why clients were disconnected within the last limits::kShortageShown; empty if none were.
-  std::string shortage(Now now) const;
 
  private:
   using Conn = Connection;
@@ -97,8 +87,18 @@ class Server final : private Gateway::Codec {
   struct Announced {
     size_t bytes = 0;
     uint64_t work = 0;
+    bool has_dropped_all = false;
   };
   using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name
+  struct Message {
+    Channel channel;
+    std::string text = {};
+    std::string ns = {};  // that the receivers must be allowed to read
+    uint64_t number = 0;
+    ConnId resumes = 0;  // instead of a message: this connection goes on
+
+    [[nodiscard]] size_t bytes() const { return sizeof(Message) + std::get<2>(channel).size() + text.size(); }
+  };
 
   // tasks.cpp: from words to tasks, and those that need no other node.
   Task understand(Request&& request, Conn& one, Now now);
@@ -154,10 +154,16 @@ class Server final : private Gateway::Codec {
   // Returns the number of the note.
   uint64_t set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now);
   void end_subscriptions(ConnId conn, Conn& one, Now now);
-  // `ns` is what the receivers must be allowed to read.
-  void deliver(const Channel& channel, std::string_view message, std::string_view ns, Now now);
-  void drop_pattern_subscribers(const std::string& application);
+  void deliver(const Message& message, Now now);
+  // Those of this kind, or all.
+  void drop_subscribers(const std::string& application, std::optional<ChannelKind> kind);
   void announce_key_event(const News& news, Now now);
+  void pass_on(Message&& message, Now now);
+  void serve_messages(Now now);
+  void queue(Message&& message);
+  // True if its next command must come after the messages that wait: it would overtake them, or add to too
+  // many.
+  bool is_behind_messages(const Conn& one) const;
   void follow_holder(Now now);
 
   // connections.cpp
@@ -166,30 +172,22 @@ class Server final : private Gateway::Codec {
   // True if a pop is under way, or not delivered yet.
   bool has_pops() const;
   void flush_one(ConnId conn, Now now);
-  void admit_another(Now now);
-  void free_memory(size_t Conn::* held, size_t total, std::string_view what, Now now);
-  void disconnect(ConnId conn, std::string_view why, Now now);
 
   const Options options_;
-  auth::TrustedProxies proxies_;
   Gateway& gateway_;
   Ports& ports_;
+  ConnectionTable& table_;
   Metrics& metrics_;
   const Instant started_;
   ScanCursors cursors_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
-  ClientRoom room_;        // all of conns_
   size_t unanswered_ = 0;  // groups, also of clients that have left
   std::vector<ConnId> touched_;
   TurnBudget for_commands_{gateway_.meter()};
   RoundRobin<ConnId> held_;
   TurnBudget for_reads_{gateway_.meter()};
   PostponedReads postponed_;  // they count as unanswered
-  size_t buffered_ = 0;       // of all connections
-  size_t unwritten_ = 0;
   bool is_draining_ = false;
-  std::string shortage_;
-  Instant shortage_at_;
 
   Holder holder_;
   uint64_t last_ticket_ = 0;
@@ -197,12 +195,17 @@ class Server final : private Gateway::Codec {
   Index followed_;              // by follow_changes()
   std::set<KeyName> to_offer_;  // to those that are blocked
   std::map<KeyName, Stall> stalls_;
-  std::set<std::pair<Instant, ConnId>> blocked_;  // by the end of their time
-  std::map<ConnId, Waiter> orphans_;              // whose client has left during a pop
-  std::map<Channel, std::set<ConnId>> channels_;
+  std::set<std::pair<Instant, ConnId>> blocked_;            // by the end of their time
+  std::map<ConnId, Waiter> orphans_;                        // whose client has left during a pop
+  std::map<Channel, std::map<ConnId, uint64_t>> channels_;  // and the last message before each has subscribed
+  uint64_t last_message_ = 0;
   std::set<ConnId> subscribing_;
   std::map<std::string, Listening> listening_;
   std::map<std::string, Announced> announced_;
+  TurnBudget for_messages_{gateway_.meter()};
+  RoundRobin<Message> messages_;           // that wait for a later turn
+  std::map<std::string, size_t> backlog_;  // their bytes, by application
+  size_t backlog_bytes_ = 0;
 };
 
 }  // namespace patronus::redis

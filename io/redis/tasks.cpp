@@ -58,6 +58,7 @@ Task Server::understand(Request&& request, Conn& one, Now now) {
             "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
   }
   task.kind = task.is(Handling::kSubscribe) ? TaskKind::kLocal : kind_of(task.info->flags);
+  if (task.info->name.ends_with("publish")) one.has_published = true;
   task.words = std::move(own);
   return task;
 }
@@ -70,12 +71,14 @@ std::optional<Task> Server::next_task(ConnId conn, Conn& one, Now now) {
   }
   std::optional<Request> request = one.reader.next();
   if (!request) return std::nullopt;
+  const size_t words = request->words.size();
   Task task = one.transaction.take(understand(std::move(*request), one, now));
   if (task.unit.is_transaction) make_transaction(one, task, now);
   if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
   if (task.kind != TaskKind::kLocal) make_unit(one, task, now);
   for (const std::string& word : task.words) task.bytes += word.size();
-  gateway_.meter().add(limits::kRedisParsingWork + work_of_bytes(task.bytes));
+  gateway_.meter().add(limits::kRedisParsingWork + words * limits::kLookedKeyWork +
+                       work_of_bytes(task.bytes));
   return task;
 }
 
@@ -110,7 +113,7 @@ void Server::make_transaction(Conn& one, Task& task, Now now) {
 }
 
 void Server::make_unit(Conn& one, Task& task, Now now) {
-  const Store& store = gateway_.store();
+  const StateView& store = gateway_.store();
   if (task.is(Handling::kWatch) || task.info->name == "keys") return;
   if (!task.unit.is_transaction) {
     std::string packed;
@@ -176,7 +179,7 @@ void Server::answer_own(Conn& one, const NodeCommand& command, Words words, Repl
                         options_.version,
                         options_.address,
                         conns_.size(),
-                        options_.connections,
+                        table_.limits().redis.connections,
                         blocked_.size(),
                         now.mono - started_,
                         gateway_.vouches(now) && !gateway_.is_draining(),
@@ -242,6 +245,10 @@ bool Server::greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now
     if (std::holds_alternative<NotYet>(who)) return false;
     auto* caller = std::get_if<Caller>(&who);
     if (caller == nullptr) return refuse(kWrongPassword);
+    if (!table_.claim(one.place, gateway_.application_of(caller->user))) {
+      one.closes = true;
+      return refuse("ERR max number of clients reached");
+    }
     const ApiToken& token = gateway_.token_of(*caller);
     const std::string_view application =
         token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;

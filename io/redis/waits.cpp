@@ -11,8 +11,9 @@
 namespace patronus::redis {
 
 void Server::watch(ConnId conn, Conn& one, const Task& task) {
+  gateway_.meter().add(task.words.size() * limits::kRedisChangeWork);
   const size_t reply_at = one.output.size();
-  const Store& store = gateway_.store();
+  const StateView& store = gateway_.store();
   const std::string ns = one.session.ns();
   if (one.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
     one.out().error("ERR a connection watches at most " + std::to_string(limits::kRedisWatchedMax) + " keys");
@@ -29,6 +30,7 @@ void Server::watch(ConnId conn, Conn& one, const Task& task) {
 }
 
 void Server::unwatch(ConnId conn, Conn& one) {
+  gateway_.meter().add(one.watched.size() * limits::kRedisFindWork);
   for (const Watched& watched : std::exchange(one.watched, {})) {
     const auto interest =
         interests_.find({redis_database(one.session.first_namespace, watched.database), watched.key});
@@ -93,7 +95,7 @@ void Server::give_up(ConnId conn, Conn& one) {
 // A transaction compares the revisions of its watched keys. That misses a key that is created and deleted
 // again, which the client may have read in between.
 void Server::follow_changes() {
-  const Store& store = gateway_.store();
+  const StateView& store = gateway_.store();
   const Index before = std::exchange(followed_, store.applied());
   if (before == followed_ || interests_.empty()) return;
   std::set<std::string> spaces;

@@ -17,6 +17,9 @@
 
 namespace patronus {
 
+// In the text of the component "clients". What follows is only for those who have logged in.
+inline constexpr std::string_view kBeforeClientName = "; most is held by ";
+
 // Whether a write would be accepted now, and if not, why.
 enum class WriteService : uint8_t { kServed, kNoLeader, kNoQuorum, kDisksFull };
 std::string_view write_service_name(WriteService service);
@@ -107,6 +110,7 @@ struct Status {
   Index compared;          // the last index at which a majority's hash was known, and this node's too
   size_t divergences = 0;  // in the history
   uint64_t malformed_entries = 0;
+  uint64_t work = 0;  // that this process has counted
   uint64_t elections_total = 0;
   uint64_t failovers_total = 0;
   RaftCounters counters;

@@ -71,7 +71,7 @@ std::string reset_message(Index revision, int64_t wall_ms) {
       .text;
 }
 
-std::vector<ClusterEvent> EventFinder::find(const Store& store) {
+std::vector<ClusterEvent> EventFinder::find(const StateView& store) {
   std::vector<ClusterEvent> found;
   const bool is_first = !std::exchange(has_begun_, true);
   if (!is_first && store.applied() == seen_) return found;
@@ -93,7 +93,7 @@ std::vector<ClusterEvent> EventFinder::find(const Store& store) {
 }
 
 // Only the latest records count. The audit log drops old ones by kind, but never such recent ones.
-void EventFinder::skip_forgotten(const Store& store) {
+void EventFinder::skip_forgotten(const StateView& store) {
   static_assert(limits::kEventsKept / 2 < limits::kAuditKept / 3);
   const AuditLog::Records& records = store.tables().audit();
   Index known;  // everything after this is there
@@ -106,7 +106,7 @@ void EventFinder::skip_forgotten(const Store& store) {
   if (known > seen_) forgotten_ = seen_ = known;
 }
 
-void EventFinder::add_records(const Store& store, std::vector<ClusterEvent>& found) const {
+void EventFinder::add_records(const StateView& store, std::vector<ClusterEvent>& found) const {
   const AuditLog::Records& records = store.tables().audit();
   for (auto at = records.upper_bound(MUTANT(kSkipFirstEvent) ? seen_.next() : seen_); at != records.end();
        ++at) {
@@ -118,7 +118,7 @@ void EventFinder::add_records(const Store& store, std::vector<ClusterEvent>& fou
   }
 }
 
-void EventFinder::add_leaders(const Store& store, std::vector<ClusterEvent>& found) {
+void EventFinder::add_leaders(const StateView& store, std::vector<ClusterEvent>& found) {
   if (std::exchange(leader_changes_, store.leader_changes()) == store.leader_changes()) return;
   for (const LeaderChange& change : store.history().changes) {
     if (change.index <= seen_) break;
@@ -132,7 +132,7 @@ void EventFinder::add_leaders(const Store& store, std::vector<ClusterEvent>& fou
 
 // The state has the latest status of each site and path, and since when. An event's revision is one at which
 // the status had changed already. So a client that resumes may hear of a status twice, but never misses one.
-void EventFinder::add_statuses(const Store& store, int64_t since_ms, std::vector<ClusterEvent>& found) {
+void EventFinder::add_statuses(const StateView& store, int64_t since_ms, std::vector<ClusterEvent>& found) {
   const Tables& tables = store.tables();
   const Index revision = store.applied();
   // A site that was never probed has no time.

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 
 namespace patronus {
 
@@ -25,16 +25,16 @@ class EventFinder {
  public:
   // What happened since the last call, in order. The first call returns the latest past events, and so does
   // one after a long time.
-  [[nodiscard]] std::vector<ClusterEvent> find(const Store& store);
+  [[nodiscard]] std::vector<ClusterEvent> find(const StateView& store);
   // Events up to this revision may be missing.
   [[nodiscard]] Index forgotten() const { return forgotten_; }
 
  private:
-  void skip_forgotten(const Store& store);
-  void add_records(const Store& store, std::vector<ClusterEvent>& found) const;
-  void add_leaders(const Store& store, std::vector<ClusterEvent>& found);
+  void skip_forgotten(const StateView& store);
+  void add_records(const StateView& store, std::vector<ClusterEvent>& found) const;
+  void add_leaders(const StateView& store, std::vector<ClusterEvent>& found);
   // Without those that are older than `since_ms`.
-  void add_statuses(const Store& store, int64_t since_ms, std::vector<ClusterEvent>& found);
+  void add_statuses(const StateView& store, int64_t since_ms, std::vector<ClusterEvent>& found);
 
   bool has_begun_ = false;
   Index seen_;

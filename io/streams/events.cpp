@@ -8,7 +8,7 @@
 
 namespace patronus {
 
-void Events::add_new(const Store& store) {
+void Events::add_new(const StateView& store) {
   searched_ = store.applied();
   std::vector<ClusterEvent> found = finder_.find(store);
   has_news_ = has_news_ || !found.empty();
@@ -26,7 +26,7 @@ void Events::add_new(const Store& store) {
   }
 }
 
-void Events::update(const Store& store, Now now, Streams& streams) {
+void Events::update(const StateView& store, Now now, Streams& streams) {
   next_ = Instant::never();
   if (readers_.empty()) return;
   if (store.applied() != searched_) {
@@ -45,7 +45,7 @@ namespace {
 
 // The entry that founded the cluster, or a later one if its first members are gone. What clients have seen
 // before may be lost: the state may come from a backup, whose revisions are lower.
-Index founded_at(const Store& store) {
+Index founded_at(const StateView& store) {
   const auto& members = store.members().wanted();
   Index first = members.empty() ? Index{} : store.applied();
   for (const auto& [id, member] : members) first = std::min(first, member.since);
@@ -54,8 +54,8 @@ Index founded_at(const Store& store) {
 
 }  // namespace
 
-EventReader::EventReader(ConnId conn, std::optional<Index> seen, bool is_admin, const Store& store, Now now,
-                         Events& shared)
+EventReader::EventReader(ConnId conn, std::optional<Index> seen, bool is_admin, const StateView& store,
+                         Now now, Events& shared)
     : conn_(conn), is_admin_(is_admin), shared_(shared) {
   // While there are readers, update() searches often enough. Thousands of clients may connect at once, and a
   // search looks at all sites and paths.

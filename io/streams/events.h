@@ -8,7 +8,7 @@
 #include <optional>
 #include <set>
 
-#include "core/state/store.h"
+#include "core/state/state_view.h"
 #include "io/ports.h"
 #include "io/streams/event_finder.h"
 #include "io/streams/socket.h"
@@ -20,12 +20,12 @@ namespace patronus {
 class Events {
  public:
   // Looks for new events every limits::kEventInterval, once there was a reader, and wakes the readers.
-  void update(const Store& store, Now now, Streams& streams);
+  void update(const StateView& store, Now now, Streams& streams);
   [[nodiscard]] Instant deadline() const { return next_; }
 
  private:
   friend class EventReader;
-  void add_new(const Store& store);
+  void add_new(const StateView& store);
 
   EventFinder finder_;
   std::deque<ClusterEvent> latest_;
@@ -42,7 +42,7 @@ class EventReader final : public MessageSource {
  public:
   // Begins with the first event after `seen`, or without it with the next one. If events after `seen` may be
   // missing, the client is first sent a `reset`.
-  EventReader(ConnId conn, std::optional<Index> seen, bool is_admin, const Store& store, Now now,
+  EventReader(ConnId conn, std::optional<Index> seen, bool is_admin, const StateView& store, Now now,
               Events& shared);
   ~EventReader() override { shared_.readers_.erase(conn_); }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "io/limits.h"
 
@@ -17,23 +16,27 @@ bool has_read_enough(const http::Outlet& outlet) {
 
 }  // namespace
 
-void Streams::add(ConnId conn, http::Outlet& outlet, std::unique_ptr<Stream> stream,
-                  const std::string& user) {
+void Streams::add(ConnId conn, http::Outlet& outlet, std::unique_ptr<Stream> stream, Owner owner) {
   Place& place = places_[conn];
   place.outlet = &outlet;
   place.stream = std::move(stream);
-  place.user = user;
-  place.share = shares_.take(user, 1);
+  place.share = owner.shares->take(owner.user, 1);
+  place.owner = std::move(owner);
   wake(conn);
+}
+
+void Streams::wake(ConnId conn) {
+  const auto at = places_.find(conn);
+  if (at != places_.end() && !std::exchange(at->second.is_woken, true))
+    woken_.add(at->second.owner.application, conn);
 }
 
 void Streams::remove(ConnId conn) {
   const auto at = places_.find(conn);
   if (at == places_.end()) return;
   schedule(conn, at->second, Instant::never());
-  shares_.give_back(at->second.user, at->second.share);
+  at->second.owner.shares->give_back(at->second.owner.user, at->second.share);
   places_.erase(at);
-  woken_.erase(conn);
 }
 
 bool Streams::received(ConnId conn, std::string_view bytes, Now now) {
@@ -61,23 +64,16 @@ void Streams::serve(Now now, bool drains) {
     wake(conn);
   }
   budget_.renew();
-  if (budget_.is_spent()) return;
-  std::vector<ConnId> order(woken_.upper_bound(last_served_), woken_.end());
-  order.insert(order.end(), woken_.begin(), woken_.upper_bound(last_served_));
   const TurnBudget::Piece piece(budget_);
-  for (const ConnId conn : order) {
-    if (budget_.is_spent()) return;
-    woken_.erase(conn);
-    last_served_ = conn;
-    meter_.add(limits::kRequestWork + work_of_bytes(take_turn(conn, now)));
-  }
-  last_served_ = 0;
+  for (size_t left = woken_.size(); left > 0 && !budget_.is_spent(); --left)
+    meter_.add(limits::kRequestWork + take_turn(woken_.take(), now) / limits::kJsonBytesWrittenPerWork);
 }
 
 size_t Streams::take_turn(ConnId conn, Now now) {
   const auto at = places_.find(conn);
   if (at == places_.end()) return 0;
   Place& place = at->second;
+  place.is_woken = false;
   const size_t unread = std::min(place.outlet->unwritten(), limits::kStreamUnwrittenMax);
   place.waits_for_reader = unread == limits::kStreamUnwrittenMax;
   if (place.waits_for_reader && !drains_) return 0;
@@ -86,6 +82,7 @@ size_t Streams::take_turn(ConnId conn, Now now) {
   for (; taken < limits::kStreamMessagesPerTurn; ++taken) {
     const std::optional<std::string> message = place.outlet->take_message();
     if (!message) break;
+    meter_.add(limits::kRequestWork + work_of_bytes(message->size()));
     place.stream->received(*message, now);
   }
   std::string out;

@@ -14,6 +14,7 @@
 
 #include "core/base/work.h"
 #include "io/base/shares.h"
+#include "io/clients/turn.h"
 #include "io/http/outlet.h"
 #include "io/limits.h"
 #include "io/ports.h"
@@ -23,15 +24,19 @@ namespace patronus {
 
 class Streams {
  public:
+  struct Owner {
+    Shares* shares = nullptr;  // of which the user takes one; they outlive the stream
+    std::string user;
+    std::string application;  // applications take turns
+  };
+
   // `touch` is called with each connection that has new output.
   Streams(WorkMeter& meter, std::function<void(ConnId)> touch) : meter_(meter), touch_(std::move(touch)) {}
 
   [[nodiscard]] size_t size() const { return places_.size(); }
-  // Whether this user may have another stream.
-  [[nodiscard]] bool has_room(const std::string& user) const { return shares_.has_room(user, 1); }
   // The outlet has sent the beginning of a response with http::Response::streams. It must live until
   // remove(), which does nothing if the stream has ended before.
-  void add(ConnId conn, http::Outlet& outlet, std::unique_ptr<Stream> stream, const std::string& user);
+  void add(ConnId conn, http::Outlet& outlet, std::unique_ptr<Stream> stream, Owner owner);
   void remove(ConnId conn);
 
   // Returns false if the bytes are not for a stream.
@@ -39,7 +44,7 @@ class Streams {
   // The client has read something.
   void written(ConnId conn);
   // Gives the stream a turn in the next serve().
-  void wake(ConnId conn) { woken_.insert(conn); }
+  void wake(ConnId conn);
   // Gives a turn to all streams that need one. Once `drains` was true, all of them end.
   void serve(Now now, bool drains);
   [[nodiscard]] Instant deadline() const;
@@ -48,8 +53,9 @@ class Streams {
   struct Place {
     http::Outlet* outlet = nullptr;
     std::unique_ptr<Stream> stream;
-    std::string user;
-    size_t share = 0;                // in shares_
+    Owner owner;
+    size_t share = 0;
+    bool is_woken = false;
     Instant due = Instant::never();  // as in due_
     bool waits_for_reader = false;
   };
@@ -63,10 +69,8 @@ class Streams {
   std::function<void(ConnId)> touch_;
   // Ordered, because simulations are repeatable.
   std::map<ConnId, Place> places_;
-  std::set<ConnId> woken_;
-  ConnId last_served_ = 0;  // if not all fitted into a turn, the next one goes on after it
+  RoundRobin<ConnId> woken_;
   std::set<std::pair<Instant, ConnId>> due_;
-  Shares shares_{limits::kStreamsMax};
   bool drains_ = false;
 };
 

@@ -44,7 +44,13 @@ Stream::Next WatchStream::turn(const Turn& turn, std::string& out) {
     out = format_->compacted(*compacted);
     return Next::kEnd;
   }
+  const Index before = watched_.seen;
   out = format_->next(watched_, log, store_.applied(), turn.room);
+  for (const Watch& watch : watched_.all) {
+    const ChangeList changes = log.of(watch.ns);
+    store_.meter().add(limits::kRedisFindWork +
+                       static_cast<Work>(changes.after(watched_.seen) - changes.after(before)));
+  }
   is_current_ = watched_.seen >= store_.applied();
   if (is_progress_due) out += format_->progress(watched_);
   return is_current_ ? Next::kWait : Next::kContinue;

@@ -34,7 +34,7 @@ class WatchStream final : public Stream, private Watches::Subscriber {
   std::unique_ptr<WatchFormat> format_;
   std::function<void()> on_lag_;
   Permit permit_;
-  const Store& store_;
+  const StateView& store_;
   Watches& shared_;
   SubscriptionId subscription_;
   Instant next_progress_;

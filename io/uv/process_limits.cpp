@@ -9,32 +9,29 @@
 namespace patronus::uv {
 namespace {
 
-constexpr size_t kWanted = limits::kClientSocketsMax + limits::kDescriptorsReserved;
-
 size_t count_of(rlim_t limit) { return limit == RLIM_INFINITY ? SIZE_MAX : static_cast<size_t>(limit); }
 
 }  // namespace
 
-DescriptorBudget descriptor_budget(size_t limit, bool serves_redis, bool serves_etcd) {
+// As many as shake hands may be newcomers, or about to close.
+size_t descriptors_for(size_t connections) {
+  return connections + 2 * limits::kTlsHandshakesMax + limits::kDescriptorsReserved;
+}
+
+DescriptorBudget descriptor_budget(size_t limit, size_t connections) {
   const size_t reserved = std::min(limits::kDescriptorsReserved, limit / 2);
   DescriptorBudget budget;
-  const size_t most = limits::kClientSocketsMax - (serves_redis ? 0 : limits::kRedisConnectionsMax) -
-                      (serves_etcd ? 0 : limits::kGrpcConnectionsMax);
-  budget.client_sockets = std::clamp<size_t>(limit - reserved, 10, most);
-  const size_t share = budget.client_sockets / (serves_redis && serves_etcd ? 7 : 6);
-  budget.redis = serves_redis ? share : 0;
-  budget.etcd = serves_etcd ? share : 0;
-  const size_t others = budget.client_sockets - budget.redis - budget.etcd;
-  budget.connections = others * 8 / 10;
-  budget.handshakes = others / 10;
+  budget.client_sockets = std::max<size_t>(std::min(limit, descriptors_for(connections)) - reserved, 10);
+  budget.handshakes = std::min(budget.client_sockets / 10, limits::kTlsHandshakesMax);
+  budget.connections = budget.client_sockets - 2 * budget.handshakes;
   return budget;
 }
 
-size_t raise_descriptor_limit() {
+size_t raise_descriptor_limit(size_t wanted) {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return descriptor_limit();
-  if (count_of(limit.rlim_cur) < kWanted) {
-    limit.rlim_cur = std::min<rlim_t>(kWanted, limit.rlim_max);
+  if (count_of(limit.rlim_cur) < wanted) {
+    limit.rlim_cur = std::min<rlim_t>(wanted, limit.rlim_max);
     (void)::setrlimit(RLIMIT_NOFILE, &limit);
   }
   return descriptor_limit();

@@ -81,10 +81,15 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.advertises_https = config.listen_https.has_value();
   options.settings = config.live;
   options.zone = config.zone;
+  options.clients.http.connections = config.http_connections;
+  options.clients.redis.connections = config.redis_connections;
+  options.clients.grpc.connections = config.etcd_connections;
+  options.clients.http_streams = config.http_streams;
+  options.clients.grpc_streams = config.etcd_streams;
   options.redis.version = options.version;
   options.redis.reads_are_stale = config.redis_reads_stale;
   options.redis.address = for_clients(config, config.listen_redis.value_or(Address{}));
-  if (config.listen_etcd) options.etcd.address = for_clients(config, *config.listen_etcd).text();
+  if (config.listen_etcd) options.etcd_address = for_clients(config, *config.listen_etcd).text();
   options.secrets = cluster_secrets_of(config);
   return options;
 }
@@ -134,8 +139,11 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
       loop_.get(), addresses.read(),
       [addresses](std::string text) mutable { addresses.write(std::move(text)); });
   streams_ = std::make_unique<TlsStreams>(loop_.get(), listener, *names_);
-  const DescriptorBudget descriptors = descriptor_budget(descriptor_limit(), config_.listen_redis.has_value(),
-                                                         config_.listen_etcd.has_value());
+  const size_t connections = config_.http_connections +
+                             (config_.listen_redis ? config_.redis_connections : 0) +
+                             (config_.listen_etcd ? config_.etcd_connections : 0);
+  const DescriptorBudget descriptors =
+      descriptor_budget(raise_descriptor_limit(descriptors_for(connections)), connections);
   streams_->limit_clients(descriptors.client_sockets, descriptors.handshakes);
   const wal::Recovered& recovered = directory_.recovered;
   writer_ =
@@ -161,8 +169,6 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   options.joins = std::move(certificates.joins);
   options.boot.has_database = database_ != nullptr;
   options.clients.connections = descriptors.connections;
-  options.redis.connections = descriptors.redis;
-  options.etcd.connections = descriptors.etcd;
   driver_ = std::make_unique<Driver>(std::move(options), ports);
   prober_ = std::make_unique<Prober>(
       loop_.get(), config_.live.values.probe_interval, [this] { return now(); }, *driver_,

@@ -83,12 +83,6 @@ class EffectBytes {
     out_.i64(result.staleness ? result.staleness->count() : -1);
     if (result.record) add(*result.record);
     out_.i64(result.lease_ms);
-    for (const ListItem& item : result.page.items) {
-      out_.bytes(item.key);
-      add(item.record);
-    }
-    out_.boolean(result.page.more);
-    out_.bytes(result.page.stopped_at);
     out_.u64(result.history.total);
     for (const LeaderChange& change : result.history.changes) out_.u64(change.index.value);
   }

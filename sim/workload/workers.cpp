@@ -18,6 +18,16 @@ bool is_redis_error(const model::Json& reply) {
   return reply.is<std::string>() && reply.to_str().starts_with('-');
 }
 
+// Much more work than their words suggest, and than a turn has in a world with low limits.
+std::vector<model::Words> greedy_commands() {
+  constexpr int kMembers = 24;
+  std::vector<model::Words> commands{{"MULTI"}, {"SADD", "heap"}};
+  for (int i = 0; i < kMembers; ++i) commands.back().push_back(std::to_string(i));
+  commands.insert(commands.end(), kMembers / 2, {"SUNIONSTORE", "heap", "heap"});
+  commands.insert(commands.end(), {{"DEL", "heap"}, {"EXEC"}});
+  return commands;
+}
+
 }  // namespace
 
 Worker::Worker(uint32_t index, const Profile& profile, Events& events, Tape& tape, Network& network,
@@ -40,6 +50,7 @@ void Worker::act() {
   if (token == nullptr || is_finishing_) return rest();
   token_ = *token;
   const auto ignore = [](const auto&) {};
+  if (index_ == kWorkers && tape_.chance(150)) return ask(greedy_commands(), ignore);
   const uint32_t lot = tape_.choose(20);
   // The first one never waits, so that the others get something.
   if (lot < 6) return index_ == 1 ? ask({{"RPUSH", kWorkerQueue, new_text()}}, ignore) : pop();

@@ -15,14 +15,6 @@ namespace patronus::sim {
 
 using namespace std::chrono_literals;
 
-namespace {
-
-// How long the host collects events before it flushes. So several events share a flush, as in one iteration
-// of the production event loop.
-constexpr Duration kTurn = 20us;
-
-}  // namespace
-
 Host::Host(HostId id, const Profile& profile, Events& events, Tape& tape, Network& network, Trace& trace,
            Observer observer, std::function<bool()> founded, Observer on_removed,
            SnapshotTerms& snapshot_terms)
@@ -112,6 +104,7 @@ void Host::start() {
   listens_etcd_ = true;
   timer_at_ = Instant::never();
   flush_due_ = false;
+  timed_work_ = turn_began_ = 0;
   snapshot_.reset();
   incoming_.reset();
   reading_ = SnapshotReading(1 + id_ % 3);
@@ -242,23 +235,6 @@ void Host::upgrade_if_needed() {
     if (process != process_ || !is_up()) return;
     end_process("is upgraded, since it can't decode the log");
     start();
-  });
-}
-
-void Host::after_step() {
-  observer_(*this);
-  upgrade_if_needed();
-  if (flush_due_) return;
-  flush_due_ = true;
-  events_.after(kTurn, [this, process = process_] {
-    if (process != process_ || !is_up()) return;
-    flush_due_ = false;
-    if (frozen_) {
-      while_frozen_.emplace_back([this, process] { run(process, [](Driver&) {}); });
-      return;
-    }
-    driver_->flush();
-    observer_(*this);
   });
 }
 

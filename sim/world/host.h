@@ -28,6 +28,10 @@
 
 namespace patronus::sim {
 
+// How long the host collects events before it flushes. So several events share a flush, as in one iteration
+// of the production event loop.
+inline constexpr Duration kTurn = std::chrono::microseconds(20);
+
 // Largest error of a skewed wall clock, in either direction.
 inline constexpr int64_t kWallSkewMaxMs = 120'000;
 inline int64_t draw_wall_skew(Track& tape) {
@@ -183,6 +187,8 @@ class Host final : private Ports {
   // This process lost its database, and it hasn't been filled again.
   bool has_damaged_database() const { return database_is_damaged_; }
   bool has_full_disk() const { return disk_is_full_; }
+  // The most work between two flushes since the last call.
+  Work take_longest_turn() { return std::exchange(longest_turn_, 0); }
   bool is_frozen() const { return frozen_; }
   uint32_t boots() const { return boots_; }
   // The newest protocol version that has run here. The node can't read commands of later versions.
@@ -313,7 +319,9 @@ class Host final : private Ports {
     after_step();
   }
   void run_after_thaw(uint64_t process, std::function<void(Driver&)> what);
+  // host_turns.cpp
   void after_step();
+  void end_turn_after(Duration time);
   // Starts the next version if the one that runs can't decode the log, as the node asks its operator to do.
   void upgrade_if_needed();
   void end_process(const char* how);
@@ -388,6 +396,9 @@ class Host final : private Ports {
   uint64_t timer_ = 0;
   Instant timer_at_ = Instant::never();
   bool flush_due_ = false;
+  Work timed_work_ = 0;  // the meter up to which time has passed
+  Work turn_began_ = 0;
+  Work longest_turn_ = 0;
   bool listens_http_ = true;
   bool listens_peer_ = true;
   bool listens_redis_ = true;

@@ -77,7 +77,7 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.boot.entries = recovered.entries;
   options.version = "sim";
   options.redis.version = options.version;
-  if (profile_.generates) options.etcd.address = name_of_host(id_) + ":2379";
+  if (profile_.generates) options.etcd_address = name_of_host(id_) + ":2379";
   if (profile_.by_name) options.peers_name = name_of_nodes();
   options.boot.founding_by_name = profile_.by_name;
   for (HostId peer = 0; peer < configured && !profile_.by_name; ++peer) {

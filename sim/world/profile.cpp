@@ -43,6 +43,7 @@ void draw_ceilings(Track& tape, Ceilings& ceilings) {
   set(Ceiling::kChangeLogBytes, 1'000 + tape.choose(30'000));
   set(Ceiling::kAdmittedWork, 2'000 + tape.choose(10'000));
   set(Ceiling::kFirstAllowance, 1 + tape.choose(300));
+  set(Ceiling::kTurnWork, 500 + tape.choose(4'000));
   set(Ceiling::kUsersPage, 1 + tape.choose(5));
   // As many as a simulated node reads of a snapshot at a time, at most (Host::reading_).
   set(Ceiling::kStagedPieceRows, 3);

@@ -47,6 +47,7 @@ struct Profile {
   // Largest size of clients' values; 0: as short as possible.
   size_t value_bytes = 0;
   Ceilings ceilings{};
+  Duration work_time = std::chrono::nanoseconds(25);  // for each step of counted work
 
   // Fault families.
   bool partitions = false;

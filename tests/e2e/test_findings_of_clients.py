@@ -99,7 +99,8 @@ class Findings(Ctl):
                 sockets.enter_context(socket.create_connection(("127.0.0.1", node.port), 10))
             found = seen.wait("impaired", node)
             self.assertIn("its component clients fails", found["text"])
-            self.assertIn("close connections that aren't needed", found["remedy"])
+            self.assertIn("LimitNOFILE=); most is held by a client at 127.0.0.1", found["text"])
+            self.assertIn("raise the limit", found["remedy"])
         seen.wait_gone("impaired", node)
 
     def wait_for_a_vote(self, seen: Examined) -> None:

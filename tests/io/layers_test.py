@@ -11,9 +11,10 @@ from typing import Iterator
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 # Folders and files that serve clients' keys, and what they leave to the gateway.
-BEHIND_GATEWAY = re.compile(r"io/(redis/|etcd/|http/server/|streams/|api/(keys|key_json|batches|leases|locks|watch)\.)")
+BEHIND_GATEWAY = re.compile(r"io/(calls/|redis/|etcd/|http/server/|streams/|api/(keys|key_json|batches|leases|locks|watch)\.)")
 GATEWAYS_OWN = {
     "sees the node": re.compile(r'"core/node/node\.h"|\bNode[&*]|(node|services)_?\.node\b'),
+    "sees more than a view of the state": re.compile(r'"core/state/store\.h"|\bStore[&*]'),
     "judges a caller's rights": re.compile(r"(\.|->)namespaces\b|\bapi_token\("),
     "names a write's authority": re.compile(r"\bAuthority\{"),
 }

@@ -7,10 +7,14 @@
 
 #include "core/base/ceiling.h"
 #include "core/base/hash.h"
+#include "core/base/mutant.h"
 #include "core/state/store.h"
 
 namespace patronus {
 namespace {
+
+// They are also sent to the other nodes, and written to disks.
+constexpr size_t kLoggedBytesPerWork = 2;
 
 // All ranges of a batch share one limit of keys.
 Work work_of_batch(const BatchOp& batch) {
@@ -51,8 +55,10 @@ Work work_of_commands(const RedisOp& op, protocol::Version version) {
 }  // namespace
 
 Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
-  const Work entry = limits::kRequestWork + work_of_bytes(bytes);
+  const Work entry = limits::kRequestWork + bytes / kLoggedBytesPerWork;
   if (const auto* commands = std::get_if<RedisOp>(&op)) return entry + work_of_commands(*commands, version);
+  if (std::holds_alternative<TableOp>(op))
+    return entry + limits::kChangedRowWork + bytes * limits::kParsedByteWork;
   const std::string* ns = namespace_of(op);
   if (ns == nullptr || is_system_namespace(*ns)) return 0;
   if (const auto* batch = std::get_if<BatchOp>(&op)) return entry + work_of_batch(*batch);
@@ -74,7 +80,8 @@ uint32_t allowance_for(size_t words, size_t bytes, int short_entries, protocol::
 }
 
 bool fits_beside(Work under_way, Work more) {
-  return under_way == 0 || under_way + more <= CEILING(kAdmittedWork, limits::kAdmittedWorkMax);
+  return under_way == 0 || under_way + more <= CEILING(kAdmittedWork, limits::kAdmittedWorkMax) ||
+         MUTANT(kAdmitEverything);
 }
 
 }  // namespace patronus

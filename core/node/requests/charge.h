@@ -17,8 +17,8 @@ struct Charge {
   Work work = 0;             // 0: the write belongs to the reserve
 };
 
-// The most that an operation on clients' keys can take; `bytes` is its size. 0 for all others, such as
-// logins, leases and administration: they are the reserve, and don't wait behind writes of keys.
+// The most that an operation on clients' keys or on tables can take; `bytes` is its size. 0 for all others,
+// such as logins, leases and administration: they are the reserve, and don't wait behind writes of keys.
 [[nodiscard]] Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version);
 // The system's own writes belong to the reserve too.
 [[nodiscard]] Charge charge_of(const Command& command, size_t bytes, const Store& store);

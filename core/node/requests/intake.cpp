@@ -1,10 +1,19 @@
 #include "core/node/requests/intake.h"
+#include "core/base/mutant.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace patronus {
 namespace {
+
+// For so long after two applications have written, the log counts as shared.
+constexpr Duration kSharedPeriod = std::chrono::seconds(1);
+// An application may then have this much under way, or a step for each such time that a commit takes.
+constexpr Work kSharedWorkMin = 64'000;
+constexpr Duration kSharedStepTime = std::chrono::nanoseconds(16);
+// The least that a write counts there: it is also parsed, sent to other nodes and answered.
+constexpr Work kSharedWriteWork = 2'000;
 
 std::pair<Incarnation, uint64_t> name_of_write(const Blob& command) {
   const Origin origin = decode_origin(command.view()).value_or(Origin{});
@@ -29,6 +38,13 @@ void Intake::follow_term() {
   origins_.clear();
   admitted_.clear();
   admitted_work_ = 0;
+  under_way_.clear();
+}
+
+bool Intake::has_its_part(Instant now, uint64_t application) const {
+  const auto own = under_way_.find(application);
+  return own != under_way_.end() && now < shared_until_ && !MUTANT(kAdmitEverything) &&
+         own->second >= std::max(kSharedWorkMin, static_cast<Work>(fastest_commit_ / kSharedStepTime));
 }
 
 Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& out) {
@@ -36,7 +52,11 @@ Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& o
     return raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()));
   follow_term();
   if (raft_.is_transferring()) return Proposed::kTransferring;
-  if (queues_.empty() && fits_beside(admitted_work_, charge.work)) return append(now, command, charge, out);
+  const uint64_t before = std::exchange(last_application_, charge.application);
+  if (before != 0 && before != charge.application) shared_until_ = now.mono + kSharedPeriod;
+  if (queues_.empty() && fits_beside(admitted_work_, charge.work) &&
+      !has_its_part(now.mono, charge.application))
+    return append(now, command, charge, out);
   Queue& queue = queues_[charge.application];
   if (queue.writes.empty()) queue.served = clock_;
   if (queue.bytes >= limits::kProposalsUncommittedBytesMax) return Proposed::kBusy;
@@ -50,15 +70,27 @@ Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& o
 Proposed Intake::append(Now now, const Blob& command, Charge charge, Effects& out) {
   const Proposed proposed = raft_.propose(now, EntryKind::kCommand, command, out, false);
   if (proposed != Proposed::kAccepted) return proposed;
-  admitted_.push_back({raft_.log().last_index(), charge});
+  const Work part = now.mono < shared_until_ ? std::max(charge.work, kSharedWriteWork) : 0;
+  if (part > 0) under_way_[charge.application] += part;
+  admitted_.push_back({raft_.log().last_index(), charge, now.mono, part});
   admitted_work_ += charge.work;
   return proposed;
 }
 
-void Intake::applied(Index index, Work work) {
+void Intake::applied(Instant now, Index index, Work work) {
   if (admitted_.empty() || admitted_.front().index != index) return;
-  const Charge charge = admitted_.front().charge;
+  const auto [own_index, charge, since, part] = admitted_.front();
   admitted_.pop_front();
+  if (part > 0) {
+    const auto own = under_way_.find(charge.application);
+    own->second -= part;
+    if (own->second == 0) under_way_.erase(own);
+  }
+  fastest_since_ = std::min(fastest_since_, now - since);
+  if (now >= period_ends_) {
+    fastest_commit_ = std::exchange(fastest_since_, now - since);
+    period_ends_ = now + kSharedPeriod;
+  }
   admitted_work_ -= charge.work;
   const auto at = queues_.find(charge.application);
   if (at != queues_.end() && work > charge.work) at->second.served += work - charge.work;
@@ -68,11 +100,12 @@ void Intake::step(Now now, Effects& out) {
   if (queues_.empty()) return;
   follow_term();
   while (!queues_.empty()) {
-    const auto next =
-        std::ranges::min_element(queues_, {}, [](const auto& one) { return one.second.next_ends(); });
+    const auto next = std::ranges::min_element(queues_, {}, [&](const auto& one) {
+      return std::pair(has_its_part(now.mono, one.first), one.second.next_ends());
+    });
     auto& [application, queue] = *next;
     const Waiting& write = queue.writes.front();
-    if (!fits_beside(admitted_work_, write.work)) return;
+    if (!fits_beside(admitted_work_, write.work) || has_its_part(now.mono, application)) return;
     const Proposed proposed = append(now, write.command, {application, write.work}, out);
     if (proposed != Proposed::kAccepted && proposed != Proposed::kFull) return;
     queue.served += write.work;

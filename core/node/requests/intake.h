@@ -1,6 +1,9 @@
 // The way of writes into a leader's log. What is in the log delays everybody, so the leader bounds the work
 // that it has appended and not applied. Further writes wait here, and applications get equal parts of the
 // work (self-clocked fair queueing: Golestani, 1994).
+//
+// While several applications write, each may only have about as much under way as a node can do during one
+// commit. More would add little throughput, and the others would wait behind it.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +28,7 @@ class Intake {
   [[nodiscard]] Proposed propose(Now now, const Blob& command, Charge charge, Effects& out);
   // The entry has really taken so much. What exceeds its charge is charged too. Nothing is refunded, or cheap
   // writes with high charges could keep a large one out for long.
-  void applied(Index index, Work work);
+  void applied(Instant now, Index index, Work work);
   // Appends the writes for which there is room.
   void step(Now now, Effects& out);
   // True if a write with the same origin waits.
@@ -49,9 +52,12 @@ class Intake {
   struct Admitted {
     Index index;
     Charge charge;
+    Instant at;
+    Work part = 0;  // in under_way_
   };
 
   void follow_term();
+  [[nodiscard]] bool has_its_part(Instant now, uint64_t application) const;
   [[nodiscard]] Proposed append(Now now, const Blob& command, Charge charge, Effects& out);
 
   Raft& raft_;
@@ -62,6 +68,12 @@ class Intake {
   uint64_t last_number_ = 0;
   std::deque<Admitted> admitted_;
   Work admitted_work_ = 0;
+  std::map<uint64_t, Work> under_way_;  // by application, while the log is shared
+  uint64_t last_application_ = 0;
+  Instant shared_until_;
+  Duration fastest_commit_{};  // of the last period
+  Duration fastest_since_{};
+  Instant period_ends_;
 };
 
 }  // namespace patronus

@@ -22,7 +22,7 @@ struct GetQuery {
 struct HistoryQuery {};
 // Only waits until `min_revision` is applied.
 struct ReachedQuery {};
-using Query = std::variant<GetQuery, ListQuery, HistoryQuery, ReachedQuery>;
+using Query = std::variant<GetQuery, HistoryQuery, ReachedQuery>;
 
 enum class ReadFailure : uint8_t { kNoLeader, kTimeout, kBusy, kRevisionNotReached, kTooStale };
 
@@ -34,7 +34,6 @@ struct ReadResult {
   std::optional<Duration> staleness;
   std::optional<Record> record;
   int64_t lease_ms = 0;  // the cluster's lease time, by which the record may expire
-  ListPage page;
   History history;
 };
 

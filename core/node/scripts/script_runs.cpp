@@ -10,6 +10,7 @@ namespace patronus {
 namespace {
 
 constexpr Duration kJobTime = std::chrono::milliseconds(250);
+constexpr Work kExchangeWork = 400;  // for a message from a process, and its answer
 constexpr std::string_view kProcessEnded = "ERR the process that ran the script has ended; nothing was done";
 
 std::string readers_of(const std::string& application) { return "the readers of " + application; }
@@ -93,6 +94,7 @@ void ScriptRuns::on_said(Now now, const ScriptSaid& said, Effects& out) {
   follow_term(out);
   Process* process = process_numbered(said.process);
   if (process == nullptr) return;
+  store_.meter().add(kExchangeWork + work_of_bytes(said.message.size()));
   std::optional<scripts::FromProcess> message = deserialized<scripts::FromProcess>(said.message);
   if (!message || !process->is_busy()) return end_process(now, *process, kProcessEnded, out);
   scripts::Lane& lane = lanes_.at(process->application);

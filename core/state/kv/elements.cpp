@@ -31,6 +31,11 @@ const Collection& Elements::of(uint64_t id) const {
   return held == all_.end() ? kEmpty : held->second.collection;
 }
 
+uint64_t Elements::content_of(uint64_t id) const {
+  const auto held = all_.find(id);
+  return held == all_.end() ? 0 : held->second.content;
+}
+
 void Elements::refer(uint64_t id, ValueType type, bool adds) {
   const auto held = all_.try_emplace(id).first;
   held->second.keys = adds ? held->second.keys + 1 : held->second.keys - 1;
@@ -56,6 +61,7 @@ Collection Elements::exchange(uint64_t id, Collection after, WorkMeter& meter) {
                key.resize(kElementPrefixBytes);
                if (made || !MUTANT(kForgetErasedElement)) changes_.touch(key.append(name), *this);
                hash_ += element_hash(id, name, made) - element_hash(id, name, old);
+               held->second.content += element_hash(0, name, made) - element_hash(0, name, old);
                ++changed_;
                meter.add(limits::kChangedElementWork +
                          work_of_bytes(old.value_or("").size() + made.value_or("").size()));
@@ -105,6 +111,7 @@ std::optional<std::string> Elements::load_row(std::string_view key, std::string_
   if (name.collection == 0 || value.size() > limits::kEntryBytesMax) return kFault;
   hash_ += element_hash(name.collection, name.name, value);
   const auto held = all_.try_emplace(name.collection).first;
+  held->second.content += element_hash(0, name.name, value);
   Collection unkept;
   if (!(how.keeps_rows ? held->second.collection : unkept).add_row(held->second.type, {name.name, value}))
     return kFault;

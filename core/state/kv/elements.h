@@ -31,6 +31,8 @@ class Elements : public CustomComponent {
 
   // An empty one if there is none.
   [[nodiscard]] const Collection& of(uint64_t id) const;
+  // A hash of its elements that is the same for any id. It only decides whether a restore keeps revisions.
+  [[nodiscard]] uint64_t content_of(uint64_t id) const;
   // No collection has this id or a higher one.
   [[nodiscard]] uint64_t next_id() const { return all_.empty() ? 1 : all_.rbegin()->first + 1; }
   [[nodiscard]] bool has_garbage() const { return !garbage_.empty(); }
@@ -54,9 +56,13 @@ class Elements : public CustomComponent {
                                                     const Loading& how);
 
  private:
+  friend class NextKeys;
+  friend class RetiredKeys;
+
   struct Held {
     Collection collection;
     size_t keys = 0;
+    uint64_t content = 0;
     ValueType type = ValueType::kBytes;
   };
   using All = std::map<uint64_t, Held>;

@@ -72,7 +72,19 @@ KeyView view_of(std::string_view key, const Record& record) {
           record.lease, record.create_revision, record.mod_revision, record.version};
 }
 
-Item::Item(const KeyView& content) {
+KeyView Moment::relative(KeyView one) const {
+  if (one.create_revision == revision) one.create_revision = {};
+  if (one.expires_lease_ms != 0) one.expires_lease_ms -= lease_ms;
+  one.mod_revision = {};
+  return one;
+}
+
+Item::Item(const KeyView& content, std::shared_ptr<const Moment> shared)
+    : Item(shared->relative(content), true) {
+  std::construct_at(moment(), std::move(shared));
+}
+
+Item::Item(const KeyView& content, bool has_moment) {
   PATRONUS_ASSERT(content.key.size() <= limits::kWideKeyBytesMax, "decoders limit keys");
   const bool is_large = content.value.size() > kInlineBytesMax;
   const std::string_view small = is_large ? std::string_view() : content.stored();
@@ -92,9 +104,12 @@ Item::Item(const KeyView& content) {
   size_t size = key_at;
   for (const std::string_view part : parts) size += part.size();
 
-  char* bytes = static_cast<char*>(::operator new(size));
+  const size_t head_at = has_moment ? sizeof(SharedMoment) : 0;
+  char* bytes = static_cast<char*>(::operator new(head_at + size)) + head_at;
   head_ = std::construct_at(reinterpret_cast<Head*>(bytes), Head{1, static_cast<uint16_t>(content.key.size()),
-                                                                 static_cast<uint8_t>(key_at), content.type});
+                                                                 static_cast<uint8_t>(key_at), 0, 0});
+  head_->type = static_cast<uint8_t>(content.type) & 0x7fU;
+  if (has_moment) head_->has_moment = 1;
   if (is_large) std::construct_at(large(), Large{content.own_value(), content.value_hash()});
   bytes += key_at;
   for (const std::string_view part : parts) bytes = std::ranges::copy(part, bytes).out;
@@ -117,16 +132,16 @@ void Item::pack(const std::vector<Item*>& items) {
     return (key_at + content.size() + alignof(Packed) - 1) / alignof(Packed) * alignof(Packed);
   };
   size_t size = 0;
-  for (const Item* item : items) size += item->large() == nullptr ? room_for(item->content()) : 0;
+  for (const Item* item : items) size += item->can_be_packed() ? room_for(item->content()) : 0;
   if (size == 0) return;
   size_t* alive = std::construct_at(static_cast<size_t*>(::operator new(sizeof(size_t) + size)), 0);
   char* bytes = reinterpret_cast<char*>(alive + 1);
   for (Item* item : items) {
-    if (item->large() != nullptr) continue;
+    if (!item->can_be_packed()) continue;
     const std::string_view content = item->content();
     Item copy;
     copy.head_ = std::construct_at(reinterpret_cast<Head*>(bytes),
-                                   Head{1, item->head_->key_size, key_at, item->head_->type});
+                                   Head{1, item->head_->key_size, key_at, item->head_->type, 0});
     std::construct_at(reinterpret_cast<Packed*>(copy.head_ + 1), Packed{alive});
     std::ranges::copy(content, bytes + key_at);
     bytes += room_for(content);
@@ -142,22 +157,30 @@ void Item::destroy() {
     return;
   }
   if (Large* own = large()) std::destroy_at(own);
-  ::operator delete(head_);
+  if (head_->has_moment == 0) return ::operator delete(head_);
+  std::destroy_at(moment());
+  ::operator delete(moment());
 }
 
 int64_t Item::expires_lease_ms() const {
   const char* at = key().data() + head_->key_size;
-  return static_cast<int64_t>(take_number(at));
+  const auto stored = static_cast<int64_t>(take_number(at));
+  return stored != 0 && head_->has_moment != 0 ? stored + (*moment())->lease_ms : stored;
 }
 
 KeyView Item::view() const {
   KeyView view{key()};
   const char* at = view.key.data() + view.key.size();
-  view.type = head_->type;
+  view.type = static_cast<ValueType>(head_->type);
   view.expires_lease_ms = static_cast<int64_t>(take_number(at));
   view.lease = LeaseId{take_number(at)};
   view.mod_revision = Index{take_number(at)};
   view.create_revision = Index{view.mod_revision.value - take_number(at)};
+  if (head_->has_moment != 0) {
+    view.mod_revision = (*moment())->revision;
+    if (!view.create_revision) view.create_revision = view.mod_revision;
+    if (view.expires_lease_ms != 0) view.expires_lease_ms += (*moment())->lease_ms;
+  }
   view.version = take_number(at);
   const size_t type = take_number(at);
   const size_t small = take_number(at);

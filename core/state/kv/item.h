@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -56,6 +57,20 @@ struct KeyView {
 // Valid as long as both.
 [[nodiscard]] KeyView view_of(std::string_view key, const Record& record);
 
+// When the keys of a restore take effect.
+struct Moment {
+  Index revision;
+  int64_t lease_ms = 0;
+
+  // Of a key that was written then: what doesn't depend on when that is. Its revision becomes 0.
+  [[nodiscard]] KeyView relative(KeyView one) const;
+  void serialize(auto& ar) {
+    ar(revision);
+    ar.check(static_cast<bool>(revision));
+    ar.time(lease_ms);
+  }
+};
+
 // Copies share the allocation, and must stay on one thread.
 class Item {
  public:
@@ -63,7 +78,9 @@ class Item {
   static constexpr size_t kInlineBytesMax = 512;
 
   Item() = default;
-  explicit Item(const KeyView& content);
+  explicit Item(const KeyView& content) : Item(content, false) {}
+  // For a key that is written at that moment. If the moment is changed, its revisions and expiry follow.
+  Item(const KeyView& content, std::shared_ptr<const Moment> shared);
   Item(const Item& other) : head_(other.head_) {
     if (head_ != nullptr) ++head_->holders;
   }
@@ -94,8 +111,10 @@ class Item {
     uint32_t holders;
     uint16_t key_size;
     uint8_t key_at;  // from the beginning
-    ValueType type;
+    uint8_t type : 7;
+    uint8_t has_moment : 1;  // a SharedMoment comes before the head
   };
+  using SharedMoment = std::shared_ptr<const Moment>;
   struct Large {
     Blob value;
     uint64_t hash = 0;
@@ -104,6 +123,9 @@ class Item {
     size_t* alive;  // how many of the allocation's items are; it begins with this number
   };
 
+  Item(const KeyView& content, bool has_moment);
+  [[nodiscard]] SharedMoment* moment() const { return reinterpret_cast<SharedMoment*>(head_) - 1; }
+  [[nodiscard]] bool can_be_packed() const { return large() == nullptr && head_->has_moment == 0; }
   // Null if the value is small.
   [[nodiscard]] Large* large() const;
   // From the key to the end of a small value.

@@ -55,10 +55,16 @@ inline KeyName key_name(std::string_view row_key) {
   return {row_key.substr(1, separator - 1), row_key.substr(separator + 1)};
 }
 
+// The row without a namespace has the Moment of the last restore. It comes before all keys, whose hash needs
+// it.
+[[nodiscard]] inline bool is_moment_row(std::string_view row_key) {
+  return static_cast<RowKind>(row_key.front()) == RowKind::kKey && row_key.substr(1) == kKeySeparator;
+}
+
 // Of either kind, or the row of a clearing.
 [[nodiscard]] inline bool is_key_row(std::string_view row_key) {
   const auto kind = static_cast<RowKind>(row_key.front());
-  return kind == RowKind::kKey || kind == RowKind::kLongKey;
+  return (kind == RowKind::kKey && !is_moment_row(row_key)) || kind == RowKind::kLongKey;
 }
 [[nodiscard]] RowValue encode_key_row(const KeyView& one);
 // For both kinds of rows. nullopt if it is no row of a key. The view is valid as long as the bytes.

@@ -124,6 +124,7 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
   // The mark knows nothing of copies to the database.
   const bool is_touched = old.mod_revision >= touched_from_ && !decides_access(ns);
   if (!is_touched && (after || !MUTANT(kForgetErasedRow))) touch(ns, key);
+  if (changed_ && (before || after)) changed_->push_back({std::string(ns), after ? after : before});
   if (before && after) {
     items.replace(position, after);
   } else if (before) {
@@ -153,10 +154,15 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
   return before;
 }
 
+uint64_t Keys::hash_in(std::string_view ns, const KeyView& one) {
+  if (one.mod_revision != restored_.revision || is_system_namespace(ns)) return hash_of(ns, one, scratch_);
+  return hash_of(ns, restored_.relative(one), scratch_);
+}
+
 void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one, bool adds) {
   auto& [ns, keys] = *space;
   const size_t cost = cost_of(one);
-  adjust(hash_, hash_of(ns, one, scratch_), adds);
+  adjust(hash_, hash_in(ns, one), adds);
   adjust(bytes_, cost, adds);
   adjust(keys.bytes, cost, adds);
   adjust<size_t>(count_, 1, adds);
@@ -196,6 +202,7 @@ void Keys::set_clearing(std::string_view ns, const Clearing& clearing, const std
   const auto space = make_space(ns);
   Space& keys = space->second;
   if (!keys.clearing || keys.clearing->revision != clearing.revision) {
+    if (changed_) changed_->push_back({std::string(ns), {}});
     cleared_count_ += keys.count();
     keys.cleared_count = keys.items.size();
     keys.cleared_bytes = keys.bytes;

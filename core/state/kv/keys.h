@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/hash.h"
 #include "core/base/work.h"
 #include "core/raft/entry.h"
 #include "core/state/component.h"
@@ -75,6 +76,7 @@ class LongKeys : public CustomComponent {
 
  private:
   friend class Keys;
+  friend class RetiredKeys;
   std::map<std::string, Item, std::less<>> items_;  // by the row's key
 };
 
@@ -129,7 +131,9 @@ class Keys : public CustomComponent {
   uint64_t evicted(std::string_view ns) const;
 
   size_t quota_bytes() const { return bytes_; }
-  uint64_t hash() const { return hash_ + elements_.hash(); }
+  uint64_t hash() const {
+    return hash_ + elements_.hash() + (restored_.revision ? hash64(serialized(restored_)) : 0);
+  }
 
   // Rows (keys_rows.cpp).
   std::optional<RowValue> row(std::string_view key) const;
@@ -144,7 +148,15 @@ class Keys : public CustomComponent {
   bool has_access_changes() const { return access_feed_ && access_feed_->has_changes(); }
 
  private:
+  friend class NextKeys;
+  friend class RetiredKeys;
   friend class Transaction;
+
+  // A key as it was or is; without an item, all keys of the namespace.
+  struct Changed {
+    std::string ns;
+    Item item;
+  };
 
   // Gives the key this content in the entry `at`, or removes it if `after` is empty. Returns what it had.
   Item exchange(std::string_view ns, std::string_view key, Item after, Index at);
@@ -160,6 +172,8 @@ class Keys : public CustomComponent {
   Spaces::iterator make_space(std::string_view ns);
   // Adds a key to everything that is derived from the keys but `expiring`, or takes it out.
   void count_in(Spaces::iterator space, const Item& item, const KeyView& one, bool adds);
+  // That of a key which the last restore has written is relative to it, so it is known in advance.
+  uint64_t hash_in(std::string_view ns, const KeyView& one);
   void follow_system_key(std::string_view ns, const KeyView& one, bool adds);
   void store_clearing(Spaces::iterator space, std::optional<Clearing> clearing);
   // Updates due_, and removes a namespace that has nothing left.
@@ -181,6 +195,9 @@ class Keys : public CustomComponent {
   size_t expiring_count_ = 0;
   int64_t lease_ms_ = 1;
   uint64_t hash_ = 0;
+  Moment restored_;                              // from protocol::kPreparedRestores on
+  std::optional<std::vector<Changed>> changed_;  // while NextKeys follow these
+  bool is_copied_ = true;                        // false for those, since no checkpoint has them
   // Keys with this mod_revision or a later one were touched while Changes::mark() was `mark_`.
   uint64_t mark_ = 0;
   Index touched_from_;

@@ -1,4 +1,5 @@
-// Replaces the keys by those of a snapshot.
+// Replaces the keys by those of a snapshot, all in one entry, as clusters below protocol::kPreparedRestores
+// do.
 #include <algorithm>
 #include <map>
 #include <string>

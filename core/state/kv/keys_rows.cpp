@@ -45,6 +45,7 @@ bool Keys::is_row_taken(std::string_view ns, std::string_view key) const {
 }
 
 void Keys::touch(std::string_view ns, std::string_view key) {
+  if (!is_copied_) return;
   name_row(ns, key, scratch_);
   if (is_long_key(key)) return long_keys_.changes().touch(scratch_, long_keys_);
   changes_.touch(scratch_, *this);
@@ -59,6 +60,7 @@ void Keys::store_clearing(Spaces::iterator space, std::optional<Clearing> cleari
 }
 
 std::optional<RowValue> Keys::row(std::string_view key) const {
+  if (is_moment_row(key)) return row_value(restored_);
   const KeyName name = key_name(key);
   if (name.key.empty()) {
     const std::optional<Clearing>& clearing = space(name.ns).clearing;
@@ -69,6 +71,7 @@ std::optional<RowValue> Keys::row(std::string_view key) const {
 }
 
 std::optional<std::string> Keys::key_after(std::string_view key) const {
+  if (key.empty() && restored_.revision) return row_key(RowKind::kKey, kKeySeparator);
   const KeyName name = key_name(key);
   std::string next;
   for (auto space = spaces_.lower_bound(name.ns); space != spaces_.end(); ++space) {
@@ -86,6 +89,11 @@ std::optional<std::string> Keys::key_after(std::string_view key) const {
 
 std::optional<std::string> Keys::load_row(std::string_view key, std::string_view value, const Loading& how) {
   if (Elements::kRows.has(static_cast<RowKind>(key.front()))) return elements_.load_row(key, value, how);
+  if (is_moment_row(key)) {
+    restored_ = deserialized<Moment>(value).value_or(Moment{});
+    if (restored_.revision && restored_.revision <= how.applied) return std::nullopt;
+    return "the time of the last restore makes no sense";
+  }
   const std::string_view ns = key_name(key).ns;
   if (is_clearing_row(key)) {
     std::optional<Clearing> clearing = deserialized<Clearing>(value);
@@ -98,7 +106,7 @@ std::optional<std::string> Keys::load_row(std::string_view key, std::string_view
   const std::optional<KeyView> one = decode_key_row(key, value);
   if (!one || !is_sane(ns, *one, how.applied) || stored_namespace_fault(ns)) return "a key makes no sense";
   if (!how.keeps_rows) {
-    hash_ += hash_of(ns, *one, scratch_);
+    hash_ += hash_in(ns, *one);
     if (one->is_collection()) elements_.refer(CollectionHead::of(one->head).id, one->type, true);
     return std::nullopt;
   }

@@ -73,6 +73,7 @@ std::vector<std::string> Leases::keys_of(LeaseId id, std::string_view ns, size_t
   for (auto at = keys_.attachments().lower_bound({id, ns, ""}); at != keys_.attachments().end(); ++at) {
     const KeyView one = at->item.view();
     if (one.lease != id || at->ns != ns || names.size() == count_max) break;
+    keys_.meter().add(limits::kLookedKeyWork);
     if (!space.is_cleared(one)) names.emplace_back(one.key);
   }
   return names;
@@ -111,6 +112,7 @@ std::optional<KeyView> Leases::first_place(std::string_view lock) const {
   std::optional<KeyView> first;
   for (auto at = places.items.lower_bound(prefix); at != places.items.end() && at->key().starts_with(prefix);
        ++at) {
+    keys_.meter().add(limits::kRedisFindWork);
     if (!keys_.is_visible(places, at->view())) continue;
     first = at->view();
     if (!MUTANT(kLastWaiterFirst) || first->expires_lease_ms == 0) break;
@@ -157,6 +159,7 @@ std::vector<LockView> Leases::locks(std::string_view ns, std::string_view after,
     for (; first && at != places.items.end() && at->key().starts_with(places_of_it) &&
            lock.waiting < limits::kLockWaitersShown;
          ++at) {
+      keys_.meter().add(limits::kRedisFindWork);
       if (at->key() != first->key && keys_.is_visible(places, at->view())) ++lock.waiting;
     }
     at = behind(lock.name);

@@ -111,6 +111,13 @@ class SortedList {
     }
     return element;
   }
+  // Removes the last few elements, and returns how many. It must not be empty.
+  size_t drop_some() {
+    const size_t count = leaves_.back().size();
+    leaves_.pop_back();
+    size_ -= count;
+    return count;
+  }
 
  private:
   static auto nth(auto& all, size_t number) { return all.begin() + static_cast<std::ptrdiff_t>(number); }

@@ -168,18 +168,31 @@ size_t Transaction::evict(std::string_view ns, size_t bytes, size_t count_max) {
   return chosen.size();
 }
 
+void Transaction::end_history(std::string_view ns) {
+  const ChangeList changes = log_.of(ns);
+  keys_.meter().add(static_cast<Work>(changes.end() - changes.after(Index{})) * limits::kLookedKeyWork);
+  log_.end(ns, terms_.at, keys_.registry());
+}
+
+bool Transaction::compact(std::string_view ns, Index oldest) {
+  const ChangeList changes = log_.of(ns);
+  keys_.meter().add(static_cast<Work>(changes.after(oldest) - changes.after(Index{})) *
+                    limits::kLookedKeyWork);
+  return log_.compact(ns, oldest, terms_.at, keys_.registry());
+}
+
 void Transaction::clear(std::string_view ns) {
   PATRONUS_ASSERT(steps_.empty(), "the history ends after all earlier changes");
   if (keys_.count(ns) == 0) return;
   keys_.set_clearing(ns, {terms_.at, ""});
-  log_.end(ns, terms_.at, keys_.registry());
+  end_history(ns);
 }
 
 void Transaction::clear_earlier(std::string_view ns, const std::vector<KeyView>& later) {
   PATRONUS_ASSERT(steps_.empty(), "the history ends after all earlier changes");
   if (keys_.count(ns) == later.size()) return;
   keys_.set_clearing(ns, {terms_.at.prev(), ""}, later);
-  log_.end(ns, terms_.at, keys_.registry());
+  end_history(ns);
 }
 
 void Transaction::sweep(std::string_view ns, size_t count_max) {

@@ -86,9 +86,7 @@ class Transaction {
   // The same for the keys of earlier entries. `later` has all that this entry has written there.
   void clear_earlier(std::string_view ns, const std::vector<KeyView>& later);
   // As ChangeLog::compact().
-  [[nodiscard]] bool compact(std::string_view ns, Index oldest) {
-    return log_.compact(ns, oldest, terms_.at, keys_.registry());
-  }
+  [[nodiscard]] bool compact(std::string_view ns, Index oldest);
   // Removes at most so many elements of collections that no key names. Each commit removes some too.
   void reap(size_t count_max);
   // Removes keys of a namespace that is being cleared; it looks at no more than `count_max`.
@@ -108,6 +106,7 @@ class Transaction {
     std::string_view event = {};  // for subscribers, if no command has told them
   };
 
+  void end_history(std::string_view ns);
   // Evicts. Returns the refusal if the changes still don't fit.
   [[nodiscard]] std::optional<WriteResult> make_room(std::string_view ns, Share share);
 

@@ -420,4 +420,16 @@ void Tree::diff(const Tree& before, const Tree& after, const DiffVisitor& visit)
   }
 }
 
+void Tree::give_up(Nodes& nodes) {
+  if (root_ != nullptr) nodes.push_back(std::exchange(root_, nullptr));
+  bytes_ = 0;
+}
+
+size_t Tree::free_node(Nodes& nodes) {
+  const std::shared_ptr<Node> node = std::move(nodes.back());
+  nodes.pop_back();
+  for (const Node::Child& child : node->children) nodes.push_back(child.node);
+  return 1 + node->children.size();
+}
+
 }  // namespace patronus

@@ -6,10 +6,12 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace patronus {
 
@@ -45,6 +47,11 @@ class Tree {
   static void diff(const Tree& before, const Tree& after, const DiffVisitor& visit);
 
   struct Node;
+  // To free a large tree in steps: give_up() moves its root to the list, and free_node() replaces the last
+  // node there by its children. That returns how many nodes it has handled.
+  using Nodes = std::vector<std::shared_ptr<Node>>;
+  void give_up(Nodes& nodes);
+  static size_t free_node(Nodes& nodes);
 
  private:
   std::shared_ptr<Node> root_;

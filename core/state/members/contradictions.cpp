@@ -16,7 +16,7 @@ BatchOp delete_record_of(const NodeId& id) {
   return {std::string(kContradictionNamespace), {}, {{StepKind::kDelete, id, {}, {}}}, std::nullopt};
 }
 
-std::optional<Contradiction> recorded(const Store& store, const NodeId& id, Incarnation incarnation) {
+std::optional<Contradiction> recorded(const StateView& store, const NodeId& id, Incarnation incarnation) {
   const std::optional<KeyView> record = store.get(kContradictionNamespace, id);
   if (!record) return std::nullopt;
   const std::optional<Contradiction> found = deserialized<Contradiction>(record->value);

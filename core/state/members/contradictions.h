@@ -11,7 +11,7 @@
 
 namespace patronus {
 
-class Store;
+class StateView;
 
 inline constexpr std::string_view kContradictionNamespace = "_contradictions";
 
@@ -33,7 +33,7 @@ struct Contradiction {
 // A node's id has one record. It counts as long as that data directory is a member.
 [[nodiscard]] BatchOp record_of(const NodeId& id, const Contradiction& contradiction);
 [[nodiscard]] BatchOp delete_record_of(const NodeId& id);
-[[nodiscard]] std::optional<Contradiction> recorded(const Store& store, const NodeId& id,
+[[nodiscard]] std::optional<Contradiction> recorded(const StateView& store, const NodeId& id,
                                                     Incarnation incarnation);
 
 }  // namespace patronus

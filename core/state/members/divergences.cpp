@@ -18,7 +18,7 @@ std::string key_of_divergence(const Divergence& one) {
 
 }  // namespace
 
-bool is_recorded(const Store& store, const Divergence& divergence) {
+bool is_recorded(const StateView& store, const Divergence& divergence) {
   return store.get(kDivergenceNamespace, key_of_divergence(divergence)).has_value();
 }
 
@@ -29,7 +29,7 @@ BatchOp record(const Divergence& divergence) {
   return {std::string(kDivergenceNamespace), {is_missing}, {put}, std::nullopt};
 }
 
-std::vector<Divergence> divergences_in(const Store& store) {
+std::vector<Divergence> divergences_in(const StateView& store) {
   std::vector<Divergence> all;
   store.kv().for_each(kDivergenceNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& stored) {
     if (std::optional<Divergence> one = deserialized<Divergence>(stored.value))

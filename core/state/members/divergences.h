@@ -13,7 +13,7 @@
 
 namespace patronus {
 
-class Store;
+class StateView;
 
 inline constexpr std::string_view kDivergenceNamespace = "_divergences";
 
@@ -35,9 +35,9 @@ struct Divergence {
 };
 
 // A data directory has one record with a majority at most, and one without.
-[[nodiscard]] bool is_recorded(const Store& store, const Divergence& divergence);
+[[nodiscard]] bool is_recorded(const StateView& store, const Divergence& divergence);
 [[nodiscard]] BatchOp record(const Divergence& divergence);
 // The latest first.
-[[nodiscard]] std::vector<Divergence> divergences_in(const Store& store);
+[[nodiscard]] std::vector<Divergence> divergences_in(const StateView& store);
 
 }  // namespace patronus

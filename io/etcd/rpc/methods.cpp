@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace patronus::etcd {
 namespace {
@@ -55,6 +56,18 @@ std::span<const Method> methods() { return kMethods; }
 const Method* find_method(std::string_view name) {
   const auto* found = std::ranges::find(kMethods, name, &Method::name);
   return found == std::end(kMethods) ? nullptr : found;
+}
+
+const api::Target& target_of(const Method& method) {
+  static const std::vector<api::Target> kTargets = [] {
+    std::vector<api::Target> all;
+    for (const Method& one : kMethods) {
+      const api::Endpoint& endpoint = *std::ranges::find(api::endpoints(), one.path, &api::Endpoint::path);
+      all.push_back({&endpoint, endpoint.operations.front()});
+    }
+    return all;
+  }();
+  return kTargets.at(static_cast<size_t>(&method - kMethods));
 }
 
 grpc::Status unimplemented(std::string_view name) {

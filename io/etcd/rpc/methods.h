@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "io/api/operations.h"
 #include "io/grpc/status.h"
 
 namespace patronus::etcd {
@@ -29,6 +30,8 @@ struct Method {
 [[nodiscard]] std::span<const Method> methods();
 // Null if there is none.
 [[nodiscard]] const Method* find_method(std::string_view name);
+// The method's operation.
+[[nodiscard]] const api::Target& target_of(const Method& method);
 // Says what to use instead.
 [[nodiscard]] grpc::Status unimplemented(std::string_view name);
 

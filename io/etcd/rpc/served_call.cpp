@@ -1,6 +1,5 @@
 #include "io/etcd/rpc/served_call.h"
 
-#include <ranges>
 #include <utility>
 
 #include "io/etcd/errors.h"
@@ -18,21 +17,19 @@ constexpr uint64_t kNotServing = 2;
 
 }  // namespace
 
-ServedCall::ServedCall(HttpServer& http, Owner& owner, grpc::CallId id, const Method& method,
+ServedCall::ServedCall(Dispatcher& dispatcher, Owner& owner, grpc::CallId id, const Method& method,
                        grpc::Head&& head, Instant now)
-    : http_(http),
+    : dispatcher_(dispatcher),
       owner_(owner),
       id_(id),
       method_(method),
       head_(std::move(head)),
-      number_(http.add_call(*this)),
-      since_(now) {
-  if (!head_.token.empty() && head_.token.find(' ') == std::string::npos) head_.token.insert(0, "Bearer ");
-}
+      number_(dispatcher.attach(*this)),
+      since_(now) {}
 
 void ServedCall::advance(Now now, const TurnBudget& budget) {
   if (method_.kind == Method::Kind::kDialogue)
-    return has_asked_ ? http_.call_received(number_) : ask({}, now);
+    return has_asked_ ? dispatcher_.streams().wake(number_) : ask({}, now);
   if (std::exchange(is_health_due_, false) && !has_ended_) return ask({}, now);
   const bool repeats = method_.kind == Method::Kind::kRepeated;
   while (!has_ended_ && (repeats || !has_asked_) && under_way_ < limits::kGrpcRequestsOfCallMax &&
@@ -48,18 +45,9 @@ void ServedCall::advance(Now now, const TurnBudget& budget) {
 }
 
 void ServedCall::ask(std::string&& message, Now now) {
-  http::Request request;
-  request.is_grpc = true;
-  request.method = method_.is_health_check() ? http::Method::kGet : http::Method::kPost;
-  request.target = method_.path;
-  for (const auto segment : std::views::split(method_.path.substr(1), '/'))
-    request.segments.emplace_back(segment.begin(), segment.end());
-  if (!head_.token.empty()) request.headers.push_back({"authorization", head_.token});
-  if (!head_.request_id.empty()) request.headers.push_back({"x-request-id", head_.request_id});
-  request.body = std::move(message);
   has_asked_ = true;
   ++under_way_;
-  http_.ask(number_, std::move(request), now);
+  dispatcher_.begin(number_, target_of(method_), {std::move(message), head_.token}, head_.request_id, now);
 }
 
 void ServedCall::ask_for_health(std::string_view message, Now now) {
@@ -68,7 +56,7 @@ void ServedCall::ask_for_health(std::string_view message, Now now) {
   ask({}, now);
 }
 
-void ServedCall::answer(http::Response&& response, Now) {
+void ServedCall::answer(http::Response&& response, const std::string&, Now) {
   --under_way_;
   if (method_.is_health_check()) return report_health(response.status == 200);
   if (response.status != 200) return end(error_in(response));
@@ -98,7 +86,7 @@ void ServedCall::report_health(bool is_ready) {
 
 void ServedCall::sent() {
   if (method_.kind == Method::Kind::kRepeated) return owner_.schedule(id_);
-  http_.call_written(number_);
+  dispatcher_.streams().written(number_);
 }
 
 void ServedCall::check(Now now, bool has_leader) {

@@ -1,4 +1,4 @@
-// A call of a gRPC client. Its messages become requests to the HTTP server, and the responses its messages.
+// A call of a gRPC client. Its messages go to the dispatcher, and the responses come back as messages.
 #pragma once
 
 #include <cstddef>
@@ -6,15 +6,14 @@
 #include <string>
 #include <string_view>
 
+#include "io/calls/dispatcher.h"
 #include "io/clients/turn.h"
 #include "io/etcd/rpc/methods.h"
 #include "io/grpc/connection.h"
-#include "io/http/server/http_server.h"
-#include "io/http/server/rpc_call.h"
 
 namespace patronus::etcd {
 
-class ServedCall final : public RpcCall {
+class ServedCall final : public CallingClient, public http::Outlet {
  public:
   // What a call needs of its connection.
   class Owner {
@@ -22,6 +21,7 @@ class ServedCall final : public RpcCall {
     virtual ~Owner() = default;
     [[nodiscard]] virtual grpc::Connection& grpc() = 0;
     [[nodiscard]] virtual const Remote& remote() const = 0;
+    [[nodiscard]] virtual bool claim(std::string_view application, Now now) = 0;
     // There is output or an event.
     virtual void touch() = 0;
     // advance() is to follow.
@@ -29,9 +29,9 @@ class ServedCall final : public RpcCall {
   };
 
   // All must outlive it.
-  ServedCall(HttpServer& http, Owner& owner, grpc::CallId id, const Method& method, grpc::Head&& head,
+  ServedCall(Dispatcher& dispatcher, Owner& owner, grpc::CallId id, const Method& method, grpc::Head&& head,
              Instant now);
-  ~ServedCall() override { http_.remove_call(number_); }
+  ~ServedCall() override { dispatcher_.detach(number_); }
   ServedCall(const ServedCall&) = delete;
   ServedCall& operator=(const ServedCall&) = delete;
 
@@ -46,7 +46,11 @@ class ServedCall final : public RpcCall {
 
   [[nodiscard]] const Method& method() const { return method_; }
   [[nodiscard]] const Remote& remote() const override { return owner_.remote(); }
-  void answer(http::Response&& response, Now now) override;
+  [[nodiscard]] bool claim(std::string_view application, Now now) override {
+    return owner_.claim(application, now);
+  }
+  void answer(http::Response&& response, const std::string& request_id, Now now) override;
+  [[nodiscard]] http::Outlet* outlet() override { return this; }
   void append(Instant, std::string_view part) override { send(std::string(part)); }
   void finish(Instant, const grpc::Status& status) override { end(status); }
   [[nodiscard]] size_t unwritten() const override { return owner_.grpc().unsent(id_); }
@@ -60,12 +64,12 @@ class ServedCall final : public RpcCall {
   void send(std::string&& bytes);
   void end(const grpc::Status& status);
 
-  HttpServer& http_;
+  Dispatcher& dispatcher_;
   Owner& owner_;
   grpc::CallId id_;
   const Method& method_;
   grpc::Head head_;
-  ConnId number_;  // for the HTTP server
+  ConnId number_;  // for the dispatcher
   Instant since_;
   bool has_asked_ = false;
   bool has_ended_ = false;

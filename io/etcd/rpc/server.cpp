@@ -8,12 +8,14 @@
 #include "io/etcd/rpc/methods.h"
 
 namespace patronus::etcd {
-namespace {
 
-// When a connection has to be closed, up to this many that have calls are skipped.
-constexpr int kBusyPassedOver = 8;
-
-}  // namespace
+// The call that is refused says why, so it isn't ended here.
+bool Server::Conn::claim(std::string_view application, Now now) {
+  if (server.table_.claim(place, application)) return true;
+  if (farewell == Instant::never()) connection.announce_end();
+  farewell = std::min(farewell, now.mono + limits::kGrpcFarewellDelay);
+  return false;
+}
 
 void Server::Conn::touch() {
   if (!std::exchange(is_touched, true)) server.touched_.push_back(id);
@@ -21,53 +23,38 @@ void Server::Conn::touch() {
 
 void Server::Conn::schedule(grpc::CallId call) {
   scheduled.insert(call);
-  if (!std::exchange(is_queued, true)) server.queue_.push_back(id);
+  if (!std::exchange(is_queued, true)) server.queue_.add(place.application, id);
 }
 
-Server::Server(ServerOptions options, api::Services& services, HttpServer& http)
-    : options_(std::move(options)), services_(services), http_(http) {}
+Server::Server(Gateway& gateway, Ports& ports, ConnectionTable& table, Dispatcher& dispatcher)
+    : gateway_(gateway), ports_(ports), table_(table), dispatcher_(dispatcher) {}
 
 void Server::accept(ConnId conn, const Remote& remote, Now now) {
-  for (int tries = 1; conns_.size() >= options_.connections; ++tries) {
-    const std::optional<ConnId> last = room_.first_to_go();
-    if (!last) break;
-    room_.touch(*last);
-    if (conns_.at(*last)->calls.empty() || tries == kBusyPassedOver)
-      disconnect(*last, "all connections for etcd's clients are in use", now);
-  }
-  const auth::TrustedProxies& proxies = services_.settings.values().trusted_proxies;
-  const std::optional<auth::IpAddress> ip = auth::parse_ip(remote.ip);
-  room_.add(conn, auth::client_of(remote.ip, {}, proxies).limit_key, ip && proxies.contains(*ip));
-  Conn& one = *conns_.emplace(conn, std::make_unique<Conn>(*this, conn, remote, now.mono)).first->second;
+  ConnectionTable::Place& place = table_.add(conn, ConnectionTable::Protocol::kGrpc, *this, remote);
+  Conn& one = *conns_.emplace(conn, std::make_unique<Conn>(*this, place, remote, now.mono)).first->second;
   one.touch();
   if (is_closed_) send_away(one, now);  // its TLS handshake had begun
-  services_.metrics.etcd_connections = conns_.size();
 }
 
 void Server::received(ConnId conn, std::string_view bytes, Now now) {
   Conn& one = *conns_.at(conn);
-  room_.touch(conn);
+  table_.touch(one.place);
   one.connection.feed(now.mono, bytes);
   follow_events(one, now);
   advance_calls(now);
   one.touch();
   recount(one);
-  if (input_ > options_.input_bytes)
-    free_memory(&Conn::input, input_, "calls that have not arrived in full", now);
+  table_.enforce();
 }
 
 void Server::close(ConnId conn) {
-  services_.ports.close(conn);
+  ports_.close(conn);
   ended(conn);
 }
 
 void Server::ended(ConnId conn) {
   const auto removed = conns_.extract(conn);
-  if (removed.empty()) return;
-  input_ -= removed.mapped()->input;
-  output_ -= removed.mapped()->output;
-  room_.remove(conn);
-  services_.metrics.etcd_connections = conns_.size();
+  if (!removed.empty()) table_.remove(removed.mapped()->place);
 }
 
 void Server::written(ConnId conn, size_t bytes, Now now) {
@@ -112,14 +99,13 @@ void Server::begin_call(Conn& one, grpc::CallId id, Now now) {
     return one.connection.finish(
         id, {grpc::Code::kResourceExhausted, "this connection watches the health already"});
   ServedCall& call =
-      one.calls.try_emplace(id, http_, one, id, *method, std::move(*head), now.mono).first->second;
+      one.calls.try_emplace(id, dispatcher_, one, id, *method, std::move(*head), now.mono).first->second;
   if (one.farewell != Instant::never()) call.send_away();
 }
 
 void Server::advance_calls(Now now) {
   while (!queue_.empty() && !for_calls_.is_spent()) {
-    const auto at = conns_.find(queue_.front());
-    queue_.pop_front();
+    const auto at = conns_.find(queue_.take());
     if (at == conns_.end()) continue;
     Conn& one = *at->second;
     one.is_queued = false;
@@ -134,7 +120,7 @@ void Server::advance_calls(Now now) {
 }
 
 void Server::prepare(Now now) {
-  if (std::exchange(drains_, services_.gateway.is_draining()) != drains_ && drains_) {
+  if (std::exchange(drains_, gateway_.is_draining()) != drains_ && drains_) {
     for (const auto& [conn, one] : conns_) send_away(*one, now);
   }
   if (!conns_.empty() && now.mono >= next_scan_) scan(now);
@@ -147,8 +133,7 @@ void Server::flush(Now now) {
   for (const ConnId conn : order) {
     if (const auto at = conns_.find(conn); at != conns_.end()) flush_one(*at->second, now);
   }
-  if (output_ > options_.output_bytes)
-    free_memory(&Conn::output, output_, "responses that clients do not read", now);
+  table_.enforce();
 }
 
 void Server::flush_one(Conn& one, Now now) {
@@ -157,7 +142,8 @@ void Server::flush_one(Conn& one, Now now) {
     std::string bytes = one.connection.take_output(limits::kGrpcUnwrittenMax - one.unwritten);
     if (const size_t size = bytes.size(); size > 0) {
       if (one.unwritten == 0 && one.connection.has_greeted()) one.progress = now.mono;
-      one.unwritten += size - services_.ports.write(one.id, std::move(bytes));
+      gateway_.meter().add(limits::kSocketWork);
+      one.unwritten += size - ports_.write(one.id, std::move(bytes));
       if (one.unwritten == 0 && one.connection.has_output()) one.touch();
     }
   }
@@ -165,20 +151,18 @@ void Server::flush_one(Conn& one, Now now) {
   if (one.connection.wants_close()) return close(one.id);
   recount(one);
   if (const bool pause = !one.connection.wants_read(); std::exchange(one.is_paused, pause) != pause)
-    services_.ports.pause_reading(one.id, pause);
+    ports_.pause_reading(one.id, pause);
 }
 
 void Server::recount(Conn& one) {
-  input_ -= std::exchange(one.input, one.connection.held_input());
-  input_ += one.input;
-  output_ -= std::exchange(one.output, one.connection.held_output() + one.unwritten);
-  output_ += one.output;
+  table_.set_input(one.place, one.connection.held_input());
+  table_.set_output(one.place, one.connection.held_output() + one.unwritten);
 }
 
 void Server::scan(Now now) {
   next_scan_ = now.mono + limits::kHttpScanInterval;
   // Kubernetes lists everything again after `no leader`, so an election gets its time.
-  if (services_.gateway.vouches(now)) leader_expected_ = now.mono + 2 * services_.gateway.election_timeout();
+  if (gateway_.vouches(now)) leader_expected_ = now.mono + 2 * gateway_.election_timeout();
   const bool has_leader = now.mono < leader_expected_;
   std::vector<ConnId> silent;
   for (const auto& [conn, one] : conns_) {
@@ -193,7 +177,7 @@ void Server::scan(Now now) {
     if (now.mono >= one->farewell || one->connection.has_output()) one->touch();
   }
   for (const ConnId conn : silent) {
-    services_.ports.reset(conn);
+    ports_.reset(conn);
     ended(conn);
   }
 }
@@ -214,7 +198,7 @@ void Server::send_away(Conn& one, Now now) {
 // A client that is sent away connects again at once, so the listener can't wait for load balancers to notice.
 void Server::close_listener(Now now) {
   if (std::exchange(is_closed_, true)) return;
-  services_.ports.stop_listening(ListenPort::kEtcd);
+  ports_.stop_listening(ListenPort::kEtcd);
   for (const auto& [conn, one] : conns_) send_away(*one, now);
 }
 
@@ -226,27 +210,5 @@ void Server::refuse_calls() {
 }
 
 bool Server::may_end() const { return conns_.empty(); }
-
-void Server::free_memory(size_t Conn::* held, size_t total, std::string_view what, Now now) {
-  std::vector<std::pair<ConnId, size_t>> holders;
-  for (const auto& [conn, one] : conns_) {
-    if (one.get()->*held > 0) holders.emplace_back(conn, one.get()->*held);
-  }
-  for (const ConnId conn : room_.largest(holders, total / 8))
-    disconnect(conn, std::string(what) + " have filled the memory for them", now);
-}
-
-// Resets the connection without an answer, which would need the memory that is to be freed.
-void Server::disconnect(ConnId conn, std::string_view why, Now now) {
-  services_.ports.reset(conn);
-  ended(conn);
-  ++services_.metrics.http_disconnected;
-  shortage_ = std::string(why) + "; the node disconnects the clients that hold the most";
-  shortage_at_ = now.mono;
-}
-
-std::string Server::shortage(Now now) const {
-  return now.mono < shortage_at_ + limits::kShortageShown ? shortage_ : std::string();
-}
 
 }  // namespace patronus::etcd

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/buggify.h"
 #include "io/api/problem.h"
 #include "io/limits.h"
 
@@ -23,152 +22,132 @@ http::Limits http_limits() {
 
 }  // namespace
 
-HttpServer::HttpServer(const ClientLimits& clients, api::Services& services, Listener& listener)
+HttpServer::Conn::Conn(HttpServer& own_server, ConnectionTable::Place& own_place, Remote other_end, Now now)
+    : server(own_server),
+      place(own_place),
+      http(http_limits(), now.mono, now.wall),
+      from(std::move(other_end)),
+      began(now.mono) {}
+
+void HttpServer::Conn::answer(http::Response&& response, const std::string& request_id, Now now) {
+  server.sign(response, request_id);
+  handling = false;
+  // So that the client goes to another node.
+  if (server.dispatcher_.is_draining()) response.close = true;
+  http.respond(now.mono, now.wall, stream, std::move(response));
+  touch();
+}
+
+void HttpServer::Conn::touch() {
+  if (!std::exchange(touched, true)) server.touched_.push_back(place.conn);
+}
+
+HttpServer::HttpServer(api::Services& services, ConnectionTable& table, Dispatcher& dispatcher)
     : services_(services),
       gateway_(services.gateway),
       ports_(services.ports),
-      listener_(listener),
-      clients_(clients),
-      streams_(gateway_.meter(), [this](ConnId conn) { touch(conn); }) {}
+      table_(table),
+      dispatcher_(dispatcher) {}
 
+// Connections still arrive after the listener is closed if their TLS handshake had already begun.
 void HttpServer::accept(ConnId conn, const Remote& remote, Now now) {
-  // Connections still arrive after the listener is closed if their TLS handshake had already begun.
-  if (conns_.size() >= clients_.connections || BUGGIFY(kConnectionsFull)) admit_another(now);
+  auto one = std::make_unique<Conn>(*this, table_.add(conn, ConnectionTable::Protocol::kHttp, *this, remote),
+                                    remote, now);
   if (conns_.empty()) next_scan_ = now.mono + limits::kHttpScanInterval;
-  auto one = std::make_unique<Conn>(http_limits(), remote, now);
   one->http.set_refusal_writer([this](const http::Refusal& refusal) { return refuse(refusal); });
   one->http.set_body_judge([this, conn](const http::Request& head) { return judge_body(conn, head); });
-  const std::optional<auth::IpAddress> ip = auth::parse_ip(remote.ip);
-  one->is_proxys = ip && services_.settings.values().trusted_proxies.contains(*ip);
-  room_.add(conn, auth::client_of(remote.ip, {}, services_.settings.values().trusted_proxies).limit_key,
-            one->is_proxys);
+  dispatcher_.attach(conn, *one);
   conns_.emplace(conn, std::move(one));
-  services_.metrics.http_connections = conns_.size();
 }
 
 void HttpServer::received(ConnId conn, std::string_view bytes, Now now) {
   const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  if (streams_.received(conn, bytes, now)) return;
+  if (at == conns_.end() || dispatcher_.streams().received(conn, bytes, now)) return;
   Conn& one = *at->second;
   one.http.feed(now.mono, bytes);
-  buffered_ += one.http.buffered_bytes() - one.buffered;
-  one.buffered = one.http.buffered_bytes();
-  if (buffered_ > clients_.input_bytes || BUGGIFY(kInputFull))
-    free_memory(&Conn::buffered, buffered_, "requests that have not arrived in full", now);
-  touch(conn);
-  settle(conn, now);
+  table_.set_input(one.place, one.http.buffered_bytes());
+  one.touch();
+  settle(one, now);
+  table_.enforce();
 }
 
 void HttpServer::end_of_input(ConnId conn, Now now) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  at->second->http.end_of_input(now.mono);
-  at->second->input_ended = true;
-  pauses_.next = Instant{};
-  touch(conn);
-  settle(conn, now);
+  Conn& one = *conns_.at(conn);
+  one.http.end_of_input(now.mono);
+  one.input_ended = true;
+  dispatcher_.client_left();
+  one.touch();
+  settle(one, now);
 }
 
 void HttpServer::ended(ConnId conn) {
   const auto at = conns_.find(conn);
   if (at == conns_.end()) return;
-  unwritten_ -= at->second->unwritten;
-  buffered_ -= at->second->buffered;
-  streams_.remove(conn);
-  cancel(at->second->request);
+  dispatcher_.detach(conn);
+  table_.remove(at->second->place);
   conns_.erase(at);
-  pauses_.next = Instant{};
-  room_.remove(conn);
-  services_.metrics.http_connections = conns_.size();
 }
 
-ConnId HttpServer::add_call(RpcCall& call) {
-  calls_.emplace(next_call_, Called{&call});
-  return next_call_++;
-}
-
-void HttpServer::remove_call(ConnId call) {
-  streams_.remove(call);
-  const uint64_t request = calls_.extract(call).mapped().request;
-  // Most calls have their answer, and then no pause is theirs.
-  if (request == 0) return;
-  cancel(request);
-  pauses_.next = Instant{};
-}
-
-// Forgets the request of a client that has left, if it only reads or waits for its turn. Writes continue,
-// since they may be in the log already, and so do checks of passwords, which count as guesses.
-void HttpServer::cancel(uint64_t request) {
-  const auto at = waiting_.find(request);
-  if (at == waiting_.end() || !at->second.only_reads) return;
-  if (at->second.replay) replay_bytes_ -= at->second.replay->body.size();
-  waiting_.erase(at);
+bool HttpServer::is_busy(ConnId conn) const {
+  const Conn& one = *conns_.at(conn);
+  return one.handling || one.is_held || one.http.is_receiving() || one.http.is_streaming() ||
+         one.http.has_output() || one.place.output > 0;
 }
 
 void HttpServer::written(ConnId conn, size_t bytes, Now now) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  at->second->http.on_written(now.mono, bytes);
-  at->second->unwritten -= bytes;
-  unwritten_ -= bytes;
-  streams_.written(conn);
+  Conn& one = *conns_.at(conn);
+  one.http.on_written(now.mono, bytes);
+  table_.set_output(one.place, one.place.output - bytes);
+  dispatcher_.streams().written(conn);
   // Requests that waited for space in the output may now be read.
-  settle(conn, now);
-  touch(conn);
+  settle(one, now);
+  one.touch();
 }
 
-void HttpServer::touch(ConnId conn) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end() || at->second->touched) return;
-  at->second->touched = true;
-  touched_.push_back(conn);
-}
-
-void HttpServer::settle(ConnId conn, Now now) {
-  while (true) {
-    // One request at a time for each connection, and the next only after the answer was sent: pipelined
-    // requests must not run in parallel with a write (RFC 9112, section 9.3.2), and their answers must not
-    // fill the memory if the client doesn't read them.
-    const auto at = conns_.find(conn);
-    if (at == conns_.end()) return;
-    Conn& one = *at->second;
-    if (one.handling || one.is_held || one.unwritten > 0 || one.http.has_output()) return;
+void HttpServer::settle(Conn& one, Now now) {
+  // One request at a time for each connection, and the next only after the answer was sent: pipelined
+  // requests must not run in parallel with a write (RFC 9112, section 9.3.2), and their answers must not
+  // fill the memory if the client doesn't read them.
+  while (!one.handling && !one.is_held && one.place.output == 0 && !one.http.has_output()) {
     if (for_requests_.is_spent() && one.http.has_request()) {
       one.is_held = true;
-      held_.push_back(conn);
-      return;
+      // A proxy's connection serves many applications, and a new one has none yet.
+      const bool is_known = !one.place.is_proxys && !one.place.application.empty();
+      const std::string* token = is_known ? nullptr : one.http.waiting_request().header("authorization");
+      return held_.add(token != nullptr ? *token : one.place.application, one.place.conn);
     }
     std::optional<http::Incoming> incoming = one.http.next_request();
     if (!incoming) return;
     one.handling = true;
     one.asked = true;
-    if (one.lent) count_for_proxy(conn, one);
-    room_.touch(conn);
-    buffered_ += one.http.buffered_bytes() - one.buffered;
-    one.buffered = one.http.buffered_bytes();
+    one.stream = incoming->id;
+    if (one.lent) count_for_proxy(one);
+    table_.touch(one.place);
+    table_.set_input(one.place, one.http.buffered_bytes());
+    if (one.place.is_proxys && !api::is_read(incoming->request.method))
+      note_balancer_certificate(one.from.ip, incoming->request, now);
     const TurnBudget::Piece piece(for_requests_);
-    handle(conn, incoming->id, std::move(incoming->request), now);
+    dispatcher_.begin(one.place.conn, std::move(incoming->request), now);
   }
 }
 
-void HttpServer::serve_held(Now now) {
+void HttpServer::prepare(Now now) {
   for_requests_.renew();
   while (!held_.empty() && !for_requests_.is_spent()) {
-    const auto at = conns_.find(held_.front());
-    held_.pop_front();
+    const auto at = conns_.find(held_.take());
     if (at == conns_.end()) continue;
     at->second->is_held = false;
-    settle(at->first, now);
+    settle(*at->second, now);
   }
 }
 
 void HttpServer::sign(http::Response& response, const std::string& request_id) const {
   response.headers.reserve(response.headers.size() + 6);
   response.headers.push_back({"X-Patronus-Node", services_.self});
-  const NodeId leader = listener_.leader_id();
+  const NodeId leader = services_.control.leader_id();
   if (!leader.empty()) response.headers.push_back({"X-Patronus-Leader", leader});
-  response.headers.push_back({"X-Patronus-Revision", std::to_string(listener_.applied_index().value)});
+  response.headers.push_back(
+      {"X-Patronus-Revision", std::to_string(services_.control.applied_index().value)});
   response.headers.push_back({"X-Request-Id", request_id});
   // Browsers must not guess another type for the content, such as a script.
   response.headers.push_back({"X-Content-Type-Options", "nosniff"});
@@ -179,7 +158,7 @@ void HttpServer::sign(http::Response& response, const std::string& request_id) c
 }
 
 http::Response HttpServer::refuse(const http::Refusal& refusal) {
-  const api::Origin origin{services_.self + "-" + to_hex(next_request_++), listener_.leader_id()};
+  const api::Origin origin{dispatcher_.new_request_id(nullptr), services_.control.leader_id()};
   api::Problem problem;
   problem.status = refusal.status;
   problem.code = refusal.code;
@@ -207,31 +186,18 @@ void HttpServer::close_listener(Now now) {
   std::sort(old.begin(), old.end());
   for (const ConnId conn : old) {
     conns_.at(conn)->http.drain();
-    touch(conn);
+    conns_.at(conn)->touch();
   }
 }
 
 bool HttpServer::may_end() const {
   return new_conns_ == 0 && held_.empty() && std::none_of(conns_.begin(), conns_.end(), [](const auto& one) {
            return one.second->handling || one.second->http.is_receiving() || one.second->http.has_output() ||
-                  one.second->unwritten > 0;
+                  one.second->place.output > 0;
          });
 }
 
 void HttpServer::flush(Now now) {
-  serve_postponed(now);
-  serve_held(now);
-  pursue_restore(now);
-  for (const ConnId conn : gateway_.watches().update(gateway_.store())) streams_.wake(conn);
-  services_.events.update(gateway_.store(), now, streams_);
-  if (services_.measurements.deadline() <= now.mono) {
-    const Now cluster_time{now.mono, WallTime{gateway_.cluster_stamp(now).wall_ms}};
-    services_.measurements.take(cluster_time, listener_.node_status(), gateway_.store().tables(),
-                                services_.samples, streams_);
-  }
-  streams_.serve(now, draining_);
-  serve_pauses(now);
-  if (relays_.deadline() <= now.mono) end_relays(relays_.take_late(now.mono), now);
   // Once an answer is sent, the connection's next request may be handled, which adds the connection to
   // touched_ again. The limit keeps clients that send many requests at once from blocking the others; the
   // rest follows in the next turn.
@@ -242,8 +208,7 @@ void HttpServer::flush(Now now) {
     touched_.insert(touched_.begin(), batch.begin() + static_cast<std::ptrdiff_t>(count), batch.end());
     left -= count;
   }
-  if (unwritten_ > clients_.unwritten_bytes)
-    free_memory(&Conn::unwritten, unwritten_, "responses that clients do not read", now);
+  table_.enforce();
 }
 
 void HttpServer::flush_one(ConnId conn, Now now) {
@@ -256,10 +221,10 @@ void HttpServer::flush_one(ConnId conn, Now now) {
     const size_t size = bytes.size();
     const size_t sent = ports_.write(conn, std::move(bytes));
     one.http.on_written(now.mono, sent);
-    one.unwritten += size - sent;
-    unwritten_ += size - sent;
+    table_.set_output(one.place, one.place.output + size - sent);
+    gateway_.meter().add(limits::kSocketWork);
     // If everything was sent at once, written() isn't called.
-    if (sent == size) streams_.written(conn);
+    if (sent == size) dispatcher_.streams().written(conn);
   }
   if (one.http.wants_close()) {
     ports_.close(conn);
@@ -271,13 +236,12 @@ void HttpServer::flush_one(ConnId conn, Now now) {
     one.paused = pause;
     ports_.pause_reading(conn, pause);
   }
-  settle(conn, now);
+  settle(one, now);
 }
 
 void HttpServer::wake(Now now) {
   if (now.mono < next_scan_) return;
   next_scan_ = now.mono + limits::kHttpScanInterval;
-  leave_silent_nodes(now);
   std::vector<ConnId> due;
   for (const auto& [conn, one] : conns_) {
     if (one->http.deadline() <= now.mono) due.push_back(conn);
@@ -286,7 +250,7 @@ void HttpServer::wake(Now now) {
   std::sort(due.begin(), due.end());
   for (const ConnId conn : due) {
     conns_.at(conn)->http.on_time(now.mono);
-    touch(conn);
+    conns_.at(conn)->touch();
   }
 }
 

@@ -1,10 +1,8 @@
-// Limits what one client can take of a node's connections and memory, so that others are served: refuses
-// request bodies early, and disconnects clients when space runs out.
+// Refuses request bodies before they take memory, and counts them for the client behind a proxy.
 #include <algorithm>
 #include <array>
 #include <chrono>
 #include <utility>
-#include <vector>
 
 #include "io/api/limits.h"
 #include "io/api/problem.h"
@@ -14,9 +12,6 @@
 
 namespace patronus {
 namespace {
-
-// When a connection has to be closed, up to this many with a pending request are skipped.
-constexpr int kPassedOver = 8;
 
 // When HAProxy's certificate expires, as its ssl_f_notafter tells: YYMMDDhhmmssZ. In Unix seconds.
 std::optional<int64_t> end_of_certificate(std::string_view text) {
@@ -42,16 +37,16 @@ std::optional<int64_t> end_of_certificate(std::string_view text) {
 std::variant<size_t, http::Response> HttpServer::judge_body(ConnId conn, const http::Request& head) {
   const Now now = ports_.now();
   const api::Target target = api::find(head);
-  const api::Origin origin{request_id_of(head), listener_.leader_id()};
+  const api::Origin origin{dispatcher_.new_request_id(head.header("x-request-id")),
+                           services_.control.leader_id()};
   if (std::optional<http::Response> refusal =
           refuse_before_body(*conns_.at(conn), target, head, origin, now)) {
-    ++next_request_;
     target.translate(*refusal);
     sign(*refusal, origin.request_id);
-    count_request(target.path(), head.method, refusal->status, Duration{0});
+    dispatcher_.count_request(target.path(), head.method, refusal->status, Duration{0});
     return std::move(*refusal);
   }
-  count_for_client(conn, head);
+  count_for_client(*conns_.at(conn), head);
   return api::body_bytes_max(*target.operation);
 }
 
@@ -60,12 +55,12 @@ std::variant<size_t, http::Response> HttpServer::judge_body(ConnId conn, const h
 std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, const api::Target& target,
                                                              const http::Request& head,
                                                              const api::Origin& origin, Now now) {
-  if (std::optional<http::Response> refusal = api::refuse(target, head, one.remote.lacks_tls, origin))
+  if (std::optional<http::Response> refusal = api::refuse(target, head, one.from.lacks_tls, origin))
     return refusal;
   const api::Operation& operation = *target.operation;
   // Requests without a body, or with a small one, are checked when they have arrived.
   if (api::is_read(head.method) || operation.need < api::Need::kMember) return std::nullopt;
-  api::Who who = api::identify(gateway_, services_.crypto, head, one.remote.secure, now, false);
+  api::Who who = api::identify(gateway_, services_.crypto, head, one.from.secure, now, false);
   const std::string* length = head.header("content-length");
   const bool is_small =
       length == nullptr ? head.header("transfer-encoding") == nullptr
@@ -76,7 +71,7 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
     const bool is_verified = not_yet->revision != Index{};
     if (is_verified || is_small) return std::nullopt;
     if (!gateway_.vouches(now)) return api::problem_response(api::cannot_vouch(), origin);
-    who = api::identify(gateway_, services_.crypto, head, one.remote.secure, now, true);
+    who = api::identify(gateway_, services_.crypto, head, one.from.secure, now, true);
   }
   if (const auto* problem = std::get_if<api::Problem>(&who)) return api::problem_response(*problem, origin);
   const auto* caller = std::get_if<Caller>(&who);
@@ -86,13 +81,12 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
 }
 
 // While a proxy sends a client's request body, its connection counts as that client's.
-void HttpServer::count_for_client(ConnId conn, const http::Request& head) {
-  Conn& one = *conns_.at(conn);
-  const auth::Client client = auth::client_of(one.remote.ip, head.all("x-forwarded-for"),
-                                              services_.settings.values().trusted_proxies);
-  if (client.limit_key == room_.address_of(conn)) return;
+void HttpServer::count_for_client(Conn& one, const http::Request& head) {
+  const auth::Client client =
+      auth::client_of(one.from.ip, head.all("x-forwarded-for"), services_.settings.values().trusted_proxies);
+  if (client.limit_key == one.place.address) return;
   one.lent = true;
-  room_.move(conn, client.limit_key, false);
+  table_.count_for(one.place, client.limit_key, false);
 }
 
 // Prometheus can't see this certificate otherwise. Only for requests that aren't reads, since those must cost
@@ -109,56 +103,11 @@ void HttpServer::note_balancer_certificate(const std::string& balancer, const ht
   }));
 }
 
-void HttpServer::count_for_proxy(ConnId conn, Conn& one) {
+void HttpServer::count_for_proxy(Conn& one) {
   one.lent = false;
-  room_.move(conn, auth::client_of(one.remote.ip, {}, services_.settings.values().trusted_proxies).limit_key,
-             true);
-}
-
-void HttpServer::admit_another(Now now) {
-  std::optional<ConnId> last;
-  for (int i = 0; i < kPassedOver; ++i) {
-    last = room_.first_to_go();
-    if (!last || !conns_.at(*last)->handling) break;
-    room_.touch(*last);
-  }
-  if (!last) return;
-  disconnect(*last);
-  shortage_.text =
-      "all " + std::to_string(clients_.connections) +
-      " connections for clients are in use; to admit others, the node disconnects the clients that "
-      "hold the most";
-  if (clients_.connections < limits::kHttpConnectionsMax) {
-    shortage_.text += "; it would take more if it could open more files (ulimit -n, LimitNOFILE=): " +
-                      std::to_string(limits::kClientSocketsMax + limits::kDescriptorsReserved);
-  }
-  shortage_.at = now.mono;
-}
-
-// Disconnects the clients that hold the most memory until an eighth is free. Freeing more than needed avoids
-// a scan of all connections for each one that is closed.
-void HttpServer::free_memory(size_t Conn::* held, size_t total, std::string_view what, Now now) {
-  std::vector<std::pair<ConnId, size_t>> holders;
-  for (const auto& [conn, one] : conns_) {
-    if (one.get()->*held > 0) holders.emplace_back(conn, one.get()->*held);
-  }
-  if (holders.empty()) return;
-  for (const ConnId conn : room_.largest(holders, total / 8)) disconnect(conn);
-  shortage_.text = std::string(what) +
-                   " have filled the memory for them; the node disconnects the clients that hold the most";
-  shortage_.at = now.mono;
-}
-
-// Resets the connection without an answer, which would need the memory that is to be freed.
-void HttpServer::disconnect(ConnId conn) {
-  ports_.reset(conn);
-  ended(conn);
-  ++services_.metrics.http_disconnected;
-}
-
-std::string HttpServer::shortage(Now now) const {
-  return !shortage_.text.empty() && now.mono < shortage_.at + limits::kShortageShown ? shortage_.text
-                                                                                     : std::string();
+  table_.count_for(one.place,
+                   auth::client_of(one.from.ip, {}, services_.settings.values().trusted_proxies).limit_key,
+                   true);
 }
 
 }  // namespace patronus

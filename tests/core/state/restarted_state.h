@@ -107,7 +107,7 @@ class RestartedState {
   using Rows = std::map<std::string, std::string>;
 
   void copy(CopyTo to, bool all, Rows& target) {
-    store.begin_copy(to, all);
+    if (store.begin_copy(to, all)) target.clear();
     std::vector<Row> rows;
     while (store.take_rows(to, {100, 100'000}, rows)) continue;
     for (const Row& row : rows) {

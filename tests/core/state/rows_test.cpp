@@ -40,8 +40,7 @@ RC_GTEST_PROP(Rows, ChangedRowsKeepACheckpointCurrent, (uint64_t seed)) {
     live(life, store, life.pick(60));
     // Sometimes the checkpoint store is lost and written again completely.
     const bool is_lost = life.pick(4) == 0;
-    if (is_lost) checkpoint_store.clear();
-    store.begin_copy(CopyTo::kCheckpoint, is_lost);
+    if (store.begin_copy(CopyTo::kCheckpoint, is_lost)) checkpoint_store.clear();
     const CheckpointStore expected = checkpoint_of(store);
     bool more = true;
     while (more) {

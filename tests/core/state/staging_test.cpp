@@ -137,6 +137,7 @@ void expect_restored(const Keys& before, const Keys& wanted, const World& world,
 RC_GTEST_PROP(Staging, MakesTheKeysThoseOfTheSnapshot, (uint64_t seed)) {
   Random random(seed);
   World world;
+  if (random.below(2) == 0) world.write(RaiseVersionOp{protocol::kPreparedRestores});
   for (uint64_t i = random.below(60); i > 0; --i) write_somewhere(world, random);
   const Keys wanted = keys_of(world.store);
   const Pieces snapshot(world.snapshot(), 1 + random.below(5));

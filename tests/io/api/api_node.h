@@ -56,25 +56,27 @@ inline picojson::value parsed_json(const std::string& text) {
   return std::get<picojson::value>(json::parse(text));
 }
 
-class ApiNode : private HttpServer::Listener, private Gateway::Core {
+class ApiNode : private Dispatcher::Listener, private Gateway::Core {
  public:
   static constexpr int64_t kHourMs = 3'600'000;
   const std::string kSnapshot = snapshot_id({Index{7}, 1, 0});
 
   explicit ApiNode(api::ServiceOptions options = {}, bool has_admin = true,
-                   protocol::Version version = protocol::kNewest)
+                   protocol::Version version = protocol::kNewest, const ClientLimits& clients = {})
       : node({}, version),
-        services_(named(std::move(options)), *node, gateway_, crypto, ports_, *this, metrics_) {
+        services_(named(std::move(options)), *node, gateway_, crypto, ports_, *this, metrics_),
+        table_(clients, ports_, metrics_) {
+    table_.trust(services_.settings.values().trusted_proxies);
     ports_.ask_history = [this](history::Query&& query) {
       tasks_.emplace_back([this, answer = history::Answer{std::move(query), past}] {
-        server_.history_answered(answer, node.now());
+        dispatcher_.history_answered(answer, node.now());
       });
     };
     ports_.ask_web = [this](WebRequest&& request) {
       tasks_.emplace_back([this, request = std::move(request)] {
         WebAnswer answer = web ? web(request) : WebAnswer{.error = "there is no network"};
         answer.ticket = request.ticket;
-        server_.fetched(answer, node.now());
+        dispatcher_.fetched(answer, node.now());
       });
     };
     write(services_.logins.missing_key().value());
@@ -142,14 +144,14 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   std::string take_sent(ConnId conn) { return std::exchange(ports_.sent[conn], {}); }
   // Does what the server has asked for, until it asks for nothing more.
   void work() {
-    server_.flush(node.now());
-    while (!tasks_.empty() || server_.needs_turn()) {
+    flush();
+    while (!tasks_.empty() || server_.needs_turn() || dispatcher_.needs_turn()) {
       if (!tasks_.empty()) {
         const std::function<void()> task = std::move(tasks_.front());
         tasks_.pop_front();
         task();
       }
-      server_.flush(node.now());
+      flush();
     }
   }
 
@@ -158,11 +160,13 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   std::map<ConnId, std::string> one_turn() {
     ports_.sent.clear();
     for (const std::function<void()>& task : std::exchange(tasks_, {})) task();
-    server_.flush(node.now());
+    flush();
     return std::exchange(ports_.sent, {});
   }
 
   HttpServer& server() { return server_; }
+  Dispatcher& dispatcher() { return dispatcher_; }
+  ConnectionTable& table() { return table_; }
   api::Services& services() { return services_; }
   std::vector<Notice> take_notices() { return std::exchange(ports_.notices, {}); }
 
@@ -232,7 +236,7 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
     tasks_.emplace_back([this, job = std::move(job)] {
       const bool hashes = job.task == auth::PasswordTask::kHash;
       const bool is_right = hashes || job.stored == hashed(job.password);
-      server_.password_done(
+      dispatcher_.password_done(
           {job.id, is_right ? auth::PasswordOutcome::kDone : auth::PasswordOutcome::kDiffers,
            hashes ? hashed(job.password) : std::string()},
           node.now());
@@ -253,7 +257,8 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
       answer.found = {{kSnapshot, snapshot.index, 100, WallTime{0}}};
     answer.at_end = true;
     answer.content = SnapshotContent{snapshot, LoneNode::kCluster};
-    tasks_.emplace_back([this, answer] { server_.snapshot_answered(SnapshotAnswer(answer), node.now()); });
+    tasks_.emplace_back(
+        [this, answer] { dispatcher_.snapshot_answered(SnapshotAnswer(answer), node.now()); });
     return true;
   }
   Status node_status() const override { return status ? *status : status_of(*node, node.now()); }
@@ -270,6 +275,12 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   Index applied_index() const override { return (*node).store().applied(); }
   ProcessFigures process_figures() const override { return figures; }
 
+  void flush() {
+    server_.prepare(node.now());
+    dispatcher_.serve(node.now());
+    server_.flush(node.now());
+  }
+
   std::deque<std::function<void()>> tasks_;
   Wire ports_;
   Metrics metrics_;
@@ -277,7 +288,9 @@ class ApiNode : private HttpServer::Listener, private Gateway::Core {
   uint64_t config_changes_ = 0;
   Gateway gateway_{{std::chrono::seconds(1)}, *node, crypto, *this};
   api::Services services_;
-  HttpServer server_{{}, services_, *this};
+  ConnectionTable table_;
+  Dispatcher dispatcher_{services_, table_, *this};
+  HttpServer server_{services_, table_, dispatcher_};
 };
 
 }  // namespace patronus::test

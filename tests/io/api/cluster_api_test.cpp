@@ -175,7 +175,7 @@ TEST_F(ClusterApi, ANodeDrainsOnlyIfAnotherOneServesOrTheOperatorInsists) {
 
 TEST_F(ClusterApi, ADrainingNodeClosesConnectionsAndBeginsNoWatch) {
   for (const bool drains : {true, false}) {
-    api_.server().set_draining(drains);
+    api_.dispatcher().set_draining(drains);
     EXPECT_EQ(api_.ask("GET /health/live").header("Connection"), drains ? "close" : "");
     EXPECT_EQ(api_.ask("GET /api/v1/state/app/watch").outcome(), drains ? "503 busy" : "200");
   }

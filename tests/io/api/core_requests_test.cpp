@@ -182,19 +182,10 @@ TEST_F(CoreRequests, SingleThingsAreLinearizableByDefaultAndListsOfTablesAreNot)
     expect_default(path, Consistency::kStale);
 }
 
-TEST_F(CoreRequests, AListIsReadAsTheRequestSays) {
-  const std::pair<std::string, ListQuery> cases[] = {
-      {"", {"app", "", "", limits::kListItemsDefault, false}},
-      {"?prefix=a%2Fb&limit=1", {"app", "a/b", "", 1, false}},
-      {"?limit=1000&keys_only", {"app", "", "", 1'000, true}},
-      {"?cursor=azE&keys_only=0", {"app", "", "k1", limits::kListItemsDefault, false}},
-      {"?cursor=azE&keys_only=true", {"app", "", "k1", limits::kListItemsDefault, true}}};
-  const auto fields = [](const ListQuery& list) {
-    return std::tie(list.ns, list.prefix, list.after_key, list.limit, list.keys_only);
-  };
-  for (const auto& [query, wanted] : cases)
-    EXPECT_EQ(fields(std::get<ListQuery>(sent<ClientRead>({"GET /api/v1/state/app" + query}).query)),
-              fields(wanted));
+TEST_F(CoreRequests, AListAsksTheCoreOnlyWhenItMayBeRead) {
+  // The core would make all pages in one turn.
+  EXPECT_TRUE(
+      std::holds_alternative<ReachedQuery>(sent<ClientRead>({"GET /api/v1/state/app?limit=1000"}).query));
 }
 
 TEST_F(CoreRequests, AHandoverNamesWhoAskedForIt) {

@@ -166,13 +166,13 @@ TEST_F(KeyRoundTrips, NamespacesThatBeginAlikeAreSeparate) {
 TEST_F(KeyRoundTrips, AnUploadThatBreaksOffLeavesNothing) {
   const ConnId conn = api_.send("GET /health/live");
   (void)api_.answer(conn);
-  const size_t before = api_.server().held_bytes();
+  const size_t before = api_.table().held_bytes();
   api_.receive(conn, "PUT /api/v1/state/app/k HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer " + api_.token +
                          "\r\nContent-Length: 500\r\n\r\n" + std::string(250, 'x'));
   api_.work();
-  EXPECT_GT(api_.server().held_bytes(), before);
+  EXPECT_GT(api_.table().held_bytes(), before);
   api_.disconnect(conn);
-  EXPECT_EQ(api_.server().held_bytes(), before);
+  EXPECT_EQ(api_.table().held_bytes(), before);
   EXPECT_EQ(ask("GET", "/k").status, 404);
 }
 

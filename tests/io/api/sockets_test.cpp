@@ -186,7 +186,7 @@ TEST_F(SocketsTest, PingsAndTheLastFrameAreAnswered) {
 
 TEST_F(SocketsTest, EndWhenTheNodeStops) {
   const ConnId conn = open("metrics");
-  api_.server().set_draining(true);
+  api_.dispatcher().set_draining(true);
   EXPECT_TRUE(has(messages(conn), "\x03\xf4this node stops"));
   for (int i = 0; i < 2; ++i) (void)messages(conn);
   EXPECT_EQ(api_.services().metrics.http_connections, 0U);

@@ -19,7 +19,9 @@ void expect_turns(const std::string& line, const std::string& body, size_t clien
   for (size_t i = 0; i < clients; ++i) api.send(line, body);
   size_t answered = 0;
   for (size_t turns = 0; answered < clients; ++turns) {
-    ASSERT_LT(turns, clients) << line;
+    // A response that is more work than a turn is paid for by the next ones.
+    ASSERT_LT(turns, clients * 2 * kValueBytes / limits::kJsonBytesWrittenPerWork / limits::kTurnWork)
+        << line;
     size_t bytes = 0;
     for (const auto& [conn, sent] : api.one_turn()) {
       bytes += sent.size();

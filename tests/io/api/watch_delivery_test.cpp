@@ -73,7 +73,7 @@ TEST_F(WatchDelivery, AClientThatHasMissedMuchCatchesUpAtOnce) {
   for (size_t i = 1; i < kChanges; ++i) (void)put("a", value);
   std::string sent = watch("?from_revision=" + first);
   // As in the event loop, another turn follows only if the server asks for it.
-  for (size_t i = 0; i < kChanges && api_.server().deadline() <= api_.node.now().mono; ++i)
+  for (size_t i = 0; i < kChanges && api_.dispatcher().deadline() <= api_.node.now().mono; ++i)
     sent += api_.output(conn_);
   EXPECT_EQ(count(sent, "event: put\n"), kChanges);
 }
@@ -95,7 +95,7 @@ TEST_F(WatchDelivery, AnIdleWatchGetsProgressEvents) {
 
 TEST_F(WatchDelivery, ANodeThatDrainsEndsTheResponse) {
   (void)watch();
-  api_.server().set_draining(true);
+  api_.dispatcher().set_draining(true);
   EXPECT_EQ(api_.output(conn_), "0\r\n\r\n");
 }
 

@@ -54,15 +54,5 @@ TEST(ClientRoom, AProxyMayHoldMore) {
   EXPECT_EQ(room.first_to_go(), 1U);
 }
 
-TEST(ClientRoom, AProxysConnectionCountsForTheClientWhoseRequestItReceives) {
-  ClientRoom room;
-  for (ConnId conn = 1; conn <= 20; ++conn) room.add(conn, "10.0.0.9", true);
-  for (ConnId conn = 5; conn <= 10; ++conn) room.move(conn, "192.0.2.66", false);
-  EXPECT_EQ(room.first_to_go(), 5U);
-  room.move(5, room.address_of(1), true);
-  EXPECT_EQ(room.address_of(5), "10.0.0.9");
-  EXPECT_EQ(room.first_to_go(), 6U);
-}
-
 }  // namespace
 }  // namespace patronus::client_room_test

@@ -16,7 +16,7 @@ using test::Served;
 const std::string kFlood = "192.0.2.66";
 
 TEST(DriverClients, AClientWithTooManyConnectionsLosesItsOwn) {
-  Served node({.connections = 20});
+  Served node({.http = {20, SIZE_MAX, SIZE_MAX}});
   const ConnId other = node.connect("192.0.2.1");
   EXPECT_EQ(node.get(other, "/health/ready?verbose").find("connections"), std::string::npos);
   for (int i = 0; i < 100; ++i) node.connect(kFlood);
@@ -33,7 +33,7 @@ TEST(DriverClients, AClientWithTooManyConnectionsLosesItsOwn) {
 
 // All addresses of an IPv6 network count as one client, and a proxy may have more connections than a client.
 TEST(DriverClients, AClientLosesTheIdleConnectionThatItUsedLongestAgo) {
-  Served node({.connections = 8});
+  Served node({.http = {8, SIZE_MAX, SIZE_MAX}});
   std::vector<ConnId> kept;
   for (int i = 0; i < 5; ++i) kept.push_back(node.connect("127.0.0.1"));
   const ConnId waiting = node.connect("2001:db8:1:2::3");
@@ -72,7 +72,7 @@ TEST(DriverClients, TheClientWithTheMostUnfinishedBodiesLosesThem) {
   const std::string unfinished =
       "POST /api/v1/auth/refresh HTTP/1.1\r\nHost: h\r\nContent-Length: 16000\r\n\r\n" +
       std::string(kBody, ' ');
-  Served node({.input_bytes = 20 * kBody});
+  Served node({.http = {SIZE_MAX, 20 * kBody, SIZE_MAX}});
   const ConnId other = node.connect("192.0.2.1");
   EXPECT_EQ(node.send(other, unfinished), "");
   ConnId first = 0;
@@ -96,7 +96,7 @@ TEST(DriverClients, ClientsBehindAProxyAreDistinguished) {
     return "POST /api/v1/auth/login HTTP/1.1\r\nHost: h\r\nX-Forwarded-For: " + client +
            "\r\nContent-Length: 16000\r\n\r\n" + std::string(10'000, ' ');
   };
-  Served node({.input_bytes = 200'000});
+  Served node({.http = {SIZE_MAX, 200'000, SIZE_MAX}});
   const ConnId other = node.connect("127.0.0.1");
   node.send(other, unfinished("192.0.2.1"));
   for (int i = 0; i < 100; ++i) node.send(node.connect("127.0.0.1"), unfinished(kFlood));
@@ -106,7 +106,7 @@ TEST(DriverClients, ClientsBehindAProxyAreDistinguished) {
 TEST(DriverClients, AClientThatReadsNothingLosesItsResponses) {
   Served unlimited({});
   const size_t size = unlimited.get(unlimited.connect(kFlood), "/api/v1/openapi.json").size();
-  Served node({.unwritten_bytes = 8 * size});
+  Served node({.http = {SIZE_MAX, SIZE_MAX, 8 * size}});
   const ConnId other = node.connect("192.0.2.1");
   node.stuck.insert(other);
   EXPECT_NE(node.get(other, "/api/v1/openapi.json"), "");

@@ -83,7 +83,7 @@ TEST_F(Etcd, ALargeResponseComesInPiecesFromOneRevision) {
   EXPECT_LT(text.size(), 3'000'000U);
   put("e", 1);
   put("dd", 1);
-  for (int i = 0; i < 10; ++i) text += api_.output(conn);
+  while (api_.dispatcher().deadline() == Instant{}) text += api_.output(conn);
   std::string body = without_chunks(text.substr(text.find("\r\n\r\n") + 4));
   const std::string value = R"(,"value":")" + std::string(1'200'000, 'A') + '"';
   for (size_t at = 0; (at = body.find(value, at)) != std::string::npos;) body.erase(at, value.size());

@@ -27,8 +27,9 @@ class GrpcNode : public ::testing::Test {
   };
   using Call = sim::GrpcCall;
 
-  explicit GrpcNode(etcd::ServerOptions options = {})
-      : server(std::move(options), api.services(), api.server()) {}
+  explicit GrpcNode(const ClientLimits& clients = {})
+      : api({}, true, protocol::kNewest, clients),
+        server(api.services().gateway, api.services().ports, api.table(), api.dispatcher()) {}
 
   Peer& connect(const Remote& remote = {"192.0.2.7"}, uint32_t window = INT32_MAX) {
     Peer& peer = peers_.emplace_back(1'000'000 + peers_.size(), window);
@@ -54,7 +55,7 @@ class GrpcNode : public ::testing::Test {
       has_moved = has_moved || !heard.empty();
       EXPECT_TRUE(peer.client.feed(heard));
     }
-    return has_moved || server.deadline() == Instant{} || api.server().deadline() == Instant{};
+    return has_moved || server.deadline() == Instant{} || api.dispatcher().deadline() == Instant{};
   }
   void pass(Duration time) {
     constexpr auto kStep = std::chrono::milliseconds(200);

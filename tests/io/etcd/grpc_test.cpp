@@ -220,7 +220,7 @@ TEST_F(GrpcLocks, AWinnerKeepsItsRepetitionFromWithdrawing) {
 TEST_F(GrpcLocks, InADrainOnlyThoseKeepTheirPlaceWhoCanNameIt) {
   for (const int lease : {1, 2, 0}) (void)lock(lease);
   api.node.send(Drain{true});
-  api.server().set_draining(true);
+  api.dispatcher().set_draining(true);
   work();
   EXPECT_EQ(api.ask("POST /v3/kv/range", kAllKeys + std::string("}")).text("count"), "2");
 }
@@ -303,7 +303,7 @@ TEST_F(Grpc, AStreamThatIsNotReadHoldsLittleAndDelaysNobody) {
     work();
   }
   EXPECT_EQ(messages_of(other).size(), 51U);
-  EXPECT_LT(server.held_bytes(), 2 * limits::kStreamUnwrittenMax);
+  EXPECT_LT(api.table().held_bytes(), 2 * limits::kStreamUnwrittenMax);
   slow.reads = true;
   work();
   size_t events = 0;
@@ -316,7 +316,7 @@ TEST_F(Grpc, MetadataCountsAsHeld) {
   Peer& peer = connect();
   (void)peer.client.begin("/etcdserverpb.Lease/LeaseKeepAlive", {{"token", std::string(10'000, 'a')}});
   work();
-  EXPECT_GT(server.held_bytes(), 10'000U);
+  EXPECT_GT(api.table().held_bytes(), 10'000U);
 }
 
 TEST_F(Grpc, AResponseThatIsNotTakenIsDropped) {
@@ -324,9 +324,9 @@ TEST_F(Grpc, AResponseThatIsNotTakenIsDropped) {
   Call call = send(connect({"192.0.2.8"}, 0), "/v3/kv/range", kKeyA);
   pass(1s);
   pass(limits::kGrpcPatience - 1s);
-  EXPECT_GT(server.held_bytes(), 500'000U);
+  EXPECT_GT(api.table().held_bytes(), 500'000U);
   pass(2s);
-  EXPECT_EQ(server.held_bytes(), 0U);
+  EXPECT_EQ(api.table().held_bytes(), 0U);
   EXPECT_TRUE(call.status());
 }
 
@@ -349,7 +349,7 @@ TEST_F(Grpc, ACallAboveALimitIsRefusedAndItsConnectionGoesOn) {
   EXPECT_EQ(refusal(login, "\x08\x01"), "key is not of its type");
   EXPECT_EQ(refusal(login, std::nullopt), "the request has not arrived in time");
   EXPECT_EQ(ask(peer, "/v3/kv/put", kKeyA), "{}");
-  EXPECT_EQ(server.held_bytes(), 0U);
+  EXPECT_EQ(api.table().held_bytes(), 0U);
 }
 
 TEST_F(Grpc, AClientThatCancelsWithoutEndOrNeverGreetsIsDisconnected) {
@@ -370,7 +370,7 @@ TEST_F(Grpc, AClientThatCancelsWithoutEndOrNeverGreetsIsDisconnected) {
 
 class GrpcRoom : public test::GrpcNode {
  protected:
-  GrpcRoom() : GrpcNode({"", 3, 100'000, 100'000}) {}
+  GrpcRoom() : GrpcNode({.grpc = {3, 100'000, 100'000}}) {}
 };
 
 TEST_F(GrpcRoom, TheClientThatHoldsMostLosesIt) {
@@ -387,7 +387,17 @@ TEST_F(GrpcRoom, TheClientThatHoldsMostLosesIt) {
   work();
   EXPECT_FALSE(server.owns(writer.conn));
   EXPECT_EQ(ask(modest, "/v3/kv/put", kKeyA), "{}");
-  EXPECT_TRUE(server.shortage(api.node.now()).starts_with("calls that have not arrived"));
+  EXPECT_TRUE(api.table().shortage(api.node.now().mono)->limit.starts_with("calls that have not arrived"));
+}
+
+TEST_F(GrpcRoom, AConnectionBeyondTheLimitIsToldWhyAndClosed) {
+  Peer& first = connect();
+  for (Peer* peer : {&first, &connect(), &connect()}) EXPECT_EQ(ask(*peer, "/v3/kv/put", kKeyA), "{}");
+  Peer& excess = connect();
+  EXPECT_EQ(ask(excess, "/v3/kv/put", kKeyA), "14 etcdserver: too many connections of this application");
+  pass(2 * limits::kGrpcFarewellDelay);
+  EXPECT_FALSE(server.owns(excess.conn));
+  EXPECT_EQ(ask(first, "/v3/kv/put", kKeyA), "{}");
 }
 
 }  // namespace

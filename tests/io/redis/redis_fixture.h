@@ -63,7 +63,7 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
                               {{StepKind::kDelete, auth::api_token_id(secret, crypto_), {}, ""}},
                               {}});
   }
-  void connect(ConnId conn) { server_.accept(conn, {"192.0.2.7", true}); }
+  void connect(ConnId conn) { server_.accept(conn, {"192.0.2.7", true}, now()); }
   void log_in(ConnId conn, const std::string& secret = "") {
     connect(conn);
     EXPECT_EQ(say("AUTH " + (secret.empty() ? secret_ : secret), conn), kOk);
@@ -138,7 +138,8 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
   sim::SimCrypto crypto_{"secret", 1};
   Metrics metrics_;
   Gateway gateway_{{std::chrono::seconds(10)}, *node_, crypto_, *this};
-  Server server_{{"1"}, gateway_, *this, metrics_};
+  ConnectionTable table_{{}, *this, metrics_};
+  Server server_{{"1"}, gateway_, *this, table_, metrics_};
   std::string secret_;
   std::map<ConnId, std::string> output_;
   std::vector<ConnId> closed_;

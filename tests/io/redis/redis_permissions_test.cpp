@@ -63,7 +63,7 @@ class RedisPermissions : public ::testing::Test, private Gateway::Core, private 
   // Ends the connection before, and begins another one.
   void connect() {
     if (conn_ != 0) server_.ended(conn_);
-    server_.accept(++conn_, {"192.0.2.7", true});
+    server_.accept(++conn_, {"192.0.2.7", true}, now());
   }
   // Returns the rights of the connection. Users have none here.
   Rights log_in(const TestCaller& caller, const std::string& command = "AUTH bot ") {
@@ -122,7 +122,8 @@ class RedisPermissions : public ::testing::Test, private Gateway::Core, private 
   TestCaller spare_ = callers_.token(Rank::kViewer, {});
   Metrics metrics_;
   Gateway gateway_{{std::chrono::seconds(1)}, *api_.node, api_.crypto, *this};
-  Server server_{{"1"}, gateway_, *this, metrics_};
+  ConnectionTable table_{{}, *this, metrics_};
+  Server server_{{"1"}, gateway_, *this, table_, metrics_};
   ConnId conn_ = 0;
   std::string output_;
   std::vector<CoreRequest> asked_;

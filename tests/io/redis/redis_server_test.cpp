@@ -425,7 +425,7 @@ TEST_F(RedisServer, ConnectionsEndOnceAllIsAnswered) {
   EXPECT_FALSE(server_.may_end()) << "a command is not answered yet";
   EXPECT_EQ(say(""), number(1));
   EXPECT_TRUE(server_.may_end());
-  EXPECT_EQ(server_.held_bytes(), 0U);
+  EXPECT_EQ(table_.held_bytes(), 0U);
 }
 
 }  // namespace

@@ -57,12 +57,32 @@ TEST_F(RedisWork, ApplicationsTakeTurnsAndAHalfClosedConnectionIsServed) {
   for (ConnId conn = 2; conn <= kLast; ++conn) log_in(conn);
   log_in(kQuiet, make_token("shop", UserRole::kOperator, {}, "shop"));
   for (ConnId conn = 2; conn <= kLast; ++conn) server_.received(conn, scans(10), node_.now());
-  server_.end_of_input(kLast);
+  server_.end_of_input(kLast, node_.now());
   server_.received(kQuiet, "PING\r\n", node_.now());
   for (int turn = 0; turn < 2; ++turn) server_.flush(node_.now());
   EXPECT_EQ(output_[kQuiet], "+PONG\r\n");
   EXPECT_EQ(output_[kLast], "");
   EXPECT_TRUE(heard(kLast).ends_with("SCAN 0\r\n"));
+}
+
+TEST_F(RedisWork, ManyMessagesForManySubscribersArePassedOnInOrderOverSeveralTurns) {
+  constexpr ConnId kLast = 100;
+  for (ConnId conn = 2; conn <= kLast; ++conn) {
+    log_in(conn);
+    (void)say("SUBSCRIBE c", conn);
+  }
+  std::vector<News> news;
+  std::string expected;
+  for (int i = 0; i < 1'000; ++i) {
+    news.push_back({News::Kind::kMessage, "redis", "c", std::to_string(i)});
+    expected += array({text("message"), text("c"), text(std::to_string(i))});
+  }
+  server_.announce(news, node_.now());
+  server_.flush(node_.now());
+  EXPECT_LT(output_[kLast].size(), expected.size() / 2);
+  server_.received(kConn, "SUBSCRIBE c\r\n", node_.now());
+  EXPECT_EQ(say("UNSUBSCRIBE", kLast), expected + array({text("unsubscribe"), text("c"), number(0)}));
+  EXPECT_EQ(heard(kConn), array({text("subscribe"), text("c"), number(1)}));
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ class StreamsTest : public ::testing::Test {
     response.streams = true;
     http.respond(kNow.mono, kNow.wall, http.next_request()->id, std::move(response));
     read(conn);
-    streams_.add(conn, http, std::make_unique<Counter>(messages, turns_[conn]), "user");
+    streams_.add(conn, http, std::make_unique<Counter>(messages, turns_[conn]), {&shares_, "user", "user"});
   }
   // The client reads everything.
   size_t read(ConnId conn) {
@@ -56,6 +56,7 @@ class StreamsTest : public ::testing::Test {
   std::map<ConnId, int> turns_;
   std::vector<ConnId> touched_;
   WorkMeter meter_;
+  Shares shares_{limits::kHttpStreamsDefault};
   Streams streams_{meter_, [this](ConnId conn) { touched_.push_back(conn); }};
 };
 

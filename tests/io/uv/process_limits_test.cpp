@@ -13,19 +13,16 @@ namespace {
 
 TEST(ProcessLimits, ClientsLeaveFilesToTheNode) {
   for (const size_t limit : {256UL, 1'024UL, 4'096UL, 10'496UL, 1'048'576UL, SIZE_MAX}) {
-    const DescriptorBudget budget = descriptor_budget(limit);
+    const DescriptorBudget budget = descriptor_budget(limit, 30'000);
     EXPECT_LE(budget.client_sockets, limit - std::min(limits::kDescriptorsReserved, limit / 2)) << limit;
     EXPECT_LT(budget.connections + budget.handshakes, budget.client_sockets) << limit;
     EXPECT_GE(budget.connections, 100U) << limit;
   }
-  const DescriptorBudget most = descriptor_budget(SIZE_MAX);
-  EXPECT_EQ(most.connections, limits::kHttpConnectionsMax);
-  EXPECT_EQ(most.handshakes, limits::kTlsHandshakesMax);
-  const DescriptorBudget both = descriptor_budget(SIZE_MAX, true, true);
-  EXPECT_EQ(both.etcd, limits::kGrpcConnectionsMax);
-  EXPECT_EQ(both.redis, limits::kRedisConnectionsMax);
-  EXPECT_EQ(both.connections, limits::kHttpConnectionsMax);
-  EXPECT_EQ(both.client_sockets, limits::kClientSocketsMax);
+  for (const size_t wanted :
+       {limits::kClientLimitMin, limits::kHttpConnectionsDefault, 3 * limits::kClientLimitMax})
+    EXPECT_GE(descriptor_budget(descriptors_for(wanted), wanted).connections, wanted);
+  EXPECT_EQ(descriptor_budget(SIZE_MAX, limits::kHttpConnectionsDefault).handshakes,
+            limits::kTlsHandshakesMax);
 }
 
 TEST(ProcessLimits, TheSoftLimitIsRaisedAsFarAsItMay) {
@@ -34,9 +31,8 @@ TEST(ProcessLimits, TheSoftLimitIsRaisedAsFarAsItMay) {
   if (before.rlim_max < 2'000) GTEST_SKIP() << "the hard limit is low";
   const rlimit low{1'024, before.rlim_max};
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &low), 0);
-  const size_t raised = raise_descriptor_limit();
-  EXPECT_EQ(raised,
-            std::min<size_t>(before.rlim_max, limits::kClientSocketsMax + limits::kDescriptorsReserved));
+  const size_t raised = raise_descriptor_limit(30'000);
+  EXPECT_EQ(raised, std::min<size_t>(before.rlim_max, 30'000));
   EXPECT_EQ(descriptor_limit(), raised);
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
 }

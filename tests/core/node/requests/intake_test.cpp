@@ -68,6 +68,25 @@ TEST_F(IntakeTest, ApplicationsGetEqualPartsHoweverManyTokensAndWritesTheyHave) 
   EXPECT_EQ(std::ranges::count(order, 'q'), 5) << order;
 }
 
+TEST_F(IntakeTest, BesideAnotherApplicationOneHasAsMuchUnderWayAsACommitTakes) {
+  const auto greedy_in_first_commit = [&](bool is_beside, Duration commit_time) {
+    if (is_beside) send('q', PutOp{"quiet", "k", Blob("v"), "", {}});
+    for (int i = 0; i < 100; ++i) send('A', PutOp{"greedy", "k", Blob("v"), "", {}});
+    std::string first;
+    for (int i = 0; i < 5; ++i) {
+      node_.pass(commit_time);
+      node_.send(Wake{});
+      if (const std::string answered = commit(); i == 0) first = answered;
+    }
+    return std::ranges::count(first, 'A');
+  };
+  EXPECT_EQ(greedy_in_first_commit(false, {}), 100);
+  EXPECT_EQ(greedy_in_first_commit(true, {}), 32);
+  constexpr auto kSlow = std::chrono::milliseconds(50);
+  for (int i = 0; i < 12; ++i) (void)greedy_in_first_commit(true, kSlow);
+  EXPECT_EQ(greedy_in_first_commit(true, kSlow), 100);
+}
+
 TEST_F(IntakeTest, LeasesDoNotWaitBehindTheirApplicationsWrites) {
   send_large("AA");
   send('B', LeaseOp{GrantLeaseOp{LeaseId{5}, 9'000}});

@@ -37,9 +37,10 @@ struct Wire : test::IdlePorts {
   std::vector<std::string> failures;
 };
 
-class HttpServerTest : public ::testing::Test, private HttpServer::Listener, private Gateway::Core {
+class HttpServerTest : public ::testing::Test, private Dispatcher::Listener, private Gateway::Core {
  protected:
   HttpServerTest() {
+    table_.trust(services_.settings.values().trusted_proxies);
     auth::KeyRing keys(crypto_);
     EXPECT_EQ(write(keys.make_key((*node_).store().accounts())), Outcome::kOk);
     EXPECT_EQ(write(CreateUserOp{"u", "u@example.org", "U", UserRole::kAdmin, "stored", false}),
@@ -64,7 +65,7 @@ class HttpServerTest : public ::testing::Test, private HttpServer::Listener, pri
                      node_.now());
     if (asked_) gateway_.answered(*asked_, read, node_.now());
     asked_.reset();
-    server_.flush(node_.now());
+    flush();
     return wire_.output;
   }
   static int status(const std::string& response) { return std::stoi(response.substr(9, 3)); }
@@ -99,6 +100,12 @@ class HttpServerTest : public ::testing::Test, private HttpServer::Listener, pri
   }
 
  protected:
+  void flush() {
+    server_.prepare(node_.now());
+    dispatcher_.serve(node_.now());
+    server_.flush(node_.now());
+  }
+
   static constexpr ConnId kConn{1};
   LoneNode node_;
   auth::ClusterSecrets crypto_{sim::sim_secrets({"secret"}, 1)};
@@ -106,7 +113,9 @@ class HttpServerTest : public ::testing::Test, private HttpServer::Listener, pri
   Wire wire_;
   Gateway gateway_{{std::chrono::seconds(1)}, *node_, crypto_, *this};
   api::Services services_{{"a", "1"}, *node_, gateway_, crypto_, wire_, *this, metrics_};
-  HttpServer server_{{}, services_, *this};
+  ConnectionTable table_{{}, wire_, metrics_};
+  Dispatcher dispatcher_{services_, table_, *this};
+  HttpServer server_{services_, table_, dispatcher_};
   std::string token_;
   std::optional<RequestId> asked_;
   std::vector<RequestId> writes_;
@@ -148,10 +157,9 @@ TEST_F(HttpServerTest, APartIsNotStoredAsTheWhole) {
 }
 
 TEST_F(HttpServerTest, ACursorNeedsNoEscapes) {
-  ReadResult read;
-  read.page.items.push_back({"\xc2\xbe>?\xc3\xbf~", found("x").record.value()});
-  read.page.more = true;
-  EXPECT_TRUE(has(ask("GET /api/v1/state/app", "", "", read), "\"cursor\":\"wr4-P8O_fg\""));
+  for (const char* key : {"\xc2\xbe>?\xc3\xbf~", "\xc3\xbf"})
+    ASSERT_TRUE(node_.write(PutOp{"app", key, Blob("x"), "", {}}));
+  EXPECT_TRUE(has(ask("GET /api/v1/state/app?limit=1", "", "", ReadResult{}), "\"cursor\":\"wr4-P8O_fg\""));
 }
 
 TEST_F(HttpServerTest, WhatCannotBeServedIsLoggedWithItsId) {
@@ -177,7 +185,7 @@ TEST_F(HttpServerTest, ASlowWriteIsLoggedWithItsId) {
     ASSERT_FALSE(writes_.empty());
     node_.pass(limits::kSlowWrite - std::chrono::milliseconds(id == std::string("slow") ? 0 : 1));
     gateway_.answered(writes_.back(), WriteResult{}, node_.now());
-    server_.flush(node_.now());
+    flush();
   }
   ASSERT_EQ(wire_.failures.size(), 1U) << "a line for each write would cost too much";
   EXPECT_TRUE(
@@ -191,7 +199,7 @@ TEST_F(HttpServerTest, ASlowReadAndARefusalOfTheClientsMistakeAreNotLogged) {
       node_.now());
   node_.pass(limits::kSlowWrite);
   gateway_.answered(asked_.value(), ReadResult{}, node_.now());
-  server_.flush(node_.now());
+  flush();
   EXPECT_EQ(status(wire_.output), 404);
   EXPECT_TRUE(wire_.failures.empty());
 }
@@ -206,7 +214,7 @@ TEST_F(HttpServerTest, EachLoadBalancerTellsWhenItsCertificateEnds) {
     server_.received(conn,
                      "POST /api/v1/auth/login HTTP/1.1\r\nHost:\r\n" + text + "Content-Length: 2\r\n\r\n{}",
                      node_.now());
-    server_.flush(node_.now());
+    flush();
   };
   for (const char* wrong :
        {"", "2701311200Z", "271331120000Z", "270229235958Z", "27013112000xZ", "2701311200000"})
@@ -240,8 +248,8 @@ TEST_F(HttpServerTest, AFailedLoginIsLogged) {
   const std::string body = R"({"email":"u@example.org","password":"wrong"})";
   (void)ask("POST /api/v1/auth/login", "Content-Type: application/json\r\n", body);
   ASSERT_NE(hashing_, 0U);
-  server_.password_done({hashing_, auth::PasswordOutcome::kDiffers, {}}, node_.now());
-  server_.flush(node_.now());
+  dispatcher_.password_done({hashing_, auth::PasswordOutcome::kDiffers, {}}, node_.now());
+  flush();
   EXPECT_EQ(status(wire_.output), 401);
   EXPECT_EQ(wire_.failed_logins,
             std::vector<std::string>{"login of u@example.org from 192.0.2.7 failed: wrong password"});
@@ -262,8 +270,8 @@ TEST_F(HttpServerTest, AnswersWhomAnotherNodeHasIdentified) {
     request.method_name = method;
     request.target = target;
     relayed_.clear();
-    server_.relayed("b", api::encode_relayed(api::RelayedRequest{5, "t", request, Caller{"v", "", role}}),
-                    node_.now());
+    dispatcher_.relayed("b", api::encode_relayed(api::RelayedRequest{5, "t", request, Caller{"v", "", role}}),
+                        node_.now());
     const auto message = relayed_.size() == 1 && relayed_[0].first == "b"
                              ? api::decode_relayed(relayed_[0].second)
                              : std::nullopt;

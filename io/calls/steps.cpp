@@ -7,7 +7,7 @@
 #include "core/base/mutant.h"
 #include "io/api/collections.h"
 #include "io/api/limits.h"
-#include "io/http/server/http_server.h"
+#include "io/calls/dispatcher.h"
 #include "io/limits.h"
 
 namespace patronus {
@@ -41,22 +41,22 @@ void note_staleness(const ReadResult& read, http::Response& response) {
 
 }  // namespace
 
-void HttpServer::take_step(RequestId id, Waiting&& waiting, api::Step&& step, Now now) {
+void Dispatcher::take_step(RequestId id, Waiting&& waiting, api::Step&& step, Now now) {
   std::visit([&](auto&& next) { perform(id, std::move(waiting), std::move(next), now); },
              static_cast<api::AnyStep&&>(step));
 }
 
-void HttpServer::perform(RequestId, Waiting&& waiting, http::Response&& response, Now now) {
+void Dispatcher::perform(RequestId, Waiting&& waiting, http::Response&& response, Now now) {
   answer(waiting, std::move(response), now);
 }
 
-void HttpServer::perform(RequestId, Waiting&& waiting, api::Problem&& problem, Now now) {
+void Dispatcher::perform(RequestId, Waiting&& waiting, api::Problem&& problem, Now now) {
   answer(waiting, problem, now);
 }
 
 // A write with its own patience only renews the client's place in a queue. It doesn't count for the user's
 // share.
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::Write&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Write&& step, Now now) {
   step.write.x_request_id = waiting.request_id;
   waiting.has_written = std::exchange(waiting.write_began, now.mono) != Instant::never();
   waiting.then = std::move(step.then);
@@ -66,13 +66,12 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::Write&& step, Now
 }
 
 // A request that has written once goes on, since its next write may undo the first.
-bool HttpServer::is_abandoned(RequestId request) const {
+bool Dispatcher::is_abandoned(RequestId request) const {
   const Waiting& waiting = waiting_.at(request.value);
-  return !waiting.has_written && !conns_.contains(waiting.conn) && !calls_.contains(waiting.conn) &&
-         relays_.asker(waiting.conn) == nullptr;
+  return !waiting.has_written && !clients_.contains(waiting.conn) && relays_.asker(waiting.conn) == nullptr;
 }
 
-void HttpServer::turned_away(RequestId request, Now now) {
+void Dispatcher::turned_away(RequestId request, Now now) {
   const std::optional<Waiting> refused = take_waiting(request.value);
   answer(*refused,
          api::Problem::too_many_requests("too_many_writes",
@@ -80,19 +79,19 @@ void HttpServer::turned_away(RequestId request, Now now) {
          now);
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::Read&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Read&& step, Now now) {
   waiting.then = std::move(step.then);
   await_core(id, std::move(waiting), &step.read);
   gateway_.submit({this, id}, std::move(step.read), now);
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::ChangeLeader&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::ChangeLeader&& step, Now now) {
   waiting.then = std::move(step.then);
   await_core(id, std::move(waiting));
   gateway_.submit({this, id}, std::move(step.transfer), now);
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::HashPassword&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::HashPassword&& step, Now now) {
   step.job.id = id.value;
   if (BUGGIFY(kPasswordsFull) || !listener_.hash_password(std::move(step.job))) {
     api::Step refused = step.then({id.value, auth::PasswordOutcome::kBusy, {}}, now);
@@ -102,7 +101,7 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::HashPassword&& st
   waiting_.emplace(id.value, std::move(waiting));
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::AskSnapshots&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskSnapshots&& step, Now now) {
   waiting.then = std::move(step.then);
   waiting_.emplace(id.value, std::move(waiting));
   if (step.query) step.query->ticket = id.value;
@@ -113,7 +112,7 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::AskSnapshots&& st
          now);
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::AskHistory&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskHistory&& step, Now now) {
   step.query.ticket = id.value;
   if (!ports_.query_history(std::move(step.query))) {
     return answer(waiting,
@@ -125,7 +124,7 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::AskHistory&& step
   waiting_.emplace(id.value, std::move(waiting));
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::Fetch&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Fetch&& step, Now now) {
   step.request.ticket = id.value;
   if (!ports_.fetch(std::move(step.request))) {
     api::Step refused = step.then({.ticket = id.value, .error = "too many requests wait for it"}, now);
@@ -135,14 +134,13 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::Fetch&& step, Now
   waiting_.emplace(id.value, std::move(waiting));
 }
 
-// A client that can't send any more counts as gone: a proxy closes the connection in the same way.
-bool HttpServer::is_gone(ConnId conn) const {
+bool Dispatcher::is_gone(ConnId conn) const {
   if (MUTANT(kLockForTheGone)) return false;
-  const auto at = conns_.find(conn);
-  return at == conns_.end() ? !calls_.contains(conn) : at->second->input_ended;
+  const CallingClient* client = client_of(conn);
+  return client == nullptr || client->has_left();
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now now) {
   const bool has_left = is_gone(waiting.conn);
   if (has_left || pauses_.shares.take(waiting.user, 1) == 0) {
     api::Step end = step.then(has_left ? api::Pause::Reason::kClientLeft : api::Pause::Reason::kEnding, now);
@@ -153,7 +151,7 @@ void HttpServer::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now
   pauses_.all.emplace_back(std::move(waiting), std::move(step));
 }
 
-void HttpServer::serve_pauses(Now now) {
+void Dispatcher::serve_pauses(Now now) {
   const uint64_t released = gateway_.store().kv().released();
   const bool is_released = released != pauses_.released && !MUTANT(kPollForLocks);
   const Index applied = gateway_.store().applied();
@@ -175,18 +173,23 @@ void HttpServer::serve_pauses(Now now) {
   }
 }
 
-void HttpServer::perform(RequestId, Waiting&& waiting, api::Reply&& step, Now now) {
+void Dispatcher::perform(RequestId, Waiting&& waiting, api::Reply&& step, Now now) {
   if (!step.only_if_unread || is_gone(waiting.conn))
     gateway_.submit({}, ClientWrite{{}, std::move(step.write), std::nullopt, {}}, now);
   std::visit([&](auto&& response) { answer(waiting, std::move(response), now); }, std::move(step.response));
 }
 
-void HttpServer::perform(RequestId, Waiting&& waiting, api::BeginStream&& step, Now now) {
+void Dispatcher::perform(RequestId, Waiting&& waiting, api::BeginStream&& step, Now now) {
   if (draining_) {
     return answer(waiting, api::Problem::unavailable("busy", "this node drains; connect to another one"),
                   now);
   }
-  if (!streams_.has_room(waiting.user)) {
+  Shares& shares = waiting.is_rpc ? grpc_streams_ : http_streams_;
+  std::string application(gateway_.application_of(waiting.user));
+  if (!shares.has_room(waiting.user, 1)) {
+    table_.note({std::string("a client has its share of the streams (") +
+                     (waiting.is_rpc ? "PATRONUS_ETCD_STREAMS)" : "PATRONUS_HTTP_STREAMS)"),
+                 application});
     return answer(waiting,
                   api::Problem::too_many_requests(
                       "too_many_streams", "you have too many streams from this node; end some of them", 1),
@@ -194,33 +197,30 @@ void HttpServer::perform(RequestId, Waiting&& waiting, api::BeginStream&& step, 
   }
   step.response.streams = true;
   answer(waiting, std::move(step.response), now);
-  if (const auto called = calls_.find(waiting.conn); called != calls_.end())
-    return streams_.add(waiting.conn, *called->second.call, std::move(step.stream), waiting.user);
-  const auto at = conns_.find(waiting.conn);
   // The client may be gone, or have sent a HEAD request.
-  if (at == conns_.end() || !at->second->http.is_streaming()) return;
-  streams_.add(waiting.conn, at->second->http, std::move(step.stream), waiting.user);
+  CallingClient* client = client_of(waiting.conn);
+  if (client == nullptr || client->outlet() == nullptr) return;
+  streams_.add(waiting.conn, *client->outlet(), std::move(step.stream),
+               {&shares, waiting.user, std::move(application)});
 }
 
-void HttpServer::perform(RequestId id, Waiting&& waiting, api::Later&&, Now) {
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Later&&, Now) {
   waiting_.emplace(id.value, std::move(waiting));
 }
 
-HttpServer::Waiting& HttpServer::await_core(RequestId id, Waiting&& waiting, const ClientRead* read) {
+Dispatcher::Waiting& Dispatcher::await_core(RequestId id, Waiting&& waiting, const ClientRead* read) {
   waiting.only_reads = read != nullptr;
   waiting.reads_state = read != nullptr && std::holds_alternative<ReachedQuery>(read->query);
-  if (const auto conn = conns_.find(waiting.conn); conn != conns_.end()) conn->second->request = id.value;
-  if (const auto called = calls_.find(waiting.conn); called != calls_.end())
-    called->second.request = id.value;
+  if (const auto at = clients_.find(waiting.conn); at != clients_.end()) at->second.request = id.value;
   return waiting_.emplace(id.value, std::move(waiting)).first->second;
 }
 
-std::optional<HttpServer::Waiting> HttpServer::take_waiting(uint64_t id) {
+std::optional<Dispatcher::Waiting> Dispatcher::take_waiting(uint64_t id) {
   auto node = waiting_.extract(id);
   return node.empty() ? std::nullopt : std::optional(std::move(node.mapped()));
 }
 
-void HttpServer::answered(RequestId request, const Answer& core_answer, Now now) {
+void Dispatcher::answered(RequestId request, const Answer& core_answer, Now now) {
   if (const auto* write = std::get_if<WriteResult>(&core_answer);
       write && services_.restore.answered(request, *write, now))
     return;
@@ -229,9 +229,9 @@ void HttpServer::answered(RequestId request, const Answer& core_answer, Now now)
   const auto at = waiting_.find(request.value);
   if (at == waiting_.end()) return;
   const Waiting& waiting = at->second;
-  const bool may_be_large = waiting.reads_state || !read->page.items.empty() ||
-                            (read->record && (read->record->value.size() > limits::kSmallValueBytes ||
-                                              api::may_be_collection(*read->record)));
+  const bool may_be_large =
+      waiting.reads_state || (read->record && (read->record->value.size() > limits::kSmallValueBytes ||
+                                               api::may_be_collection(*read->record)));
   if (!may_be_large || read->failure) return finish(request, core_answer, now);
   if (for_reads_.is_spent())
     return postponed_.add(gateway_.application_of(waiting.user),
@@ -240,7 +240,7 @@ void HttpServer::answered(RequestId request, const Answer& core_answer, Now now)
   finish(request, core_answer, now);
 }
 
-void HttpServer::serve_postponed(Now now) {
+void Dispatcher::serve_postponed(Now now) {
   for_reads_.renew();
   while (!for_reads_.is_spent()) {
     std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
@@ -250,23 +250,25 @@ void HttpServer::serve_postponed(Now now) {
   }
 }
 
-void HttpServer::finish(RequestId request, const Answer& core_answer, Now now) {
+void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
   std::optional<Waiting> waiting = take_waiting(request.value);
   if (!waiting) return;
   gateway_.meter().add(limits::kRequestWork);
   const auto* read = std::get_if<ReadResult>(&core_answer);
   if (waiting->replay) {
-    replay_bytes_ -= waiting->replay->body.size();
+    replay_bytes_ -= waiting->replay->body().size();
     if (read == nullptr || read->failure) return answer(*waiting, api::cannot_vouch(), now);
-    return begin(waiting->conn, waiting->stream, std::move(*waiting->replay), waiting->began,
-                 waiting->caught_up, now);
+    const std::unique_ptr<api::Call> call = std::move(waiting->replay);
+    call->origin = origin_of(*waiting);
+    waiting->only_reads = false;
+    return run(std::move(*waiting), std::move(*call), now);
   }
   if (read != nullptr && read->failure) return answer(*waiting, read_problem(*read->failure), now);
   if (read != nullptr && waiting->reader) {
     const auto& [caller, ns] = *waiting->reader;
     if (const std::optional<api::Problem> lost =
             api::namespace_problem(gateway_, caller, Action::kRead, ns)) {
-      const Store& store = gateway_.store();
+      const StateView& store = gateway_.store();
       // One entry may take the right and end the session, and then the client must log in again.
       const bool has_ended = !store.principal(caller.user, caller.is_program()) ||
                              (!caller.is_program() && !store.accounts().session_view(caller.session));
@@ -287,7 +289,7 @@ void HttpServer::finish(RequestId request, const Answer& core_answer, Now now) {
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
 }
 
-void HttpServer::password_done(auth::PasswordDone&& done, Now now) {
+void Dispatcher::password_done(auth::PasswordDone&& done, Now now) {
   std::optional<Waiting> waiting = take_waiting(done.id);
   if (!waiting) return;
   const auto& then = std::get<std::function<api::Step(auth::PasswordDone&&, Now)>>(waiting->then);
@@ -295,7 +297,8 @@ void HttpServer::password_done(auth::PasswordDone&& done, Now now) {
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
 }
 
-void HttpServer::snapshot_answered(SnapshotAnswer&& answered, Now now) {
+void Dispatcher::snapshot_answered(SnapshotAnswer&& answered, Now now) {
+  gateway_.meter().add(limits::kSocketWork + work_of_bytes(answered.bytes.size()));
   if (services_.restore.snapshot_answered(answered, now)) return;
   std::optional<Waiting> waiting = take_waiting(answered.ticket);
   if (!waiting) return;
@@ -304,7 +307,7 @@ void HttpServer::snapshot_answered(SnapshotAnswer&& answered, Now now) {
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
 }
 
-void HttpServer::history_answered(const history::Answer& answered, Now now) {
+void Dispatcher::history_answered(const history::Answer& answered, Now now) {
   std::optional<Waiting> waiting = take_waiting(answered.query.ticket);
   if (!waiting) return;
   api::Step step =
@@ -312,14 +315,14 @@ void HttpServer::history_answered(const history::Answer& answered, Now now) {
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
 }
 
-void HttpServer::fetched(const WebAnswer& answered, Now now) {
+void Dispatcher::fetched(const WebAnswer& answered, Now now) {
   std::optional<Waiting> waiting = take_waiting(answered.ticket);
   if (!waiting) return;
   api::Step step = std::get<std::function<api::Step(const WebAnswer&, Now)>>(waiting->then)(answered, now);
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
 }
 
-void HttpServer::pursue_restore(Now now) {
+void Dispatcher::pursue_restore(Now now) {
   api::RestoreHandler& restore = services_.restore;
   while (true) {
     // Each answer may lead to the next query, and a refused query to an answer.

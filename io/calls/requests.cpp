@@ -8,7 +8,7 @@
 #include "io/api/applications.h"
 #include "io/api/limits.h"
 #include "io/api/relay.h"
-#include "io/http/server/http_server.h"
+#include "io/calls/dispatcher.h"
 #include "io/limits.h"
 
 namespace patronus {
@@ -28,54 +28,74 @@ bool is_token(std::string_view text) {
          });
 }
 
+Work work_of_body(const api::Operation& operation, const api::Call& call) {
+  const size_t bytes = call.body().size();
+  if (operation.body.is_file) return bytes * limits::kParsedByteWork;
+  return !call.rpc && operation.body.media_type == "application/json" ? bytes / limits::kJsonBytesReadPerWork
+                                                                      : work_of_bytes(bytes);
+}
+
+// A stored value is only copied, but the node's own texts are put together from many parts.
+Work work_of_response(const http::Response& response) {
+  const bool is_composed = response.body.starts_with('{') ||
+                           (!response.headers.empty() && response.headers.front().value.starts_with("text/"));
+  return limits::kRequestWork + (is_composed ? response.body.size() / limits::kJsonBytesWrittenPerWork
+                                             : work_of_bytes(response.body.size()));
+}
+
 }  // namespace
 
-std::string HttpServer::request_id_of(const http::Request& request) {
-  const std::string* given = request.header("x-request-id");
+std::string Dispatcher::new_request_id(const std::string* given) {
   if (given != nullptr && is_token(*given)) return *given;
-  return services_.self + "-" + to_hex(next_request_);
+  return services_.self + "-" + to_hex(next_request_++);
 }
 
-void HttpServer::handle(ConnId conn, http::StreamId stream, http::Request&& request, Now now) {
-  if (!api::is_read(request.method) && conns_.at(conn)->is_proxys)
-    note_balancer_certificate(conns_.at(conn)->remote.ip, request, now);
-  begin(conn, stream, std::move(request), now.mono, false, now);
-}
-
-void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& request, Instant began,
-                       bool caught_up, Now now) {
-  gateway_.meter().add(limits::kRequestWork + work_of_bytes(request.body.size()));
-  Waiting waiting{conn, stream, api::find(request), request.method, request_id_of(request), began};
-  const RequestId id{next_request_++};
-  waiting.caught_up = caught_up;
-  const api::Origin origin = origin_of(waiting);
-  const auto at = conns_.find(conn);
-  const auto called = request.is_grpc ? calls_.find(conn) : calls_.end();
-  Remote remote = at != conns_.end()       ? at->second->remote
-                  : called != calls_.end() ? called->second.call->remote()
-                                           : Remote{};
-  if (std::optional<http::Response> refusal = api::refuse(waiting.target, request, remote.lacks_tls, origin))
+void Dispatcher::begin(ConnId conn, http::Request&& request, Now now) {
+  Waiting waiting{conn, api::find(request), request.method, new_request_id(request.header("x-request-id")),
+                  now.mono};
+  const CallingClient* client = client_of(conn);
+  api::Call call{.request = std::move(request),
+                 .origin = origin_of(waiting),
+                 .remote = client != nullptr ? client->remote() : Remote{},
+                 .conn = conn};
+  if (std::optional<http::Response> refusal =
+          api::refuse(waiting.target, call.request, call.remote.lacks_tls, call.origin))
     return answer(waiting, std::move(*refusal), now);
-  const api::Operation& operation = *waiting.target.operation;
   // The headers of GET /auth/check are about a request to another application.
-  if (operation.need != api::Need::kApplication) waiting.validators = api::validators_of(request);
-  if (request.body.size() > api::body_bytes_max(operation)) {
+  if (waiting.target.operation->need != api::Need::kApplication)
+    waiting.validators = api::validators_of(call.request);
+  run(std::move(waiting), std::move(call), now);
+}
+
+void Dispatcher::begin(ConnId conn, const api::Target& target, api::Rpc&& rpc, const std::string& request_id,
+                       Now now) {
+  Waiting waiting{conn, target, target.operation->method, new_request_id(&request_id), now.mono};
+  waiting.is_rpc = true;
+  api::Call call{
+      .origin = origin_of(waiting), .remote = client_of(conn)->remote(), .conn = conn, .rpc = std::move(rpc)};
+  run(std::move(waiting), std::move(call), now);
+}
+
+void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
+  const api::Operation& operation = *waiting.target.operation;
+  const RequestId id = call.id = RequestId{next_request_++};
+  gateway_.meter().add(limits::kRequestWork + work_of_body(operation, call));
+  if (call.body().size() > api::body_bytes_max(operation)) {
     const std::string most = std::to_string(api::body_bytes_max(operation));
     return answer(waiting,
                   api::Problem::too_large("body_too_large", "this path takes at most " + most + " bytes"),
                   now);
   }
-  api::Call call{std::move(request), origin, {}, {}, std::move(remote), conn, id};
   if (operation.need != api::Need::kNobody && !admit(waiting, call, now)) return;
   if (const std::optional<NodeId> node = api::take_node(operation, call.request);
-      node && *node != services_.self && relays_.asker(conn) == nullptr && !MUTANT(kIgnoreNamedNode))
+      node && *node != services_.self && relays_.asker(call.conn) == nullptr && !MUTANT(kIgnoreNamedNode))
     return relay(std::move(waiting), std::move(call), *node, now);
   if (const auto fault = api::parameter_fault(operation, call.request)) return answer(waiting, *fault, now);
   // The request may depend on a recent change that was made through another node, for example that the user
   // who logs in here was just created.
-  if (operation.freshness == api::Freshness::kCaughtUp && !caught_up) {
+  if (operation.freshness == api::Freshness::kCaughtUp && !waiting.caught_up) {
     waiting.caught_up = true;
-    return wait_to_catch_up(id, std::move(waiting), std::move(call.request),
+    return wait_to_catch_up(std::move(waiting), std::move(call),
                             ClientRead{{}, ReachedQuery{}, Consistency::kLinearizable, {}, {}}, now);
   }
   if (std::optional<api::Step> elsewhere = redirect(operation, call.request))
@@ -86,7 +106,7 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
       !ns.empty() && !operation.writes)
     waiting.reader = {*call.caller, std::string(ns)};
   if (operation.writes) {
-    waiting.body_bytes = call.request.body.size();
+    waiting.body_bytes = call.body().size();
     if (!call.caller) waiting.user = services_.logins.client_of(call.request, call.remote).limit_key;
   }
   if (MUTANT(kFailKeyRequests) && operation.path.starts_with("/api/v1/state/"))
@@ -95,24 +115,23 @@ void HttpServer::begin(ConnId conn, http::StreamId stream, http::Request&& reque
   take_step(id, std::move(waiting), std::move(step), now);
 }
 
-api::Who HttpServer::identify(const api::Operation& operation, const api::Call& call, Now now,
+api::Who Dispatcher::identify(const api::Operation& operation, const api::Call& call, Now now,
                               bool stale_will_do) {
   if (const Relays::Asker* asker = relays_.asker(call.conn)) {
     if (asker->caller) return *asker->caller;
     return Nobody{};
   }
+  if (call.rpc) return api::identify_rpc(gateway_, call.rpc->token, call.remote, now, stale_will_do);
   if (operation.is_diagnostic) {
     if (auto who = api::identify_in_outage(gateway_, call.request, now)) return *std::move(who);
   }
-  if (!call.remote.key.empty() && call.request.header("authorization") == nullptr)
-    return api::identify_by_certificate(gateway_, call.remote, now, stale_will_do);
   if (operation.need != api::Need::kApplication)
     return api::identify(gateway_, services_.crypto, call.request, call.remote.secure, now, stale_will_do);
   const std::string host = api::application_host(services_.settings.values(), call.request);
   return api::identify_at_application(gateway_, services_.crypto, call.request, host, now, stale_will_do);
 }
 
-bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
+bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
   const api::Operation& operation = *waiting.target.operation;
   const bool works_alone = operation.freshness == api::Freshness::kOwn;
   const bool is_required = operation.need >= api::Need::kMember;
@@ -142,7 +161,7 @@ bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
     const std::optional<Duration> patience =
         gateway_.leader().empty() ? std::optional(2 * gateway_.election_timeout()) : std::nullopt;
     const Consistency consistency = wants_all ? Consistency::kLinearizable : Consistency::kStale;
-    wait_to_catch_up(call.id, std::move(waiting), std::move(call.request),
+    wait_to_catch_up(std::move(waiting), std::move(call),
                      ClientRead{{}, ReachedQuery{}, consistency, not_yet->revision, {}}, now, patience);
     return false;
   }
@@ -151,28 +170,41 @@ bool HttpServer::admit(Waiting& waiting, api::Call& call, Now now) {
     answer(waiting, *obstacle, now);
     return false;
   }
-  if (call.caller) gateway_.keep_alive(*call.caller);
-  return true;
+  if (!call.caller) return true;
+  gateway_.keep_alive(*call.caller);
+  CallingClient* client = client_of(call.conn);
+  if (client == nullptr || client->claim(gateway_.application_of(call.caller->user), now)) return true;
+  http::Response refusal = api::problem_response(
+      api::Problem::too_many_requests(
+          "too_many_connections", "this node has no more connections for your application; close some", 1),
+      call.origin);
+  refusal.close = true;
+  answer(waiting, std::move(refusal), now);
+  return false;
 }
 
 // Each waiting request is kept in memory, and without a leader it may wait long. So there is a limit for all
 // of them together.
-void HttpServer::wait_to_catch_up(RequestId id, Waiting&& waiting, http::Request&& request, ClientRead&& read,
-                                  Now now, std::optional<Duration> patience) {
-  if (replay_bytes_ + request.body.size() > limits::kHttpReplayBytesMax) {
+void Dispatcher::wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRead&& read, Now now,
+                                  std::optional<Duration> patience) {
+  if (replay_bytes_ + call.body().size() > limits::kHttpReplayBytesMax) {
     return answer(
         waiting,
         api::Problem::unavailable("busy", "too many requests wait for this node to know the latest state"),
         now);
   }
-  replay_bytes_ += request.body.size();
-  waiting.replay = std::make_unique<http::Request>(std::move(request));
+  replay_bytes_ += call.body().size();
+  const RequestId id = call.id;
+  // The caller is identified anew.
+  call.caller.reset();
+  call.unknown.reset();
+  waiting.replay = std::make_unique<api::Call>(std::move(call));
   await_core(id, std::move(waiting), &read);
   gateway_.submit({this, id}, std::move(read), now, patience);
 }
 
 // With ?redirect=1 a follower doesn't forward a request, but tells where the leader is.
-std::optional<api::Step> HttpServer::redirect(const api::Operation& operation,
+std::optional<api::Step> Dispatcher::redirect(const api::Operation& operation,
                                               const http::Request& request) const {
   const std::string* wanted = request.param("redirect");
   if (wanted == nullptr || *wanted != "1" || operation.ignores_query ||
@@ -188,13 +220,13 @@ std::optional<api::Step> HttpServer::redirect(const api::Operation& operation,
   return response;
 }
 
-void HttpServer::count_request(std::string_view path, http::Method method, int status, Duration took) {
+void Dispatcher::count_request(std::string_view path, http::Method method, int status, Duration took) {
   services_.metrics.requests[{path, method_label(method), status}].observe(took);
 }
 
 // Logs failures, and writes that took long: those for which people look for a request's id. Not all of them,
 // since a node in trouble must not fill the disk with its log. Metrics count all.
-void HttpServer::tell_failure(const Waiting& waiting, const http::Response& response, Now now) {
+void Dispatcher::tell_failure(const Waiting& waiting, const http::Response& response, Now now) {
   const bool is_slow =
       waiting.write_began != Instant::never() && now.mono - waiting.write_began >= limits::kSlowWrite;
   const std::string_view path = waiting.target.path();
@@ -211,29 +243,22 @@ void HttpServer::tell_failure(const Waiting& waiting, const http::Response& resp
               waiting.request_id});
 }
 
-void HttpServer::answer(const Waiting& waiting, const api::Problem& problem, Now now) {
+void Dispatcher::answer(const Waiting& waiting, const api::Problem& problem, Now now) {
   answer(waiting, api::problem_response(problem, origin_of(waiting)), now);
 }
 
-void HttpServer::answer(const Waiting& waiting, http::Response&& response, Now now) {
+void Dispatcher::answer(const Waiting& waiting, http::Response&& response, Now now) {
   if (waiting.validators && !response.streams)
     api::apply_validators(*waiting.validators, origin_of(waiting), response);
   waiting.target.translate(response);
-  gateway_.meter().add(work_of_bytes(response.body.size()));
+  gateway_.meter().add(work_of_response(response));
   count_request(waiting.target.path(), waiting.method, response.status, now.mono - waiting.began);
   tell_failure(waiting, response, now);
   if (relays_.asker(waiting.conn) != nullptr) return answer_relay(waiting, std::move(response));
-  if (const auto called = calls_.find(waiting.conn); called != calls_.end()) {
-    called->second.request = 0;
-    return called->second.call->answer(std::move(response), now);
-  }
-  const auto at = conns_.find(waiting.conn);
-  if (at == conns_.end()) return;  // the client is gone; its request was carried out all the same
-  sign(response, waiting.request_id);
-  at->second->handling = false;
-  if (draining_) response.close = true;
-  at->second->http.respond(now.mono, now.wall, waiting.stream, std::move(response));
-  touch(waiting.conn);
+  const auto at = clients_.find(waiting.conn);
+  if (at == clients_.end()) return;  // the client is gone; its request was carried out all the same
+  at->second.request = 0;
+  at->second.client->answer(std::move(response), waiting.request_id, now);
 }
 
 }  // namespace patronus

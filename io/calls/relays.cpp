@@ -1,4 +1,4 @@
-#include "io/http/server/relays.h"
+#include "io/calls/relays.h"
 
 #include <algorithm>
 #include <utility>

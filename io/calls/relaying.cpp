@@ -3,7 +3,7 @@
 
 #include "core/base/mutant.h"
 #include "io/api/relay.h"
-#include "io/http/server/http_server.h"
+#include "io/calls/dispatcher.h"
 #include "io/limits.h"
 #include "io/snapshot/limits.h"
 
@@ -16,13 +16,12 @@ api::Problem unreachable(const std::string& detail) {
 
 }  // namespace
 
-void HttpServer::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, Now now) {
+void Dispatcher::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, Now now) {
   if (!gateway_.is_member(node))
     return answer(waiting, api::Problem::not_found("unknown_node", "the cluster has no node '" + node + "'"),
                   now);
-  const std::string client = call.caller                  ? call.caller->user
-                             : conns_.contains(call.conn) ? room_.address_of(call.conn)
-                                                          : std::string();
+  const std::string client =
+      call.caller ? call.caller->user : services_.logins.client_of(call.request, call.remote).limit_key;
   // A new snapshot may have to wait for a checkpoint, and one that is restored is read first.
   const bool takes_long =
       waiting.target.path().starts_with("/api/v1/snapshots") && !api::is_read(waiting.method);
@@ -55,7 +54,7 @@ void HttpServer::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, 
   waiting_.emplace(call.id.value, std::move(waiting));
 }
 
-void HttpServer::relayed(const NodeId& from, std::string_view bytes, Now now) {
+void Dispatcher::relayed(const NodeId& from, std::string_view bytes, Now now) {
   std::optional<api::Relayed> message = api::decode_relayed(bytes);
   if (!message) return;  // the other node stops waiting for the answer
   if (auto* response = std::get_if<api::RelayedResponse>(&*message)) {
@@ -65,14 +64,14 @@ void HttpServer::relayed(const NodeId& from, std::string_view bytes, Now now) {
   }
   auto& asked = std::get<api::RelayedRequest>(*message);
   const std::optional<ConnId> conn = relays_.admit({from, asked.ticket, std::move(asked.caller)});
-  if (conn) return begin(*conn, 0, std::move(asked.request), now.mono, false, now);
+  if (conn) return begin(*conn, std::move(asked.request), now);
   const api::Problem busy = api::Problem::unavailable(
       "busy", "node " + services_.self + " answers too many requests of other nodes");
   (void)listener_.relay(from, api::encode_relayed(api::RelayedResponse{
                                   asked.ticket, api::problem_response(busy, {asked.request_id, {}})}));
 }
 
-void HttpServer::answer_relay(const Waiting& waiting, http::Response&& response) {
+void Dispatcher::answer_relay(const Waiting& waiting, http::Response&& response) {
   const Relays::Asker asker = relays_.take_asker(waiting.conn);
   const std::string bytes = api::encode_relayed(api::RelayedResponse{asker.ticket, std::move(response)});
   if (bytes.size() <= limits::kRelayedBytesMax && listener_.relay(asker.node, bytes)) return;
@@ -87,16 +86,17 @@ void HttpServer::answer_relay(const Waiting& waiting, http::Response&& response)
                             asker.ticket, api::problem_response(large, {waiting.request_id, {}})}));
 }
 
-void HttpServer::lost_link(const NodeId& node, Now now) { end_relays(relays_.take_lost(node), now); }
+void Dispatcher::lost_link(const NodeId& node, Now now) { end_relays(relays_.take_lost(node), now); }
 
 // A process that hangs, or a machine without power, keeps its links for some seconds.
-void HttpServer::leave_silent_nodes(Now now) {
+void Dispatcher::leave_silent_nodes(Now now) {
+  next_relay_check_ = now.mono + limits::kHttpScanInterval;
   for (const NodeId& node : relays_.asked_until(now.mono - limits::kRelaySilenceMax)) {
     if (gateway_.is_silent(node, now)) lost_link(node, now);
   }
 }
 
-void HttpServer::end_relays(const std::vector<Relays::Ended>& ended, Now now) {
+void Dispatcher::end_relays(const std::vector<Relays::Ended>& ended, Now now) {
   for (const auto& [ticket, node] : ended) {
     if (MUTANT(kWaitForLostNodes)) continue;
     const Waiting waiting = std::move(waiting_.extract(ticket).mapped());

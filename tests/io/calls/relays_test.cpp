@@ -1,5 +1,5 @@
 // Which requests wait for other nodes, and for whom this node answers.
-#include "io/http/server/relays.h"
+#include "io/calls/relays.h"
 
 #include <gtest/gtest.h>
 

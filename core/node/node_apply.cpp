@@ -1,0 +1,102 @@
+// Applies committed entries, as many as fit into a turn, and tells the duties and the log what they did.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/buggify.h"
+#include "core/base/mutant.h"
+#include "core/node/node.h"
+#include "core/state/audit/audit.h"
+
+namespace patronus {
+namespace {
+
+// Every node logs this, so that each log explains why keys changed without a write by a client.
+void note_restored(const Store& store, Index at, Effects& out) {
+  const std::optional<Restoration>& last = store.staging().last();
+  if (!last || last->revision != at) return;
+  const RestoreCounts& counts = last->counts;
+  out.emplace_back(Notice{NoticeKind::kOperator,
+                          "keys, sites and policies were restored from the snapshot of revision " +
+                              std::to_string(last->begun.snapshot.value) +
+                              (last->by.empty() ? "" : " by user " + last->by) + ": " +
+                              std::to_string(counts.put) + " put, " + std::to_string(counts.deleted) +
+                              " deleted, " + std::to_string(counts.unchanged) + " unchanged, " +
+                              std::to_string(counts.sessions_ended) + " sessions ended"});
+}
+
+}  // namespace
+
+// Entries that can be applied are due at once, after other events that wait.
+Instant Node::next_apply() const {
+  const bool can_apply = store().applied() < raft().applicable() && !context_.is_stuck;
+  return can_apply || store().has_chores() ? Instant{} : Instant::never();
+}
+
+void Node::apply_committed(Now now, Effects& out) {
+  while (store().has_chores() && !for_chores_.is_spent()) {
+    const TurnBudget::Piece piece(for_chores_);
+    context_.store.do_chore();
+  }
+  const bool careless = MUTANT(kApplyUndurable) || MUTANT(kCheckpointUndurable);
+  const Index until = careless ? raft().commit() : raft().applicable();
+  const Index last = BUGGIFY(kApplyOneEntry) ? std::min(until, store().applied().next()) : until;
+  while (store().applied() < last && !for_applying_.is_spent()) {
+    const TurnBudget::Piece piece(for_applying_);
+    const Entry& entry = raft().log().at(store().applied().next());
+    if (undecodable_.stops_at(entry)) {
+      // A node that can't apply the log can't serve anybody, so it leaves leadership to others, like one that
+      // drains.
+      if (!std::exchange(context_.is_stuck, true)) {
+        leadership_.follow_ability(now, out);
+        out.emplace_back(Notice{NoticeKind::kOperator, undecodable_.needs_version()});
+      }
+      break;
+    }
+    if (!store().is_prepared_for(entry)) break;
+    apply(now, entry, out);
+  }
+  context_.raft.set_applied(store().applied());
+}
+
+void Node::apply(Now now, const Entry& entry, Effects& out) {
+  const ClusterId cluster = store().members().configuration().cluster_id;
+  const protocol::Version version = store().version();
+  const Stamp stamp = store().base().stamp;
+  const uint64_t elements = store().kv().elements().changed();
+  const Work work_before = store().meter().done();
+  Applied applied = context_.store.apply(entry);
+  context_.intake.applied(now.mono, entry.index, store().meter().done() - work_before);
+  if (cluster && store().members().configuration().cluster_id != cluster) {
+    state_transfer_.cluster_began(entry.index);
+    checkpointer_.hurry();
+  }
+  // A short entry can change many elements.
+  checkpointer_.applied(
+      entry.encoded_bytes() + (store().kv().elements().changed() - elements) * kElementOverheadBytes,
+      now.mono);
+  comparison_.applied(stamp);
+  // Entries that were in the log at the start were reported then, or by other nodes.
+  const bool is_news = entry.index > last_index_at_start_;
+  if (applied.audit_record && is_news) {
+    out.emplace_back(Notice{NoticeKind::kAudit, audit_text(*applied.audit_record, store().accounts()),
+                            std::move(applied.x_request_id)});
+  }
+  if (store().version() != version && is_news) {
+    out.emplace_back(
+        Notice{NoticeKind::kVersion, "the cluster is at version " + std::to_string(store().version()) +
+                                         "; programs that don't speak it can't take part any more"});
+  }
+  if (applied.is_malformed && context_.malformed_entries++ == 0) {
+    out.emplace_back(
+        Notice{NoticeKind::kDivergence, "entry " + std::to_string(entry.index.value) +
+                                            " of the log is malformed, so every node ignores it; the metric "
+                                            "patronus_malformed_entries_total counts further ones"});
+  }
+  if (entry.kind == EntryKind::kLeader) transfer_requests_.leader_applied(entry);
+  note_restored(store(), entry.index, out);
+  if (!applied.news.empty()) out.emplace_back(Announce{std::move(applied.news)});
+  requests_.applied(entry, std::move(applied), out);
+}
+
+}  // namespace patronus

@@ -1,0 +1,207 @@
+#include "core/state/restore/next_keys.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutant.h"
+#include "core/state/kv/leases.h"
+
+namespace patronus {
+namespace {
+
+// A key that expires gets its time anew, so it is never the same.
+bool has_same_content(const KeyView& old, const Elements& old_elements, const KeyView& one,
+                      const Elements& elements) {
+  if (old.type != one.type || old.content_type != one.content_type || old.lease != one.lease ||
+      old.expires_lease_ms != 0 || one.expires_lease_ms != 0)
+    return false;
+  if (!one.is_collection()) return old.value == one.value;
+  CollectionHead head = CollectionHead::of(old.head);
+  const uint64_t old_id = std::exchange(head.id, CollectionHead::of(one.head).id);
+  return head.encoded() == one.head && old_elements.content_of(old_id) == elements.content_of(head.id);
+}
+
+}  // namespace
+
+NextKeys::NextKeys(Keys& present) : moment_(std::make_shared<Moment>(Moment{Index{UINT64_MAX}})) {
+  keys_.restored_ = *moment_;
+  keys_.is_copied_ = false;
+  present.changed_.emplace();
+  const Keys::Spaces& spaces = present.spaces();
+  for (auto at = spaces.lower_bound("_"); at != spaces.end() && is_system_namespace(at->first); ++at)
+    unseen_[at->first] = "";
+}
+
+void NextKeys::follow(Keys& present) {
+  for (const auto& [ns, item] : std::exchange(*present.changed_, {})) {
+    if (MUTANT(kRestoreMissesWrites)) continue;
+    item ? follow_key(ns, item.key(), present) : unseen_[ns].clear();
+  }
+}
+
+void NextKeys::step(const Staging& staging, const Keys& present) {
+  if (next_piece_ < staging.last()->next_piece)
+    add_piece(staging.pieces().at(next_piece_++).view(), staging.last()->begun.snapshot, present);
+  if (!unseen_.empty()) look_at_unseen(present);
+}
+
+void NextKeys::add_piece(std::string_view piece, Index snapshot, const Keys& present) {
+  present.meter().add(work_of_bytes(piece.size()));
+  StagedReader in(piece);
+  for (std::optional<StagedRow> row = in.next(); row && !is_faulty_; row = in.next()) {
+    if (row->is_key()) {
+      add_key(*row, present);
+    } else if (row->ns == kStagedElements) {
+      add_element(*row, present);
+    } else {
+      present.meter().add(limits::kChangedRowWork);
+      is_faulty_ = tables_.load_row(row->key, row->value, Loading{snapshot}).has_value();
+    }
+  }
+}
+
+// A collection keeps its staged id, since no present one remains.
+void NextKeys::add_key(const StagedRow& row, const Keys& present) {
+  KeyView one{row.key, {}, row.content_type, row.ttl_ms == 0 ? 0 : moment_->lease_ms + row.ttl_ms, row.lease};
+  one.type = row.type;
+  one.set_stored(row.value);
+  const Item item = put(row.ns, one, present);
+  if (!one.is_collection()) return;
+  // Later collections need higher ids.
+  const uint64_t id = CollectionHead::of(one.head).id;
+  is_faulty_ =
+      id > limits::kCounterMax / 2 || !unfilled_.emplace(id, Keys::Changed{std::string(row.ns), item}).second;
+  if (one.type != ValueType::kStream) ++empty_collections_;
+}
+
+void NextKeys::add_element(const StagedRow& row, const Keys& present) {
+  present.meter().add(limits::kChangedElementWork);
+  if (const uint64_t id = ElementName::of(row.key).collection; id != filling_) {
+    close_collection(present);
+    filling_ = id;
+    is_faulty_ = !unfilled_.contains(id);
+  }
+  is_faulty_ = is_faulty_ || keys_.elements_.load_row(row.key, row.value, {});
+}
+
+void NextKeys::close_collection(const Keys& present) {
+  const auto filled = unfilled_.extract(filling_);
+  if (filled.empty()) return;
+  const auto& [ns, item] = filled.mapped();
+  if (item.view().type != ValueType::kStream) --empty_collections_;
+  follow_key(ns, item.key(), present);
+}
+
+void NextKeys::look_at_unseen(const Keys& present) {
+  auto& [ns, next] = *unseen_.begin();
+  const auto& items = present.space(ns).items;
+  auto at = items.lower_bound(next);
+  for (size_t left = limits::kRestoreStepRows; at != items.end() && left > 0; ++at, --left)
+    follow_key(ns, at->key(), present);
+  if (at == items.end()) {
+    unseen_.erase(unseen_.begin());
+  } else {
+    next = at->key();
+  }
+}
+
+void NextKeys::follow_key(std::string_view ns, std::string_view key, const Keys& present) {
+  present.meter().add(limits::kRedisFindWork);
+  if (is_system_namespace(ns)) {
+    const Item* item = present.space(ns).items.find(key);
+    exchange(ns, key, item != nullptr ? *item : Item(), present);
+  } else if (const Item* staged = keys_.space(ns).items.find(key)) {
+    put(ns, staged->view(), present);
+  }
+}
+
+Item NextKeys::put(std::string_view ns, KeyView one, const Keys& present) {
+  std::string encoded_head;
+  if (one.is_collection()) {
+    CollectionHead head = CollectionHead::of(one.head);
+    head.size = keys_.elements().of(head.id).size();
+    head.bytes = keys_.elements().of(head.id).cost();
+    one.head = encoded_head = head.encoded();
+  }
+  const Space& space = present.space(ns);
+  const Item* stored = space.items.find(one.key);
+  if (stored != nullptr && space.is_cleared(stored->view())) stored = nullptr;
+  const KeyView old =
+      stored != nullptr ? stored->view() : KeyView{.key = {}, .create_revision = moment_->revision};
+  const bool is_same = stored != nullptr && has_same_content(old, present.elements(), one, keys_.elements());
+  one.create_revision = old.create_revision;
+  one.mod_revision = is_same ? old.mod_revision : moment_->revision;
+  one.version = is_same ? old.version : old.version + 1;
+  Item item = !is_same ? Item(one, moment_) : old.head == one.head ? *stored : Item(one);
+  exchange(ns, item.key(), item, present);
+  return item;
+}
+
+void NextKeys::exchange(std::string_view ns, std::string_view key, const Item& after, const Keys& present) {
+  present.meter().add(limits::kChangedKeyWork);
+  const Item before = keys_.exchange(ns, key, after, Index{});
+  if (is_system_namespace(ns)) return;
+  const KeyView old = before ? before.view() : KeyView{};
+  const KeyView made = after ? after.view() : KeyView{};
+  const auto at_moment = [&](Index revision) -> uint64_t { return revision == moment_->revision ? 1 : 0; };
+  written_ += at_moment(made.mod_revision) - at_moment(old.mod_revision);
+  created_ += at_moment(made.create_revision) - at_moment(old.create_revision);
+}
+
+// They are few: keys whose lease had ended before the restore began are not staged.
+void NextKeys::remove_orphans(const Keys& present) {
+  std::vector<Attachment> orphans;
+  const Keys::Attachments& all = keys_.attachments();
+  for (auto at = all.begin(); at != all.end();) {
+    present.meter().add(limits::kRedisFindWork);
+    const LeaseId lease = at->item.view().lease;
+    if (Leases(present).lives(lease)) {
+      at = all.lower_bound({lease, kStagedTables, {}});  // after all namespaces
+    } else {
+      if (!is_system_namespace(at->ns)) orphans.push_back(*at);
+      ++at;
+    }
+  }
+  for (const auto& [ns, item] : orphans) exchange(ns, item.key(), {}, present);
+}
+
+bool NextKeys::complete(const Staging& staging, Keys& present, Index at) {
+  // First, since this entry may have written present keys already.
+  keys_.restored_ = *moment_ = {at, present.lease_ms()};
+  follow(present);
+  while (is_behind(staging)) step(staging, present);
+  close_collection(present);
+  if (!MUTANT(kRestoreWithoutLease)) remove_orphans(present);
+  return !is_faulty_ && empty_collections_ == 0;
+}
+
+Keys NextKeys::replace(Keys& present, RestoreCounts& counts) && {
+  const size_t restored = keys_.count() - keys_.system_count();
+  counts.put += written_;
+  counts.unchanged += restored - written_;
+  counts.deleted += present.count() - present.system_count() - (restored - created_);
+  std::swap(keys_, present);
+  // What belongs to the node stays.
+  std::swap(keys_.meter_, present.meter_);
+  std::swap(keys_.registry_, present.registry_);
+  std::swap(keys_.access_feed_, present.access_feed_);
+  std::swap(keys_.evicted_, present.evicted_);
+  present.lease_ms_ = keys_.lease_ms_;
+  present.released_ = keys_.released_;
+  present.looked_ = keys_.looked_;
+  present.elements_.changed_ = keys_.elements_.changed_;
+  present.is_copied_ = true;
+  for (const auto& [due, ns] : Keys::Due(present.due())) {
+    present.meter().add(limits::kRedisFindWork);
+    present.settle(ns);
+  }
+  return std::move(keys_);
+}
+
+Keys NextKeys::abandon(Keys& present) && {
+  present.changed_.reset();
+  return std::move(keys_);
+}
+
+}  // namespace patronus
