@@ -27,7 +27,7 @@ provide = if [ -e build/CMakeCache.txt ]; then \
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
 OTHER_NODE := $(FASTEST)/patronusd
-package test test-rest test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-return: build-optimised
+package test test-rest test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-neighbours bench-return: build-optimised
 endif
 
 TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
@@ -260,6 +260,10 @@ bench-sites: build-nodes ## make, read and list 10,000 sites; SITES=--help
 # Thousands of watches and WebSockets while nodes are killed; options in STREAMS.
 bench-streams: build-nodes ## watches and WebSockets while nodes are killed; STREAMS=--help
 	@bench/streams.py $(STREAMS)
+
+bench-neighbours: build-nodes ## a quiet application beside a greedy one, and whether all work is counted; NEIGHBOURS=--help
+	@deploy/deps.sh neighbours
+	@bench/neighbours.py $(NEIGHBOURS)
 
 # How a node that was away comes back by the whole state, and what clients notice; options in RETURN.
 bench-return: ## how a node that was away catches up; RETURN=--help

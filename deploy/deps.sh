@@ -25,6 +25,7 @@ declare -A groups=(
   [peers]="zookeeper nats-server default-jre-headless"
   [scaling]="python3 iptables iproute2 libnetfilter-queue-dev"
   [failover]="python3 etcd-server iproute2 nftables"
+  [neighbours]="python3 python3-grpcio redis-tools"
   [tokens]="python3 nginx wrk"
   [testssl]="testssl.sh curl python3"
   [fuzz]="clang-19 libclang-rt-19-dev llvm-19"

@@ -71,6 +71,7 @@ suite_test(computes io/layers ${PYTHON} ${ROOT}/tests/io/layers_test.py)
 suite_test(computes core/hooks ${PYTHON} ${ROOT}/tests/core/stripped_test.py --development ${DEV}/patronusd ${DEV}/patronusctl)
 suite_test(computes promises ${PYTHON} ${ROOT}/tests/promises_test.py)
 suite_test(computes docs ${PYTHON} ${ROOT}/tests/docs_test.py)
+suite_test(computes work_cases ${PYTHON} ${ROOT}/tests/work_cases_test.py)
 suite_test(computes lint ${PYTHON} ${ROOT}/tests/lint/lint_test.py)
 suite_test(computes suite ${PYTHON} ${ROOT}/tests/suite/suite_test.py)
 # An unknown name in a script would only be noticed once its line runs.
