@@ -3,7 +3,7 @@
 // work (self-clocked fair queueing: Golestani, 1994).
 //
 // While several applications write, each may only have about as much under way as a node can do during one
-// commit. More would add little throughput, and the others would wait behind it.
+// commit. That costs a busy application some throughput, but the others would wait behind more.
 #pragma once
 
 #include <cstddef>
