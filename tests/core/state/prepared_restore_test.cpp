@@ -75,11 +75,12 @@ RC_GTEST_PROP(PreparedRestore, HasTheResultOfOneInASingleEntry, (uint64_t seed))
   std::array<RestartedState, 3> states;
   for (RestartedState& one : states)
     one.write(RaiseVersionOp{&one == states.data() ? protocol::kCollections : protocol::kPreparedRestores});
-  const auto write = [&](const WriteOp& op) {
-    const int64_t pause_ms = dice.percent(20) ? 1'000 : 1;
+  const auto write = [&](const WriteOp& op, int64_t late_ms = 0) {
+    const int64_t pause_ms = dice.percent(20) ? 1'000 : 0;
     for (RestartedState& one : states) {
-      one.pass(pause_ms);
+      one.pass(pause_ms + late_ms);
       one.write(op);
+      one.pass(8 - late_ms);
     }
     require(states[1].store.hash() == states[2].store.hash(), "nodes agree");
     if (dice.percent(10)) states[2].restart();
@@ -89,7 +90,9 @@ RC_GTEST_PROP(PreparedRestore, HasTheResultOfOneInASingleEntry, (uint64_t seed))
     for (uint64_t i = dice.below(30); i > 0; --i) write(some_write(dice));
     for (const RestoreOp& op : restore_of(states[1].store, 1 + dice.below(3))) {
       for (uint64_t i = dice.below(4); i > 0; --i) write(some_write(dice));
-      write(op);
+      // A single entry leaves a key alone whose new expiry is its present one to the millisecond, which can't
+      // be known beforehand. Each restore comes late by its own time, so that no two expiries meet.
+      write(op, 1 << round);
     }
     const Restoration done = states[1].store.staging().last().value();
     RC_ASSERT(done.stage == RestoreStage::kDone);
