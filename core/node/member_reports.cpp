@@ -88,7 +88,8 @@ std::map<NodeId, MemberHealth> member_health(const Raft& raft, Now now) {
                   peer.report.draining,
                   lag_of(peer.progress, raft.log()),
                   healthy ? now.mono - peer.contact.steady_since() : Duration{},
-                  peer.report.room > LogSpace::kNone};
+                  peer.report.room > LogSpace::kNone,
+                  peer.report.room != LogSpace::kUnknown};
   }
   return health;
 }

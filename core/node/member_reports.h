@@ -77,8 +77,9 @@ struct MemberHealth {
   // Entries that it hasn't acknowledged; the maximum if it needs a snapshot or lacks the latest
   // configuration.
   uint64_t lag = 0;
-  Duration steady{};     // how long it has been heard without a gap; 0 if this node doesn't lead
-  bool has_room = true;  // false: its disk is full, so it stores no more entries
+  Duration steady{};         // how long it has been heard without a gap; 0 if this node doesn't lead
+  bool has_room = true;      // false: its disk is full, so it stores no more entries
+  bool has_reported = true;  // false: a new leader doesn't know yet whether it has room
 };
 
 [[nodiscard]] std::map<NodeId, MemberHealth> member_health(const Raft& raft, Now now);

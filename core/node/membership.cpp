@@ -29,8 +29,8 @@ bool has_successor(const View& view, const Member& member) {
 // it was heard a moment ago. One whose disk is full still answers, but can't store the next configuration.
 bool counts_as_healthy(const View& view, const Member& member) {
   const MemberHealth health = health_of(view, member.id);
-  return health.healthy && (health.has_room || MUTANT(kCountFullDisks)) && !has_successor(view, member) &&
-         !view.to_rebuild.contains(member.id);
+  return health.healthy && health.has_reported && (health.has_room || MUTANT(kCountFullDisks)) &&
+         !has_successor(view, member) && !view.to_rebuild.contains(member.id);
 }
 
 // Voters of a configuration, and how many of them are healthy.

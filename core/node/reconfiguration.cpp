@@ -77,7 +77,7 @@ std::optional<Outcome> Reconfiguration::obstacle_to_losing(
   if (may(view)) return std::nullopt;
   // A new leader hasn't heard all members yet, and must not report healthy voters as lost.
   const bool knows = std::all_of(view.health.begin(), view.health.end(), [](const auto& member) {
-    return member.second.healthy || member.second.silent;
+    return (member.second.healthy && member.second.has_reported) || member.second.silent;
   });
   return knows ? Outcome::kWouldBreakQuorum : Outcome::kBusy;
 }

@@ -248,6 +248,11 @@ TEST(Membership, AVoterWithAFullDiskCantReplaceAnother) {
   const MutantGuard guard(Mutant::kCountFullDisks);
   EXPECT_TRUE(world.may_remove("c"));
 }
+TEST(Membership, ANewLeaderWaitsToLearnWhoHasRoom) {
+  World world({"a", "b", "c"});
+  world.view.health["b"].has_reported = false;
+  EXPECT_FALSE(world.may_remove("c"));
+}
 TEST(Membership, RemovalsCountHealthyVotersThatStay) {
   World world({"a", "b", "c"});
   EXPECT_TRUE(world.may_remove("b"));
