@@ -103,6 +103,11 @@ void Locker::attempt() {
                     token_.clear();
                   } else if (answer && answer->status == 401) {
                     throw Violation("sessions", "a client of locks is refused: " + answer->body);
+                  } else if (answer && answer->status == 507 && profile_.fills_quota &&
+                             stage_ == Stage::kFinishing && fencing_ == 0) {
+                    tell("gives up, since the state stays full");
+                    checker_.leaves(lock_, number_);
+                    return rest();
                   } else if (answer && !is_for_now(*answer)) {
                     return std::exchange(request_.next, nullptr)(*answer);
                   }
