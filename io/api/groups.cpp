@@ -107,6 +107,7 @@ Step get_group(Services& node, Call& call, Now) {
 Group group_of(json::Fields& in, const StateView& store, const std::string& name,
                const std::vector<std::string>& ids) {
   const Registry& registry = store.registry();
+  store.meter().add(ids.size() * (registry.groups().size() + 3) * limits::kRedisFindWork);
   std::set<std::string> users;
   for (const std::string& id : ids) {
     const User* user = store.accounts().user(id);

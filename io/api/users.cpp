@@ -14,7 +14,10 @@ namespace patronus::api {
 namespace {
 
 // The log protects the last administrator by itself, unless it counts one who has no password.
-std::optional<Problem> refuse_unseen_last_admin(const Accounts& accounts, const User& user) {
+std::optional<Problem> refuse_unseen_last_admin(const StateView& store, const User& user) {
+  if (user.role != UserRole::kAdmin) return std::nullopt;
+  const Accounts& accounts = store.accounts();
+  store.meter().add(accounts.user_count() * limits::kLookedKeyWork);
   const bool is_one_unfit = std::ranges::any_of(
       accounts.users_after("", accounts.user_count()),
       [](const User* one) { return one->role == UserRole::kAdmin && !has_password(*one); });
@@ -121,7 +124,7 @@ Step change_user(Services& node, Call& call, Now) {
   if (auto refusal = changes.password ? refuse_provider_user(*user) : std::nullopt)
     return std::move(*refusal);
   if (changes.disabled == true || changes.role.value_or(UserRole::kAdmin) != UserRole::kAdmin) {
-    if (auto last = refuse_unseen_last_admin(node.node.store().accounts(), *user)) return std::move(*last);
+    if (auto last = refuse_unseen_last_admin(node.node.store(), *user)) return std::move(*last);
   }
   UpdateUserOp op{id,           std::move(changes.email), std::move(changes.name),
                   changes.role, changes.disabled,         std::nullopt,
@@ -149,7 +152,7 @@ Step delete_user(Services& node, Call& call, Now) {
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
   if (user != nullptr) {
-    if (auto last = refuse_unseen_last_admin(node.node.store().accounts(), *user)) return std::move(*last);
+    if (auto last = refuse_unseen_last_admin(node.node.store(), *user)) return std::move(*last);
   }
   return std::get<AccountWriter>(writer).write(
       DeleteUserOp{id, expected}, UserRole::kAdmin, [](const WriteResult& result, Now) -> Step {
