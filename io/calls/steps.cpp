@@ -152,6 +152,7 @@ void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now
 }
 
 void Dispatcher::serve_pauses(Now now) {
+  if (pauses_.all.empty()) return;
   const uint64_t released = gateway_.store().kv().released();
   const bool is_released = released != pauses_.released && !MUTANT(kPollForLocks);
   const Index applied = gateway_.store().applied();
@@ -159,7 +160,7 @@ void Dispatcher::serve_pauses(Now now) {
                        std::ranges::any_of(pauses_.all, [](const auto& one) {
                          return one.second.is_over && one.second.is_over();
                        });
-  if (pauses_.all.empty() || (now.mono < pauses_.next && !is_released && !is_over && !draining_)) return;
+  if (now.mono < pauses_.next && !is_released && !is_over && !draining_) return;
   pauses_.released = released;
   pauses_.next = Instant::never();
   // Continuing may lead to another pause at once.

@@ -63,10 +63,4 @@ size_t ClientRoom::load_of(std::string_view address) const {
   return holder == holders_.end() ? 0 : holder->second.load;
 }
 
-const std::string& ClientRoom::address_of(ConnId conn) const {
-  const auto at = places_.find(conn);
-  PATRONUS_ASSERT(at != places_.end(), "a connection counts for an address");
-  return at->second.holder->first;
-}
-
 }  // namespace patronus

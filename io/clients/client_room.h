@@ -32,8 +32,6 @@ class ClientRoom {
   // What the client with the most holds, and what this one does. A connection counts limits::kProxyWeight.
   [[nodiscard]] size_t highest_load() const { return by_load_.empty() ? 0 : by_load_.rbegin()->first.first; }
   [[nodiscard]] size_t load_of(std::string_view address) const;
-  // The address that the connection counts for. The connection must exist.
-  [[nodiscard]] const std::string& address_of(ConnId conn) const;
   [[nodiscard]] size_t size() const { return places_.size(); }
 
  private:

@@ -85,6 +85,7 @@ bool ConnectionTable::admit(Place& place, std::string_view application) {
     room.remove(loser.conn);
     loser.is_lost = true;
     lost_.push_back(loser.conn);
+    needs_look_ = true;
   }
   room_of(place).remove(place.conn);
   place.application = application;
@@ -130,7 +131,7 @@ std::string ConnectionTable::text_of_limit(const Pool* full) const {
          std::string(full->clients) + " are in use (" + std::string(full->setting) + ")";
 }
 
-void ConnectionTable::enforce() {
+void ConnectionTable::end_excess() {
   for (; !lost_.empty(); lost_.pop_back()) {
     if (const auto at = places_.find(lost_.back()); at != places_.end()) end(at->second);
   }
@@ -152,6 +153,7 @@ void ConnectionTable::free_memory(const Pool& pool, size_t Place::* held, size_t
     size_t bytes = 0;
     std::set<std::pair<int64_t, ConnId>> connections;  // the largest first, then the oldest
   };
+  needs_look_ = true;  // this may not be enough
   std::map<std::string, Client> clients;
   for (const auto& [conn, place] : places_) {
     if (&pool_of(place.protocol) != &pool || place.*held == 0) continue;

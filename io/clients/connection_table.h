@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "io/auth/remote.h"
@@ -79,16 +80,20 @@ class ConnectionTable {
   void count_for(Place& place, std::string_view address, bool is_proxy);
 
   void set_input(Place& place, size_t bytes) {
+    needs_look_ = needs_look_ || bytes > place.input;
     pool_of(place.protocol).input += bytes - place.input;
     place.input = bytes;
   }
   void set_output(Place& place, size_t bytes) {
+    needs_look_ = needs_look_ || bytes > place.output;
     pool_of(place.protocol).output += bytes - place.output;
     place.output = bytes;
   }
   // Ends the connections that have lost their place, or hold too much memory. It may end any, so call it
   // when none is being served.
-  void enforce();
+  void enforce() {
+    if (std::exchange(needs_look_, false)) end_excess();
+  }
   // Resets the connection without an answer, which would need the memory that may be lacking.
   void disconnect(Place& place, std::string limit);
 
@@ -125,6 +130,7 @@ class ConnectionTable {
   [[nodiscard]] ClientRoom& most_loaded(Pool* full, ClientRoom Pool::* room);
   [[nodiscard]] Place& first_to_go(ClientRoom& room);
   [[nodiscard]] std::string text_of_limit(const Pool* full) const;
+  void end_excess();
   void free_memory(const Pool& pool, size_t Place::* held, size_t bytes, const std::string& what);
   void end(const Place& place);
 
@@ -135,6 +141,7 @@ class ConnectionTable {
   std::array<Pool, 3> pools_;
   std::unordered_map<ConnId, Place> places_;
   std::vector<ConnId> lost_;
+  bool needs_look_ = false;  // enforce() may find something
   Shortage shortage_;
   Instant shown_until_;
 };

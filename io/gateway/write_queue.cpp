@@ -26,7 +26,7 @@ void WriteQueue::give_back(Claim& claim) {
   const auto own = work_.find(claim.account);
   if (own == work_.end()) return;
   own->second -= claim.work;
-  if (own->second == 0) work_.erase(own);
+  if (own->second == 0 && work_.size() > 1) work_.erase(own);
 }
 
 bool WriteQueue::add(Waiting&& waiting) {

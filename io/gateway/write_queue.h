@@ -49,7 +49,7 @@ class WriteQueue {
 
   WriteShares pending_;
   WriteShares waiting_room_;
-  // By account. None is 0 or empty.
+  // By account. None is 0 or empty, except that a lone account's work stays for its next write.
   std::map<std::string, Work> work_;
   std::map<std::string, std::deque<Waiting>> waiting_;
 };

@@ -30,8 +30,8 @@ TEST(ClientRoom, AFloodNeverDisconnectsAnybodyElse) {
     if (room.size() >= 100) room.remove(*room.first_to_go());
     room.add(conn, "10.0.0.66", false);
   }
-  EXPECT_EQ(room.address_of(1), "10.0.0.1");
-  EXPECT_EQ(room.address_of(2), "10.0.0.2");
+  EXPECT_EQ(room.load_of("10.0.0.1"), limits::kProxyWeight);
+  EXPECT_EQ(room.load_of("10.0.0.2"), limits::kProxyWeight);
 }
 
 TEST(ClientRoom, OfManyAddressesWithOneConnectionTheOldestIsClosed) {
