@@ -83,7 +83,10 @@ Json etcd_put(Execution& run, const Json& request) {
   const Key* old = run.find(etcd_space(run), name);
   if (old == nullptr && (flag_of(request, "ignore_value") || flag_of(request, "ignore_lease")))
     refuse_like_etcd(400, 3, "key not found");
-  if (flag_of(request, "ignore_value")) std::tie(key.value, key.type) = std::tie(old->value, old->type);
+  if (flag_of(request, "ignore_value")) {
+    std::tie(key.value, key.type, key.elements, key.added, key.last_id) =
+        std::tie(old->value, old->type, old->elements, old->added, old->last_id);
+  }
   if (flag_of(request, "ignore_lease"))
     std::tie(key.lease, key.expires_ms) = std::tie(old->lease, old->expires_ms);
   Json response = old != nullptr && flag_of(request, "prev_kv")

@@ -9,6 +9,9 @@ namespace patronus::sim {
 namespace {
 
 model::Request if_settings_unchanged(const Draw& d, model::Request request) {
+  // Each change writes all versions, which must fit into the simulator's smallest segment.
+  constexpr size_t kVersionsMax = 40;
+  if (d.state().cluster_settings.size() >= kVersionsMax) return {"GET /api/v1/cluster/config"};
   if (const int64_t modified = d.state().cluster_settings_modified; modified != 0 && d.chance(200))
     request.args["If-Match"] = '"' + std::to_string(d.near(modified)) + '"';
   return request;
