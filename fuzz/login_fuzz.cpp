@@ -148,7 +148,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       break;
     default:
       for (const oidc::Key& key : oidc::read_keys(text)) require(auth::kind_of_key(key.der).has_value());
-      for (const std::string& key : {auth::rsa_key(first, second), auth::p256_key(first, second)})
+      for (const std::string& key :
+           {auth::rsa_key(first, second), auth::curve_key("P-256", first, second), auth::ed25519_key(first)})
         require(key.empty() || auth::kind_of_key(key));
   }
   return 0;

@@ -36,6 +36,8 @@ struct Remote {
   // Of a certificate that a client of etcd has shown: the token that it names, and the name of its key.
   std::string token = {};
   std::string key = {};
+  uint16_t port = 0;
+  bool is_at_etcd_port = false;  // where HTTP has only the paths of etcd
 };
 
 class Ports {

@@ -332,9 +332,10 @@ inline constexpr size_t kScriptsMax = 1'024;  // that one application has loaded
 inline constexpr size_t kScriptsBytesMax = 8 * kMiB;
 inline constexpr Duration kScriptTimeMax = 2s;
 inline constexpr Duration kReaderScriptPatience =
-    50ms;                                         // of writes, for the scripts of a token that only reads
-inline constexpr size_t kScriptProcessesMax = 4;  // each runs one application's scripts at a time
-inline constexpr size_t kScriptsAtOnceMax = 128;  // that a process gets together
+    50ms;                                          // of writes, for the scripts of a token that only reads
+inline constexpr size_t kScriptProcessesMax = 16;  // each belongs to one application
+inline constexpr ptrdiff_t kScriptJobsMax = 4;     // so many of them work at a time
+inline constexpr size_t kScriptsAtOnceMax = 128;   // that a process gets together
 inline constexpr size_t kScriptValueBytesMax = 4 * kKiB;  // of a key that it gets with them
 
 // Leases and locks. These times determine what an entry does, so another value would need a new protocol
@@ -350,6 +351,7 @@ inline constexpr size_t kLockWaitersShown = 1'000;  // counted for a list of loc
 inline constexpr size_t kApiTokenNameBytesMax = 128;
 inline constexpr size_t kApiTokenNamespacesMax = 32;
 inline constexpr size_t kApiTokenKeysMax = 32;  // client certificates of one token
+inline constexpr size_t kApiTokenHostsMax = 32;
 inline constexpr size_t kKeyNameBytes = 64;     // a SHA-256 in hexadecimal
 inline constexpr int64_t kRedisDatabases = 16;  // for SELECT, as Redis has by default
 

@@ -37,5 +37,13 @@ inline constexpr Version kCompanyLogin = 2;       // factors, and accounts of an
 inline constexpr Version kWorkAllowances = 3;     // an entry of Redis commands says how much work it may do
 inline constexpr Version kWideWindows = 3;        // many later writes of a node can overtake one that waits
 inline constexpr Version kPreparedRestores = 3;   // the last entry of a restore only switches to the keys
+inline constexpr Version kRestoredSettings = 3;  // a restore brings the settings of namespaces that have none
+inline constexpr Version kTokenHosts = 3;        // a token names the hosts at which it passes the login
+inline constexpr Version kScriptSwitch = 3;      // a setting turns scripts off
+inline constexpr Version kEmailClaims = 3;       // a provider's address may be in another claim
+inline constexpr Version kEvictionByAge = 3;     // Eviction::kOldest
+inline constexpr Version kUnknownCosts = 3;      // a line's cost may be unknown
+inline constexpr Version kAuditedValues = 3;     // records of sites and policies have old and new values
+inline constexpr Version kUnscopedLeases = 3;    // any writer ends a lease of version 1 without private keys
 
 }  // namespace patronus::protocol

@@ -133,9 +133,10 @@ std::optional<Outcome> Requests::propose(Now now, const Blob& command, Charge ch
 
 void Requests::on_refused(const WritesRefused& refused, Effects& out) {
   for (const uint64_t sequence : refused.sequences) {
-    // An earlier leader may have appended it, so a refusal doesn't prove that it is in no log.
+    // If it was sent before, that may be in some log. Full disks last, so their clients are told what is
+    // certain.
     if (const std::optional<PendingWrite> write = writes_->resolve(sequence)) {
-      refuse_write(write->request, refused.why, true, out);
+      refuse_write(write->request, refused.why, write->is_repeated || refused.why != Outcome::kFull, out);
     }
   }
 }
@@ -202,6 +203,7 @@ void Requests::follow_leader(Now now, Effects& out) {
 // leadership, or if another node leads.
 std::optional<Outcome> Requests::send_write(Now now, PendingWrite& write, Effects& out) {
   write.sent_at = now.mono;
+  write.is_repeated = write.sent;
   if (raft_.is_leader()) {
     const std::optional<Outcome> refused = propose(now, write.command, write.charge, out);
     if (refused) return refused == Outcome::kNoLeader ? std::nullopt : refused;

@@ -11,6 +11,7 @@
 #include "core/state/kv/writes.h"
 #include "core/state/operation_table.h"
 #include "core/state/rights/write_rights.h"
+#include "core/state/tables/table_changes.h"
 
 namespace patronus {
 namespace {
@@ -66,6 +67,10 @@ Applied Store::apply(const Entry& entry) {
       if (!command) break;
       applied.origin = command->origin;
       if (const auto* redis = std::get_if<RedisOp>(&command->op)) applied.request_hash = redis->request_hash;
+      const auto* of_tables = std::get_if<TableOp>(&command->op);
+      const std::string changes = of_tables != nullptr && version() >= protocol::kAuditedValues
+                                      ? describe_changes(tables(), *of_tables)
+                                      : std::string();
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
       if (std::holds_alternative<ReplicaOp>(command->op)) keep_windows();
@@ -73,6 +78,7 @@ Applied Store::apply(const Entry& entry) {
       if (applied.result.revision == entry.index) {
         if (!applied.audit_record)
           applied.audit_record = audit_of(*command, applied.result, entry.stamp, version());
+        if (applied.audit_record && !changes.empty()) applied.audit_record->add_changes(changes);
         if (applied.audit_record) of<Tables>().note(AuditRecord(*applied.audit_record));
         applied.x_request_id = std::move(command->x_request_id);
       }

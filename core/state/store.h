@@ -53,9 +53,9 @@ class Store : public StateView {
   // Call it before the first entry is applied, with the same limits on all nodes.
   void set_response_limits(const ResponseLimits& wanted) { of<KeyedWrites>().set_limits(wanted); }
 
-  // What a restore needs done between entries: to prepare its keys, and to free those that it has replaced.
-  // apply() has the same results without it, but the last entry then takes long.
-  bool has_chores() const { return is_restore_behind() || retired_.can_free(); }
+  // What is done between entries: to prepare the keys of a restore, to free those that it has replaced, and
+  // to order keys for eviction. apply() has the same results without it, but an entry may then take long.
+  bool has_chores() const { return kv().is_unordered() || is_restore_behind() || retired_.can_free(); }
   void do_chore();
   bool is_prepared_for(const Entry& entry) const;
 
@@ -101,7 +101,7 @@ class Store : public StateView {
   bool is_restore_behind() const;
   NextKeys& next_keys();
   void abandon_next_keys();
-  Outcome switch_keys(RestoreCounts& counts);
+  Outcome switch_keys(const Stamp& stamp, RestoreCounts& counts);
   Outcome rewrite_keys(const Stamp& stamp, RestoreCounts& counts);
   bool fits_quota(size_t keys_bytes, const Tables& restored) const;
   WriteResult execute_restore(const RestoreOp& op, const std::optional<Authority>& authority,

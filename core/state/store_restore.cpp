@@ -3,7 +3,7 @@
 //
 // Only keys in namespaces that clients may write are restored, and sites and policies. Namespaces that begin
 // with '_' belong to the system: they are neither staged nor deleted. Users, sessions, signing keys, members,
-// groups, the settings of namespaces, stored responses and the audit log stay as they are, so nothing that
+// groups, settings that namespaces have, stored responses and the audit log stay as they are, so nothing that
 // was revoked or changed since the snapshot comes back. Leases, locks and fencing tokens are keys of the
 // system, so they never go back either.
 #include <memory>
@@ -54,11 +54,13 @@ bool Store::is_restore_behind() const {
 }
 
 bool Store::is_prepared_for(const Entry& entry) const {
+  if (kv().is_unordered()) return false;
   return !is_restore_behind() || entry.kind != EntryKind::kCommand || !finishes_restore(entry.payload.view());
 }
 
 void Store::do_chore() {
   meter().add(limits::kRequestWork);
+  if (kv().is_unordered()) return of<Keys>().order_some(meter());
   is_restore_behind() ? next_keys().step(staging(), kv()) : retired_.free_some(meter());
 }
 
@@ -77,13 +79,20 @@ bool Store::fits_quota(size_t keys_bytes, const Tables& restored) const {
   return others + keys_bytes + restored.quota_bytes() <= with_reserve(quota(), version());
 }
 
-Outcome Store::switch_keys(RestoreCounts& counts) {
+Outcome Store::switch_keys(const Stamp& stamp, RestoreCounts& counts) {
   NextKeys& next = next_keys();
   if (!next.complete(staging(), of<Keys>(), applied())) return Outcome::kMismatch;
   if (!fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
   of<Tables>().become(next.tables(), applied(), counts);
+  const auto settings = next.take_settings();
   retired_.add(std::move(next).replace(of<Keys>(), counts));
   next_.keys.reset();
+  // The keys of a private namespace that was removed must not return open to everybody.
+  Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
+  for (const auto& [ns, value] : settings) {
+    if (!registry().configured().contains(ns)) changes.put(kSettingsNamespace, {ns, value});
+  }
+  changes.commit();
   has_other_keys_ = !MUTANT(kCheckpointKeepsReplaced);
   return Outcome::kOk;
 }
@@ -115,8 +124,8 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
   Outcome outcome = staging.may_finish(*finish);
   if (outcome != Outcome::kOk || staging.last()->stage == RestoreStage::kDone) return refused(outcome);
   RestoreCounts counts;
-  outcome =
-      prepares_restore() && !MUTANT(kRestoreKeepsOthers) ? switch_keys(counts) : rewrite_keys(stamp, counts);
+  outcome = prepares_restore() && !MUTANT(kRestoreKeepsOthers) ? switch_keys(stamp, counts)
+                                                               : rewrite_keys(stamp, counts);
   abandon_next_keys();
   if (outcome != Outcome::kOk) return refused(outcome);
   of<ChangeLog>().forget(at, registry());

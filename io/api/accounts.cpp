@@ -157,7 +157,9 @@ void check_email(json::Fields& in, const std::string& email) {
   const bool printable = std::none_of(
       email.begin(), email.end(), [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; });
   if (at == std::string::npos || at == 0 || at + 1 == email.size() ||
-      email.find('@', at + 1) != std::string::npos || !printable || email.size() > limits::kEmailBytesMax) {
+      email.find('@', at + 1) != std::string::npos || !printable ||
+      without_stray_spaces(email).find("\u00A0") != std::string::npos ||
+      email.size() > limits::kEmailBytesMax) {
     in.error("email", "is not an email address; use for example admin@example.org");
   }
 }

@@ -92,6 +92,13 @@ const Operation kAlarmOperations[] = {
 std::vector<findings::Finding> alarm_findings(const Services& node, Now now) {
   const std::vector<sdwan::Alarm> alarms = current_alarms(node, now).all;
   std::vector<findings::Finding> found;
+  const auto has_result = [](const auto& path) { return path.second.has_value(); };
+  if (node.settings.values().probe_interval == Duration{0} &&
+      std::ranges::any_of(node.node.store().tables().paths(), has_result)) {
+    found.push_back({findings::Severity::kOk, "probes_off", "",
+                     "probe_interval is 0, so sites and paths show their last results, however old those are",
+                     "give it a time such as 1s to measure them again", "", false, "warning"});
+  }
   for (const sdwan::Alarm& alarm : alarms) {
     findings::Finding& one = found.emplace_back();
     one.alarm = alarm.severity();

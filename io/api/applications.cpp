@@ -19,6 +19,7 @@
 #include "io/auth/cookies.h"
 #include "io/auth/refresh_token.h"
 #include "io/base/percent.h"
+#include "io/config/address.h"
 #include "io/http/syntax.h"
 #include "io/json/writer.h"
 
@@ -239,6 +240,13 @@ bool has_outdated_cookie(Services& node, const http::Request& request) {
          !auth::application_sessions_of(request, host, node.crypto).empty();
 }
 
+bool may_pass_at_host(const StateView& store, const Caller& caller, const http::Request& request) {
+  const ApiToken* token = caller.is_program() ? store.api_token(caller.user) : nullptr;
+  if (token == nullptr || !token->hosts) return true;
+  const std::vector<std::string_view> given = request.all("x-forwarded-host");
+  return given.size() == 1 && std::ranges::count(*token->hosts, host_in_url(given.front()).value_or("")) > 0;
+}
+
 Step check(Services& node, Call& call, Now) {
   const http::Request& request = call.request;
   const std::string* role = request.param("role");
@@ -268,6 +276,9 @@ Step check(Services& node, Call& call, Now) {
         Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(*least)) +
                                             "; you have " + std::string(role_text(call.caller->role))));
   }
+  if (!may_pass_at_host(node.node.store(), *call.caller, request))
+    return Problem::forbidden(
+        "forbidden", "this token doesn't name this application's host; see patronusctl token add --host");
   if (group != nullptr && !node.node.store().registry().is_in_group(call.caller->user, *group))
     return refusal(node, request, Problem::forbidden("forbidden", "this is only for the group " + *group));
   if (is_from_another_host(node.settings.values(), request))

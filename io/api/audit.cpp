@@ -25,7 +25,10 @@ const Object kAuditRecords{
 void put_record(json::Writer& out, const AuditRecord& record) {
   out.begin_object().field("revision", record.index.value).field("at", rfc3339(record.wall_ms));
   json::text_or_null(out, "user_id", record.user);
-  out.field("action", record.action).field("object", record.object).field("detail", record.detail).end();
+  out.field("action", record.action)
+      .field("object", record.object)
+      .field("detail", record.detail_text())
+      .end();
 }
 
 Step audit_response(Services& node, const http::Request& request, const ReadResult& read, Now) {

@@ -27,6 +27,7 @@ namespace patronus::api {
 struct Rpc {
   std::string message;
   std::string token;
+  bool is_of_python = false;
 };
 
 // A request whose caller may make it.

@@ -1,6 +1,7 @@
 #include "io/api/cluster.h"
 
 #include <algorithm>
+#include <ranges>
 #include <vector>
 
 #include "io/api/alarms.h"
@@ -90,6 +91,10 @@ const Object kClusterStatus{
      {"exposed_namespaces", optional(list_of(kText, limits::kNamespacesInStatusMax)),
       "Namespaces of Redis or etcd clients that accounts below administrator can read. Missing if there are "
       "none."},
+     {"overlapping_names", optional(list_of(kText, limits::kNamespacesInStatusMax)),
+      "A sentence for each application whose keys another one reaches. Missing if there are none."},
+     {"tokens_without_hosts", optional(list_of(kText, limits::kNamespacesInStatusMax)),
+      "Names of members' tokens that pass the login of every application. Missing if there are none."},
      {"keyed_writes_refused_to", optional(kText),
       "The id of a user who writes more with an Idempotency-Key than can be remembered for ten minutes. "
       "Missing "
@@ -119,11 +124,15 @@ void put_namespace_survey(json::Writer& out, const StateView& store) {
     }
     out.end();
   }
-  if (const std::vector<std::string> exposed = exposed_namespaces(store); !exposed.empty()) {
-    out.begin_array("exposed_namespaces");
-    for (const std::string& name : exposed) out.value(name);
+  const auto put_some = [&](std::string_view name, const auto& texts) {
+    if (texts.empty()) return;
+    out.begin_array(name);
+    for (const std::string& text : texts | std::views::take(limits::kNamespacesInStatusMax)) out.value(text);
     out.end();
-  }
+  };
+  put_some("exposed_namespaces", exposed_namespaces(store));
+  put_some("overlapping_names", overlapping_names(store));
+  put_some("tokens_without_hosts", tokens_without_hosts(store));
 }
 
 void put_zones(json::Writer& out, const Status& status, const StateView& store) {

@@ -23,6 +23,7 @@
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/config/size.h"
+#include "io/config/switch.h"
 #include "io/findings/quotas.h"
 #include "io/gateway/identifier.h"
 
@@ -35,6 +36,7 @@ const Object kConfigValues{
     {{"quota_bytes", or_null(kInteger), "For all keys, users and tables."},
      {"leader_zone", kSettingText, "Leadership moves to a healthy voter in this zone."},
      {"second_factor_roles", kSettingText, "Users with these roles need a second factor; with commas."},
+     {"redis_scripts", kSettingText, "on or off: whether Redis clients may run Lua scripts."},
      {"app_hosts", kSettingText, "This and the following ones: as the variable of a node, which wins there."},
      {"election_timeout", kSettingText},
      {"heartbeat_interval", kSettingText},
@@ -58,6 +60,7 @@ const Object kConfigChange{
     {{"quota_bytes", optional(or_null(integer(limits::kQuotaBytesMin, limits::kQuotaBytesMax)))},
      {"leader_zone", kSettingChange},
      {"second_factor_roles", kSettingChange},
+     {"redis_scripts", kSettingChange},
      {"app_hosts", kSettingChange},
      {"election_timeout", kSettingChange},
      {"heartbeat_interval", kSettingChange},
@@ -113,6 +116,7 @@ SettingTexts default_settings(const SettingTexts& present) {
   defaults["heartbeat_interval"] =
       texts_of(resolve_settings({}, without_heartbeat).values)["heartbeat_interval"];
   defaults.emplace(kQuotaSetting, std::to_string(default_quota()));
+  defaults.emplace(kScriptsSetting, "on");
   return defaults;
 }
 
@@ -138,6 +142,19 @@ http::Response present_config(const Services& node, Now now) {
 Step get_config(Services& node, Call& call, Now) {
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
                   [&node](const ReadResult&, Now now) { return present_config(node, now); });
+}
+
+// In the history. A quota that the cluster has had can be put back, whichever nodes are down.
+uint64_t highest_quota(const StateView& store) {
+  uint64_t highest = store.quota();
+  for (const SettingsChange& change : store.registry().cluster_settings().history) {
+    for (const SettingEdit& edit : change.edits) {
+      if (edit.name == kQuotaSetting)
+        highest =
+            std::max(highest, quota_in({{edit.name, edit.before.value_or("")}}).value_or(default_quota()));
+    }
+  }
+  return highest;
 }
 
 // Why some member may be unable to hold this quota; nullopt if all have reported that they can.
@@ -189,6 +206,11 @@ std::vector<SettingError> check_settings(SettingTexts& texts, const Registry& re
   if (const auto zone = texts.find(kLeaderZoneSetting); zone != texts.end() && !is_node_id(zone->second))
     errors.push_back({zone->first, "'" + zone->second + "' is not the name of a zone, such as eu-west-1a"});
   if (std::optional<SettingError> error = check_factor_roles(texts)) errors.push_back(std::move(*error));
+  if (const auto scripts = texts.find(kScriptsSetting); scripts != texts.end()) {
+    const std::optional<bool> is_on = parse_switch(scripts->second);
+    if (!is_on) errors.push_back({scripts->first, "is on or off"});
+    scripts->second = is_on.value_or(false) ? "on" : "off";
+  }
   const auto quota = texts.find(kQuotaSetting);
   if (quota != texts.end() && !quota_in(texts))
     quota->second = std::to_string(parse_size(quota->second).value_or(0));
@@ -266,10 +288,12 @@ Step write_settings(Services& node, const Call& call, Now now, SettingTexts want
   if (!fields.empty())
     return Problem::invalid("invalid_fields", "nothing was changed, since a value is invalid")
         .with_errors(fields);
+  if (wanted.contains(kScriptsSetting) && store.version() < protocol::kScriptSwitch)
+    return write_problem(refused(Outcome::kTooOld));
   SettingsChange change{0, node.node.cluster_stamp(now).wall_ms, call.caller->user, rolled_back_to,
                         edits_between(cluster_texts(store), wanted)};
   if (change.edits.empty()) return present_config(node, now);
-  if (const uint64_t quota = quota_in(wanted).value_or(default_quota()); quota > store.quota()) {
+  if (const uint64_t quota = quota_in(wanted).value_or(default_quota()); quota > highest_quota(store)) {
     if (const auto refusal = refuse_higher_quota(node, quota, now)) return *refusal;
   }
   return submit_settings(node, call,

@@ -197,8 +197,8 @@ Step make_passkey_options(Services& node, Call& call, Now now) {
   out.end().begin_array("excludeCredentials");
   for (const Passkey& key : user.login.factors.passkeys)
     out.begin_object().field("type", "public-key").field("id", json::base64url_encode(key.id)).end();
-  out.end().begin_object("authenticatorSelection").field("residentKey", "required");
-  out.field("requireResidentKey", true).field("userVerification", "preferred").finish();
+  out.end().begin_object("authenticatorSelection").field("residentKey", "preferred");
+  out.field("requireResidentKey", false).field("userVerification", "preferred").finish();
   return json_response(200, std::move(body));
 }
 

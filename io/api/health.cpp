@@ -23,17 +23,20 @@ const Object kHealth{"",
                       {"role", kText},
                       {"leader", or_null(kText)},
                       {"term", kInteger},
-                      {"version", kText}}};
+                      {"version", kText},
+                      {"health", optional(one_of("true false")),
+                       "On the port for gRPC, as in etcd. There, false has the status 503."}}};
 
-Step get_health(Services& node, Call&, Now) {
+Step get_health(Services& node, Call& call, Now) {
   const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
   const char* const word = status.draining ? "draining" : status.ready ? "ok" : "degraded";
   out.begin_object().field("status", word).field("node", status.id).field("role", status.role);
   json::text_or_null(out, "leader", status.leader);
+  if (call.remote.is_at_etcd_port) out.field("health", status.ready ? "true" : "false");
   out.field("term", status.term.value).field("version", node.version).finish();
-  return json_response(200, std::move(body));
+  return json_response(call.remote.is_at_etcd_port && !status.ready ? 503 : 200, std::move(body));
 }
 
 const Object kLive{"", {{"status", one_of("live")}, {"node", kText}}};

@@ -9,8 +9,10 @@
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
+#include "core/state/tables/table_changes.h"
 #include "io/api/operations.h"
 #include "io/api/services.h"
+#include "io/api/site_json.h"
 #include "io/api/table_files.h"
 #include "io/api/tables.h"
 #include "io/auth/refresh_token.h"
@@ -22,17 +24,22 @@ namespace {
 // The rest of an entry is its origin, user and Idempotency-Key.
 constexpr size_t kImportOpBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
 
-const Object kImportChange{"",
-                           {{"name", kText},
-                            {"action", one_of("create change")},
-                            {"fields", list_of(kText), "Those that change; empty for a new one."}}};
-const Object kImported{"Import",
-                       {{"dry_run", kBoolean},
-                        {"created", kInteger},
-                        {"changed", kInteger},
-                        {"unchanged", kInteger},
-                        {"changes", list_of(kImportChange, limits::kImportItemsShown), "The first ones."},
-                        {"notes", list_of(kText), "What was assumed or ignored."}}};
+const Object kImportChange{
+    "",
+    {{"name", kText},
+     {"action", one_of("create change")},
+     {"fields", list_of(kText), "Those that change; empty for a new one."},
+     {"text", optional(kText), "Of a change: old and new values, and the policies that lose a path."}}};
+const Object kImported{
+    "Import",
+    {{"dry_run", kBoolean},
+     {"created", kInteger},
+     {"changed", kInteger},
+     {"unchanged", kInteger},
+     {"changes", list_of(kImportChange, limits::kImportItemsShown), "The first ones."},
+     {"removals", kInteger,
+      "How many of the changes remove a line of a site, or a limit of a policy. They are listed first."},
+     {"notes", list_of(kText), "What was assumed or ignored."}}};
 
 std::vector<std::string_view> differing(std::initializer_list<std::pair<std::string_view, bool>> are_equal) {
   std::vector<std::string_view> names;
@@ -58,9 +65,21 @@ std::vector<std::string_view> changed_fields(const PolicyFields& a, const Policy
                     {"max_packet_loss_pct", a.max_loss_ppm == b.max_loss_ppm}});
 }
 
+bool removes_something(const SiteContent& a, const SiteContent& b) {
+  return std::ranges::any_of(a.endpoints, [&](const SiteEndpoint& line) {
+    return std::ranges::count(b.endpoints, line.address, &SiteEndpoint::address) == 0;
+  });
+}
+
+bool removes_something(const PolicyFields& a, const PolicyFields& b) {
+  return (a.max_latency_us && !b.max_latency_us) || (a.max_jitter_us && !b.max_jitter_us) ||
+         (a.max_loss_ppm && !b.max_loss_ppm);
+}
+
 struct ImportReport {
   bool is_dry_run = false;
   size_t rows = 0;
+  int64_t removals = 0;
   std::string changes;  // a JSON array
   std::vector<std::string> notes;
 
@@ -70,7 +89,7 @@ struct ImportReport {
     out.begin_object().field("dry_run", is_dry_run);
     out.field("created", counts.created).field("changed", counts.changed);
     out.field("unchanged", rows - std::min<size_t>(rows, counts.created + counts.changed));
-    out.key("changes").raw(changes).begin_array("notes");
+    out.field("removals", removals).key("changes").raw(changes).begin_array("notes");
     for (const std::string& note : notes) out.value(note);
     out.finish();
     return json_response(200, std::move(body));
@@ -78,7 +97,7 @@ struct ImportReport {
 };
 
 template <typename Fields>
-std::string changes_of(const ImportPlan<Fields>& plan) {
+std::string changes_of(const Tables& tables, const ImportPlan<Fields>& plan) {
   std::string text;
   json::Writer out(text);
   out.begin_array();
@@ -89,7 +108,9 @@ std::string changes_of(const ImportPlan<Fields>& plan) {
     if (step.before != nullptr) {
       for (const std::string_view field : changed_fields(step.before->fields, step.fields)) out.value(field);
     }
-    out.end().end();
+    out.end();
+    if (step.before != nullptr) out.field("text", describe_change(tables, *step.before, step.fields));
+    out.end();
   }
   out.finish();
   return text;
@@ -146,10 +167,14 @@ Step import_file(Services& node, const Call& call, const std::string& what, cons
   if (!file.errors.empty()) return file_problem(std::move(file.errors));
   if (node.node.store().version() < protocol::kSiteDetails) return write_problem(refused(Outcome::kTooOld));
   file.op.id = auth::new_id(node.crypto);
-  const auto plan = node.node.store().tables().plan(file.op);
+  auto plan = node.node.store().tables().plan(file.op);
   if (plan.outcome != Outcome::kOk) return table_problem(what, refused(plan.outcome));
   note_similar_names(present, plan, file.notes);
-  ImportReport report{*is_dry_run, file.op.rows.size(), changes_of(plan), std::move(file.notes)};
+  const auto harmless = std::ranges::stable_partition(plan.steps, [](const auto& step) {
+    return step.before != nullptr && removes_something(step.before->fields, step.fields);
+  });
+  ImportReport report{*is_dry_run, file.op.rows.size(), harmless.begin() - plan.steps.begin(),
+                      changes_of(node.node.store().tables(), plan), std::move(file.notes)};
   if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
   // With a key, the log may have the response to an earlier attempt.
   if (*is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
@@ -164,7 +189,13 @@ Step import_file(Services& node, const Call& call, const std::string& what, cons
 
 Step import_sites(Services& node, Call& call, Now) {
   const Tables& tables = node.node.store().tables();
-  return import_file(node, call, "site", tables.sites(), read_sites_file(call.request.body));
+  TableFile<ImportSitesOp> file = read_sites_file(call.request.body);
+  for (ImportedSite& site : file.op.rows) {
+    for (const json::FieldError& error :
+         fit_to_cluster(site.fields, tables.site_by_name(site.name()), node.node.store().version()))
+      file.errors.push_back({"site '" + site.name() + "', address:", error.reason});
+  }
+  return import_file(node, call, "site", tables.sites(), std::move(file));
 }
 
 Step import_policies(Services& node, Call& call, Now) {

@@ -50,6 +50,8 @@ const Object kNodeReport{
      {"memory_bytes", optional(kInteger), "The machine's, or the control group's limit if that is lower."},
      {"addresses_limited", optional(kBoolean),
       "It may reserve too few addresses for more than the default quota. Missing otherwise."},
+     {"scripts_unconfined", optional(kBoolean),
+      "It would run Lua scripts without seccomp. Missing otherwise."},
      {"zone", optional(kText)},
      {"replica", optional(kBoolean)},
      {"draining", optional(kBoolean)},
@@ -147,6 +149,7 @@ Step add_node(Services& node, Call& call, Now now) {
         if (in.has("id") && (!is_node_id(read.id) || read.id == "." || read.id == ".."))
           in.error("id", "is not a node's id, such as node-4");
         read.address = in.required_string("address", {.bytes_max = limits::kAddressBytesMax});
+        if (const auto misread = misread_address(read.address)) in.error("address", *misread);
         if (in.has("address") && !parse_address(read.address))
           in.error("address", "is not where peers reach it, such as node-4.example.org:8442");
       });

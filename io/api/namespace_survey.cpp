@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/base/limits.h"
+#include "core/base/number_text.h"
 #include "core/base/protocol.h"
 #include "core/state/accounts/api_token.h"
 #include "io/api/limits.h"
@@ -102,6 +103,37 @@ std::vector<std::string> exposed_namespaces(const StateView& store) {
   }
   if (found.empty() || !has_readers_below_admin(store)) return {};
   return {found.begin(), found.end()};
+}
+
+std::set<std::string> overlapping_names(const StateView& store, const ApiToken& more) {
+  std::set<std::string_view> of_redis{kOfRedisClients, more.redis_namespace};
+  std::set<std::string_view> all{more.redis_namespace, more.etcd_namespace};
+  for (const auto& [id, token] : store.registry().tokens()) {
+    store.meter().add(limits::kRedisFindWork);
+    of_redis.insert(token.redis_namespace);
+    all.insert({token.redis_namespace, token.etcd_namespace});
+  }
+  std::set<std::string> found;
+  for (const std::string_view name : all) {
+    const size_t dash = name.rfind('-');
+    if (dash == std::string_view::npos || dash == 0 || !of_redis.contains(name.substr(0, dash))) continue;
+    const int64_t database = exact_number(name.substr(dash + 1)).value_or(0);
+    if (database > 0 && database < limits::kRedisDatabases)
+      found.insert(std::string(name) + " is also the Redis database " + std::to_string(database) + " of " +
+                   std::string(name.substr(0, dash)));
+  }
+  return found;
+}
+
+std::vector<std::string> tokens_without_hosts(const StateView& store) {
+  std::vector<std::string> names;
+  if (store.version() < protocol::kTokenHosts) return names;
+  for (const auto& [id, token] : store.registry().tokens()) {
+    if (token.role == UserRole::kMember && !token.hosts && !token.is_limited() &&
+        !has_expired(token, store.base().stamp))
+      names.push_back(token.name);
+  }
+  return names;
 }
 
 }  // namespace patronus::api

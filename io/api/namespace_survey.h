@@ -2,6 +2,7 @@
 // here is limited, and so is the work for it.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,5 +20,12 @@ namespace patronus::api {
 // The namespaces of Redis and etcd clients that have keys and aren't private, if some user or unlimited token
 // below administrator can read them.
 [[nodiscard]] std::vector<std::string> exposed_namespaces(const StateView& store);
+
+// A sentence for each application whose name is that of another one's Redis database, if the token `more`
+// existed too.
+[[nodiscard]] std::set<std::string> overlapping_names(const StateView& store, const ApiToken& more = {});
+
+// The names of tokens with the role member that pass the login of every application.
+[[nodiscard]] std::vector<std::string> tokens_without_hosts(const StateView& store);
 
 }  // namespace patronus::api

@@ -25,7 +25,7 @@ namespace {
 
 constexpr auto kNamespaceQuotaMax = static_cast<int64_t>(limits::kQuotaBytesMax);
 constexpr auto kNamespaceHistoryMax = static_cast<int64_t>(limits::kHistoryBudgetMax);
-constexpr Schema kEvictionChoice = one_of("none expiring");
+constexpr Schema kEvictionChoice = one_of("none expiring oldest");
 
 const Object kNamespaceGrant{"Grant",
                              {{"group", optional(kText), "A group's name. A grant has one of these three."},
@@ -54,7 +54,8 @@ const Object kNamespaceChange{
      {"history_bytes", optional(or_null(integer(0, kNamespaceHistoryMax))),
       "null: it shares a budget with other namespaces. 0: it has no history."},
      {"eviction", optional(kEvictionChoice),
-      "expiring: a write that doesn't fit removes keys that have a time to live."},
+      "expiring: a write that doesn't fit removes keys that have a time to live. oldest: it removes those "
+      "that were written least recently."},
      {"private", optional(kBoolean), "Only administrators, its grants and tokens that name it may use it."},
      {"grants", optional(list_of(kNamespaceGrant, limits::kGrantsMax))},
      {"name", optional(kText), "Ignored."},
@@ -86,7 +87,7 @@ void put_namespace(json::Writer& out, const StateView& store, const NamespaceVie
   out.begin_object().field("name", view.name);
   number_or_null(out, "quota_bytes", settings.quota_bytes);
   number_or_null(out, "history_bytes", settings.history_bytes);
-  out.field("eviction", settings.eviction == Eviction::kExpiring ? "expiring" : "none");
+  out.field("eviction", eviction_text(settings.eviction));
   out.field("private", settings.is_private);
   if (view.shows_grants) {
     out.begin_array("grants");
@@ -205,8 +206,10 @@ std::variant<NamespaceSettings, Problem> read_namespace_settings(const http::Req
     check_history_budget(in, store.registry(), present.history_bytes.value_or(0),
                          wanted.history_bytes.value_or(0));
     const std::string eviction = in.optional_string("eviction").value_or("none");
-    if (eviction != "none" && eviction != "expiring") in.error("eviction", "is none or expiring");
-    wanted.eviction = eviction == "expiring" ? Eviction::kExpiring : Eviction::kNone;
+    for (const Eviction known : {Eviction::kExpiring, Eviction::kOldest}) {
+      if (eviction == eviction_text(known)) wanted.eviction = known;
+    }
+    if (eviction != eviction_text(wanted.eviction)) in.error("eviction", "is none, expiring or oldest");
     wanted.is_private = in.optional_bool("private").value_or(false);
     in.optional_objects("grants", limits::kGrantsMax,
                         [&](json::Fields& grant) { read_grant(grant, store, present, wanted); });
@@ -231,6 +234,8 @@ Step set_namespace(Services& node, Call& call, Now) {
                                  " namespaces have settings; remove those that nobody uses");
   }
   const auto& settings = std::get<NamespaceSettings>(body);
+  if (settings.eviction == Eviction::kOldest && store.version() < protocol::kEvictionByAge)
+    return write_problem(refused(Outcome::kTooOld));
   return write_settings_key(store, call, kSettingsNamespace, name, serialized(settings),
                             [&store, name, settings](const Record& stored) {
                               return namespace_response(stored.version == 1 ? 201 : 200, store,

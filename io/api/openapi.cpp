@@ -24,6 +24,8 @@ const Object kProblem{"Problem",
                        {"retryable", kBoolean, "The same request may succeed later."},
                        {"maybe_applied", kBoolean, "The request may have taken effect, or may do so later."},
                        {"leader", or_null(kText)},
+                       {"passkey_ids", optional(list_of(kText)),
+                        "With second_factor_required: for allowCredentials, in base64url."},
                        {"errors", list_of(kFieldError)}}};
 
 const Object kEtcdError{"EtcdError", {{"error", kText}, {"message", kText}, {"code", kInteger, "Of gRPC."}}};

@@ -86,6 +86,9 @@ std::string own_report(const Services& node, Now now) {
   put_traffic(out, node.metrics);
   put_replicas(out, node, now);
   if (node.metrics.probes && node.metrics.probes->is_cut_off) out.field("probes_cut_off", true);
+  if (!node.control.process_figures().confines_scripts && node.gateway.runs_scripts() &&
+      node.gateway.store().kv().count(kRedisAddressNamespace) > 0)
+    out.field("scripts_unconfined", true);
   out.begin_array("secrets");
   for (const std::string& fingerprint : node.crypto.fingerprints()) out.value(fingerprint);
   out.end();

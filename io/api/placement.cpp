@@ -9,6 +9,7 @@
 #include "core/base/number_text.h"
 #include "core/raft/quorum.h"
 #include "io/api/settings_keys.h"
+#include "io/gateway/gateway.h"
 
 namespace patronus::api {
 namespace {
@@ -51,6 +52,7 @@ std::optional<BatchOp> missing_record(const StateView& store, std::string_view n
 std::optional<BatchOp> outdated_placement(const StateView& store) {
   for (const auto& [ns, prefix] : {std::pair{kZoneNamespace, std::string_view()},
                                    {kEtcdAddressNamespace, ""},
+                                   {kRedisAddressNamespace, ""},
                                    {kConfigNamespace, kWeightKeyPrefix}}) {
     const ListQuery all{std::string(ns), std::string(prefix), "", 2 * limits::kMembersMax, false};
     for (const auto& item : store.list(all).items) {

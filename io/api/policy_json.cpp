@@ -10,8 +10,6 @@
 namespace patronus::api {
 namespace {
 
-constexpr std::array<std::string_view, 5> kPreferenceNames{"", "score", "latency", "loss", "cost"};
-
 ImportedPolicy::Limit read_threshold(json::Fields& in, const char* name, double factor, double most) {
   if (!in.has(name)) return std::nullopt;
   const std::optional<double> given = in.optional_number(name);

@@ -31,6 +31,11 @@ http::Response problem_response(const Problem& problem, const Origin& origin) {
   } else {
     out.value(origin.leader);
   }
+  if (!problem.passkey_ids.empty()) {
+    out.begin_array("passkey_ids");
+    for (const std::string& id : problem.passkey_ids) out.value(id);
+    out.end();
+  }
   out.begin_array("errors");
   for (const json::FieldError& error : problem.errors) {
     out.begin_object().field("field", error.field).field("reason", error.reason).end();

@@ -23,6 +23,7 @@ struct Problem {
   bool maybe_applied = false;
   std::vector<json::FieldError> errors;
   std::optional<int64_t> retry_after_seconds;  // else 1 for a 429, and for a 503 that may be retried
+  std::vector<std::string> passkey_ids;        // that can complete a login
   std::string etag;                            // for a 412: the present one, if there is one
 
   Problem() = default;

@@ -85,9 +85,13 @@ Problem ask_for_factor(const Factors& factors) {
   std::vector<json::FieldError> fields;
   if (factors.totp) fields.push_back({"code", "is missing", json::FieldFault::kMissing});
   if (!factors.passkeys.empty()) fields.push_back({"passkey", "is missing", json::FieldFault::kMissing});
-  return Problem::unauthenticated("second_factor_required",
-                                  "the password is right, and this account also needs a code or a passkey")
-      .with_errors(std::move(fields));
+  Problem problem =
+      Problem::unauthenticated("second_factor_required",
+                               "the password is right, and this account also needs a code or a passkey")
+          .with_errors(std::move(fields));
+  // A security key that stores nothing needs the id.
+  for (const Passkey& key : factors.passkeys) problem.passkey_ids.push_back(json::base64url_encode(key.id));
+  return problem;
 }
 
 const Object kLoginMethods{"",

@@ -24,7 +24,7 @@ Step keys_read(Services& node, Discovery work, oidc::Provider provider, const We
   if (answer.status != 200) return work.failed(provider.jwks_uri + " " + oidc::failure_of(answer));
   provider.keys = oidc::read_keys(answer.body);
   if (provider.keys.empty())
-    return work.failed(provider.jwks_uri + " has no key for RS256 with at least 2,048 bits, nor for ES256");
+    return work.failed(provider.jwks_uri + " has no key for ECDSA, Ed25519, or RSA with at least 2,048 bits");
   node.provider = work.call.known = std::make_shared<const KnownProvider>(
       KnownProvider{work.call.setup.revision, now.mono, std::move(provider)});
   return work.then(work.call, now);

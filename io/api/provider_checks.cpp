@@ -60,14 +60,17 @@ ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provid
   };
   if (lacks("response_types_supported", "code") || lacks("code_challenge_methods_supported", "S256"))
     checks.push_back({"flow", "failed", "it doesn't offer the authorization code flow with PKCE by S256"});
-  const std::string algorithms = "id_token_signing_alg_values_supported";
-  if (lacks(algorithms, "RS256") && lacks(algorithms, "ES256"))
-    checks.push_back({"algorithm", "failed", "it signs neither with RS256 nor with ES256"});
+  const oidc::Texts algorithms =
+      oidc::texts_in(oidc::claim(provider.metadata, "id_token_signing_alg_values_supported"));
+  if (!algorithms.empty() &&
+      std::ranges::none_of(algorithms, [](const auto& one) { return oidc::algorithm_named(one) != nullptr; }))
+    checks.push_back(
+        {"algorithm", "failed", "it signs with no algorithm that has a public key, such as RS256"});
   if (provider.issuer == oidc::kGoogle && settings.uses_groups())
     checks.push_back(
         {"groups", settings.domains.empty() && !settings.admit_all ? "failed" : "warning",
          "Google names no groups; admit your domain with --domain, and give roles with user role"});
-  if (provider.issuer.starts_with("https://login.microsoftonline.com/"))
+  if (provider.issuer.starts_with(oidc::kEntra))
     checks.push_back(
         {"addresses", "warning",
          "Entra verifies no address and no --domain, unless the ID token has the optional claims email "
@@ -86,7 +89,8 @@ ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provid
 // The code is made up. Some providers refuse it before they look at the secret.
 ProviderCheck check_client(const ProviderCall& call, const WebAnswer& answer) {
   const std::string error = oidc::text_claim(oidc::object_in(answer.body), "error");
-  if (error == "invalid_grant") return {"client", "ok", "the provider has no objection to the id and secret"};
+  if (oidc::refuses_code(answer))
+    return {"client", "ok", "the provider has no objection to the id and secret"};
   const std::string said = call.provider().token_endpoint + " " + oidc::failure_of(answer);
   if (error == "invalid_client" || error == "unauthorized_client" || answer.status == 401)
     return {"client", "failed", said + "; check the client's id and secret, or try --secret-in-body"};

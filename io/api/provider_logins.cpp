@@ -14,6 +14,7 @@
 
 #include "io/api/body.h"
 #include "io/api/limits.h"
+#include "io/api/parameters.h"
 #include "io/api/provider_users.h"
 #include "io/api/responses.h"
 #include "io/auth/challenge.h"
@@ -49,10 +50,13 @@ Step begin_provider_login(Services& node, Call& request, Now now) {
   if (auto problem = refuse_other_pages(request.request)) return std::move(*problem);
   std::variant<ProviderCall, Problem> begun = begin_provider_call(node, now);
   if (auto* problem = std::get_if<Problem>(&begun)) return std::move(*problem);
+  Problem wrong;
+  const std::optional<bool> chooses = flag(request.request, "choose_account", wrong);
+  if (!chooses) return wrong;
   // Tabs share the cookie, so that each can finish.
   std::string cookie = provider_cookie_of(request.request);
   if (cookie.empty()) cookie = auth::new_id(node.crypto);
-  const auto respond = [&node, cookie](const ProviderCall& call, Now then) -> Step {
+  const auto respond = [&node, cookie, prompts = *chooses](const ProviderCall& call, Now then) -> Step {
     const Challenge challenge = auth::new_challenge(
         node.node.cluster_stamp(then).lease_ms + in_ms(limits::kProviderLoginLife), node.crypto);
     const oidc::Attempt attempt(auth::challenge_text(challenge, purpose_of_state(call, cookie), node.crypto),
@@ -60,7 +64,9 @@ Step begin_provider_login(Services& node, Call& request, Now now) {
     std::string body;
     json::Writer(body)
         .begin_object()
-        .field("location", oidc::authorization_url(call.setup.settings, call.provider(), attempt))
+        .field("location",
+               oidc::authorization_url(call.setup.settings, call.provider(), attempt) +
+                   (prompts ? "&prompt=" + oidc::prompt_for_another_account(call.provider()) : ""))
         .finish();
     http::Response response = json_response(200, std::move(body));
     const auto life = std::chrono::duration_cast<std::chrono::seconds>(limits::kProviderLoginLife);
@@ -118,6 +124,11 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
 
   Step redeem(const ProviderCall& call, Now now) {
     // RFC 9207.
+    const bool must_name =
+        oidc::flag_claim(call.provider().metadata, "authorization_response_iss_parameter_supported")
+            .value_or(false);
+    if (must_name && answer_.issuer.empty())
+      return refuse("the answer lacks iss, which this provider always sends");
     if (!answer_.issuer.empty() && answer_.issuer != call.provider().issuer)
       return refuse("the answer is of another issuer, " + oidc::cited(answer_.issuer));
     const std::optional<std::string> secret = client_secret(call.setup, node_.crypto);
@@ -137,7 +148,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
 
   Step redeemed(const ProviderCall& call, const WebAnswer& answer, Now now) {
     tokens_ = oidc::object_in(answer.body);
-    const bool is_refused = oidc::text_claim(tokens_, "error") == "invalid_grant";
+    const bool is_refused = oidc::refuses_code(answer);
     if (auto problem = node_.logins.end_guess(node_.control, guess(), !is_refused, now))
       return std::move(*problem);
     if (is_refused) return refuse("the provider's code was used before, or has expired; log in again");
@@ -172,9 +183,16 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
 
   // Without these claims the user could lose a role, so there is no login either.
   Step told_more(const ProviderCall& call, const WebAnswer& answer) {
+    // AD FS and Entra refuse access tokens that were issued for another resource.
+    if ((answer.status == 401 || answer.status == 403) && oidc::is_complete(call.setup.settings, claims_))
+      return enter(call);
     if (answer.status != 200)
       return provider_failed(call.provider().userinfo_endpoint + " " + oidc::failure_of(answer));
-    if (!oidc::add_userinfo(claims_, oidc::object_in(answer.body)))
+    const oidc::CheckedToken more =
+        oidc::check_userinfo(answer.body, {call.provider(), call.setup.settings.client_id});
+    if (const auto* fault = std::get_if<oidc::TokenFault>(&more))
+      return refuse("the provider's userinfo " + fault->reason);
+    if (!oidc::add_userinfo(claims_, std::get<oidc::Claims>(more)))
       return refuse("the provider's userinfo is no JSON about this user");
     return enter(call);
   }
@@ -226,6 +244,8 @@ const Operation kProviderLoginOperations[] = {
      .id = "beginSsoLogin",
      .summary = "Begins a login at the provider",
      .freshness = Freshness::kCaughtUp,
+     .query = {{"choose_account", kFlag,
+                "The provider asks who the user is, although somebody is logged in there."}},
      .results =
          {{200, "Where the browser goes.", object(kProviderLocation), "application/json", {{"Set-Cookie"}}}},
      .errors = {403, 409},

@@ -1,5 +1,7 @@
 // The settings for single sign-on, for administrators.
+#include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -28,6 +30,7 @@ const Object kProviderFields{
      {"client_id", kProviderText},
      {"name", kProviderText, "On the login page."},
      {"scopes", kProviderText, "Empty: openid, email, profile, and groups if that is used and offered."},
+     {"email_claim", kProviderText, "The claim with the user's address, such as upn."},
      {"groups_claim", kProviderText},
      {"admin_groups", kProviderList, "Groups of the provider that give this role. The highest role counts."},
      {"operator_groups", kProviderList},
@@ -95,6 +98,54 @@ void read_provider_change(Services& node, json::Fields& in, ProviderChange& chan
   }
 }
 
+// The groups here that logins fill by the present settings, but not by those that are wanted.
+std::set<std::string> groups_given_up(const StateView& store, const oidc::Settings& wanted) {
+  std::set<std::string> names;
+  const ProviderSetup present = provider_setup(store).value_or(ProviderSetup{});
+  for (const std::string& rule : present.settings.copied_groups) names.insert(oidc::copied_group(rule).here);
+  for (const std::string& rule : wanted.copied_groups) names.erase(oidc::copied_group(rule).here);
+  return names;
+}
+
+// Takes the provider's users out of these groups, since no login will.
+Step leave_groups(Services& node, const Caller& caller, const std::set<std::string>& names,
+                  const std::function<Step()>& then) {
+  const StateView& store = node.node.store();
+  for (const std::string& name : names) {
+    const Group* present = store.registry().group(name);
+    Group group = present == nullptr ? Group{} : *present;
+    store.meter().add(group.users.size() * limits::kRedisFindWork);
+    const auto is_providers = [&](const std::string& id) {
+      const User* user = store.accounts().user(id);
+      return user != nullptr && user->login.provider;
+    };
+    if (std::erase_if(group.users, is_providers) == 0) continue;
+    return Write{write_by(caller, settings_batch(kGroupNamespace, name, serialized(group),
+                                                 revision_of_key(store, kGroupNamespace, name))),
+                 [&node, caller, names, then](const WriteResult& result, Now) -> Step {
+                   if (result.outcome != Outcome::kOk && result.outcome != Outcome::kCompareFailed)
+                     return write_problem(result);
+                   return leave_groups(node, caller, names, then);
+                 }};
+  }
+  return then();
+}
+
+// The groups come first, so that a request that fails can be repeated, and again for logins in between. There
+// is no Idempotency-Key, since the log would get a hash of the secret.
+Step write_provider(Services& node, const Caller& caller, const oidc::Settings& wanted, const BatchOp& op,
+                    const std::function<Step()>& respond) {
+  const std::set<std::string> groups = groups_given_up(node.node.store(), wanted);
+  const auto written = [&node, caller, groups, respond](const WriteResult& result, Now) -> Step {
+    if (result.outcome == Outcome::kCompareFailed)
+      return Problem::conflict("changed_meanwhile", "somebody else changed them at the same moment");
+    if (result.outcome != Outcome::kOk) return write_problem(result);
+    return leave_groups(node, caller, groups, respond);
+  };
+  return leave_groups(node, caller, groups,
+                      [caller, op, written] { return Write{write_by(caller, op), written}; });
+}
+
 Step change_provider(Services& node, Call& call, Now) {
   if (auto refusal = refuse_version_one(node.node.store())) return std::move(*refusal);
   if (node.crypto.lacks_active())
@@ -105,24 +156,18 @@ Step change_provider(Services& node, Call& call, Now) {
       8 * limits::kProviderListMax);
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& [setup, names] = std::get<ProviderChange>(read);
-  BatchOp op = provider_batch(setup, std::move(names));
+  if (setup.settings.email_claim != "email" && node.node.store().version() < protocol::kEmailClaims)
+    return write_problem(refused(Outcome::kTooOld));
+  const BatchOp op = provider_batch(setup, std::move(names));
   if (op.then.front().value.size() > limits::kProviderSettingsBytesMax)
     return Problem::too_large("body_too_large", "the settings would be too large; name fewer groups");
-  // Without an Idempotency-Key, since the log would get a hash of the secret.
-  return Write{write_by(*call.caller, std::move(op)), [&node](const WriteResult& result, Now) -> Step {
-                 if (result.outcome == Outcome::kCompareFailed)
-                   return Problem::conflict("changed_meanwhile",
-                                            "somebody else changed them at the same moment");
-                 return result.outcome == Outcome::kOk ? present_provider(node) : write_problem(result);
-               }};
+  return write_provider(node, *call.caller, setup.settings, op, [&node] { return present_provider(node); });
 }
 
 Step remove_provider(Services& node, Call& call, Now) {
   if (!provider_setup(node.node.store())) return no_content();
-  return Write{write_by(*call.caller, settings_batch(kConfigNamespace, std::string(kProviderKey), {}, {})),
-               [](const WriteResult& result, Now) {
-                 return result.outcome == Outcome::kOk ? Step(no_content()) : write_problem(result);
-               }};
+  return write_provider(node, *call.caller, {},
+                        settings_batch(kConfigNamespace, std::string(kProviderKey), {}, {}), no_content);
 }
 
 const Operation kProviderSettingsOperations[] = {

@@ -85,8 +85,7 @@ std::optional<UserRole> role_to_set(const oidc::Settings& settings, const oidc::
 }
 
 // The provider's latest word also counts for the user's other sessions.
-Step turn_away(Services& node, const Visitor& visitor, const User* user, const std::string& why) {
-  Problem refusal = not_admitted(node, visitor, user, why);
+Step turn_away(const Services& node, const User* user, Problem refusal) {
   if (user == nullptr || node.node.store().accounts().sessions_of(user->id).empty()) return refusal;
   return AccountWriter{}.write(EndSessionsOp{user->id, "", ""}, UserRole::kViewer,
                                [refusal](const WriteResult&, Now) { return Step(refusal); });
@@ -101,7 +100,8 @@ Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCal
   const std::string subject = oidc::text_claim(claims, "sub");
   const User* user = accounts.user_of_provider(call.provider().issuer, subject);
   const std::variant<oidc::Person, std::string> admitted = oidc::admit(settings, call.provider(), claims);
-  if (const auto* why = std::get_if<std::string>(&admitted)) return turn_away(node, visitor, user, *why);
+  if (const auto* why = std::get_if<std::string>(&admitted))
+    return turn_away(node, user, not_admitted(node, visitor, user, *why));
   if (user != nullptr && user->disabled) return not_admitted(node, visitor, user, "the user is disabled");
   const auto& person = std::get<oidc::Person>(admitted);
   Arrival arrival{visitor, challenge, mark_of_provider_session(oidc::text_claim(claims, "sid")),
@@ -115,16 +115,20 @@ Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCal
                        email_to_store(accounts, person.email),
                        person.name,
                        role_to_set(settings, person, user)};
+  if (user != nullptr) arrival.user_id = user->id;
   if (user != nullptr && user->login.provider == op.account && user->email == op.email &&
       user->name == op.name && op.role.value_or(user->role) == user->role) {
-    arrival.user_id = user->id;
     return join_groups(node, std::move(arrival));
   }
   const auto stored = [&node, arrival, email = op.email](const WriteResult& result, Now) -> Step {
+    const User* unchanged = node.node.store().accounts().user(arrival.user_id);
     if (result.outcome == Outcome::kEmailTaken)
-      return not_admitted(
-          node, arrival.visitor, nullptr,
-          "another user has the address " + email + "; an administrator can change or remove that user");
+      return turn_away(node, unchanged,
+                       not_admitted(node, arrival.visitor, unchanged,
+                                    "another user has the address " + email +
+                                        "; an administrator can change or remove that user"));
+    if (result.outcome == Outcome::kQuotaExceeded || result.outcome == Outcome::kLastAdmin)
+      return turn_away(node, unchanged, account_problem(result));
     if (result.outcome != Outcome::kOk) return account_problem(result);
     Arrival known = arrival;
     known.user_id = result.id;

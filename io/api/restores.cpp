@@ -206,7 +206,8 @@ http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) 
   out.field("keys_now", uint64_t{node_.store().keys()});
   out.field("sites_now", uint64_t{node_.store().tables().sites().size()});
   out.field("policies_now", uint64_t{node_.store().tables().policies().size()});
-  out.field("replaces_tables", true);
+  out.field("replaces_tables", true)
+      .field("restores_settings", target_.version >= protocol::kRestoredSettings);
   // The caller's own session is kept.
   out.field("sessions_end", uint64_t{asked_->keep_sessions || sessions == 0 ? 0 : sessions - 1}).finish();
   return json_response(200, std::move(body));
@@ -363,25 +364,27 @@ const Object kRestoreRequest{"",
                               {"keep_sessions", optional(kBoolean)},
                               {"dry_run", optional(kBoolean)},
                               {"other_cluster", optional(kBoolean)}}};
-const Object kRestorePlan{"",
-                          {{"id", kText},
-                           {"dry_run", kBoolean},
-                           {"cluster_id", kText},
-                           {"same_cluster", kBoolean},
-                           {"revision", kInteger},
-                           {"keys", kInteger},
-                           {"sites", kInteger},
-                           {"policies", kInteger},
-                           {"keys_left_out", kInteger, kAboutLeftOut},
-                           {"left_out", list_of(kLeftOut), "Their first 32 namespaces."},
-                           {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
-                           {"taken_at", kTime},
-                           {"age_ms", kInteger},
-                           {"keys_now", kInteger},
-                           {"sites_now", kInteger},
-                           {"policies_now", kInteger},
-                           {"replaces_tables", kBoolean, "Always true; for programs of the first release."},
-                           {"sessions_end", kInteger}}};
+const Object kRestorePlan{
+    "",
+    {{"id", kText},
+     {"dry_run", kBoolean},
+     {"cluster_id", kText},
+     {"same_cluster", kBoolean},
+     {"revision", kInteger},
+     {"keys", kInteger},
+     {"sites", kInteger},
+     {"policies", kInteger},
+     {"keys_left_out", kInteger, kAboutLeftOut},
+     {"left_out", list_of(kLeftOut), "Their first 32 namespaces."},
+     {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
+     {"taken_at", kTime},
+     {"age_ms", kInteger},
+     {"keys_now", kInteger},
+     {"sites_now", kInteger},
+     {"policies_now", kInteger},
+     {"replaces_tables", kBoolean, "Always true; for programs of the first release."},
+     {"restores_settings", kBoolean, "Of namespaces that have none. False until an upgrade is finished."},
+     {"sessions_end", kInteger}}};
 
 Step get_restore(Services& node, Call&, Now) { return node.restore.show(); }
 

@@ -103,6 +103,13 @@ std::optional<Problem> refuse_without_secret(Services& node) {
   return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
 }
 
+Problem lacks_secret(const NodeId& id, const std::string& fingerprint) {
+  return Problem::conflict("secret_missing",
+                           "node " + id + " doesn't have the secret " + fingerprint +
+                               "; add it to the node's cluster-secret file, and reload the node")
+      .with_retry();
+}
+
 std::optional<Problem> refuse_switch(Services& node, const std::string& to, Now now) {
   const SecretRecord& record = node.crypto.record();
   if (!record.previous.empty())
@@ -116,11 +123,7 @@ std::optional<Problem> refuse_switch(Services& node, const std::string& to, Now 
       return Problem::conflict("secret_missing",
                                "node " + id + " has not reported its secrets; start it if it is down")
           .with_retry();
-    if (std::ranges::find(*secrets, to) == secrets->end())
-      return Problem::conflict("secret_missing",
-                               "node " + id + " doesn't have the secret " + to +
-                                   "; add it to the node's cluster-secret file, and reload the node")
-          .with_retry();
+    if (std::ranges::find(*secrets, to) == secrets->end()) return lacks_secret(id, to);
   }
   // This node is not in that list while it joins.
   if (std::ranges::find(node.crypto.fingerprints(), to) != node.crypto.fingerprints().end())
@@ -157,6 +160,11 @@ Step retire_secret(Services& node, Call& call, Now now) {
                              "the leader has not encrypted the cluster's keys with the new secret "
                              "yet; try again in a moment")
         .with_retry();
+  // One that is down had it at the switch, and must not keep a leaked secret alive.
+  for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
+    if (secrets && std::ranges::count(*secrets, node.crypto.record().active) == 0)
+      return lacks_secret(id, node.crypto.record().active);
+  }
   return write_record(node, call, node.crypto.retired());
 }
 

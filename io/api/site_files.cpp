@@ -71,8 +71,8 @@ class Reader {
     if (address.empty()) {
       errors_.add(row.number, kAddress, "is empty; write host:port, or none for a site without endpoints");
     } else if (ascii_lower(address) != kNoAddress) {
-      content.endpoints.push_back(
-          {address, sheets::text_in(row.cells[kInterface]), static_cast<uint64_t>(cost.value_or(0))});
+      content.endpoints.push_back({address, sheets::text_in(row.cells[kInterface]),
+                                   cost ? static_cast<uint64_t>(*cost) : SiteEndpoint::kUnknownCost});
     }
     const size_t known = errors_.count();
     const auto latitude = errors_.number(row, kLatitude, degrees_, {kMicros, -90, 90});
@@ -149,7 +149,8 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site) {
   for (const SiteEndpoint& endpoint : site.endpoints) {
     cells[kAddress] = sheets::address_cell(endpoint.address);
     cells[kInterface] = sheets::text_cell(endpoint.interface_type);
-    cells[kCost] = sheets::number_cell(static_cast<int64_t>(endpoint.cost_per_gb_micros), 6);
+    cells[kCost] =
+        !endpoint.has_cost() ? "" : sheets::number_cell(static_cast<int64_t>(endpoint.cost_per_gb_micros), 6);
     out.add_row(cells);
   }
 }
@@ -178,7 +179,8 @@ TableFile<ImportSitesOp> read_sites_file(std::string_view bytes) {
              read_item, read_rows},
             file.errors, file.notes);
   if (costs == std::set{false}) file.op.has_costs = false;
-  if (costs.size() > 1) file.notes.emplace_back("some endpoints have no cost_per_gb, so they cost 0");
+  if (costs.size() > 1)
+    file.notes.emplace_back("some endpoints have no cost_per_gb, so their cost is unknown");
   return file;
 }
 

@@ -9,6 +9,7 @@
 
 #include "core/base/limits.h"
 #include "io/api/tables.h"
+#include "io/config/address.h"
 
 namespace patronus::api {
 namespace {
@@ -27,7 +28,7 @@ void read_coordinates(json::Fields& in, DetailsChange& details) {
 
 }  // namespace
 
-ImportedSite read_site_fields(json::Fields& in, std::set<bool>* costs) {
+ImportedSite read_site_fields(json::Fields& in, std::set<bool>* costs, const Site* before) {
   ImportedSite site{{in.required_string("name", {.bytes_max = limits::kTableNameBytesMax}), {}, 0}};
   in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& one) {
     SiteEndpoint endpoint;
@@ -38,7 +39,13 @@ ImportedSite read_site_fields(json::Fields& in, std::set<bool>* costs) {
     const std::optional<uint64_t> micros =
         scaled(cost.value_or(0), kMicros, static_cast<double>(limits::kCostMicrosMax));
     if (!micros) one.error("cost_per_gb", "must be 0 to 1000000");
-    endpoint.cost_per_gb_micros = micros.value_or(0);
+    // A program may send back what it has read, with a cost of its own.
+    const bool is_unknown = (one.optional_bool("cost_unknown").value_or(false) && micros == 0U) || !cost;
+    const bool stays_free = !one.has("cost_per_gb") && !one.has("cost_unknown") && before != nullptr &&
+                            std::ranges::any_of(before->fields.endpoints, [&](const SiteEndpoint& old) {
+                              return old.address == endpoint.address && old.cost_per_gb_micros == 0;
+                            });
+    endpoint.cost_per_gb_micros = is_unknown && !stays_free ? SiteEndpoint::kUnknownCost : micros.value_or(0);
     if (costs != nullptr) {
       costs->insert(one.has("cost_per_gb"));
       (void)one.optional_value("reachable");
@@ -58,9 +65,24 @@ void judge_site(json::Fields& in, const ImportedSite& site) {
   if (const std::optional<FieldFault> fault = fault_of(content)) in.error(fault->field, fault->reason);
 }
 
+std::vector<json::FieldError> fit_to_cluster(SiteFields& site, const Site* before,
+                                             protocol::Version version) {
+  std::vector<json::FieldError> errors;
+  for (size_t i = 0; i < site.endpoints.size(); ++i) {
+    SiteEndpoint& line = site.endpoints[i];
+    if (version < protocol::kUnknownCosts) line.cost_per_gb_micros = line.cost_or_zero();
+    const bool is_new = before == nullptr || std::ranges::count(before->fields.endpoints, line.address,
+                                                                &SiteEndpoint::address) == 0;
+    if (const auto misread = is_new ? misread_address(line.address) : std::nullopt)
+      errors.push_back({"endpoints[" + std::to_string(i) + "].address", line.address + " " + *misread});
+  }
+  return errors;
+}
+
 void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint) {
   out.field("address", endpoint.address).field("interface_type", endpoint.interface_type);
-  out.field("cost_per_gb", static_cast<double>(endpoint.cost_per_gb_micros) / kMicros);
+  out.field("cost_per_gb", static_cast<double>(endpoint.cost_or_zero()) / kMicros);
+  out.field("cost_unknown", !endpoint.has_cost());
 }
 
 void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details) {

@@ -9,6 +9,8 @@
 #include "io/api/site_json.h"
 #include "io/api/tables.h"
 #include "io/auth/refresh_token.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
 #include "io/sdwan/probe_key.h"
 #include "io/sdwan/site_health.h"
 
@@ -18,7 +20,8 @@ namespace {
 const Object kEndpoint{"",
                        {{"address", kText, "host:port of the site's probe responder, UDP."},
                         {"interface_type", kText},
-                        {"cost_per_gb", kNumber},
+                        {"cost_per_gb", kNumber, "0 if it is unknown."},
+                        {"cost_unknown", kBoolean},
                         {"reachable", or_null(kBoolean), "null: not probed yet."}}};
 const Object kMaintenance{"", {{"from", kTime}, {"until", kTime}, {"reason", kText}}};
 const Object kSite{
@@ -117,7 +120,9 @@ const Object kNewEndpoint{
     "",
     {{"address", text(limits::kEndpointAddressBytesMax), "host:port of the site's probe responder, UDP."},
      {"interface_type", text(limits::kInterfaceTypeBytesMax)},
-     {"cost_per_gb", optional(kNumber)}}};
+     {"cost_per_gb", optional(or_null(kNumber)),
+      "null or missing: unknown. If it is missing, a cost of 0 stays."},
+     {"cost_unknown", optional(kBoolean), "Ignored if cost_per_gb is above 0."}}};
 const Object kNewMaintenance{"",
                              {{"from", optional(kTime), "Without it: now."},
                               {"until", kTime},
@@ -145,8 +150,14 @@ Maintenance read_maintenance(json::Fields& in, int64_t now_ms) {
           in.optional_string("reason", {.bytes_max = limits::kTableNameBytesMax}).value_or("")};
 }
 
-void read_site(json::Fields& in, ImportedSite& site, int64_t now_ms) {
-  site = read_site_fields(in, nullptr);
+void read_site(json::Fields& in, ImportedSite& site, const StateView& store, const Site* before,
+               int64_t now_ms) {
+  site = read_site_fields(in, nullptr, before);
+  const std::string& name = site.fields.name;
+  if (without_stray_spaces(name) != trimmed(name) && (before == nullptr || before->fields.name != name))
+    site.fields.name = without_stray_spaces(name);
+  for (const json::FieldError& error : fit_to_cluster(site.fields, before, store.version()))
+    in.error(error.field, error.reason);
   site.fields.key_generation =
       static_cast<uint32_t>(in.optional_int("key_generation", 1, 1'000'000'000).value_or(0));
   if (in.has("maintenance")) site.details.maintenance.emplace();
@@ -163,8 +174,9 @@ Step put_site_as(Services& node, const Call& call, std::string id, bool create, 
   if (!write_conditions(call.request, expected, problem)) return problem;
   const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
   std::variant<ImportedSite, Problem> body =
-      read_body<ImportedSite>(call.request, kTableBodyBytesMax,
-                              [&](json::Fields& in, ImportedSite& site) { read_site(in, site, now_ms); });
+      read_body<ImportedSite>(call.request, kTableBodyBytesMax, [&](json::Fields& in, ImportedSite& site) {
+        read_site(in, site, node.node.store(), node.node.store().tables().site(id), now_ms);
+      });
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
   auto& [fields, details] = std::get<ImportedSite>(body);
   // No site has details yet, so a request that only removes them needs no upgrade.

@@ -1,17 +1,21 @@
 #include "io/api/tokens.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "io/api/body.h"
+#include "io/api/namespace_survey.h"
 #include "io/api/operations.h"
 #include "io/api/responses.h"
 #include "io/api/settings_keys.h"
 #include "io/auth/api_token_text.h"
 #include "io/base/time_text.h"
+#include "io/base/unicode.h"
+#include "io/config/address.h"
 
 namespace patronus::api {
 namespace {
@@ -24,6 +28,13 @@ void put_token(json::Writer& out, std::string_view id, const ApiToken& token) {
   for (const std::string& ns : token.namespaces) out.value(ns);
   json::text_or_null(out.end(), "redis_namespace", token.redis_namespace);
   json::text_or_null(out, "etcd_namespace", token.etcd_namespace);
+  if (token.hosts) {
+    out.begin_array("hosts");
+    for (const std::string& host : *token.hosts) out.value(host);
+    out.end();
+  } else {
+    out.key("hosts").null();
+  }
   out.field("certificates", token.keys.size());
   out.field("created_at", rfc3339(token.created_wall_ms)).field("created_by", token.created_by);
   time_or_null(out, "expires_at", token.expires_wall_ms);
@@ -69,6 +80,7 @@ struct NewToken {
   std::vector<std::string> namespaces;
   std::string redis_namespace;
   std::string etcd_namespace;
+  std::optional<std::vector<std::string>> hosts;
   int64_t expires_ms = 0;
 };
 const Object kNewToken{
@@ -83,6 +95,8 @@ const Object kNewToken{
      {"etcd_namespace", optional(text(limits::kNamespaceBytesMax)),
       "Gives the token a namespace of its own for etcd's API. It permits only that, and the others that it "
       "names."},
+     {"hosts", optional(list_of(kText, limits::kApiTokenHostsMax)),
+      "Of the applications whose login it passes. Without it: none for the role member, and otherwise all."},
      {"expires_at", optional(kTime)}}};
 const Object kCreatedToken{"", {{"token", kText, "For Authorization: Bearer."}}, &kToken};
 
@@ -91,6 +105,19 @@ std::string read_own_namespace(json::Fields& in, std::string_view field, size_t 
   if (const auto fault = name ? namespace_fault(*name) : std::nullopt)
     in.error(field, "is '" + *name + "': " + *fault);
   return name.value_or("");
+}
+
+void read_hosts(json::Fields& in, NewToken& token) {
+  token.hosts =
+      in.optional_strings("hosts", limits::kApiTokenHostsMax, {.bytes_max = limits::kAddressBytesMax});
+  if (!token.hosts) return;
+  if (!token.namespaces.empty() || !token.redis_namespace.empty() || !token.etcd_namespace.empty())
+    in.error("hosts", "can't be combined with namespaces: such a token is only for their keys");
+  for (std::string& host : *token.hosts) {
+    const std::optional<std::string> usual = host_in_url(without_stray_spaces(host));
+    if (!usual) in.error("hosts", "has '" + host + "', which is no host such as wiki.example.org");
+    host = usual.value_or("");
+  }
 }
 
 std::variant<NewToken, Problem> read_new_token(const http::Request& request, int64_t now_ms) {
@@ -112,6 +139,7 @@ std::variant<NewToken, Problem> read_new_token(const http::Request& request, int
     }
     token.redis_namespace = read_own_namespace(in, "redis_namespace", limits::kRedisNamespaceBytesMax);
     token.etcd_namespace = read_own_namespace(in, "etcd_namespace", limits::kNamespaceBytesMax);
+    read_hosts(in, token);
     const std::optional<std::string> expires = in.optional_string("expires_at", {.bytes_max = 64});
     if (!expires) return;
     const std::optional<int64_t> at = parse_time(*expires);
@@ -140,6 +168,9 @@ Step create_token(Services& node, Call& call, Now now) {
   if (wanted.role == UserRole::kMember || !wanted.redis_namespace.empty() || !wanted.etcd_namespace.empty()) {
     if (const auto refusal = refuse_version_one(node.gateway.store())) return *refusal;
   }
+  const bool knows_hosts = node.gateway.store().version() >= protocol::kTokenHosts;
+  if (wanted.hosts && !knows_hosts) return write_problem(refused(Outcome::kTooOld));
+  if (wanted.role == UserRole::kMember && knows_hosts && !wanted.hosts) wanted.hosts.emplace();
   const ApiToken token{std::move(wanted.name),
                        wanted.role,
                        std::move(wanted.namespaces),
@@ -147,7 +178,15 @@ Step create_token(Services& node, Call& call, Now now) {
                        wanted.expires_ms,
                        call.caller->user,
                        std::move(wanted.redis_namespace),
-                       std::move(wanted.etcd_namespace)};
+                       std::move(wanted.etcd_namespace),
+                       {},
+                       std::move(wanted.hosts)};
+  const std::set<std::string> known = overlapping_names(node.gateway.store());
+  for (const std::string& overlap : overlapping_names(node.gateway.store(), token)) {
+    if (!known.contains(overlap))
+      return Problem::conflict("name_overlaps",
+                               overlap + ", so the two would share keys; choose another name");
+  }
   const std::string secret = auth::new_api_token(node.crypto);
   const std::string id = auth::api_token_id(secret, node.crypto);
   std::string text;

@@ -18,6 +18,7 @@ inline const Object kToken{
      {"redis_namespace", or_null(kText),
       "The namespace of its Redis database 0, if it has databases of its own."},
      {"etcd_namespace", or_null(kText), "That of its keys of etcd's API, if it has one of its own."},
+     {"hosts", or_null(list_of(kText)), "Of the applications whose login it passes. null: no such limit."},
      {"certificates", kInteger, "How many client certificates stand for it."},
      {"created_at", kTime},
      {"created_by", kText, "A user's id."},

@@ -190,7 +190,7 @@ class EventFormat final : public WatchFormat {
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override {
     return next_events(watched, log, applied, bytes_max);
   }
-  std::string progress(const WatchList& watched) const override { return progress_event(watched); }
+  std::string progress(const WatchList& watched, bool) override { return progress_event(watched); }
   std::string compacted(Index revision) const override { return compacted_event(revision); }
 };
 

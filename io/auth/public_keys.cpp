@@ -5,8 +5,10 @@
 #include <openssl/ec.h>
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
+#include <openssl/rsa.h>
 #include <openssl/x509.h>
 
+#include <algorithm>
 #include <array>
 #include <memory>
 
@@ -16,7 +18,13 @@
 namespace patronus::auth {
 namespace {
 
-constexpr size_t kP256Bytes = 32;
+struct Curve {
+  std::string_view name;  // OpenSSL's
+  KeyKind kind;
+  size_t bytes;
+};
+constexpr Curve kCurves[] = {
+    {"prime256v1", KeyKind::kP256, 32}, {"secp384r1", KeyKind::kP384, 48}, {"secp521r1", KeyKind::kP521, 66}};
 
 struct FreeKeyPart {
   void operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
@@ -61,10 +69,9 @@ std::optional<KeyKind> kind_of(const EVP_PKEY* key) {
   const int bits = EVP_PKEY_get_bits(key);
   if (EVP_PKEY_is_a(key, "RSA") == 1 && bits >= 2'048 && bits <= 8'192) return KeyKind::kRsa;
   std::array<char, 32> curve{};
-  if (EVP_PKEY_get_group_name(key, curve.data(), curve.size(), nullptr) == 1 &&
-      std::string_view(curve.data()) == "prime256v1")
-    return KeyKind::kP256;
-  return std::nullopt;
+  if (EVP_PKEY_get_group_name(key, curve.data(), curve.size(), nullptr) != 1) return std::nullopt;
+  const auto* known = std::ranges::find(kCurves, std::string_view(curve.data()), &Curve::name);
+  return known == std::end(kCurves) ? std::nullopt : std::optional(known->kind);
 }
 
 std::string built_key(const char* type, OSSL_PARAM_BLD* builder) {
@@ -106,36 +113,48 @@ std::string rsa_key(std::string_view modulus, std::string_view exponent) {
   return built_key("RSA", builder.get());
 }
 
-std::string p256_key(std::string_view x, std::string_view y) {
-  if (x.size() != kP256Bytes || y.size() != kP256Bytes) return {};
+std::string curve_key(const std::string& curve, std::string_view x, std::string_view y) {
+  if (x.size() != y.size()) return {};
   const QuietErrors quiet;
   const std::string point = '\4' + std::string(x) + std::string(y);
   const KeyPart<OSSL_PARAM_BLD> builder(OSSL_PARAM_BLD_new());
   if (!builder ||
-      OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, "prime256v1", 0) != 1 ||
+      OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0) != 1 ||
       OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size()) !=
           1)
     return {};
   return built_key("EC", builder.get());
 }
 
-bool is_signed_by(std::string_view key, std::string_view bytes, std::string_view signature) {
+std::string ed25519_key(std::string_view point) {
+  const QuietErrors quiet;
+  const KeyPart<EVP_PKEY> key(
+      EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, octets(point), point.size()));
+  return in_der(key.get(), i2d_PUBKEY);
+}
+
+bool is_signed_by(std::string_view key, std::string_view bytes, std::string_view signature,
+                  const Signing& how) {
   const QuietErrors quiet;
   const KeyPart<EVP_PKEY> parsed = parsed_key(key);
   const std::optional<KeyKind> kind = kind_of(parsed.get());
   const KeyPart<EVP_MD_CTX> context(EVP_MD_CTX_new());
+  EVP_PKEY_CTX* options = nullptr;  // the context owns them
   return kind && context &&
-         EVP_DigestVerifyInit_ex(context.get(), nullptr, kind == KeyKind::kEd25519 ? nullptr : "SHA256",
+         EVP_DigestVerifyInit_ex(context.get(), &options, kind == KeyKind::kEd25519 ? nullptr : how.digest,
                                  nullptr, nullptr, parsed.get(), nullptr) == 1 &&
+         (!how.is_pss || EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) == 1) &&
          EVP_DigestVerify(context.get(), octets(signature), signature.size(), octets(bytes), bytes.size()) ==
              1;
 }
 
 std::string der_signature(std::string_view numbers) {
   const KeyPart<ECDSA_SIG> signature(ECDSA_SIG_new());
-  if (!signature || numbers.size() != 2 * kP256Bytes) return {};
-  KeyPart<BIGNUM> r = big_number(numbers.substr(0, kP256Bytes));
-  KeyPart<BIGNUM> s = big_number(numbers.substr(kP256Bytes));
+  const size_t half = numbers.size() / 2;
+  if (!signature || numbers.size() != 2 * half || std::ranges::count(kCurves, half, &Curve::bytes) == 0)
+    return {};
+  KeyPart<BIGNUM> r = big_number(numbers.substr(0, half));
+  KeyPart<BIGNUM> s = big_number(numbers.substr(half));
   if (!r || !s) return {};
   ECDSA_SIG_set0(signature.get(), r.release(), s.release());
   return in_der(signature.get(), i2d_ECDSA_SIG);

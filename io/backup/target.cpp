@@ -27,14 +27,15 @@ constexpr Scheme kSchemes[] = {{"file", TargetKind::kFile},
                                {"gcs", TargetKind::kGcs}};
 
 // Decodes percent-encoding. Nullopt if it is invalid, or if the text has characters that must not get into
-// Litestream's configuration: control characters, quotes, backslashes, and dollar signs, which start
-// variables.
+// Litestream's configuration: control characters, quotes and backslashes. A dollar sign must be encoded,
+// since it is probably a variable that nothing has expanded.
 std::optional<std::string> decoded(std::string_view text) {
   std::optional<std::string> out = percent_decoded(text);
   const auto is_forbidden = [](char c) {
     const auto code = static_cast<unsigned char>(c);
-    return code < 0x20 || code == 0x7f || c == '"' || c == '\\' || c == '$';
+    return code < 0x20 || code == 0x7f || c == '"' || c == '\\';
   };
+  if (text.find('$') != std::string_view::npos) return std::nullopt;
   if (out && std::any_of(out->begin(), out->end(), is_forbidden)) return std::nullopt;
   return out;
 }
@@ -116,7 +117,9 @@ Fault read_query(std::string_view query, Target& target) {
 
 Fault read_place(std::string_view place, Target& target) {
   const std::optional<std::string> plain = decoded(place);
-  if (!plain) return "it holds characters that a target can't have";
+  if (!plain)
+    return "it holds characters that a target can't have; a dollar sign that starts no variable is written "
+           "%24";
   const size_t slash = plain->find('/');
   std::string host = plain->substr(0, slash);
   std::string path = slash == std::string::npos ? "" : plain->substr(slash + 1);

@@ -74,9 +74,22 @@ bool is_worth_composing(std::string_view text) {
   return most > 0 && most <= kMarksInARowMax;
 }
 
+std::string without_stray_spaces(std::string_view text) {
+  std::string kept;
+  size_t end = 0;  // of the last character that is no space
+  for_each_code_point(text, [&](int32_t point, std::string_view bytes) {
+    const bool is_space = trimmed(bytes).empty() || utf8proc_category(point) == UTF8PROC_CATEGORY_ZS;
+    if (point == 0x200B || point == 0x2060 || point == 0xFEFF || (is_space && kept.empty())) return;
+    kept += bytes;
+    if (!is_space) end = kept.size();
+  });
+  kept.resize(end);
+  return kept;
+}
+
 std::string normal_email(std::string_view address) {
   std::string lower;
-  for_each_code_point(composed(trimmed(address)), [&](int32_t point, std::string_view bytes) {
+  for_each_code_point(composed(without_stray_spaces(address)), [&](int32_t point, std::string_view bytes) {
     if (point == kInvalidByte) {
       lower += bytes;
       return;

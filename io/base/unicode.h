@@ -17,7 +17,11 @@ namespace patronus {
 // other text composed() is useless or slow: its time grows with the square of such a row's length.
 [[nodiscard]] bool is_worth_composing(std::string_view text);
 
-// The one spelling of an email address: without white space around it, in lower case, composed.
+// Without what pasting adds unseen: white space of any kind around the text, and spaces without a width in
+// it.
+[[nodiscard]] std::string without_stray_spaces(std::string_view text);
+
+// The one spelling of an email address: without stray spaces, in lower case, composed.
 [[nodiscard]] std::string normal_email(std::string_view address);
 
 // Replaces what a terminal would execute, or what changes the order of the text around it, by \uXXXX: control

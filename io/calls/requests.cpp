@@ -9,6 +9,7 @@
 #include "io/api/limits.h"
 #include "io/api/relay.h"
 #include "io/calls/dispatcher.h"
+#include "io/grpc/connection.h"
 #include "io/limits.h"
 
 namespace patronus {
@@ -58,6 +59,11 @@ void Dispatcher::begin(ConnId conn, http::Request&& request, Now now) {
                  .origin = origin_of(waiting),
                  .remote = client != nullptr ? client->remote() : Remote{},
                  .conn = conn};
+  if (call.remote.is_at_etcd_port && !grpc::is_http_path(waiting.target.path()))
+    return answer(
+        waiting,
+        api::Problem::not_found("no_such_path", "this port has only etcd's API; use the port for HTTPS"),
+        now);
   if (std::optional<http::Response> refusal =
           api::refuse(waiting.target, call.request, call.remote.lacks_tls, call.origin))
     return answer(waiting, std::move(*refusal), now);
@@ -93,11 +99,12 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   if (const auto fault = api::parameter_fault(operation, call.request)) return answer(waiting, *fault, now);
   // The request may depend on a recent change that was made through another node, for example that the user
   // who logs in here was just created.
-  if (operation.freshness == api::Freshness::kCaughtUp && !waiting.caught_up) {
+  const auto catch_up = [&] {
     waiting.caught_up = true;
-    return wait_to_catch_up(std::move(waiting), std::move(call),
-                            ClientRead{{}, ReachedQuery{}, Consistency::kLinearizable, {}, {}}, now);
-  }
+    wait_to_catch_up(std::move(waiting), std::move(call),
+                     ClientRead{{}, ReachedQuery{}, Consistency::kLinearizable, {}, {}}, now);
+  };
+  if (operation.freshness == api::Freshness::kCaughtUp && !waiting.caught_up) return catch_up();
   if (std::optional<api::Step> elsewhere = redirect(operation, call.request))
     return take_step(id, std::move(waiting), std::move(*elsewhere), now);
   if (call.caller) waiting.user = call.caller->user;
@@ -112,6 +119,11 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   if (MUTANT(kFailKeyRequests) && operation.path.starts_with("/api/v1/state/"))
     return answer(waiting, http::Response{.status = 500, .headers = {}, .body = {}}, now);
   api::Step step = operation.handler(services_, call, now);
+  // The handler checks further namespaces, such as that of a lock, and their grants may be new as well.
+  if (const auto* problem = std::get_if<api::Problem>(&step); problem && problem->status == 403 &&
+                                                              !waiting.caught_up &&
+                                                              api::depends_on_grants(operation, call.request))
+    return catch_up();
   take_step(id, std::move(waiting), std::move(step), now);
 }
 

@@ -3,9 +3,11 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "core/base/limits.h"
+#include "io/base/text.h"
 
 namespace patronus {
 
@@ -50,6 +52,24 @@ std::optional<Address> parse_address(std::string_view text, std::string_view usu
   const std::string_view port = text.substr(text.starts_with(':') ? 1 : 0);
   if (port.find_first_not_of("0123456789") != std::string_view::npos) return parse_address(text);
   return parse_address(std::string(usual_host) + ":" + std::string(port));
+}
+
+std::optional<std::string> host_in_url(std::string_view text) {
+  const bool has_port = text.find(':') != std::string_view::npos;
+  std::optional<Address> address = parse_address(std::string(text) + (has_port ? "" : ":443"));
+  if (!address || address->host.find_first_of(":%") != std::string::npos) return std::nullopt;
+  address->host = ascii_lower(address->host);
+  return address->port == 443 ? address->host : address->text();
+}
+
+std::optional<std::string> misread_address(std::string_view text) {
+  const std::string host(text.substr(0, text.rfind(':')));
+  in_addr number{};
+  if (inet_pton(AF_INET, host.c_str(), &number) == 1 || inet_aton(host.c_str(), &number) == 0)
+    return std::nullopt;
+  std::array<char, INET_ADDRSTRLEN> usual{};
+  inet_ntop(AF_INET, &number, usual.data(), usual.size());
+  return "is read as " + std::string(usual.data()) + "; write four numbers without leading zeros";
 }
 
 }  // namespace patronus

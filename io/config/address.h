@@ -37,4 +37,9 @@ struct NameAnswer {
 // The same, but ":8443" and "8443" are that port of `usual_host`.
 [[nodiscard]] std::optional<Address> parse_address(std::string_view text, std::string_view usual_host);
 
+// The host as browsers write it in a URL: in lower case, without the usual port. nullopt if it is invalid.
+[[nodiscard]] std::optional<std::string> host_in_url(std::string_view text);
+// For host:port with a host such as 10.0.0.010 or 10.1: what name lookups make of it. Otherwise nullopt.
+[[nodiscard]] std::optional<std::string> misread_address(std::string_view text);
+
 }  // namespace patronus

@@ -12,15 +12,6 @@ namespace {
 
 constexpr std::string_view kHttps = "https://";
 
-// The host as browsers write it in a URL: in lower case, without the usual port. nullopt if it is invalid.
-std::optional<std::string> host_in_url(std::string_view text) {
-  const bool has_port = text.find(':') != std::string_view::npos;
-  std::optional<Address> address = parse_address(std::string(text) + (has_port ? "" : ":443"));
-  if (!address || address->host.find_first_of(":%") != std::string::npos) return std::nullopt;
-  std::transform(address->host.begin(), address->host.end(), address->host.begin(), http::to_lower);
-  return address->port == 443 ? address->host : address->text();
-}
-
 // The URL without a slash at the end; nullopt if it is invalid.
 std::optional<std::string> checked_url(std::string_view text) {
   if (!text.starts_with(kHttps)) return std::nullopt;

@@ -207,6 +207,7 @@ void read_advertised(Reading& in, Config& config) {
                "is not an address that clients could use; use host:port, for example dashboard1:8443");
       return;
     }
+    if (const auto misread = misread_address(*text)) in.warn("ADVERTISE_ADDR", *text, *misread);
     config.advertised_api = address->text();
     return;
   }

@@ -22,6 +22,11 @@ ParsedPath parse_path(std::string_view text) {
   const bool has_variable = (!is_below_home && first.starts_with('~')) ||
                             path.find('$', is_below_home ? first.size() : 0) != std::string::npos;
   if (path == literal && !is_below_home && !has_variable) return {path, "", ""};
+  // A directory may really have such a name.
+  const std::string with_dollar = path.substr(0, path.find('/', path.rfind('$')));
+  if (std::error_code error; has_variable && path == literal && path.starts_with('/') &&
+                             std::filesystem::is_directory(with_dollar, error))
+    return {path, "", ""};
   if (holds_data(literal)) {
     std::error_code error;
     return {literal,

@@ -133,6 +133,8 @@ std::optional<std::vector<Listed>> parse_list(Reading& in, const std::string& te
     PeerAddress peer{equals == std::string::npos ? "" : item.substr(0, equals),
                      equals == std::string::npos ? item : item.substr(equals + 1)};
     const std::optional<Address> address = parse_address(peer.address);
+    if (const auto misread = misread_address(peer.address))
+      in.warn("PEERS", text, "has '" + item + "', which " + *misread);
     if (!address || (equals != std::string::npos && !is_node_id(peer.id))) {
       in.wrong("PEERS", text,
                "has '" + item +

@@ -50,7 +50,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       dispatcher_(services_, clients_, *this),
       http_(services_, clients_, dispatcher_),
       redis_(std::move(options.redis), gateway_, ports, clients_, metrics_),
-      etcd_(gateway_, ports, clients_, dispatcher_),
+      etcd_(gateway_, ports, clients_, dispatcher_, http_),
       etcd_address_(std::move(options.etcd_address)),
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
                node_.raft().hard_state()),

@@ -75,6 +75,7 @@ void Driver::keep_placement() {
   if (!store.members().is_wanted(self, node_.context().boot.incarnation)) return;
   std::optional<BatchOp> change = api::missing_record(store, api::kZoneNamespace, self, services_.zone);
   if (!change) change = api::missing_record(store, api::kEtcdAddressNamespace, self, etcd_address_);
+  if (!change) change = api::missing_record(store, kRedisAddressNamespace, self, redis_.address());
   if (!change && node_.knows_as_leader()) change = api::outdated_placement(store);
   if (change) write_own(std::move(*change));
 }

@@ -12,8 +12,9 @@
 namespace patronus::etcd {
 namespace {
 
-// Clients choose paths and features by it. From this one on, Kubernetes relies on requests for progress.
-constexpr std::string_view kVersion = "3.5.13";
+// Clients choose paths and features by it. kubeadm 1.34 wants this one, and Kubernetes relies on its requests
+// for progress.
+constexpr std::string_view kVersion = "3.5.24";
 
 api::Step version(api::Services&, api::Call&, Now) {
   std::string body;

@@ -293,7 +293,7 @@ class LeaderMessages final : public WatchFormat {
     if (at == changes.end()) watched.seen = std::max(watched.seen, applied);
     return text;
   }
-  [[nodiscard]] std::string progress(const WatchList&) const override { return {}; }
+  [[nodiscard]] std::string progress(const WatchList&, bool) override { return {}; }
   [[nodiscard]] std::string compacted(Index) const override { return {}; }
 
  private:

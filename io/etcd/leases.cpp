@@ -12,6 +12,8 @@
 namespace patronus::etcd {
 namespace {
 
+constexpr int64_t kTtlSecondsOfEtcdMax = 9'000'000'000;
+
 // Of a lease, in most responses.
 void put_id(Out& out, LeaseId id, uint32_t number = 2) {
   out.signed_number({number, "ID"}, static_cast<int64_t>(id.value));
@@ -33,9 +35,10 @@ api::Step grant(api::Services& node, api::Call& call, Now) {
       call, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& request = std::get<LeaseRequest>(read);
-  if (request.ttl > limits::kKeyTtlSecondsMax)
+  if (request.ttl > kTtlSecondsOfEtcdMax)
     return error_response(error(Code::kOutOfRange, "too large lease TTL"));
-  const int64_t seconds = std::max<int64_t>(request.ttl, 1);
+  // The server chooses, and the response says what.
+  const int64_t seconds = std::clamp<int64_t>(request.ttl, 1, limits::kKeyTtlSecondsMax);
   const LeaseId lease = request.id ? request.id : new_lease(node);
   return api::Write{
       write_by(*call.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),

@@ -112,8 +112,14 @@ class TxnReader {
       if (compare.value.size() > limits::kWideValueBytesMax) refuse("request is too large");
     } else {
       const int64_t number = in.integer(operand);
-      if (number < 0 && target != CompareTarget::kLease) refuse(std::string(operand.name) + " is negative");
       compare.number = static_cast<uint64_t>(number);
+      // Go's Mutex compares with -1 while it isn't held. All revisions and versions are greater.
+      if (number < 0 && target != CompareTarget::kLease) {
+        const bool holds =
+            compare.relation == CompareRelation::kGreater || compare.relation == CompareRelation::kNotEqual;
+        compare.relation = CompareRelation::kLess;
+        compare.number = holds ? INT64_MAX : 0;
+      }
     }
     // For etcd, a key that doesn't exist never has another value either.
     if (target == CompareTarget::kValue && compare.relation == CompareRelation::kNotEqual) {

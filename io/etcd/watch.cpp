@@ -70,9 +70,10 @@ std::string common_prefix(const KeyRange& range) {
 // Each watch is a WatchStream with its own position, so one that catches up delays no other.
 class WatchesOfClient final : public Stream {
  public:
-  WatchesOfClient(Client client, ConnId conn, Now now)
+  WatchesOfClient(Client client, ConnId conn, bool resumes, Now now)
       : client_(std::move(client)),
         conn_(conn),
+        resumes_(resumes),
         permit_(client_.node->gateway, client_.caller, UserRole::kMember),
         next_check_(now.mono + limits::kWatchProgressInterval) {}
 
@@ -86,14 +87,15 @@ class WatchesOfClient final : public Stream {
   void received(std::string_view message, Now now) override {
     std::variant<WatchWish, Error> wish = understand_one<WatchWish>(message, read_wish);
     if (auto* error = std::get_if<Error>(&wish)) {
-      fault_ = std::move(*error);
+      ending_ = std::move(*error);
     } else {
       take(std::get<WatchWish>(std::move(wish)), now);
     }
   }
 
   Next turn(const Turn& turn, std::string& out) override {
-    if (fault_ || turn.drains || !is_permitted(turn.now)) return Next::kEnd;
+    if (ending_ || !is_permitted(turn.now)) return Next::kEnd;
+    if (turn.drains) return take_leave(turn, out);
     out = std::exchange(replies_, {});
     while (!due_.empty() && due_.begin()->first <= turn.now.mono)
       lagging_.insert(due_.extract(due_.begin()).value().second);
@@ -104,16 +106,19 @@ class WatchesOfClient final : public Stream {
       last_served_ = lagging_.extract(next == lagging_.end() ? lagging_.begin() : next).value();
       serve(last_served_, {turn.now, turn.room - out.size()}, out);
     }
-    if (fault_) return Next::kEnd;
+    if (ending_) return Next::kEnd;
     if (lagging_.empty() || MUTANT(kProgressTooEarly)) report_progress(out);
-    if (watches_.empty() && client_.encoding == Encoding::kJson) return Next::kEnd;
+    if (watches_.empty() && (client_.encoding == Encoding::kJson || turn.is_input_done)) {
+      ending_.emplace();  // all is well
+      return Next::kEnd;
+    }
     return lagging_.empty() ? Next::kWait : Next::kContinue;
   }
 
   [[nodiscard]] Instant deadline() const override {
     return due_.empty() ? next_check_ : std::min(next_check_, due_.begin()->first);
   }
-  [[nodiscard]] grpc::Status ending() const override { return fault_.value_or(Stream::ending()); }
+  [[nodiscard]] grpc::Status ending() const override { return ending_.value_or(Stream::ending()); }
 
  private:
   struct One {
@@ -126,6 +131,18 @@ class WatchesOfClient final : public Stream {
     if (now.mono < next_check_) return true;
     next_check_ = now.mono + limits::kWatchProgressInterval;
     return permit_.check(now) == Permit::State::kValid;
+  }
+
+  Next take_leave(const Turn& turn, std::string& out) {
+    out = std::exchange(replies_, {});
+    client_.store().meter().add(watches_.size() * limits::kRedisFindWork);
+    for (const auto& [id, one] : watches_) {
+      std::string part;
+      (void)one.stream->turn(turn, part);
+      out += part;
+    }
+    ending_ = Error{Code::kUnavailable, "this node drains; connect to another one"};
+    return Next::kEnd;
   }
 
   void reply(int64_t id, const PutFields& put) {
@@ -156,6 +173,7 @@ class WatchesOfClient final : public Stream {
       while (watches_.contains(next_id_)) ++next_id_;
       request.id = next_id_++;
     }
+    request.resumes = resumes_;
     const int64_t id = request.id;
     const Index applied = client_.store().applied();
     if (!request.from) request.from = applied.next();
@@ -192,7 +210,7 @@ class WatchesOfClient final : public Stream {
     if (next != Next::kEnd) return;
     remove(id);
     // A watch that is compacted says so. For any other reason the client must begin again with all of them.
-    if (part.empty()) fault_ = Stream::ending();
+    if (part.empty()) ending_ = Stream::ending();
   }
 
   // It says that all watches have all changes up to a revision, and they would resume there.
@@ -204,6 +222,7 @@ class WatchesOfClient final : public Stream {
 
   Client client_;
   ConnId conn_;
+  bool resumes_;
   Permit permit_;
   Instant next_check_;
   size_t compared_ = 0;
@@ -215,14 +234,16 @@ class WatchesOfClient final : public Stream {
   int64_t next_id_ = 0;
   std::string replies_;  // to the messages of this turn
   bool owes_progress_ = false;
-  std::optional<Error> fault_;
+  std::optional<Error> ending_;
 };
 
 }  // namespace
 
 api::Step watch(api::Services& node, api::Call& call, Now now) {
   const Client client(node, call);
-  auto stream = std::make_unique<WatchesOfClient>(client, call.conn, now);
+  // python-etcd3 never resumes a watch, and fails at a response without events.
+  auto stream =
+      std::make_unique<WatchesOfClient>(client, call.conn, call.rpc && !call.rpc->is_of_python, now);
   if (call.rpc) return api::BeginStream{client.response({}), std::move(stream)};
   std::variant<std::vector<WatchWish>, Error> read =
       understand_all<WatchWish>(call, Call::kStream, read_wish);

@@ -59,6 +59,7 @@ std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index 
     }
   }
   if (at == changes.end()) watched.seen = std::max(watched.seen, applied);
+  if (!wanted.empty()) told_ = wanted.back()->revision;
   return events(wanted, watched.seen);
 }
 
@@ -81,10 +82,17 @@ std::string WatchMessages::events(std::span<const KeyChange* const> changes, Ind
 }
 
 // A client resumes after the revision that it was told last, so it is told none before its own.
-std::string WatchMessages::progress(const WatchList& watched) const {
+// One that hasn't asked is told only if the history is about to lose its place.
+std::string WatchMessages::progress(const WatchList& watched, bool is_last) {
+  const Index compacted = client_.store().change_log().of(client_.ns).compacted();
+  const bool is_at_risk = is_last || (compacted && 2 * told_.value < compacted.value + watched.seen.value);
+  const bool is_wanted = request_.reports_progress && !is_last && watched.seen.next() >= request_.from;
+  const bool is_needed =
+      (request_.resumes || request_.reports_progress) && is_at_risk && watched.seen > told_;
+  if (!is_wanted && !is_needed) return {};
+  told_ = watched.seen;
   std::string text;
-  if (request_.reports_progress && watched.seen.next() >= request_.from)
-    append_watch_response(text, client_, watched.seen, request_.id, [](Out&) {});
+  append_watch_response(text, client_, watched.seen, request_.id, [](Out&) {});
   return text;
 }
 

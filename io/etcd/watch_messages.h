@@ -25,6 +25,7 @@ struct WatchRequest {
   bool skips_deletions = false;
   bool returns_old = false;
   bool reports_progress = false;
+  bool resumes = false;  // its client does, by itself, from the last revision that it was told
   bool wants_fragments = false;
   int64_t id = 0;
 
@@ -41,10 +42,10 @@ class WatchMessages final : public WatchFormat {
   // `client` and `compared` must outlive it. That counts the changes which all watches of a stream have
   // looked at in this turn.
   WatchMessages(const Client& client, WatchRequest request, size_t& compared)
-      : client_(client), request_(std::move(request)), compared_(compared) {}
+      : client_(client), request_(std::move(request)), compared_(compared), told_(request_.from.prev()) {}
 
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override;
-  [[nodiscard]] std::string progress(const WatchList& watched) const override;
+  [[nodiscard]] std::string progress(const WatchList& watched, bool is_last) override;
   [[nodiscard]] std::string compacted(Index revision) const override;
 
  private:
@@ -54,6 +55,7 @@ class WatchMessages final : public WatchFormat {
   const Client& client_;
   WatchRequest request_;
   size_t& compared_;
+  Index told_;  // the client would resume after it
 };
 
 }  // namespace patronus::etcd

@@ -79,7 +79,8 @@ std::optional<int64_t> days_until_first(const std::vector<double>& ends, int64_t
   std::optional<int64_t> days;
   for (const double end : ends) {
     if (!std::isfinite(end)) continue;
-    const int64_t left = (static_cast<int64_t>(end) - now_s) / kDaySeconds;
+    const int64_t seconds = static_cast<int64_t>(end) - now_s;
+    const int64_t left = seconds < 0 ? std::min<int64_t>(seconds / kDaySeconds, -1) : seconds / kDaySeconds;
     days = std::min(days.value_or(left), left);
   }
   return days;

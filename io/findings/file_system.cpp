@@ -39,13 +39,12 @@ std::optional<FileSystemRisk> risk_of_file_system(std::string_view name) {
   if (at == kFileSystems.end() || at->kind == Kind::kSupported) return std::nullopt;
   const std::string place = "is on " + std::string(name);
   if (at->kind == Kind::kRemote) {
-    return FileSystemRisk{true,
-                          place + ", which is not supported: its locks and mapped files are not reliable",
+    return FileSystemRisk{place + ", which is not supported: its locks and mapped files are not reliable",
                           "move it to a local disk or a block device with ext4 or XFS"};
   }
   // A write to a mapped page needs a new block, and the process gets SIGBUS if there is none.
   return FileSystemRisk{
-      false, place + ": if that disk gets full, the node may end, and not start until there is room",
+      place + ": if that disk gets full, the node may end, and not start until there is room",
       "keep room on that disk, or move the directory to ext4 or XFS"};
 }
 

@@ -12,8 +12,7 @@ namespace patronus::findings {
 [[nodiscard]] std::string_view file_system_name(int64_t type);
 
 struct FileSystemRisk {
-  bool is_unsupported = false;  // otherwise it works while it has room
-  std::string text;             // continues "the data directory …"
+  std::string text;  // continues "the data directory …"
   std::string remedy;
 };
 [[nodiscard]] std::optional<FileSystemRisk> risk_of_file_system(std::string_view name);

@@ -1,7 +1,6 @@
 #include "io/findings/findings.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <set>
 #include <utility>
@@ -25,10 +24,6 @@ using json::is_true;
 using json::text_of;
 
 constexpr const char* kRecover = "patronusctl node recover --skip-unreachable --yes";
-
-uint64_t number(const picojson::value& object, const std::string& member) {
-  return std::strtoull(text_of(object, member).c_str(), nullptr, 10);
-}
 
 // What helps if a component of a node fails.
 std::string component_remedy(const std::string& component, const std::string& node) {
@@ -172,10 +167,10 @@ class Diagnosis {
           {"free some space on the disks that are named here, or enlarge them; nothing must be restarted"});
       return;
     }
-    uint64_t quorum = 0;
+    uint64_t quorum = 0;      // 0: unknown
     uint64_t with_disks = 0;  // voters that have theirs, as far as anybody knows
     if (status_ != nullptr) {
-      quorum = number(*status_, "quorum");
+      quorum = number_in(*status_, "quorum").value_or(0);
       uint64_t heard = 0;
       for (const picojson::value& node : array_of(*status_, "nodes")) {
         if (!is_true(node, "voter") || has_other_disk(node)) continue;

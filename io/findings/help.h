@@ -2,10 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "core/base/number_text.h"
 #include "io/findings/findings.h"
+#include "io/json/members.h"
 
 namespace patronus::findings {
 
@@ -22,6 +25,13 @@ struct Help {
   return {severity,           std::move(code),   node,
           std::move(text),    std::move(remedy), std::move(help.command),
           help.is_last_resort};
+}
+
+// nullopt if it is missing, as in what an earlier release says.
+[[nodiscard]] inline std::optional<uint64_t> number_in(const picojson::value& object,
+                                                       const std::string& member) {
+  const int64_t number = exact_number(json::text_of(object, member)).value_or(-1);
+  return number < 0 ? std::nullopt : std::optional(static_cast<uint64_t>(number));
 }
 
 [[nodiscard]] inline std::string plural(uint64_t count, const std::string& what) {

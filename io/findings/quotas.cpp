@@ -1,7 +1,6 @@
 #include "io/findings/quotas.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "core/base/limits.h"
@@ -11,11 +10,6 @@
 
 namespace patronus::findings {
 namespace {
-
-// 0 if the member is missing.
-uint64_t bytes_in(const picojson::value& object, const std::string& member) {
-  return std::strtoull(json::text_of(object, member).c_str(), nullptr, 10);
-}
 
 // The command line would take a name that begins with '-' for an option.
 std::string namespace_set_command(const std::string& names, const std::string& options) {
@@ -32,7 +26,7 @@ void look_at_exposed(const picojson::array& exposed, std::vector<Finding>& findi
     words += (words.empty() ? "" : " ") + name.to_str();
   }
   findings.push_back(finding_of(
-      Severity::kWarning, "keys_exposed", "",
+      Severity::kOk, "keys_exposed", "",
       "viewers and operators can read the keys of Redis or etcd clients in the namespace" +
           std::string(exposed.size() == 1 ? " " : "s ") + listed,
       {"check with `patronusctl token list` that each of these clients has a token that names its namespace, "
@@ -42,22 +36,23 @@ void look_at_exposed(const picojson::array& exposed, std::vector<Finding>& findi
 
 void look_at_near_quota(const picojson::value& space, std::vector<Finding>& findings) {
   const std::string name = json::text_of(space, "name");
-  const uint64_t bytes = bytes_in(space, "bytes");
-  const uint64_t quota = bytes_in(space, "quota_bytes");
+  if (!number_in(space, "bytes") || !number_in(space, "quota_bytes")) return;
+  const uint64_t bytes = number_in(space, "bytes").value();
+  const uint64_t quota = number_in(space, "quota_bytes").value();
   const uint64_t doubled_mib = (2 * std::max(bytes, quota) + limits::kMiB - 1) / limits::kMiB;
   const uint64_t higher = std::min<uint64_t>(doubled_mib * limits::kMiB, limits::kQuotaBytesMax);
   findings.push_back(finding_of(
       Severity::kWarning, "namespace_fills", "",
       "the namespace " + name + " takes " + rounded_size(bytes) + " of its quota of " + rounded_size(quota) +
           "; writes beyond it are refused",
-      {"delete keys that aren't needed, let a cache evict with --eviction expiring, or raise its quota",
+      {"delete keys that aren't needed, let a cache evict with --eviction oldest, or raise its quota",
        namespace_set_command(name, "--quota " + format_size(higher))}));
 }
 
 }  // namespace
 
 std::optional<NodeMemory> memory_in(const picojson::value& report) {
-  const uint64_t bytes = bytes_in(report, "memory_bytes");
+  const uint64_t bytes = number_in(report, "memory_bytes").value_or(0);
   if (bytes == 0) return std::nullopt;
   return NodeMemory{bytes, json::is_true(report, "addresses_limited")};
 }
@@ -82,16 +77,30 @@ std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory
 
 void look_at_memory(const std::vector<Examined>& examined, const picojson::value& status,
                     std::vector<Finding>& findings) {
+  const std::optional<uint64_t> quota = number_in(status, "state_quota_bytes");
+  const std::optional<uint64_t> needed = number_in(status, "memory_needed_bytes");
   for (const Examined& one : examined) {
-    if (!one.memory) continue;
-    if (auto shortage = memory_shortage(one.node, *one.memory, bytes_in(status, "state_quota_bytes"),
-                                        bytes_in(status, "memory_needed_bytes")))
+    if (!one.memory || !quota || !needed) continue;
+    if (auto shortage = memory_shortage(one.node, *one.memory, *quota, *needed))
       findings.push_back(std::move(*shortage));
   }
 }
 
 void look_at_namespaces(const picojson::value& status, std::vector<Finding>& findings) {
   look_at_exposed(json::array_of(status, "exposed_namespaces"), findings);
+  for (const picojson::value& overlap : json::array_of(status, "overlapping_names")) {
+    findings.push_back(
+        finding_of(Severity::kOk, "names_overlap", "",
+                   overlap.to_str() + ", so each application can read and delete the other's keys",
+                   {"move one of them to a token with another name, and revoke its old one"}));
+  }
+  for (const picojson::value& name : json::array_of(status, "tokens_without_hosts")) {
+    findings.push_back(finding_of(
+        Severity::kOk, "token_without_hosts", "",
+        "the token " + name.to_str() + " passes the login of every application that admits members",
+        {"replace it by one from `patronusctl token add NAME --role member`, with --host for each "
+         "application that it needs"}));
+  }
   for (const picojson::value& space : json::array_of(status, "namespaces_near_quota"))
     look_at_near_quota(space, findings);
 }

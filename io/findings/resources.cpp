@@ -1,7 +1,6 @@
 #include "io/findings/resources.h"
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "io/findings/file_system.h"
 #include "io/findings/help.h"
@@ -22,7 +21,7 @@ std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " 
 
 void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings) {
   if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.file_system)) {
-    findings.push_back({risk->is_unsupported ? Severity::kWarning : Severity::kOk, "file_system", one.node,
+    findings.push_back({Severity::kOk, "file_system", one.node,
                         "the data directory of node " + one.node + " " + risk->text, risk->remedy, ""});
   }
   if (is_full || !one.disk || one.disk->free_bytes >= std::min(kLowShare * one.disk->size_bytes, kLowBytes))
@@ -56,13 +55,13 @@ bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes) {
 }
 
 void look_at_quota(const picojson::value& status, std::vector<Finding>& findings) {
-  const uint64_t bytes = std::strtoull(json::text_of(status, "state_bytes").c_str(), nullptr, 10);
-  const uint64_t quota = std::strtoull(json::text_of(status, "state_quota_bytes").c_str(), nullptr, 10);
-  if (!is_quota_near(bytes, quota)) return;
-  const bool is_full = is_quota_full(bytes, quota);
+  const std::optional<uint64_t> used = number_in(status, "state_bytes");
+  const std::optional<uint64_t> most = number_in(status, "state_quota_bytes");
+  if (!used || !most || !is_quota_near(*used, *most)) return;
+  const bool is_full = is_quota_full(*used, *most);
   findings.push_back(
-      finding_of(Severity::kWarning, is_full ? "quota_full" : "quota_fills", "",
-                 "the state takes " + mebibytes(bytes) + " of its quota of " + mebibytes(quota) +
+      finding_of(is_full ? Severity::kWarning : Severity::kOk, is_full ? "quota_full" : "quota_fills", "",
+                 "the state takes " + mebibytes(*used) + " of its quota of " + mebibytes(*most) +
                      (is_full ? ", so writes that need more room are refused" : ""),
                  {"delete keys that aren't needed, give them a time to live, or raise the quota with "
                   "`patronusctl config set quota_bytes SIZE`. This lists the namespaces",

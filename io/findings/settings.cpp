@@ -52,6 +52,14 @@ void look_at_settings(const Examined& one, std::vector<Finding>& findings) {
                    "the file of " + node + " has changes that need a restart: " + with_commas(pending),
                    {"restart it while the other nodes are well"}));
   }
+  if (json::is_true(one.report, "scripts_unconfined")) {
+    findings.push_back(finding_of(
+        Severity::kOk, "scripts_unconfined", one.node,
+        node +
+            " can't install a seccomp filter, so a script that breaks out of Lua could read the node's files",
+        {"run it where seccomp works. Only if no Redis client needs scripts",
+         "patronusctl config set redis_scripts off", true}));
+  }
   if (one.report.contains("reload_error")) {
     findings.push_back(finding_of(Severity::kWarning, "reload_failed", one.node,
                                   node + " has kept its settings, and would not start again: " +

@@ -146,6 +146,11 @@ bool Gateway::is_member(const NodeId& id) const {
   return node_.raft().log().configuration().find(id) != nullptr;
 }
 
+bool Gateway::runs_scripts() const {
+  const std::string* setting = store().registry().cluster_settings().find(kScriptsSetting);
+  return setting == nullptr || *setting != "off";
+}
+
 bool Gateway::is_silent(const NodeId& member, Now now) const {
   const std::map<NodeId, MemberHealth> health = member_health(node_.raft(), now);
   const auto known = health.find(member);

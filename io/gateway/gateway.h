@@ -24,6 +24,10 @@
 
 namespace patronus {
 
+inline constexpr std::string_view kScriptsSetting = "redis_scripts";
+// Where Redis clients reach each voter, by its id.
+inline constexpr std::string_view kRedisAddressNamespace = "_redis_addresses";
+
 using CoreRequest = std::variant<ClientWrite, ClientRead, ClientTransfer>;
 
 class Gateway {
@@ -105,6 +109,7 @@ class Gateway {
   }
   [[nodiscard]] Stamp cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
   [[nodiscard]] bool vouches(Now now) const { return node_.vouches(now); }
+  [[nodiscard]] bool runs_scripts() const;
   [[nodiscard]] bool is_draining() const { return node_.is_draining(); }
   [[nodiscard]] uint64_t random_word() { return Reader(crypto_.random(sizeof(uint64_t))).u64(); }
   [[nodiscard]] const NodeId& self() const { return node_.context().boot.id; }

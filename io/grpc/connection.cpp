@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <chrono>
 
 #include "core/base/assert.h"
 #include "io/base/percent.h"
@@ -45,7 +47,24 @@ bool is_grpc_type(std::string_view type) {
          type.starts_with("application/grpc;");
 }
 
+// Up to eight digits and a unit. nullopt for anything else, and for more than a year.
+std::optional<Duration> timeout_in(std::string_view text) {
+  using namespace std::chrono_literals;
+  constexpr std::array<Duration, 6> kUnits{1h, 1min, 1s, 1ms, 1us, 1ns};
+  uint32_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end + 1 != text.data() + text.size()) return std::nullopt;
+  const size_t unit = std::string_view("HMSmun").find(*end);
+  if (unit == std::string_view::npos || number > 365 * 24h / kUnits.at(unit)) return std::nullopt;
+  return number * kUnits.at(unit);
+}
+
 }  // namespace
+
+bool is_http_path(std::string_view path) {
+  return path.starts_with("/version") || path.starts_with("/health") || path.starts_with("/v3/") ||
+         path.starts_with("/v3beta/");
+}
 
 struct Connection::Access {
   static Connection& self(void* data) { return *static_cast<Connection*>(data); }
@@ -72,6 +91,8 @@ struct Connection::Access {
     if (name == "content-type") call->is_grpc = is_grpc_type(value);
     if (name == "token" || name == "authorization") call->head.token = value;
     if (name == "x-request-id") call->head.request_id = value;
+    if (name == "grpc-timeout") call->head.timeout = timeout_in(value);
+    if (name == "user-agent") call->head.is_of_python = value.find("grpc-python") != std::string_view::npos;
     if (name == "hasleader") call->head.needs_leader = value == "true";
     return 0;
   }
@@ -152,6 +173,8 @@ struct Connection::Access {
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, take_data);
     nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, sent_frame);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, close_call);
+    // Go's client 3.5.0 sends an :authority that is no host, and jetcd may send an empty one.
+    nghttp2_option_set_no_http_messaging(option, 1);
     nghttp2_option_set_no_closed_streams(option, 1);
     // The library's own limit reads a clock, so a simulation could not be repeated. See count_reset().
     nghttp2_option_set_stream_reset_rate_limit(option, UINT32_MAX, UINT32_MAX);
@@ -201,9 +224,13 @@ void Connection::begin(CallId id, Call& call) {
     return finish(id, {Code::kResourceExhausted, "the metadata has more than " +
                                                      std::to_string(limits::kGrpcHeaderBytesMax) + " bytes"});
   }
+  if (!call.is_grpc && is_http_path(call.head.method)) {
+    // curl and browsers then ask again.
+    call.status = Status{};
+    return check(nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_HTTP_1_1_REQUIRED));
+  }
   if (!call.is_post || !call.is_grpc)
-    return finish(id,
-                  {Code::kInvalidArgument, "this port speaks gRPC; JSON is served on the port for HTTPS"});
+    return finish(id, {Code::kInvalidArgument, "this port speaks gRPC; JSON needs HTTP/1.1"});
   note(Event::Kind::kBegan, id);
 }
 

@@ -28,7 +28,12 @@ struct Head {
   std::string token;   // the metadata `token` or `authorization`
   std::string request_id;
   bool needs_leader = false;  // the metadata `hasleader`
+  std::optional<Duration> timeout = {};
+  bool is_of_python = false;  // by its user-agent
 };
+
+// The paths that etcd serves as plain HTTP on its port for gRPC.
+[[nodiscard]] bool is_http_path(std::string_view path);
 
 struct Event {
   enum class Kind : uint8_t {

@@ -23,6 +23,8 @@ class Outlet {
   [[nodiscard]] virtual bool is_taken_over() const { return false; }
   // The next message that a gRPC client has sent after its request began.
   [[nodiscard]] virtual std::optional<std::string> take_message() { return std::nullopt; }
+  // No more of them will come.
+  [[nodiscard]] virtual bool is_input_done() const { return false; }
 };
 
 }  // namespace patronus::http

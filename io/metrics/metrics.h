@@ -69,7 +69,8 @@ struct Metrics {
 struct ProcessFigures {
   double cpu_seconds = 0;
   double resident_bytes = 0;
-  uint64_t memory_bytes = 0;              // the machine's, or the control group's limit if that is lower
+  uint64_t memory_bytes = 0;  // the machine's, or the control group's limit if that is lower
+  bool confines_scripts = true;
   bool is_address_space_limited = false;  // it can map a checkpoint store only for the default quota
   double open_fds = 0;
   double max_fds = 0;

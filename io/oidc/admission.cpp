@@ -16,6 +16,21 @@ const Claims& groups_in(const Claims& claims, const std::string& name) {
   return groups_in(claim(claims, name.substr(0, dot)), name.substr(dot + 1));
 }
 
+// Zitadel sends roles as the keys of an object.
+Texts group_names(const Claims& groups) {
+  if (!groups.is<picojson::object>()) return texts_in(groups);
+  Texts names;
+  for (const auto& [name, value] : groups.get<picojson::object>()) {
+    if (value.evaluate_as_boolean()) names.push_back(name);
+  }
+  return names;
+}
+
+std::string address_in(const Settings& settings, const Claims& claims) {
+  const bool falls_back = settings.email_claim == "email" && text_claim(claims, "email").empty();
+  return provider_address(text_claim(claims, falls_back ? "preferred_username" : settings.email_claim));
+}
+
 // Entra leaves out the groups of a user who has more than 200.
 bool has_too_many_groups(const Settings& settings, const Claims& claims) {
   return settings.uses_groups() &&
@@ -31,8 +46,8 @@ std::optional<bool> is_verified(const Claims& claims) {
 // Anybody can keep a private account of Google with a verified address at a former employer.
 std::string verified_domain(const Provider& provider, const Claims& claims) {
   if (provider.issuer == kGoogle || !text_claim(claims, "hd").empty())
-    return normal_email(text_claim(claims, "hd"));
-  const std::string email = normal_email(text_claim(claims, "email"));
+    return provider_address(text_claim(claims, "hd"));
+  const std::string email = provider_address(text_claim(claims, "email"));
   return is_verified(claims).value_or(false) ? email.substr(email.rfind('@') + 1) : "";
 }
 
@@ -61,19 +76,33 @@ std::string why_not(const Settings& settings, const Person& person, const std::s
 
 bool needs_userinfo(const Settings& settings, const Provider& provider, const Claims& claims) {
   if (provider.userinfo_endpoint.empty() || has_too_many_groups(settings, claims)) return false;
-  return text_claim(claims, "email").empty() || !is_verified(claims) ||
-         (settings.uses_groups() && groups_in(claims, settings.groups_claim).is<picojson::null>());
+  return text_claim(claims, settings.email_claim).empty() || !is_verified(claims) ||
+         !is_complete(settings, claims);
+}
+
+bool is_complete(const Settings& settings, const Claims& claims) {
+  return is_address(address_in(settings, claims)) &&
+         !(settings.uses_groups() && groups_in(claims, settings.groups_claim).is<picojson::null>());
 }
 
 bool add_userinfo(Claims& claims, const Claims& userinfo) {
   if (text_claim(claims, "sub").empty() || text_claim(userinfo, "sub") != text_claim(claims, "sub"))
     return false;
   picojson::object more = userinfo.get<picojson::object>();
-  // It says nothing about another address.
-  if (claims.contains("email") && text_claim(claims, "email") != text_claim(userinfo, "email"))
-    std::erase_if(more,
-                  [](const auto& one) { return one.first == "email_verified" || one.first == "xms_edov"; });
-  claims.get<picojson::object>().merge(more);
+  const std::string own_address = text_claim(claims, "email");
+  const std::string its_address = text_claim(userinfo, "email");
+  const bool is_same = provider_address(own_address) == provider_address(its_address);
+  const bool objects = !is_verified(userinfo).value_or(true);
+  // Each vouches only for the address that it names, and an objection wins.
+  const bool decides = own_address.empty() ? !its_address.empty() || objects
+                       : objects           ? is_same || its_address.empty()
+                                           : is_same && !is_verified(claims);
+  picojson::object& all = claims.get<picojson::object>();
+  const bool own_objects = !is_verified(claims).value_or(true);
+  std::erase_if(decides && !own_objects ? all : more,
+                [](const auto& one) { return one.first == "email_verified" || one.first == "xms_edov"; });
+  std::erase_if(all, [](const auto& one) { return one.second == Claims() || one.second == Claims(""); });
+  all.merge(more);
   return true;
 }
 
@@ -84,13 +113,14 @@ std::variant<Person, std::string> admit(const Settings& settings, const Provider
            "that "
            "are assigned to the application, or use app roles with the claim roles";
   }
-  const bool has_email = !text_claim(claims, "email").empty();
-  Person person{normal_email(text_claim(claims, has_email ? "email" : "preferred_username")),
-                std::string(trimmed(text_claim(claims, "name"))),
-                texts_in(groups_in(claims, settings.groups_claim)), std::nullopt};
-  if (!is_address(person.email)) return "the provider names no email address for this account";
+  Person person{address_in(settings, claims), std::string(trimmed(text_claim(claims, "name"))),
+                group_names(groups_in(claims, settings.groups_claim)), std::nullopt};
+  if (!is_address(person.email))
+    return "the provider names no email address for this account in the claim " + settings.email_claim;
   // Applications get the address, and may take it for the user.
-  if (!is_verified(claims).value_or(true) && !settings.accept_unverified_email)
+  const bool is_meant =
+      settings.email_claim == "email" || provider_address(text_claim(claims, "email")) == person.email;
+  if (is_meant && !is_verified(claims).value_or(true) && !settings.accept_unverified_email)
     return "the provider has not verified the address " + person.email;
   if (person.name.empty() || person.name.size() > limits::kUserNameBytesMax ||
       for_terminal(person.name) != person.name)

@@ -21,6 +21,8 @@ struct Person {
 
 // True if the ID token's claims don't suffice. Okta and others have the rest only at their userinfo endpoint.
 [[nodiscard]] bool needs_userinfo(const Settings& settings, const Provider& provider, const Claims& claims);
+// True if they have an address, and groups if those count.
+[[nodiscard]] bool is_complete(const Settings& settings, const Claims& claims);
 // Adds the claims that are missing. Returns false if `userinfo` is not about the same subject.
 [[nodiscard]] bool add_userinfo(Claims& claims, const Claims& userinfo);
 

@@ -62,22 +62,39 @@ std::variant<Provider, std::string> read_metadata(const Settings& settings, std:
   return provider;
 }
 
+const Algorithm* algorithm_named(std::string_view name) {
+  using enum auth::KeyKind;
+  static constexpr Algorithm kAll[] = {{"RS256", kRsa, {"SHA256"}},
+                                       {"RS384", kRsa, {"SHA384"}},
+                                       {"RS512", kRsa, {"SHA512"}},
+                                       {"PS256", kRsa, {"SHA256", true}},
+                                       {"PS384", kRsa, {"SHA384", true}},
+                                       {"PS512", kRsa, {"SHA512", true}},
+                                       {"ES256", kP256, {"SHA256"}},
+                                       {"ES384", kP384, {"SHA384"}},
+                                       {"ES512", kP521, {"SHA512"}},
+                                       {"EdDSA", kEd25519},
+                                       {"Ed25519", kEd25519}};
+  const auto* found = std::ranges::find(kAll, name, &Algorithm::name);
+  return found == std::end(kAll) ? nullptr : found;
+}
+
 std::vector<Key> read_keys(std::string_view text) {
   std::vector<Key> keys;
   const Claims set = object_in(text);
   size_t tried = 0;
   for (const Claims& one : json::array_of(set, "keys")) {
     const std::string type = text_claim(one, "kty");
-    const bool is_rsa = type == "RSA";
-    Key key{text_claim(one, "kid"), is_rsa ? "RS256" : "ES256", ""};
-    const auto allows = [&](const std::string& name, std::string_view wanted) {
-      return text_claim(one, name).empty() || text_claim(one, name) == wanted;
-    };
-    if (!allows("use", "sig") || !allows("alg", key.algorithm)) continue;
-    if (!is_rsa && (type != "EC" || text_claim(one, "crv") != "P-256")) continue;
+    const std::string use = text_claim(one, "use");
+    const std::string curve = text_claim(one, "crv");
+    Key key{text_claim(one, "kid"), text_claim(one, "alg"), ""};
+    if ((!use.empty() && use != "sig") ||
+        (!key.algorithm.empty() && algorithm_named(key.algorithm) == nullptr))
+      continue;
     if (++tried > limits::kProviderKeysMax) break;
-    key.der = is_rsa ? auth::rsa_key(number_in(one, "n"), number_in(one, "e"))
-                     : auth::p256_key(number_in(one, "x"), number_in(one, "y"));
+    if (type == "RSA") key.der = auth::rsa_key(number_in(one, "n"), number_in(one, "e"));
+    if (type == "EC") key.der = auth::curve_key(curve, number_in(one, "x"), number_in(one, "y"));
+    if (type == "OKP" && curve == "Ed25519") key.der = auth::ed25519_key(number_in(one, "x"));
     if (!key.der.empty()) keys.push_back(std::move(key));
   }
   return keys;
@@ -113,6 +130,14 @@ std::string authorization_url(const Settings& settings, const Provider& provider
                   {"code_challenge_method", "S256"}});
 }
 
+// Many providers refuse or ignore select_account. Google and Entra have it without saying so.
+std::string prompt_for_another_account(const Provider& provider) {
+  const bool has_chooser =
+      provider.issuer == kGoogle || provider.issuer.starts_with(kEntra) ||
+      has_text(texts_in(claim(provider.metadata, "prompt_values_supported")), "select_account");
+  return has_chooser ? "select_account" : "login";
+}
+
 WebRequest token_request(const Settings& settings, const Provider& provider, const Attempt& attempt,
                          std::string_view code, std::string_view client_secret) {
   WebRequest request{provider.token_endpoint,
@@ -139,7 +164,15 @@ std::optional<WebRequest> userinfo_request(const Provider& provider, const std::
   if (access_token.empty() || !std::ranges::all_of(access_token, [](char c) { return c > ' ' && c < 0x7f; }))
     return std::nullopt;
   return WebRequest{provider.userinfo_endpoint,
-                    {"Accept: application/json", "Authorization: Bearer " + access_token}};
+                    {"Accept: application/json, application/jwt", "Authorization: Bearer " + access_token}};
+}
+
+// Gitea and Forgejo have one error for both, and only its description tells them apart.
+bool refuses_code(const WebAnswer& answer) {
+  const Claims body = object_in(answer.body);
+  const std::string error = text_claim(body, "error");
+  return error == "invalid_grant" || (error == "unauthorized_client" &&
+                                      text_claim(body, "error_description") == "client is not authorized");
 }
 
 std::string failure_of(const WebAnswer& answer) {

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "io/auth/public_keys.h"
 #include "io/base/web_request.h"
 #include "io/oidc/claims.h"
 #include "io/oidc/settings.h"
@@ -15,10 +16,20 @@
 namespace patronus::oidc {
 
 inline constexpr std::string_view kGoogle = "https://accounts.google.com";
+inline constexpr std::string_view kEntra = "https://login.microsoftonline.com/";  // and the tenant
+
+// RFC 7518 section 3.1, RFC 8037 and RFC 9864.
+struct Algorithm {
+  std::string_view name;
+  auth::KeyKind key;
+  auth::Signing signing = {};
+};
+// Null for any that has no public key, such as HS256 and none.
+[[nodiscard]] const Algorithm* algorithm_named(std::string_view name);
 
 struct Key {
   std::string id;         // may be empty
-  std::string algorithm;  // RS256 or ES256
+  std::string algorithm;  // empty: any for its kind
   std::string der;
 };
 
@@ -52,6 +63,8 @@ struct Attempt {
 [[nodiscard]] std::string scopes_for(const Settings& settings, const Provider& provider);
 [[nodiscard]] std::string authorization_url(const Settings& settings, const Provider& provider,
                                             const Attempt& attempt);
+// The value of `prompt` with which the provider doesn't just take the account that is logged in there.
+[[nodiscard]] std::string prompt_for_another_account(const Provider& provider);
 [[nodiscard]] WebRequest token_request(const Settings& settings, const Provider& provider,
                                        const Attempt& attempt, std::string_view code,
                                        std::string_view client_secret);
@@ -59,6 +72,8 @@ struct Attempt {
 [[nodiscard]] std::optional<WebRequest> userinfo_request(const Provider& provider,
                                                          const std::string& access_token);
 
+// True if the token endpoint objects to the code, and not to the client.
+[[nodiscard]] bool refuses_code(const WebAnswer& answer);
 // "answered 400: 'invalid_grant', ...", or why there was no answer.
 [[nodiscard]] std::string failure_of(const WebAnswer& answer);
 

@@ -20,6 +20,7 @@ constexpr TextSetting kTextSettings[] = {{"issuer", &Settings::issuer, limits::k
                                          {"client_id", &Settings::client_id},
                                          {"name", &Settings::name},
                                          {"scopes", &Settings::scopes},
+                                         {"email_claim", &Settings::email_claim},
                                          {"groups_claim", &Settings::groups_claim},
                                          {"ca", &Settings::ca, limits::kProviderAuthoritiesBytesMax},
                                          {"proxy", &Settings::proxy}};
@@ -45,7 +46,7 @@ void read_values(json::Fields& in, Settings& settings) {
   const Settings standard;
   for (const auto& [field, text, bytes_max] : kTextSettings) {
     if (!in.has(field)) continue;
-    settings.*text = trimmed(in.optional_string(field, {.bytes_max = bytes_max}).value_or(""));
+    settings.*text = without_stray_spaces(in.optional_string(field, {.bytes_max = bytes_max}).value_or(""));
     if ((settings.*text).empty()) settings.*text = standard.*text;
     if (for_terminal(settings.*text, field == "ca" ? "\r\n\t" : "") != settings.*text)
       in.error(field, "has a control character");
@@ -57,7 +58,7 @@ void read_values(json::Fields& in, Settings& settings) {
     if (!in.has(field)) return;
     list = in.optional_strings(field, limits::kProviderListMax, {.bytes_max = limits::kProviderTextBytesMax})
                .value_or(Texts());
-    for (std::string& one : list) one = std::string(trimmed(one));
+    for (std::string& one : list) one = without_stray_spaces(one);
     std::erase(list, "");
   });
   if (in.has("max_age_seconds")) {
@@ -108,7 +109,7 @@ void read_settings(json::Fields& in, Settings& settings) {
   if (settings.client_id.empty())
     in.error("client_id", "is missing; the provider shows it for the application");
   for (std::string& domain : settings.domains) {
-    domain = normal_email(domain.starts_with('@') ? domain.substr(1) : domain);
+    domain = provider_address(domain.starts_with('@') ? domain.substr(1) : domain);
     if (domain.empty() || domain.find_first_of("@/*, ") != std::string::npos)
       in.error("domains", "has '" + domain + "'; each is one whole domain, such as example.org");
   }
@@ -128,6 +129,19 @@ void write_settings(json::Writer& out, const Settings& settings) {
   for (const auto& [field, on] : kSwitchSettings) out.field(field, settings.*on);
   out.field("default_role", role_text(settings.default_role))
       .field("max_age_seconds", settings.max_age_seconds);
+}
+
+std::string provider_address(std::string_view text) {
+  constexpr std::string_view kKelvinSign = "\u212A";
+  constexpr std::string_view kDottedI = "\u0130";
+  if (without_stray_spaces(text) != trimmed(text) || text.find(kKelvinSign) != std::string_view::npos ||
+      text.size() > 2 * limits::kEmailBytesMax)
+    return {};
+  std::string address = composed(text);
+  // Its lower case keeps the dot, as in domain names (UTS #46).
+  for (size_t at = address.find(kDottedI); at != std::string::npos; at = address.find(kDottedI, at))
+    address.replace(at, kDottedI.size(), "i\u0307");
+  return normal_email(address);
 }
 
 bool is_safe_url(std::string_view url) {

@@ -22,6 +22,7 @@ struct Settings {
   std::string client_id;
   std::string name;    // on the login page; empty: the issuer's host
   std::string scopes;  // empty: those that the other settings need
+  std::string email_claim = "email";
   std::string groups_claim = "groups";
   Texts admin_groups;
   Texts operator_groups;
@@ -64,6 +65,10 @@ struct CopiedGroup {
 void read_settings(json::Fields& in, Settings& settings);
 // Into an open object.
 void write_settings(json::Writer& out, const Settings& settings);
+
+// Like normal_email(), for an address or a domain of the provider, where no other letter may pass for one of
+// ASCII. Empty if it has stray spaces, since the provider may have another account without them.
+[[nodiscard]] std::string provider_address(std::string_view text);
 
 // HTTPS, or HTTP on loopback; without user and fragment.
 [[nodiscard]] bool is_safe_url(std::string_view url);

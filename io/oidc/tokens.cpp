@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "io/auth/public_keys.h"
+#include "io/base/text.h"
 #include "io/json/base64.h"
 #include "io/oidc/limits.h"
 
@@ -21,15 +22,18 @@ CheckedToken signed_claims(std::string_view token, const Provider& provider) {
   const Claims header = part_of(token.substr(0, first));
   if (std::ranges::count(token, '.') != 2 || header.is<picojson::null>() || header.contains("crit"))
     return TokenFault{"is no signed JWT; if the provider encrypts it, turn that off"};
-  const std::string algorithm = text_claim(header, "alg");
-  if (algorithm != "RS256" && algorithm != "ES256")
-    return TokenFault{"has the algorithm " + cited(algorithm) + "; let the provider use RS256 or ES256"};
+  const std::string name = text_claim(header, "alg");
+  const Algorithm* algorithm = algorithm_named(name);
+  if (algorithm == nullptr)
+    return TokenFault{"has the algorithm " + cited(name) +
+                      "; let the provider use one with a public key, such as RS256"};
   std::string signature = json::base64url_decode(token.substr(last + 1)).value_or("");
-  if (algorithm == "ES256") signature = auth::der_signature(signature);
+  if (name.starts_with("ES")) signature = auth::der_signature(signature);
   const std::string id = text_claim(header, "kid");
   const bool is_signed = std::ranges::any_of(provider.keys, [&](const Key& key) {
-    return key.algorithm == algorithm && (id.empty() || key.id == id) &&
-           auth::is_signed_by(key.der, token.substr(0, last), signature);
+    return (key.algorithm.empty() || key.algorithm == name) && (id.empty() || key.id == id) &&
+           auth::kind_of_key(key.der) == algorithm->key &&
+           auth::is_signed_by(key.der, token.substr(0, last), signature, algorithm->signing);
   });
   if (!is_signed) return TokenFault{"is signed with no key that the provider publishes", true};
   return part_of(token.substr(first + 1, last - first - 1));
@@ -73,6 +77,20 @@ CheckedToken check_id_token(std::string_view token, const Recipient& to, std::st
   if (auto fault = common_fault(*claims, to, std::nullopt)) return TokenFault{std::move(*fault)};
   if (text_claim(*claims, "nonce") != nonce) return TokenFault{"has the nonce of another login"};
   if (text_claim(*claims, "sub").empty()) return TokenFault{"has no sub"};
+  return checked;
+}
+
+// Some providers name neither issuer nor audience here.
+CheckedToken check_userinfo(std::string_view body, const Recipient& to) {
+  if (!trimmed(body).starts_with("ey")) return object_in(body);
+  CheckedToken checked = signed_claims(trimmed(body), to.provider);
+  const auto* claims = std::get_if<Claims>(&checked);
+  if (claims == nullptr) return checked;
+  const std::string issuer = text_claim(*claims, "iss");
+  const Texts audience = texts_in(claim(*claims, "aud"));
+  if ((!issuer.empty() && issuer != to.provider.issuer) ||
+      (!audience.empty() && !has_text(audience, to.client_id)))
+    return TokenFault{"is of another issuer, or for another client"};
   return checked;
 }
 

@@ -27,6 +27,8 @@ struct Recipient {
 // The claims have `sub`.
 [[nodiscard]] CheckedToken check_id_token(std::string_view token, const Recipient& to,
                                           std::string_view nonce);
+// JSON, or a signed JWT (section 5.3.2). The claims are null if it is neither.
+[[nodiscard]] CheckedToken check_userinfo(std::string_view body, const Recipient& to);
 // The claims have `sub`, `sid` or both.
 [[nodiscard]] CheckedToken check_logout_token(std::string_view token, const Recipient& to);
 

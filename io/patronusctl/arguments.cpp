@@ -16,8 +16,8 @@ namespace {
 // Appended to a word that CLI11 would interpret. No real argument can contain it.
 constexpr char kLiteralMark = '\0';
 
-constexpr std::array<std::string_view, 5> kMayBeEmpty{"VALUE", "COMMAND", "--prefix", "--body",
-                                                      "--known-keys"};
+constexpr std::array<std::string_view, 6> kMayBeEmpty{"--tags",   "VALUE",  "COMMAND",
+                                                      "--prefix", "--body", "--known-keys"};
 constexpr std::array<std::string_view, 3> kTokenOptions{"--token", "--join", "--setup-token"};
 constexpr std::array<std::string_view, 15> kPathOptions{
     "FILE",     "DIRECTORY",    "--authority", "--ca",       "--cluster-secret-file",

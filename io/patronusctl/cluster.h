@@ -36,7 +36,7 @@ struct Question {
   std::string content_type = "application/json";
   std::vector<std::string> headers;
   bool with_token = true;
-  std::function<void(std::string_view part)> on_part = nullptr;  // as in HttpRequest
+  std::function<bool(std::string_view part)> on_part = nullptr;  // as in HttpRequest
   Duration patience{};                                           // as in HttpRequest
   // The request may be sent to another endpoint although this one may have carried it out.
   bool is_safe_to_repeat = false;

@@ -153,7 +153,7 @@ int watch_status(Cluster& cluster) {
   while (true) {
     if (cluster.format() == Format::kTable) print_bytes("\x1b[H\x1b[2J");
     (void)show_status(cluster);
-    std::fflush(stdout);
+    if (!is_output_open()) return kError;
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
 }

@@ -12,10 +12,12 @@
 #include <vector>
 
 #include "core/base/number_text.h"
+#include "io/base/text.h"
 #include "io/config/config.h"
 #include "io/config/live_settings.h"
 #include "io/config/size.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/secret_commands.h"
 #include "io/patronusctl/settings.h"
 #include "io/patronusctl/verbs.h"
@@ -37,7 +39,7 @@ struct SettingsGiven {
 };
 
 std::set<std::string> shared_names() {
-  std::set<std::string> names{kQuotaName, "leader_zone", "second_factor_roles"};
+  std::set<std::string> names{kQuotaName, "leader_zone", "redis_scripts", "second_factor_roles"};
   for (const auto& [name, text] : texts_of({})) names.insert(name);
   return names;
 }
@@ -143,14 +145,28 @@ int print_changed(Cluster& cluster, const HttpReply& reply, const std::set<std::
       print_warning(setting_variable(name) + " is set on some nodes, and wins there; remove it there for " +
                     name + " to apply");
   }
-  if (!names.contains(kQuotaName)) return kOk;
-  const uint64_t used = bytes_in(text_of(json_of(cluster.ask_status()), "state_bytes"));
-  if (used > bytes_in(value_in(config, kQuotaName)))
-    print_warning("the state already takes " + rounded_size(used) + ", so writes that add to it are refused");
   return kOk;
 }
 
+// What these values would delete, or no longer protect. null stands for the default.
+Steps losses_by_settings(Cluster& cluster, const picojson::value& before, const picojson::object& values) {
+  picojson::value after = before;
+  for (const auto& [name, value] : values) after.get<picojson::object>()[name] = value;
+  const uint64_t quota = bytes_in(value_in(after, kQuotaName));
+  const bool is_lower = quota >= limits::kQuotaBytesMin && quota < bytes_in(value_in(before, kQuotaName));
+  Steps steps = is_lower ? losses_by_quota(cluster, quota) : Steps();
+  const std::vector<std::string> roles = list_items(ascii_lower(value_in(after, "second_factor_roles")));
+  for (const std::string& role : list_items(value_in(before, "second_factor_roles"))) {
+    if (std::ranges::count(roles, role) == 0)
+      steps.push_back("let users with the role " + role + " do without a second factor");
+  }
+  return steps;
+}
+
 int change_settings(Cluster& cluster, const picojson::object& values) {
+  const HttpReply read = cluster.ask(get(kConfigPath));
+  if (read.status != 200) return explain(read);
+  if (!may_take_steps(cluster, losses_by_settings(cluster, json_of(read), values))) return kUsage;
   Question question = get(kConfigPath);
   question.method = "PATCH";
   question.body = picojson::value(values).serialize();
@@ -227,6 +243,18 @@ int show_settings_history(Cluster& cluster) {
   return kOk;
 }
 
+// Of the settings that were changed later.
+picojson::object values_at(Cluster& cluster, uint64_t version) {
+  picojson::object values;
+  const picojson::value history = json_of(cluster.ask(get(std::string(kConfigPath) + "/history")));
+  for (const picojson::value& change : array_of(history, "changes")) {
+    if (bytes_in(text_of(change, "version")) <= version) break;
+    for (const picojson::value& edit : array_of(change, "edits"))
+      values[text_of(edit, "name")] = edit.get("before");
+  }
+  return values;
+}
+
 int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
   const HttpReply read = cluster.ask(get(kConfigPath));
   if (read.status != 200) return explain(read);
@@ -237,11 +265,19 @@ int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
     return kError;
   }
   const std::string version = std::to_string(given.version.value_or(present - 1));
+  const picojson::object values = values_at(cluster, bytes_in(version));
+  const Steps losses = losses_by_settings(cluster, before, values);
   if (given.dry_run) {
-    print_plan(cluster, "give the cluster the settings of version " + version + " instead of those of " +
-                            std::to_string(present) + "; patronusctl config history shows them");
+    std::string plan = "give the cluster the settings of version " + version + " instead of those of " +
+                       std::to_string(present);
+    for (const auto& [name, value] : values)
+      plan += "; " + name + " from " + for_people(name, value_in(before, name)) + " to " +
+              (value.is<picojson::null>() ? "the default" : for_people(name, value.to_str()));
+    for (const std::string& loss : losses) plan += "; " + loss;
+    print_plan(cluster, plan);
     return kOk;
   }
+  if (!may_take_steps(cluster, losses)) return kUsage;
   Question question = get(std::string(kConfigPath) + "/rollback");
   question.method = "POST";
   question.body = "{\"version\":" + version + "}";

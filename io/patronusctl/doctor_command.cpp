@@ -209,6 +209,23 @@ std::vector<Finding> alarms_of(Cluster& cluster) {
   return alarms;
 }
 
+// Voters that work, but that this machine doesn't reach.
+void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>& found) {
+  std::set<std::string> named;
+  for (const Examined& one : examined) named.insert({one.node, one.member});
+  for (const Examined& one : examined) {
+    for (const picojson::value& node : array_of(one.status, "nodes")) {
+      const std::string id = text_of(node, "id");
+      if (!is_true(node, "healthy") || !is_true(node, "voter") || !named.insert(id).second) continue;
+      found.push_back(
+          {Severity::kOk, "not_examined", id,
+           "node " + id + " doesn't answer at " + text_of(node, "address") +
+               ", so its disk, certificates and backups are not examined",
+           "`patronusctl api GET /api/v1/cluster/findings` shows what it has told the other nodes", ""});
+    }
+  }
+}
+
 int doctor(Cluster& cluster, const Connection& connection) {
   const std::vector<Examined> examined = examine_all(cluster, connection);
   const bool in_full = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
@@ -216,6 +233,7 @@ int doctor(Cluster& cluster, const Connection& connection) {
   });
   const std::vector<Finding> alarms = in_full ? alarms_of(cluster) : std::vector<Finding>();
   std::vector<Finding> found = findings::with_alarms(findings::find(examined), alarms);
+  add_unexamined(examined, found);
   for (Finding& finding : found) {
     finding.remedy = as_typed(finding.remedy, connection, cluster);
     finding.command = as_typed(finding.command, connection, cluster);

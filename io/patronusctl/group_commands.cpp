@@ -12,6 +12,7 @@
 #include "io/base/percent.h"
 #include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/settings.h"
 #include "io/patronusctl/verbs.h"
 
@@ -63,7 +64,9 @@ int change_group(Cluster& cluster, const GroupGiven& given, bool adds) {
     if (const int* code = std::get_if<int>(&id)) return *code;
     named.emplace_back(std::get<std::string>(id));
   }
+  bool is_new = false;
   const auto change = [&](picojson::object& group) {
+    is_new = group.empty();
     const picojson::array present = array_of(picojson::value(group), "users");
     picojson::array users = present;
     for (size_t i = 0; i < named.size(); ++i) {
@@ -82,6 +85,7 @@ int change_group(Cluster& cluster, const GroupGiven& given, bool adds) {
                                      adds ? std::optional(picojson::object()) : std::nullopt);
   if (const int* code = std::get_if<int>(&updated)) return *code;
   const auto& group = std::get<picojson::value>(updated);
+  if (is_new) tell_grants_of_group(cluster, given.name);
   print_line(cluster.format() == Format::kJson ? group.serialize()
                                                : "group " + given.name + " has " + users_text(group));
   return kOk;

@@ -95,7 +95,7 @@ class HttpClient::Transfer {
   std::array<char, CURL_ERROR_SIZE> why_{};
   HttpReply reply_;
   bool has_ended_ = false;
-  std::function<void(std::string_view)> on_part_;
+  std::function<bool(std::string_view)> on_part_;
 };
 
 HttpClient::Transfer::Transfer(const HttpRequest& request, const std::string& ca, Duration timeout,
@@ -172,8 +172,7 @@ size_t HttpClient::Transfer::take_part(const char* bytes, size_t size, size_t co
   curl_easy_getinfo(self.curl_, CURLINFO_RESPONSE_CODE, &status);
   if (status != 200) return take_body(bytes, size, count, &self.reply_.body);
   self.reply_.was_streamed = true;
-  self.on_part_({bytes, size * count});
-  return size * count;
+  return self.on_part_({bytes, size * count}) ? size * count : 0;
 }
 
 int HttpClient::Transfer::note_dial(void* transfer, curl_socket_t, curlsocktype) {

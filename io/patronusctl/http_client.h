@@ -23,8 +23,9 @@ struct HttpRequest {
   std::string body;
   bool has_body = false;
   // Set for a response without an end: if its status is 200, called with each part of the body as it
-  // arrives, instead of HttpReply::body. The timeout then applies to silence, not to the whole request.
-  std::function<void(std::string_view part)> on_part = nullptr;
+  // arrives, instead of HttpReply::body. The timeout then applies to silence, not to the whole request. It
+  // returns false to end the request.
+  std::function<bool(std::string_view part)> on_part = nullptr;
   // The response may take this long, if that is longer than the client's timeout.
   Duration patience{};
   // A connection that was used before may have ended; libcurl then sends the request again. If that could do

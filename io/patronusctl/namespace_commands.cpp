@@ -13,6 +13,7 @@
 
 #include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/settings.h"
 #include "io/patronusctl/verbs.h"
 
@@ -46,7 +47,7 @@ picojson::value usage_of(const picojson::value& space) {
 
 std::string quota_text(const picojson::value& space) {
   return shown_size(space, "quota_bytes",
-                    text_of(space, "eviction") == "expiring" ? "half of the cluster's" : "none");
+                    text_of(space, "eviction") == "none" ? "none" : "half of the cluster's");
 }
 
 std::string keys_text(const std::string& number) { return number + (number == "1" ? " key" : " keys"); }
@@ -103,6 +104,9 @@ int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
                             shown_size(space, "history_bytes", "a shared budget")},
             {"oldest revision", text_of(usage, "oldest_revision")}};
   if (const int code = add_grant_rows(cluster, array_of(space, "grants"), rows); code != kOk) return code;
+  for (const picojson::value& token : tokens_that_name(cluster, given.name))
+    rows.emplace_back("named by", "token " + text_of(token, "name") + " (" + text_of(token, "id") + "), " +
+                                      text_of(token, "role"));
   print_rows(rows);
   return kOk;
 }
@@ -134,8 +138,11 @@ int set_namespaces(Cluster& cluster, const NamespaceGiven& given) {
   if (!changes) return kUsage;
   for (const std::string& name : given.names) {
     const auto updated = update_object(cluster, namespace_path(name), [&](picojson::object& settings) {
+      const picojson::value before(settings);
       for (const auto& [member, value] : *changes) settings[member] = value;
-      return kOk;
+      return may_take_steps(cluster, losses_of_namespace(cluster, before, picojson::value(settings)))
+                 ? kOk
+                 : kUsage;
     });
     if (const int* code = std::get_if<int>(&updated)) return *code;
     const auto& space = std::get<picojson::value>(updated);
@@ -197,6 +204,13 @@ int update_grant(Cluster& cluster, const NamespaceGiven& given, const std::strin
   const std::variant<NamedGrantee, int> found = grantee_given(cluster, given);
   if (const int* code = std::get_if<int>(&found)) return *code;
   const auto& grantee = std::get<NamedGrantee>(found);
+  if (grantee.kind == "token" && access != "write") {
+    for (const picojson::value& token : tokens_that_name(cluster, given.name)) {
+      if (text_of(token, "id") == grantee.id)
+        print_warning(grantee.shown + " names this namespace, and keeps the rights of its role " +
+                      text_of(token, "role") + " there");
+    }
+  }
   const auto updated = update_object(cluster, namespace_path(given.name), [&](picojson::object& settings) {
     return change_grant(grantee, access, settings);
   });
@@ -231,7 +245,10 @@ std::optional<int> confirm_deletion(Cluster& cluster, const NamespaceGiven& give
   const picojson::value space = json_of(reply);
   const std::string step = "delete " + keys_text(text_of(usage_of(space), "keys")) +
                            (with_settings ? " and all settings and grants" : "") + " of the namespace " +
-                           given.name;
+                           given.name +
+                           (with_settings && is_true(space, "private")
+                                ? ", so that all viewers can read what is written there afterwards"
+                                : "");
   if (given.dry_run) {
     print_plan(cluster, step);
     return kOk;
@@ -270,12 +287,13 @@ void add_setting_options(CLI::App* verb, NamespaceGiven& given) {
                                 "only administrators, its grants, and tokens that name it may use it");
   verb->add_flag("--public", given.is_public, "not private: viewers may read it, and operators write it")
       ->excludes(closed);
-  verb->add_option("--quota", given.quota,
-                   "what its keys may take, such as 64MiB; none: only the cluster's quota");
   verb->add_option(
-          "--eviction", given.eviction,
-          "expiring: a write that doesn't fit removes keys that have a time to live; none: it is refused")
-      ->check(CLI::IsMember({"none", "expiring"}));
+      "--quota", given.quota,
+      "what its keys may take, such as 64MiB; none: the cluster's quota, or with eviction half of it");
+  verb->add_option("--eviction", given.eviction,
+                   "oldest: a write that doesn't fit removes the keys that were written least recently; "
+                   "expiring: those that expire soonest; none: it is refused")
+      ->check(CLI::IsMember({"none", "expiring", "oldest"}));
   verb->add_option(
       "--history", given.history,
       "its own budget for changes, such as 8MiB; 0: it has no history; none: it shares a budget");

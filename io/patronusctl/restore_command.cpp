@@ -200,6 +200,8 @@ class Restoring {
                text_of(body, "policies_now"));
     print_line(text_of(body, "sessions_end") +
                " sessions end; users, passwords, roles, keys that sign and nodes stay as they are now");
+    if (is_true(body, "restores_settings"))
+      print_line("a namespace that has no settings gets those of the snapshot, with their grants");
     tell_left_out(body);
     return kOk;
   }

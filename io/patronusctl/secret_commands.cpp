@@ -126,8 +126,13 @@ int retire_previous_secret(Cluster& cluster, bool dry_run) {
     print_warning("there is no previous secret to retire");
     return print_secrets(cluster, reply);
   }
-  const std::string step =
+  std::string step =
       "retire the secret " + previous + ", which ends the sessions that were not refreshed since the switch";
+  for (const picojson::value status = json_of(reply);
+       const picojson::value& node : array_of(status, "nodes")) {
+    if (text_of(node, "secrets") == "-")
+      step += "; node " + text_of(node, "id") + " is down, and can return only with the new secret";
+  }
   if (dry_run) {
     print_plan(cluster, step);
     return kOk;

@@ -15,6 +15,7 @@
 #include "io/base/time_text.h"
 #include "io/config/duration.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/tables.h"
 #include "io/sheets/cells.h"
 
@@ -80,7 +81,8 @@ int show_site(Cluster& cluster, const SiteGiven& given) {
   print_rows(facts);
   Table rows;
   for (const picojson::value& one : array_of(site, "endpoints")) {
-    rows.push_back({text_of(one, "address"), text_of(one, "interface_type"), decimal_of(one, "cost_per_gb"),
+    rows.push_back({text_of(one, "address"), text_of(one, "interface_type"),
+                    is_true(one, "cost_unknown") ? "-" : decimal_of(one, "cost_per_gb"),
                     text_of(one, "reachable")});
   }
   if (rows.empty()) return kOk;
@@ -116,12 +118,19 @@ bool change_endpoints(const SiteGiven& given, picojson::array& endpoints) {
     auto& endpoint = find(address)->get<picojson::object>();
     endpoint["interface_type"] = picojson::value(sheets::cleaned(text.substr(first + 1, second - first - 1)));
     if (second == text.size()) continue;
+    endpoint.erase("cost_unknown");
+    endpoint["cost_per_gb"] = picojson::value();
+    if (trimmed(text.substr(second + 1)) == "unknown") continue;
     const std::optional<double> cost =
         number_argument("the cost of --endpoint", text.substr(second + 1), "", true);
     if (!cost) return false;
     endpoint["cost_per_gb"] = picojson::value(*cost);
   }
-  for (picojson::value& endpoint : endpoints) endpoint.get<picojson::object>().erase("reachable");
+  for (picojson::value& endpoint : endpoints) {
+    if (is_true(endpoint, "cost_unknown")) endpoint.get("cost_per_gb") = picojson::value();
+    for (const char* read_only : {"reachable", "cost_unknown"})
+      endpoint.get<picojson::object>().erase(read_only);
+  }
   return true;
 }
 
@@ -171,11 +180,22 @@ bool change_maintenance(const SiteGiven& given, picojson::object& fields) {
   return true;
 }
 
+bool may_take_paths(Cluster& cluster, const picojson::value& site) {
+  picojson::array policies = visible_items(cluster, "/api/v1/policies");
+  std::erase_if(policies, [id = text_of(site, "id")](const picojson::value& one) {
+    return text_of(one, "source_site") != id && text_of(one, "destination_site") != id;
+  });
+  return policies.empty() ||
+         may_go_on(cluster, "take paths from these policies: " + joined(policies, "name"));
+}
+
 int put_site(Cluster& cluster, const SiteGiven& given, const picojson::value* before) {
   picojson::array endpoints = before == nullptr ? picojson::array() : array_of(*before, "endpoints");
   picojson::object fields;
   if (!change_endpoints(given, endpoints) || !change_place(given, fields) ||
       !change_maintenance(given, fields))
+    return kUsage;
+  if (before != nullptr && !given.removed_endpoints.empty() && !may_take_paths(cluster, *before))
     return kUsage;
   fields["endpoints"] = picojson::value(endpoints);
   fields["name"] = before != nullptr && !given.name
@@ -214,7 +234,8 @@ int list_alarms(Cluster& cluster, const SiteGiven&) {
 
 void add_site_options(CLI::App* verb, SiteGiven& given) {
   verb->add_option("--endpoint", given.endpoints,
-                   "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5. May be "
+                   "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may be "
+                   "unknown. May be "
                    "repeated. One with the same address is changed")
       ->allow_extra_args(false);
   verb->add_option("--tags", given.tags, "with commas, such as europe,hub; '' removes them");

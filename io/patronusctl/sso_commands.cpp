@@ -19,6 +19,7 @@
 #include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/commands.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/password_prompt.h"
 #include "io/patronusctl/verbs.h"
 
@@ -46,6 +47,8 @@ constexpr SsoOption kSsoOptions[] = {
     {"--member-group", "member_groups", SsoOption::Kind::kList, "the same for members"},
     {"--copy-group", "copied_groups", SsoOption::Kind::kList,
      "GROUP or GROUP=NAME: keep this group here, for grants and applications; may be repeated"},
+    {"--email-claim", "email_claim", SsoOption::Kind::kText,
+     "the claim that has the address, such as upn [email]"},
     {"--groups-claim", "groups_claim", SsoOption::Kind::kText, "the claim that has the groups [groups]"},
     {"--domain", "domains", SsoOption::Kind::kList,
      "admit accounts that are verified for it; may be repeated"},
@@ -186,6 +189,23 @@ int explain_sso(const HttpReply& reply) {
   return kError;
 }
 
+// Rules that were made for one provider may admit strangers at another.
+bool may_change_issuer(Cluster& cluster, const SsoGiven& given) {
+  const picojson::value present = json_of(cluster.ask(get(kSsoPath)));
+  const std::string& issuer = given.values.at("issuer").text;
+  if (!present.contains("issuer") || text_of(present, "issuer") == issuer) return true;
+  std::string rules;
+  for (const SsoOption& option : kSsoOptions) {
+    const bool admits = option.kind == SsoOption::Kind::kList || name_of_setting(option) == "admit-all";
+    const std::string text = shown_setting(option, present);
+    if (admits && !given.has(option.field) && text != "-")
+      rules += (rules.empty() ? "" : "; ") + name_of_setting(option) + " " + text;
+  }
+  return rules.empty() ||
+         may_go_on(cluster, "admit the accounts of " + issuer + " by the rules that were made for " +
+                                text_of(present, "issuer") + " (" + rules + ")");
+}
+
 int set_sso(Cluster& cluster, const SsoGiven& given) {
   std::string body;
   json::Writer out(body);
@@ -201,10 +221,13 @@ int set_sso(Cluster& cluster, const SsoGiven& given) {
     print_error(*fault);
     return kUsage;
   }
+  if (given.has("issuer") && !may_change_issuer(cluster, given)) return kUsage;
   if (body != "{}") {
     if (const HttpReply reply = patch(cluster, kSsoPath, std::move(body)); reply.status != 200)
       return explain_sso(reply);
   }
+  for (const std::string& rule : given.values.at("copied_groups").list)
+    tell_grants_of_group(cluster, rule.substr(rule.rfind('=') + 1));
   if (!given.public_url.empty()) {
     std::string url;
     json::Writer(url).begin_object().field("public_url", given.public_url).finish();

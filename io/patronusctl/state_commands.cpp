@@ -2,6 +2,7 @@
 #include "io/patronusctl/commands.h"
 
 #include <CLI/CLI.hpp>
+#include <cerrno>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -217,13 +218,22 @@ int watch_keys(Cluster& cluster, const KeyGiven& g) {
   Question question =
       get("/api/v1/state/" + percent_encoded(g.ns) + "/watch?prefix=" + percent_encoded(g.prefix) +
           (g.from_revision.empty() ? "" : "&from_revision=" + percent_encoded(g.from_revision)));
-  question.on_part = [&](std::string_view part) { stream.feed(part); };
+  int failure = 0;
+  question.on_part = [&](std::string_view part) {
+    stream.feed(part);
+    if (!is_output_open()) failure = errno;
+    return failure == 0;
+  };
   bool has_begun = false;
   while (true) {
     stream.restart();
     question.headers.clear();
     if (stream.last() > 0) question.headers.push_back("Last-Event-ID: " + std::to_string(stream.last()));
     const HttpReply reply = cluster.ask(question);
+    if (failure != 0) {
+      errno = failure;  // for the message at the end
+      return kError;
+    }
     has_begun = has_begun || reply.was_streamed;
     // A load balancer answers 502 or 504 for a node that it has lost.
     const bool is_outage = reply.status == 0 || reply.status >= 500 || reply.status == 429;

@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstddef>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -71,6 +72,11 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
     print_warning("keys that are left out, since they are Redis collections: " + std::to_string(collections) +
                   "; a snapshot has them, and patronusctl redis export copies them");
   }
+  if (std::error_code ignored;
+      count == 0 && std::filesystem::is_regular_file(given.file, ignored) &&
+      !may_go_on(cluster, "replace " + given.file + " by an empty export, since the namespace " + given.ns +
+                              " has no keys for it"))
+    return kUsage;
   const std::string text =
       R"({"namespace":")" + given.ns + R"(","revision":)" + revision + R"(,"items":[)" + items + "\n]}\n";
   if (given.file == "-") {
@@ -197,6 +203,10 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
     if (is_equal) keys->erase(wanted);
     if (!is_equal) ++changed;
   });
+  if (code == kOk && !given.dry_run && changed > 0 &&
+      !may_go_on(cluster,
+                 "replace " + std::to_string(changed) + " of the values in the namespace " + given.ns))
+    return kUsage;
   if (code == kOk && !given.dry_run) code = write_keys(cluster, given.ns, *keys);
   if (code != kOk) return code;
   std::string text;

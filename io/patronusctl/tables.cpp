@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/number_text.h"
 #include "core/base/types.h"
 #include "io/base/percent.h"
 #include "io/base/text.h"
@@ -14,6 +15,7 @@
 #include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/base/files.h"
+#include "io/patronusctl/consequences.h"
 #include "io/sheets/cells.h"
 
 namespace patronus::ctl {
@@ -74,12 +76,26 @@ void print_import(const TableKind& kind, const picojson::value& done) {
     std::string fields;
     for (const picojson::value& field : array_of(change, "fields"))
       fields += (fields.empty() ? "" : ", ") + field.to_str();
-    rows.push_back({text_of(change, "action"), text_of(change, "name"), fields.empty() ? "-" : fields});
+    rows.push_back({text_of(change, "action"), text_of(change, "name"), fields.empty() ? "-" : fields,
+                    text_of(change, "text")});
   }
-  if (is_dry_run && !rows.empty()) print_table({"WOULD", "NAME", "FIELDS"}, rows);
+  if (is_dry_run && !rows.empty()) print_table({"WOULD", "NAME", "FIELDS", "VALUES"}, rows);
   const std::string tense = is_dry_run ? " would be" : "";
   print_line(kind.plural + ": " + text_of(done, "created") + tense + " created, " + text_of(done, "changed") +
              tense + " changed, " + text_of(done, "unchanged") + " unchanged");
+}
+
+// The changes of a preview that remove a line or a limit.
+Steps removals_in(const TableKind& kind, const picojson::value& preview) {
+  const auto count = static_cast<size_t>(exact_number(text_of(preview, "removals")).value_or(0));
+  Steps steps;
+  for (const picojson::value& change : array_of(preview, "changes")) {
+    if (steps.size() < count)
+      steps.push_back("change " + titled(kind, change) + ": " + text_of(change, "text"));
+  }
+  if (steps.size() < count)
+    steps.push_back("make " + std::to_string(count - steps.size()) + " more such changes");
+  return steps;
 }
 
 int import_table(Cluster& cluster, const TableKind& kind, const TableFileGiven& given) {
@@ -93,6 +109,14 @@ int import_table(Cluster& cluster, const TableKind& kind, const TableFileGiven& 
                     .body = std::move(file.content),
                     .content_type = "application/octet-stream",
                     .headers = {}};
+  if (!given.dry_run && !cluster.yes()) {
+    Question preview = question;
+    preview.path += "?dry_run=1";
+    preview.is_safe_to_repeat = true;
+    const HttpReply reply = cluster.ask(preview);
+    if (reply.status != 200) return explain_file(cluster, reply);
+    if (!may_take_steps(cluster, removals_in(kind, json_of(reply)))) return kUsage;
+  }
   apply_once(question);
   const HttpReply reply = cluster.ask(question);
   if (reply.status != 200) return explain_file(cluster, reply);

@@ -2,6 +2,7 @@
 #include "io/patronusctl/commands.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "io/json/writer.h"
 #include "io/patronusctl/accounts.h"
 #include "io/patronusctl/base/exit_codes.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/settings.h"
 #include "io/patronusctl/token_certificate.h"
 #include "io/patronusctl/verbs.h"
@@ -28,6 +30,7 @@ struct Given {
   std::string name;
   std::string role = "viewer";
   std::vector<std::string> namespaces;
+  std::vector<std::string> hosts;
   std::string redis;
   std::string etcd;
   bool is_private = false;
@@ -66,9 +69,10 @@ Question token_request(const Given& given) {
   question.body.emplace();
   json::Writer out(*question.body);
   out.begin_object().field("name", given.name).field("role", given.role);
-  if (!given.namespaces.empty()) {
-    out.begin_array("namespaces");
-    for (const std::string& ns : given.namespaces) out.value(ns);
+  for (const auto& [field, items] : {std::pair("namespaces", &given.namespaces), {"hosts", &given.hosts}}) {
+    if (items->empty()) continue;
+    out.begin_array(field);
+    for (const std::string& item : *items) out.value(item);
     out.end();
   }
   if (!given.redis.empty()) out.field("redis_namespace", given.redis);
@@ -83,13 +87,29 @@ Question token_request(const Given& given) {
   return question;
 }
 
+// A name stands for 16 namespaces, and some of those may be another program's.
+void warn_of_used_databases(Cluster& cluster, const std::string& name, const picojson::array& tokens) {
+  if (std::ranges::any_of(tokens, [&](const auto& one) { return text_of(one, "redis_namespace") == name; }))
+    return;
+  for (int64_t number = 1; number < limits::kRedisDatabases; ++number) {
+    const std::string ns = redis_database(name, number);
+    const picojson::value space = json_of(cluster.ask(get(namespace_path(ns))));
+    if (is_true(space, "private") || (space.contains("usage") && text_of(space.get("usage"), "keys") != "0"))
+      print_warning("the namespace " + ns + " exists already, and is this token's Redis database " +
+                    std::to_string(number));
+  }
+}
+
 int add_token(Cluster& cluster, const Given& given) {
   if (given.is_private && given.namespaces.empty() && given.redis.empty() && given.etcd.empty()) {
     print_error("--private needs namespaces to make private; add --namespace, --redis or --etcd");
     return kUsage;
   }
+  const picojson::array others =
+      given.redis.empty() ? picojson::array() : visible_items(cluster, "/api/v1/tokens");
   const HttpReply reply = cluster.ask(token_request(given));
   if (reply.status != 201) return explain(reply);
+  if (!given.redis.empty()) warn_of_used_databases(cluster, given.redis, others);
   const picojson::value token = json_of(reply);
   // No program must start with this token while its keys are open to others.
   if (const int code = given.is_private ? make_private(cluster, given) : kOk; code != kOk) {
@@ -116,8 +136,11 @@ std::string scope_text(const picojson::value& token) {
     names.emplace_back(text_of(token, "redis_namespace") + " (its Redis databases)");
   if (token.contains("etcd_namespace") && token.get("etcd_namespace").is<std::string>())
     names.emplace_back(text_of(token, "etcd_namespace") + " (its etcd keys)");
-  if (text_of(token, "role") == "member") return "by grants";
-  return names.empty() ? "everything" : comma_list(names);
+  const picojson::array& hosts = array_of(token, "hosts");
+  return (text_of(token, "role") == "member" ? "by grants"
+          : names.empty()                    ? "everything"
+                                             : comma_list(names)) +
+         (hosts.empty() ? "" : "; passes at " + comma_list(hosts));
 }
 
 int list_tokens(Cluster& cluster) {
@@ -132,6 +155,13 @@ int list_tokens(Cluster& cluster) {
 }
 
 int revoke_token(Cluster& cluster, const std::string& id) {
+  for (const picojson::value& token : visible_items(cluster, "/api/v1/tokens")) {
+    if (text_of(token, "id") != id) continue;
+    const std::string used = text_of(token, "last_used_at");
+    if (!may_go_on(cluster, "revoke the token " + text_of(token, "name") +
+                                (used == "-" ? "" : ", which was last used at " + used)))
+      return kUsage;
+  }
   const HttpReply reply = ask_to_revoke(cluster, id);
   if (reply.status != 204) return explain(reply);
   print_done(cluster, "revoked", "token " + id + " is revoked");
@@ -156,6 +186,10 @@ void add_token_commands(CLI::App& app, const Connection& connection, std::functi
                      "permits only keys in this namespace; may be repeated [everything that the role may do]")
         ->expected(1)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    verb->add_option("--host", given->hosts,
+                     "it passes the login of the application at this host; may be repeated [none for the "
+                     "role member, otherwise all]")
+        ->allow_extra_args(false);
     verb->add_option("--redis", given->redis,
                      "gives it 16 Redis databases of its own, the namespaces NAME and NAME-1 to NAME-15, and "
                      "permits only these and those of --namespace")

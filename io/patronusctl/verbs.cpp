@@ -102,6 +102,7 @@ bool person_agrees(const std::string& step) {
 
 bool may_go_on(const Cluster& cluster, const std::string& step) {
   const bool is_asked = !cluster.yes() && cluster.format() == Format::kTable && ::isatty(STDIN_FILENO) == 1;
+  if (!is_asked && !cluster.yes()) print_warning("this will " + step);
   return !is_asked || person_agrees(step);
 }
 

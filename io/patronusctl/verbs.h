@@ -35,7 +35,7 @@ void apply_once(Question& question);
 void print_stake(Cluster& cluster, const char* when);
 
 // Asks the person at the terminal to confirm a step that can't be undone, such as "remove node a". Returns
-// true without asking if there is --yes, or if nobody is there: scripts say what they mean.
+// true without asking if there is --yes, and with a warning if nobody is there.
 [[nodiscard]] bool may_go_on(const Cluster& cluster, const std::string& step);
 // Asks for "yes" at the terminal.
 [[nodiscard]] bool person_agrees(const std::string& step);

@@ -221,7 +221,9 @@ void PeerLinks::refuse(ConnId conn, const Stream& stream, const std::string& fai
   if (stream.slot == kAccepted) {
     const std::string complaint =
         "a node that dialled " + (stream.from.empty() ? "" : "from " + stream.from + " ") + failure;
-    if (stream.session.met_namesake()) note_namesake(nullptr, complaint, now);
+    const bool has_voters_id = stream.session.established() && stream.session.peer().is_replica &&
+                               listener_.is_members_id(stream.session.peer().id);
+    if (stream.session.met_namesake() || has_voters_id) note_namesake(nullptr, complaint, now);
     if (!met_itself && unknown_nodes_.admit(complaint, now)) ports_.log({NoticeKind::kFaultyPeer, complaint});
   } else {
     Slot& slot = slots_.at(stream.slot);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/number_text.h"
+#include "io/redis/sentinel.h"
 #include "io/redis/server.h"
 
 namespace patronus::redis {
@@ -106,6 +107,7 @@ void Server::confirm_subscriptions(ConnId conn, Conn& one) {
       one.subscriptions.erase({kind, name});
     } else {
       one.subscriptions.emplace(kind, name);
+      if (is_sentinel_channel(name)) failovers_.listeners.insert(conn);
     }
     if (kind == ChannelKind::kShard) one.shard_channels += one.subscriptions.size() - before;
     reply(&name);
@@ -118,6 +120,7 @@ void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {
   for (const auto& [kind, name] : std::exchange(one.subscriptions, {}))
     set_subscribed(conn, {application, kind, name}, false, now);
   one.shard_channels = 0;
+  failovers_.listeners.erase(conn);
   if (!one.subscribing) return;
   for (const std::string& name : one.subscribing->names)
     set_subscribed(conn, {application, channel_kind_of(one.subscribing->info->name), name}, false, now);

@@ -45,11 +45,17 @@ struct Connection {
   // Its next command must wait for another one.
   [[nodiscard]] bool is_occupied() const { return is_busy || blocked || subscribing || listing; }
   [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
+  [[nodiscard]] std::string_view no_leader() const { return was_served ? kNoLeader : kLoading; }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
 
   ConnectionTable::Place& place;  // its output is what the port has not sent yet
   RequestReader reader;
   Session session;
+  Address from;
+  Instant accepted_at;
+  Instant heard_at;
+  std::string_view last_command = "NULL";
+  bool was_served = false;  // the cluster has answered one of its commands
   std::string output;
   Transaction transaction;
   std::deque<Task> tasks;                    // understood, but not begun

@@ -21,10 +21,12 @@ Server::Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable&
       started_(ports.now().mono),
       holder_(gateway) {}
 
-void Server::accept(ConnId conn, const Remote& remote, Now) {
+void Server::accept(ConnId conn, const Remote& remote, Now now) {
   auto one = std::make_unique<Conn>(table_.add(conn, ConnectionTable::Protocol::kRedis, *this, remote),
                                     kRequestLimits);
   one->session.id = conn;
+  one->from = {remote.ip, remote.port};
+  one->accepted_at = one->heard_at = now.mono;
   if (is_draining_) touch(conn, *one);  // it came before the listener was closed
   conns_.emplace(conn, std::move(one));
 }
@@ -34,6 +36,7 @@ void Server::received(ConnId conn, std::string_view bytes, Now now) {
   if (at == conns_.end()) return;
   Conn& one = *at->second;
   table_.touch(one.place);
+  one.heard_at = now.mono;
   one.reader.feed(bytes);
   work(conn, one, now);
   touch(conn, one);
@@ -88,6 +91,7 @@ void Server::flush(Now now) {
   for_reads_.renew();
   announced_.clear();
   follow_holder(now);
+  if (!failovers_.listeners.empty() && now.mono >= failovers_.next_look) announce_failover(now);
   serve_messages(now);
   wake_blocked(now);
   while (!for_reads_.is_spent()) {
@@ -106,6 +110,7 @@ Instant Server::deadline() const {
   if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() || !messages_.empty())
     return Instant{};
   Instant next = holder_.deadline();
+  if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);
   const auto idle =
       std::ranges::find_if(blocked_, [&](const auto& one) { return !conns_.at(one.second)->is_busy; });
   if (idle != blocked_.end()) next = std::min(next, idle->first);

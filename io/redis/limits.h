@@ -16,7 +16,7 @@ inline constexpr size_t kRedisInputEnough = 64 * kKiB;  // then the node stops r
 // Instead, while it doesn't read its replies: many clients send all of a pipeline first.
 inline constexpr size_t kRedisPipelineBytesMax = 64 * kMiB;
 inline constexpr size_t kRedisKeysBytesMax = 96 * kMiB;  // the reply of KEYS
-inline constexpr size_t kRedisNameBytesMax = 128;        // of CLIENT SETNAME
+inline constexpr size_t kRedisNameBytesMax = 1'024;      // of CLIENT SETNAME
 
 inline constexpr size_t kRedisSubscriptionsMax = 65'536;  // of one connection
 // What one application's subscriptions at a node count: each name twice, and this.
@@ -24,6 +24,8 @@ inline constexpr size_t kRedisSubscriptionOverheadBytes = 512;
 inline constexpr size_t kRedisSubscriptionBytesMax = 16 * kMiB;
 inline constexpr size_t kRedisPatternBytesMax = kMiB;    // among them; each message is compared with all
 inline constexpr size_t kRedisSentinelChannelsMax = 32;  // of one without a login
+inline constexpr Duration kRedisFailoverLook =
+    std::chrono::milliseconds(250);                            // while a client listens for one
 inline constexpr size_t kRedisSubscriberBytesMax = 32 * kMiB;  // unread; then it is disconnected
 // With so many bytes of messages that wait to be passed on, their publishers wait too.
 inline constexpr size_t kRedisNewsEnough = kMiB;

@@ -1,6 +1,6 @@
 // What a node tells Redis clients about itself: INFO, CONFIG, and the replies for those that ask a Sentinel.
 #include <algorithm>
-#include <array>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,15 +9,14 @@
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
 #include "io/redis/command_table.h"
+#include "io/redis/limits.h"
+#include "io/redis/sentinel.h"
 #include "io/redis/session.h"
 
 namespace patronus::redis {
 namespace {
 
 using Fields = std::vector<std::pair<std::string, std::string>>;
-
-// Some clients ask for all masters and look for theirs, so it must have one of these names.
-constexpr std::array<std::string_view, 2> kMasterNames{"mymaster", "patronus"};
 
 void reply_fields(const Fields& fields, ReplyWriter& out) {
   out.map(fields.size());
@@ -55,7 +54,9 @@ struct Memory {
         may_read(asked, ns) ? store.registry().quota_of(settings) : std::nullopt;
     used = quota ? store.kv().space(ns).used_bytes() : store.bytes();
     most = quota.value_or(Room::of(0, store.quota(), protocol::kNewest).edits);
-    policy = quota && settings.eviction == Eviction::kExpiring ? "volatile-ttl" : "noeviction";
+    policy = !quota || settings.eviction == Eviction::kNone ? "noeviction"
+             : settings.eviction == Eviction::kExpiring     ? "volatile-ttl"
+                                                            : "allkeys-lru";
   }
 };
 
@@ -128,7 +129,7 @@ void answer_info(const Asked& asked) {
         {"maxmemory", std::to_string(memory.most)},
         {"maxmemory_human", in_mebibytes(memory.most)},
         {"maxmemory_policy", memory.policy}}},
-      {"Persistence", {{"loading", "0"}}},
+      {"Persistence", {{"loading", server.gateway.vouches(server.now) ? "0" : "1"}}},
       // Any node accepts any command.
       {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
       {"Cluster", {{"cluster_enabled", "0"}}},
@@ -198,11 +199,19 @@ void answer_sentinel(const Asked& asked) {
   } else if (asks("master", 3)) {
     asked.server.serves ? reply_fields(master_fields(asked, words[2]), out) : out.error(kNoLeader);
   } else if (asks("get-master-addr-by-name", 3)) {
+    if (words[2].size() <= limits::kRedisNameBytesMax) asked.session.master = words[2];
     if (!asked.server.serves) return out.null_array();
     out.array(2);
     out.text(asked.server.address.host);
     out.text(std::to_string(asked.server.address.port));
-  } else if (asks("replicas", 3) || asks("slaves", 3) || asks("sentinels", 3)) {
+  } else if (asks("sentinels", 3)) {
+    const std::map<NodeId, Address> others = other_sentinels(asked.server.gateway);
+    out.array(others.size());
+    for (const auto& [id, address] : others)
+      reply_fields(
+          {{"name", id}, {"ip", address.host}, {"port", std::to_string(address.port)}, {"flags", "sentinel"}},
+          out);
+  } else if (asks("replicas", 3) || asks("slaves", 3)) {
     out.array(0);
   } else {
     out.error(unknown_subcommand(words));

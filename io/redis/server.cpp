@@ -13,12 +13,14 @@ namespace patronus::redis {
 namespace {
 
 constexpr std::string_view kBusy = "TRYAGAIN too many commands are under way; nothing was done";
+constexpr std::string_view kUncertain =
+    "UNCERTAIN the cluster did not confirm this write in time; it may or may not take effect";
+constexpr std::string_view kLogFull = "OOM the log is full, since a disk is; nothing was done";
 constexpr std::string_view kOutdated = "TRYAGAIN what the script reads has kept changing; nothing was done";
 
 // Why the core did nothing, or may have done nothing.
 std::string_view failure_of(const WriteResult& result) {
-  if (result.maybe_applied)
-    return "UNCERTAIN the cluster did not confirm this write in time; it may or may not take effect";
+  if (result.maybe_applied) return kUncertain;
   switch (result.outcome) {
     case Outcome::kOk:
       return {};
@@ -29,7 +31,7 @@ std::string_view failure_of(const WriteResult& result) {
     case Outcome::kNoLeader:
       return kNoLeader;
     case Outcome::kFull:
-      return "OOM the log is full, since a disk is; nothing was done";
+      return kLogFull;
     case Outcome::kTooOld:
       return "ERR not every node can store such a key or value yet; finish the upgrade of all nodes first";
     default:
@@ -41,6 +43,13 @@ std::string_view failure_of(const WriteResult& result) {
 bool stands_alone(const Task& task) {
   return task.blocks() || task.lists() || task.selects || task.unit.is_transaction ||
          !std::ranges::all_of(task.edits, may_share_entry);
+}
+
+// XREAD waits only if it is told to.
+bool may_wait(const Task& task) {
+  if (!task.blocks() || task.kind != TaskKind::kRead) return task.blocks();
+  Unpacker commands(task.unit.commands.view());
+  return std::ranges::any_of(commands.next(), [](std::string_view word) { return is_word(word, "block"); });
 }
 
 // The client's next commands are those of the group from this one on.
@@ -191,6 +200,7 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
                            Now now) {
   if (const std::string_view failure = failure_of(result); !failure.empty())
     return refuse_all(conn, one, group, failure);
+  one.was_served = true;
   if (group.front().kind == TaskKind::kEdits) {
     std::span<const EditResult> results = result.edits;
     for (const Task& task : group) {
@@ -219,7 +229,8 @@ void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& 
   if (result.wait) return block(conn, one, std::move(task), result, now);
   if (result.lacks_holder) {
     holder_.lose(task.unit.waiter->holder);
-    one.refusal = kNoLeader;
+    one.closes = true;
+    return unblock(conn, one);
   }
   // An error, such as that of a full quota, may have left it in the queues.
   if (one.blocked && task.unit.waiter && result.reply.starts_with('-'))
@@ -227,7 +238,7 @@ void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& 
   if (result.is_held) one.undelivered.push_back(*task.unit.waiter);
   unblock(conn, one);
   const size_t reply_at = one.output.size();
-  result.lacks_holder ? one.out().error(kNoLeader) : one.out().raw(result.reply);
+  one.out().raw(result.reply);
   if (task.selects && result.reply.starts_with('*') && !result.reply.starts_with("*-"))
     one.session.database = *task.selects;
   count(one, task.info, reply_at);
@@ -238,6 +249,7 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
   if (read.failure)
     return refuse_all(conn, one, group, *read.failure == ReadFailure::kBusy ? kBusy : kNoLeader);
   if (group.front().kind == TaskKind::kLocal) return run(conn, one, std::move(group.front()), true, now);
+  one.was_served = true;
   // The token may have been revoked since the commands came. Each checks its own rights.
   if (!gateway_.confirm(one.session.caller, now)) return refuse_all(conn, one, group, kNoAuthentication);
   const StateView& store = gateway_.store();
@@ -277,8 +289,12 @@ void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, 
   unblock(conn, one);
   for (const Task& task : group) {
     if (task.unit.waiter) holder_.end_wait(*task.unit.waiter, false);
+    // Workers take any error for final, but connect again for as long as a Redis is down.
+    const bool passes = error == kNoLeader || error == kBusy || error == kUncertain || error == kLogFull;
+    one.closes = one.closes || (passes && may_wait(task)) || (error == kUncertain && !one.was_served);
+    if (one.closes) continue;
     const size_t reply_at = one.output.size();
-    one.out().error(error);
+    one.out().error(error == kNoLeader ? one.no_leader() : error);
     count(one, task.info, reply_at);
   }
 }

@@ -60,6 +60,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   // After close_listener(): true if all connections are closed, and the cluster knows.
   bool may_end() const { return conns_.empty() && orphans_.empty() && holder_.is_quiet(); }
 
+  // At which clients reach this node; empty if it serves none.
+  std::string address() const { return options_.address.port == 0 ? "" : options_.address.text(); }
   // Unanswered requests to the core.
   size_t unanswered() const { return unanswered_; }
   Instant deadline() const;
@@ -88,6 +90,11 @@ class Server final : public ClientServer, private Gateway::Codec {
     size_t bytes = 0;
     uint64_t work = 0;
     bool has_dropped_all = false;
+  };
+  struct Failovers {
+    std::set<ConnId> listeners;
+    std::map<NodeId, Address> heard;  // at the last look
+    Instant next_look;
   };
   using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name
   struct Message {
@@ -166,6 +173,9 @@ class Server final : public ClientServer, private Gateway::Codec {
   bool is_behind_messages(const Conn& one) const;
   void follow_holder(Now now);
 
+  // sentinel.cpp
+  void announce_failover(Now now);
+
   // connections.cpp
   void touch(ConnId conn, Conn& one);
   void recount(Conn& one);
@@ -189,6 +199,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   PostponedReads postponed_;  // they count as unanswered
   bool is_draining_ = false;
 
+  Failovers failovers_;
   Holder holder_;
   uint64_t last_ticket_ = 0;
   std::map<KeyName, Interest> interests_;

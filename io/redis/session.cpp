@@ -1,10 +1,12 @@
 #include "io/redis/session.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
+#include "io/redis/connection.h"
 #include "io/redis/limits.h"
 
 namespace patronus::redis {
@@ -17,10 +19,44 @@ bool is_client_name(std::string_view name) {
 constexpr std::string_view kBadClientName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-std::string describe(const Session& session) {
-  return "id=" + std::to_string(session.id) + " name=" + session.name +
-         " db=" + std::to_string(session.database) + " user=" + session.user +
-         " resp=" + std::to_string(session.protocol) + "\n";
+// The fields of Redis 7.0, since some clients need them all. Buffers that nodes don't have are empty.
+std::string describe(const Connection& one, const ServerView& server) {
+  const Session& session = one.session;
+  const auto count_of = [&](ChannelKind kind) {
+    return std::ranges::count_if(one.subscriptions, [&](const auto& each) { return each.first == kind; });
+  };
+  server.gateway.meter().add(limits::kRedisParsingWork + one.subscriptions.size() * limits::kLookedKeyWork);
+  const auto field = [](const char* name, auto number) {
+    return std::string(" ") + name + "=" + std::to_string(number);
+  };
+  const char* const flags = one.blocked ? "b" : one.subscriptions.empty() ? "N" : "P";
+  return "id=" + std::to_string(session.id) + " addr=" + one.from.text() + " laddr=" + server.address.text() +
+         " fd=-1 name=" + session.name + field("age", in_ms(server.now.mono - one.accepted_at) / 1'000) +
+         field("idle", in_ms(server.now.mono - one.heard_at) / 1'000) + " flags=" + flags +
+         field("db", session.database) + field("sub", count_of(ChannelKind::kChannel)) +
+         field("psub", count_of(ChannelKind::kPattern)) + field("ssub", one.shard_channels) +
+         field("multi", one.transaction.queued()) + field("qbuf", one.reader.buffered_bytes()) +
+         " qbuf-free=0 argv-mem=0" + field("multi-mem", one.transaction.bytes()) + " rbs=0 rbp=0" +
+         field("obl", one.output.size()) + " oll=0" + field("omem", one.place.output) +
+         field("tot-mem", one.place.input + one.place.output) +
+         " events=r cmd=" + std::string(one.last_command) + " user=" + session.user + " redir=-1" +
+         field("resp", session.protocol) + "\n";
+}
+
+void list_clients(const Asked& asked) {
+  if (!asked.session.is_known()) return asked.out.error(kNoAuthentication);
+  const Words filter = asked.words.subspan(2);
+  const bool by_type = filter.size() == 2 && is_word(filter[0], "type");
+  const bool by_id = filter.size() >= 2 && is_word(filter[0], "id");
+  if (!filter.empty() && !by_type && !by_id) return asked.out.error(kSyntaxError);
+  const std::set<std::string_view> ids(filter.begin(), filter.end());
+  std::string all;
+  for (const Connection* other : asked.server.connections()) {
+    if (by_type && !is_word(filter[1], other->subscriptions.empty() ? "normal" : "pubsub")) continue;
+    if (by_id && !ids.contains(std::to_string(other->session.id))) continue;
+    if (other->session.caller.user == asked.session.caller.user) all += describe(*other, asked.server);
+  }
+  asked.out.prose(all);
 }
 
 std::optional<std::string> read_hello_options(const std::vector<std::string>& words, Greeting& greeting) {
@@ -48,14 +84,8 @@ void answer_client(const Asked& asked) {
   const std::string_view what = words[1];
   const size_t count = words.size();
   if (is_word(what, "id") && count == 2) return out.number(static_cast<int64_t>(session.id));
-  if (is_word(what, "info") && count == 2) return out.prose(describe(session));
-  if (is_word(what, "list") && count == 2) {
-    std::string all;
-    for (const Session* other : asked.server.sessions()) {
-      if (other->caller.user == session.caller.user) all += describe(*other);
-    }
-    return out.prose(all);
-  }
+  if (is_word(what, "info") && count == 2) return out.prose(describe(asked.server.own, asked.server));
+  if (is_word(what, "list")) return list_clients(asked);
   if (is_word(what, "getname") && count == 2)
     return session.name.empty() ? out.null() : out.text(session.name);
   if (is_word(what, "setname") && count == 3) {
@@ -72,6 +102,8 @@ void answer_client(const Asked& asked) {
 std::optional<std::string> obstacle(const Gateway& gateway, const Session& session, const CommandInfo& info,
                                     int64_t database, Now now) {
   if (!session.is_known()) return std::string(kNoAuthentication);
+  if (info.has(kRunsScripts) && !gateway.runs_scripts())
+    return "ERR scripts are turned off by the cluster's setting redis_scripts";
   if (!info.has(kReads) && !info.has(kWrites)) return std::nullopt;
   const Permission permission =
       gateway.authorize(session.caller, info.has(kWrites) ? Action::kWrite : Action::kRead,
@@ -104,18 +136,14 @@ std::variant<Greeting, std::string> read_greeting(bool is_auth, const std::vecto
 void answer_hello(const Greeting& greeting, Session& session, ReplyWriter& out) {
   if (greeting.client_name) session.name = *greeting.client_name;
   out.map(7);
-  for (const auto& [name, value] : {std::pair<std::string_view, std::string_view>{"server", "redis"},
-                                    {"version", kRedisVersion},
-                                    {"mode", "standalone"},
-                                    {"role", "master"}}) {
-    out.text(name);
-    out.text(value);
-  }
+  // Some clients read them by their position.
+  for (const std::string_view text : {"server", "redis", "version"}) out.text(text);
+  out.text(kRedisVersion);
   out.text("proto");
   out.number(session.protocol);
   out.text("id");
   out.number(static_cast<int64_t>(session.id));
-  out.text("modules");
+  for (const std::string_view text : {"mode", "standalone", "role", "master", "modules"}) out.text(text);
   out.array(0);
 }
 

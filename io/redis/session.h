@@ -26,7 +26,8 @@ struct Session {
   std::string first_namespace{kSharedNamespace};
   int protocol = 2;
   int64_t database = 0;
-  std::string name = {};  // CLIENT SETNAME
+  std::string name = {};    // CLIENT SETNAME
+  std::string master = {};  // that it has asked a Sentinel for
 
   bool is_known() const { return !caller.user.empty(); }
   // The namespace of the keys that it uses.
@@ -36,6 +37,10 @@ struct Session {
 inline constexpr std::string_view kNoLeader =
     "CLUSTERDOWN the cluster has no leader now, so nothing was done; try again";
 
+// What a connection gets instead until the cluster has served it. Clients that connect again wait for a Redis
+// that says this.
+inline constexpr std::string_view kLoading =
+    "LOADING the cluster has no leader now, so nothing was done; try again";
 inline constexpr std::string_view kNoAuthentication = "NOAUTH Authentication required.";
 // Clients choose what they use by the version. This is the one whose commands and errors nodes have.
 inline constexpr std::string_view kRedisVersion = "7.0.0";
@@ -62,6 +67,8 @@ struct Greeting {
 inline constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
+struct Connection;
+
 // For the commands that a node answers by itself.
 struct ServerView {
   const Gateway& gateway;
@@ -72,10 +79,11 @@ struct ServerView {
   size_t blocked = 0;
   Duration uptime{};
   bool serves = false;  // clients should use this node
-  std::function<std::vector<const Session*>()> sessions;
+  Now now;
+  const Connection& own;
+  std::function<std::vector<const Connection*>()> connections;
 };
 
-// Answers HELLO of a known client.
 void answer_hello(const Greeting& greeting, Session& session, ReplyWriter& out);
 
 }  // namespace patronus::redis

@@ -5,6 +5,7 @@
 #include "core/state/redis/run.h"
 #include "io/base/text.h"
 #include "io/gateway/version_one.h"
+#include "io/redis/sentinel.h"
 #include "io/redis/server.h"
 
 namespace patronus::redis {
@@ -16,10 +17,10 @@ bool suits_subscriber(const Task& task) {
          task.is(Handling::kReset) || task.info->name == "ping";
 }
 
-// Clients of a Sentinel listen for a failover, often without a login. There never is one.
+// Clients of a Sentinel introduce themselves, ask, and listen for a failover, often without a login.
 bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
-  if (task.is(Handling::kSubscribe))
-    return std::ranges::all_of(words.subspan(1), [](std::string_view name) { return name.starts_with('+'); });
+  if (task.is(Handling::kSubscribe)) return std::ranges::all_of(words.subspan(1), is_sentinel_channel);
+  if (task.info->name == "client") return !is_word(words[1], "list") && !is_word(words[1], "info");
   return task.is(Handling::kAnswerAll) || (!one.subscriptions.empty() && suits_subscriber(task));
 }
 
@@ -57,6 +58,9 @@ Task Server::understand(Request&& request, Conn& one, Now now) {
         "ERR Can't execute '" + std::string(task.info->name) +
             "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
   }
+  if (!one.was_served && task.info->name == "ping" && one.subscriptions.empty() && !gateway_.vouches(now))
+    return Task::failed(task.info, kNoLeader);
+  one.last_command = task.info->name;
   task.kind = task.is(Handling::kSubscribe) ? TaskKind::kLocal : kind_of(task.info->flags);
   if (task.info->name.ends_with("publish")) one.has_published = true;
   task.words = std::move(own);
@@ -167,12 +171,12 @@ Context Server::context_of(const Conn& one, Now now) const {
 
 void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, Now now) {
   if (command.answer == nullptr) return out.ok();
-  const auto sessions = [this] {
-    std::vector<const Session*> all;
+  const auto connections = [this] {
+    std::vector<const Conn*> all;
     all.reserve(conns_.size());
     gateway_.meter().add(conns_.size() * limits::kRedisFindWork);
-    for (const auto& [conn, other] : conns_) all.push_back(&other->session);
-    std::ranges::sort(all, {}, &Session::id);
+    for (const auto& [conn, other] : conns_) all.push_back(other.get());
+    std::ranges::sort(all, {}, [](const Conn* other) { return other->session.id; });
     return all;
   };
   const ServerView view{gateway_,
@@ -183,7 +187,9 @@ void Server::answer_own(Conn& one, const NodeCommand& command, Words words, Repl
                         blocked_.size(),
                         now.mono - started_,
                         gateway_.vouches(now) && !gateway_.is_draining(),
-                        sessions};
+                        now,
+                        one,
+                        connections};
   command.answer({words, one.session, view, out});
 }
 
@@ -193,7 +199,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
   ReplyWriter out = one.out();
   if (!task.error.empty()) {
     if (task.error == kNoLeader) one.refusal = kNoLeader;
-    out.error(task.error);
+    out.error(task.error == kNoLeader ? one.no_leader() : task.error);
   } else if (!task.reply.empty()) {
     out.simple(task.reply);
   } else if (task.is(Handling::kGreet)) {
@@ -244,6 +250,7 @@ bool Server::greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now
     Identification who = gateway_.identify(password, now, caught_up);
     if (std::holds_alternative<NotYet>(who)) return false;
     auto* caller = std::get_if<Caller>(&who);
+    if (std::holds_alternative<CannotVouch>(who)) return refuse(one.no_leader());
     if (caller == nullptr) return refuse(kWrongPassword);
     if (!table_.claim(one.place, gateway_.application_of(caller->user))) {
       one.closes = true;
@@ -264,13 +271,6 @@ bool Server::greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now
   if (is_auth) {
     one.out().ok();
     return true;
-  }
-  if (!session.is_known()) {
-    return refuse(
-        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
-        "<user> <pass> option can be used to authenticate the client and select the RESP protocol version at "
-        "the "
-        "same time");
   }
   session.protocol = greeting.protocol.value_or(session.protocol);
   ReplyWriter out = one.out();

@@ -54,6 +54,7 @@ Task Transaction::queue(Task&& task) {
     commands_ = {};
     return Task::failed(task.info, task.error);
   }
+  ++queued_;
   flags_ |= task.info->flags;
   if (const std::optional<int64_t> selected = selected_by(views_of(task.words))) database_ = selected;
   return with_reply(task.info, "QUEUED");

@@ -20,6 +20,8 @@ class Transaction {
   [[nodiscard]] bool is_open() const { return is_open_; }
   // The database that its commands have selected so far.
   [[nodiscard]] std::optional<int64_t> database() const { return database_; }
+  // How many commands wait for EXEC; -1 outside a transaction.
+  [[nodiscard]] int64_t queued() const { return is_open_ ? queued_ : -1; }
   // Memory held for commands that wait for EXEC.
   [[nodiscard]] size_t bytes() const { return commands_.size(); }
 
@@ -29,7 +31,8 @@ class Transaction {
   bool is_open_ = false;
   bool is_broken_ = false;  // a command was refused
   std::string commands_;    // packed
-  uint8_t flags_ = 0;       // of all of them
+  int64_t queued_ = 0;
+  uint8_t flags_ = 0;  // of all of them
   std::optional<int64_t> database_;
 };
 

@@ -25,6 +25,11 @@ std::optional<std::string> RestoreSource::feed(std::string_view bytes) { return 
 
 std::optional<std::string> RestoreSource::finish() {
   if (auto fault = decoder_.finish()) return fault;
+  for (const auto& [id, site] : tables_.sites()) {
+    if (target_.version < protocol::kUnknownCosts &&
+        !std::ranges::all_of(site.fields.endpoints, &SiteEndpoint::has_cost))
+      return "it has sites that this cluster can store only once all its nodes are upgraded";
+  }
   return close_piece();
 }
 
@@ -39,6 +44,11 @@ std::optional<std::string> RestoreSource::add(std::string_view key, std::string_
 
 std::optional<std::string> RestoreSource::add_key(std::string_view key, std::string_view value) {
   const KeyName name = key_name(key);
+  if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings) {
+    const std::optional<KeyView> settings = decode_key_row(key, value);
+    if (!settings) return "the settings of a namespace in it make no sense";
+    return put({name.ns, settings->key, {}, settings->value});
+  }
   if (name.ns.starts_with('_')) return std::nullopt;  // the system's own keys
   const std::optional<Clearing> clearing =
       is_clearing_row(key) ? deserialized<Clearing>(value) : std::nullopt;

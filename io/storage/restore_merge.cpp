@@ -1,8 +1,10 @@
 #include "io/storage/restore_merge.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/state/kv/access_keys.h"
+#include "core/state/kv/key_rows.h"
 #include "core/state/store.h"
 
 namespace patronus {
@@ -22,6 +24,10 @@ Base base_of(const DatabaseContent& database, const std::optional<StateContent>&
   base.stamp.lease_ms = std::max(base.stamp.lease_ms, database.stamp.lease_ms);
   base.stamp.wall_ms = std::max(base.stamp.wall_ms, database.stamp.wall_ms);
   return base;
+}
+
+bool is_settings_row(std::string_view key) {
+  return is_access_row(key) && key_name(key).ns == kSettingsNamespace;
 }
 
 protocol::Version version_of(const DatabaseContent& database) {
@@ -55,12 +61,18 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
       return "the database holds a row of the state that does not belong there";
     merged.rows.push_back(std::move(row));
   }
+  std::set<std::string> configured;
+  for (const auto& [key, value] : merged.rows) {
+    if (is_settings_row(key)) configured.insert(key);
+  }
   if (snapshot) {
     for (auto& row : snapshot->rows) {
       const auto kind = static_cast<RowKind>(row.first.front());
       // The cluster may have been upgraded between snapshot and database.
       const bool is_outdated = kind == RowKind::kChange && has_histories;
-      if (!is_in_database(row.first) && kind != RowKind::kSession && !is_outdated)
+      // The keys of a namespace that was removed since then return, and must be as private as they were.
+      const bool is_needed = is_settings_row(row.first) && !configured.contains(row.first);
+      if (is_needed || (!is_in_database(row.first) && kind != RowKind::kSession && !is_outdated))
         merged.rows.push_back(std::move(row));
     }
   }

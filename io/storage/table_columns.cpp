@@ -103,7 +103,7 @@ Columns columns_of(const Site& site, size_t position) {
           endpoint.address,
           integer(position),
           endpoint.interface_type,
-          static_cast<double>(endpoint.cost_per_gb_micros) / 1e6,
+          static_cast<double>(endpoint.cost_or_zero()) / 1e6,
           std::monostate{},
           std::monostate{},
           std::monostate{}};
@@ -141,12 +141,8 @@ Columns columns_of(const PathState& path) {
 }
 
 Columns columns_of(const AuditRecord& record) {
-  return {integer(record.index.value),
-          rfc3339(record.wall_ms),
-          record.user,
-          record.action,
-          record.object,
-          record.detail};
+  return {integer(record.index.value), rfc3339(record.wall_ms), record.user, record.action, record.object,
+          record.detail_text()};
 }
 
 bool sql_row_of(std::string_view key, std::string_view value, std::optional<SqlRow>& row) {

@@ -32,7 +32,7 @@ std::optional<ClusterEvent> public_event(const AuditRecord& record) {
   return make_event(type, record.index, record.wall_ms, [&](json::Writer& out) {
     out.field("action", std::string_view(record.action).substr(dot + 1)).field("id", record.object);
     // The name of a site or policy. A node's record also says who admitted it.
-    if (type != "node" && !record.detail.empty()) out.field("name", record.detail);
+    if (type != "node" && !record.detail.empty()) out.field("name", record.subject());
   });
 }
 
@@ -40,7 +40,7 @@ ClusterEvent audit_event(const AuditRecord& record) {
   ClusterEvent event = make_event("audit", record.index, record.wall_ms, [&](json::Writer& out) {
     out.field("revision", record.index.value);
     json::text_or_null(out, "user_id", record.user);
-    out.field("action", record.action).field("object", record.object).field("detail", record.detail);
+    out.field("action", record.action).field("object", record.object).field("detail", record.detail_text());
   });
   event.is_for_admins = true;
   return event;

@@ -45,7 +45,7 @@ void SocketStream::check(Now now) {
 Stream::Next SocketStream::turn(const Turn& turn, std::string& out) {
   const Now now = turn.now;
   if (turn.drains) close(CloseCode::kRestart, "this node stops; connect to another one", now);
-  if (now.mono >= next_check_ && !socket_.is_closing()) check(now);
+  if (!socket_.is_closing() && (now.mono >= next_check_ || permit_.is_over(now))) check(now);
   MessageSource::State state = MessageSource::State::kSentAll;
   if (!socket_.is_closing()) state = source_->send(socket_, turn.room);
   if (state == MessageSource::State::kTooSlow)

@@ -16,8 +16,9 @@ class Stream {
  public:
   struct Turn {
     Now now;
-    size_t room = 0;      // bytes that the client may be sent now; the last message may exceed this
-    bool drains = false;  // this node stops serving clients
+    size_t room = 0;             // bytes that the client may be sent now; the last message may exceed this
+    bool drains = false;         // this node stops serving clients
+    bool is_input_done = false;  // a gRPC client has ended its half
   };
   enum class Next : uint8_t {
     kWait,      // for Streams::wake(), deadline(), or bytes from the client

@@ -66,17 +66,18 @@ void Streams::serve(Now now, bool drains) {
   budget_.renew();
   const TurnBudget::Piece piece(budget_);
   for (size_t left = woken_.size(); left > 0 && !budget_.is_spent(); --left)
-    meter_.add(limits::kRequestWork + take_turn(woken_.take(), now) / limits::kJsonBytesWrittenPerWork);
+    meter_.add(limits::kRequestWork +
+               take_turn(woken_.take(), now, drains_) / limits::kJsonBytesWrittenPerWork);
 }
 
-size_t Streams::take_turn(ConnId conn, Now now) {
+size_t Streams::take_turn(ConnId conn, Now now, bool drains) {
   const auto at = places_.find(conn);
   if (at == places_.end()) return 0;
   Place& place = at->second;
   place.is_woken = false;
   const size_t unread = std::min(place.outlet->unwritten(), limits::kStreamUnwrittenMax);
   place.waits_for_reader = unread == limits::kStreamUnwrittenMax;
-  if (place.waits_for_reader && !drains_) return 0;
+  if (place.waits_for_reader && !drains) return 0;
   // Messages wait until here, so a client that reads no replies causes none.
   size_t taken = 0;
   for (; taken < limits::kStreamMessagesPerTurn; ++taken) {
@@ -86,7 +87,8 @@ size_t Streams::take_turn(ConnId conn, Now now) {
     place.stream->received(*message, now);
   }
   std::string out;
-  const Stream::Next next = place.stream->turn({now, limits::kStreamUnwrittenMax - unread, drains_}, out);
+  const Stream::Next next = place.stream->turn(
+      {now, limits::kStreamUnwrittenMax - unread, drains, place.outlet->is_input_done()}, out);
   if (!out.empty()) place.outlet->append(now.mono, out);
   if (next == Stream::Next::kEnd) place.outlet->finish(now.mono, place.stream->ending());
   if (!out.empty() || next == Stream::Next::kEnd) touch_(conn);

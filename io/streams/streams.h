@@ -47,6 +47,8 @@ class Streams {
   void wake(ConnId conn);
   // Gives a turn to all streams that need one. Once `drains` was true, all of them end.
   void serve(Now now, bool drains);
+  // Gives one stream its turn for a drain, at once.
+  void drain(ConnId conn, Now now) { (void)take_turn(conn, now, true); }
   [[nodiscard]] Instant deadline() const;
 
  private:
@@ -61,7 +63,7 @@ class Streams {
   };
 
   // Returns how many bytes the stream has produced.
-  size_t take_turn(ConnId conn, Now now);
+  size_t take_turn(ConnId conn, Now now, bool drains);
   void schedule(ConnId conn, Place& place, Instant due);
 
   WorkMeter& meter_;

@@ -58,7 +58,8 @@ class WatchFormat {
   [[nodiscard]] virtual std::string next(WatchList& watched, const ChangeLog& log, Index applied,
                                          size_t bytes_max) = 0;
   // Says that all changes up to watched.seen were sent. It also shows that the stream is alive.
-  [[nodiscard]] virtual std::string progress(const WatchList& watched) const = 0;
+  // `is_last`: the node drains.
+  [[nodiscard]] virtual std::string progress(const WatchList& watched, bool is_last) = 0;
   // Ends the stream of a client that has fallen behind the log: it must list its keys again.
   [[nodiscard]] virtual std::string compacted(Index revision) const = 0;
 };

@@ -31,14 +31,18 @@ void WatchStream::lag_from(Index revision) {
 // When the client reconnects, the response to that request says what was wrong, if anything.
 Stream::Next WatchStream::turn(const Turn& turn, std::string& out) {
   const auto may_read = [&](const Watch& watch) { return permit_.may_read(watch.ns); };
-  if (turn.drains || permit_.is_over(turn.now) || !std::ranges::all_of(watched_.all, may_read))
-    return Next::kEnd;
+  if (permit_.is_over(turn.now) || !std::ranges::all_of(watched_.all, may_read)) return Next::kEnd;
   const bool is_progress_due = turn.now.mono >= next_progress_;
   if (is_progress_due) {
     next_progress_ = turn.now.mono + limits::kWatchProgressInterval;
     if (permit_.check(turn.now) != Permit::State::kValid) return Next::kEnd;
   }
   if (is_current_) watched_.seen = std::max(watched_.seen, shared_.matched());
+  if (turn.drains) {
+    // The client resumes there, rather than at its last change, which the history may no longer have.
+    out = format_->progress(watched_, true);
+    return Next::kEnd;
+  }
   const ChangeLog& log = store_.change_log();
   if (const std::optional<Index> compacted = compacted_for(watched_, log)) {
     out = format_->compacted(*compacted);
@@ -52,7 +56,7 @@ Stream::Next WatchStream::turn(const Turn& turn, std::string& out) {
                        static_cast<Work>(changes.after(watched_.seen) - changes.after(before)));
   }
   is_current_ = watched_.seen >= store_.applied();
-  if (is_progress_due) out += format_->progress(watched_);
+  if (is_progress_due) out += format_->progress(watched_, false);
   return is_current_ ? Next::kWait : Next::kContinue;
 }
 

@@ -24,7 +24,7 @@ int select_protocol(SSL* ssl, const unsigned char** out, unsigned char* out_size
                     unsigned size, void*) {
   const bool is_grpc = SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE;
   for (const std::string_view wanted : {"h2", "http/1.1", "http/1.0"}) {
-    if ((wanted == "h2") != is_grpc) continue;
+    if (wanted == "h2" && !is_grpc) continue;
     for (unsigned at = 0; at < size; at += 1U + in[at]) {
       const std::string_view name(reinterpret_cast<const char*>(in + at + 1),
                                   std::min<size_t>(in[at], size - at - 1));

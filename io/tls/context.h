@@ -18,8 +18,8 @@ enum class Role : uint8_t {
 class Context {
  public:
   // TLS 1.2 (only ECDHE with AEAD) and 1.3, this end's order of ciphers, no compression, no renegotiation.
-  // HTTPS allows only HTTP/1.1, and gRPC only HTTP/2 (ALPN, RFC 7301). An error text if OpenSSL refuses the
-  // credentials.
+  // HTTPS allows only HTTP/1.1, and the port for gRPC prefers HTTP/2 (ALPN, RFC 7301). An error text if
+  // OpenSSL refuses the credentials.
   [[nodiscard]] static std::variant<std::shared_ptr<const Context>, std::string> make(
       Role role, const Credentials& credentials);
 

@@ -16,6 +16,7 @@
 #include "io/uv/log.h"
 #include "io/uv/memory_limit.h"
 #include "io/uv/process_limits.h"
+#include "io/uv/script_child.h"
 
 namespace patronus::uv {
 namespace {
@@ -59,6 +60,7 @@ ProcessFigures process_figures(const std::string& data_dir) {
   size_t resident = 0;
   if (uv_resident_set_memory(&resident) == 0) figures.resident_bytes = static_cast<double>(resident);
   figures.memory_bytes = std::min(uv_get_total_memory(), control_group_memory().value_or(UINT64_MAX));
+  figures.confines_scripts = can_confine_scripts();
   figures.is_address_space_limited = checkpoint_map_bytes() < limits::kWideCheckpointMapBytes;
   struct statvfs disk{};
   if (::statvfs(data_dir.c_str(), &disk) == 0) {

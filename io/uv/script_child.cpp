@@ -89,7 +89,8 @@ void limit_address_space() {
   ::setrlimit(RLIMIT_AS, &limit);
 }
 
-// Leaves the socket, memory and the exit. Allocators also read the clock, and exceptions take a lock.
+// Ends the process if that fails. Leaves the socket, memory and the exit. Allocators also read the clock, and
+// exceptions take a lock.
 void forbid_system_calls() {
 #if defined(__x86_64__) || defined(__aarch64__)
 #ifdef __x86_64__
@@ -115,7 +116,9 @@ void forbid_system_calls() {
   }
   filter.push_back(kRefuse);
   const sock_fprog program{static_cast<uint16_t>(filter.size()), filter.data()};
-  if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0) ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program);
+  if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+      ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0)
+    ::_exit(kExitError);
 #endif
 }
 
@@ -127,6 +130,16 @@ void append_script_frame(std::string& out, std::string_view message) {
 }
 
 size_t script_message_size(std::string_view bytes) { return Reader(bytes).u32(); }
+
+bool can_confine_scripts() {
+#if defined(__x86_64__) || defined(__aarch64__)
+  // A kernel that would install the filter tries to read it.
+  static const bool kCan = ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) != 0 && errno == EFAULT;
+  return kCan;
+#else
+  return false;
+#endif
+}
 
 void run_script_child() {
   if (!bind_to_parent()) {
@@ -140,7 +153,7 @@ void run_script_child() {
   std::set_new_handler([] { ::_exit(kExitError); });
   (void)scripts::digest_of("");
   limit_address_space();
-  forbid_system_calls();
+  if (can_confine_scripts()) forbid_system_calls();
   ParentChannel channel;
   scripts::Engine(channel).serve();
   ::_exit(0);

@@ -11,11 +11,14 @@ namespace {
 
 constexpr int kBacklog = 1024;
 
-std::string remote_ip(const uv_tcp_t* tcp) {
+Remote remote_of(const uv_tcp_t* tcp, bool is_secure) {
   sockaddr_storage from{};
   int size = sizeof(from);
-  if (uv_tcp_getpeername(tcp, reinterpret_cast<sockaddr*>(&from), &size) != 0) return "";
-  return ip_text(from);
+  if (uv_tcp_getpeername(tcp, reinterpret_cast<sockaddr*>(&from), &size) != 0) return {"", is_secure};
+  // Both families have the port at the same place.
+  return {.ip = ip_text(from),
+          .secure = is_secure,
+          .port = ntohs(reinterpret_cast<sockaddr_in*>(&from)->sin_port)};
 }
 
 }  // namespace
@@ -84,7 +87,7 @@ void TcpStreams::accept(Listening* at) {
       uv_accept(reinterpret_cast<uv_stream_t*>(&at->tcp), reinterpret_cast<uv_stream_t*>(&stream->tcp));
   if (code != 0 || (at->listen_port != ListenPort::kPeer && !has_room_for_clients())) return release(stream);
   tune(&stream->tcp, at->listen_port);
-  stream->conn = listener_.on_accepted(at->listen_port, {remote_ip(&stream->tcp), at->secure});
+  stream->conn = listener_.on_accepted(at->listen_port, remote_of(&stream->tcp, at->secure));
   if (stream->conn == 0) return release(stream);
   streams_[stream->conn] = stream;
   start_reading(stream);

@@ -14,11 +14,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-bool has_staged_lifetimes(const Staging& staging) {
+bool has_staged(const Staging& staging, const auto& is_wanted) {
   for (const auto& [number, piece] : staging.pieces()) {
     StagedReader in(piece.view());
     while (const std::optional<StagedRow> row = in.next()) {
-      if (row->ttl_ms != 0 || row->lease) return true;
+      if (is_wanted(*row)) return true;
     }
   }
   return false;
@@ -97,6 +97,7 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
 }
 
 void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
+  to.is_third = state.version() > protocol::kNamespaces;
   to.is_upgraded = state.version() >= protocol::kNamespaces;
   for (const char* space : model::kSpaces) {
     const auto bytes = static_cast<int64_t>(state.kv().space(space).used_bytes());
@@ -126,7 +127,10 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
   if (const std::optional<Restoration>& restored = state.staging().last();
       restored && restored->revision == entry.index) {
     result.restored = static_cast<int64_t>(restored->begun.snapshot.value);
-    result.restores_lifetimes = has_staged_lifetimes(state.staging());
+    result.restores_lifetimes =
+        has_staged(state.staging(), [](const StagedRow& row) { return row.ttl_ms != 0 || row.lease; });
+    result.restores_settings =
+        has_staged(state.staging(), [](const StagedRow& row) { return row.ns == kSettingsNamespace; });
   }
   describe_namespaces(state, result);
   model_.commit(result, (now - Instant{}) / 1ms);

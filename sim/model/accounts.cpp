@@ -228,6 +228,7 @@ Json token_item(const std::string& id, const Row& token) {
                  {"namespaces", list_of(fields, "namespaces")},
                  {"redis_namespace", fields.get("redis_namespace")},
                  {"etcd_namespace", fields.get("etcd_namespace")},
+                 {"hosts", anything()},
                  {"certificates", 0},
                  {"created_at", anything()},
                  {"created_by", fields.get("created_by")},
@@ -333,11 +334,13 @@ Response open_session(Execution& run, const std::string& user) {
 }
 
 Json audit_item(const AuditRecord& record) {
+  const bool has_values = record.action == "site.update" || record.action == "policy.update" ||
+                          record.action.ends_with(".import");
   return object({{"revision", record.revision},
                  {"user_id", record.user},
                  {"action", record.action},
                  {"object", record.object},
-                 {"detail", record.detail}});
+                 {"detail", has_values ? anything() : record.detail}});
 }
 
 std::span<const Operation> account_operations() { return kAccountOperations; }

@@ -28,7 +28,8 @@ int64_t count_held(const State& state, const std::string& space) {
 }
 
 bool evicts(const State& state, const std::string& space) {
-  return state.setting(space, "eviction") == Json("expiring");
+  return state.setting(space, "eviction") == Json("expiring") ||
+         state.setting(space, "eviction") == Json("oldest");
 }
 
 int64_t quota_of(const Execution& run, const std::string& space) {
@@ -40,9 +41,10 @@ int64_t quota_of(const Execution& run, const std::string& space) {
 // False if no key may go.
 bool evict_one(Execution& run, const std::string& space) {
   std::optional<std::pair<int64_t, std::string>> first;
+  const bool by_age = run.state.setting(space, "eviction") == Json("oldest");
   for (const auto& [name, key] : run.state.spaces.at(space)) {
-    if (key.expires_ms != 0 && key.modified != run.revision && (!first || key.expires_ms < first->first))
-      first = {key.expires_ms, name};
+    const int64_t rank = !by_age ? key.expires_ms : key.lease == 0 ? key.modified : 0;
+    if (rank != 0 && key.modified != run.revision && (!first || rank < first->first)) first = {rank, name};
   }
   return first && evicts(run.state, space) && run.erase(space, first->second);
 }

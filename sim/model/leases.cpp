@@ -122,6 +122,7 @@ void Execution::check_scope(int64_t id, bool ends) const {
     if (ends && lock.lease == id) needed.insert(name.substr(0, name.find('/')));
   }
   for (const std::string& space : needed) {
+    if (lease.creator.empty() && state.is_third && state.setting(space, "private") != Json(true)) continue;
     if (rank_in(rights, space) < Rank::kOperator) refuse(403, "forbidden");
   }
 }

@@ -193,6 +193,7 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   history_.audit.insert(history_.audit.end(), run.done.audit.begin(), run.done.audit.end());
   history_.clearings.merge(run.done.clearings);
   history_.compactions.merge(run.done.compactions);
+  next.is_third = entry.is_third;
   next.is_upgraded = entry.is_upgraded;
   take_usage(entry, next);
   wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);
@@ -289,12 +290,17 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
       const auto content = [](const Key& one) {
         return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id);
       };
-      const bool is_equal = now != nullptr && content(*now) == content(key);
+      const bool is_equal =
+          now != nullptr && content(*now) == content(key) && !(run.state.is_third && key.expires_ms != 0);
       restored[name] = is_equal ? *now : run.put(space, name, key);
     }
     run.state.spaces.at(space) = restored;
   }
   run.done.changes.clear();
+  for (const auto& [space, saved] : snapshot.state->settings) {
+    if (entry.restores_settings && !run.state.settings.contains(space))
+      run.put_row(run.state.settings, space, saved.fields);
+  }
   for (const auto table : {&State::sites, &State::policies}) {
     Rows& rows = run.state.*table;
     const Rows& saved = (*snapshot.state).*table;

@@ -33,6 +33,8 @@ struct LogEntry {
   // The entry restores the snapshot of this revision. Protocol version 1 leaves out the keys that expire.
   int64_t restored = 0;
   bool restores_lifetimes = false;
+  bool restores_settings = false;
+  bool is_third = false;
   bool is_upgraded = false;  // afterwards, the cluster is beyond protocol version 1
   Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
   // At most so many keys were evicted from each namespace.

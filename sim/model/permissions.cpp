@@ -143,9 +143,9 @@ constexpr Row kRows[] = {
     {kOperator, kOfEtcd,    "POST",   "/v3/lock/lock /v3/lock/unlock /v3/election/campaign /v3/election/proclaim /v3/election/resign"},
     {kOperator, kUnlimited, "POST",   "/v3/lease/leases /v3/kv/lease/leases"},
 
-    // Redis, where only tokens for programs are valid credentials. HELLO may carry a credential, like AUTH.
-    {kNobody,   kAll,       "redis",  "AUTH QUIT RESET SENTINEL"},
-    {kMember,   kAll,       "redis",  "HELLO PING ECHO SELECT CLIENT COMMAND INFO TIME MULTI EXEC DISCARD"},
+    // Redis, where only tokens for programs are valid credentials. Clients of Sentinel greet without one.
+    {kNobody,   kAll,       "redis",  "AUTH HELLO CLIENT QUIT RESET SENTINEL"},
+    {kMember,   kAll,       "redis",  "PING ECHO SELECT COMMAND INFO TIME MULTI EXEC DISCARD"},
     {kMember,   kAll,       "redis",  "UNWATCH UNSUBSCRIBE PUNSUBSCRIBE SUNSUBSCRIBE SCRIPT|KILL CONFIG|GET"},
     {kMember,   kAll,       "redis",  "MEMORY|HELP OBJECT|HELP PUBSUB|HELP SCRIPT|HELP XINFO|HELP"},
     {kMember,   kAll,       "redis",  "ROLE WAIT"},

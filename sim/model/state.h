@@ -100,6 +100,7 @@ struct State {
     return settings.contains(space) ? settings.at(space).fields.get(name) : Json();
   }
 
+  bool is_third = false;     // protocol version 3 or later
   bool is_upgraded = false;  // beyond protocol version 1
   std::map<std::string, Keys> spaces;
   Usages usage;

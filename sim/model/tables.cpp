@@ -21,7 +21,8 @@ Json table_item(const std::string& id, const Row& row) {
   if (!has(item, "endpoints")) return with(item, {{"selected_path", anything()}, {"compliance", anything()}});
   List endpoints;
   for (const Json& endpoint : list_of(item, "endpoints"))
-    endpoints.push_back(with(endpoint, {{"reachable", anything()}}));
+    endpoints.push_back(
+        with(endpoint, {{"reachable", anything()}, {"cost_unknown", flag_of(endpoint, "cost_unknown")}}));
   return with(item, {{"endpoints", endpoints}, {"status", anything()}, {"last_seen", anything()}});
 }
 
@@ -131,6 +132,7 @@ Response import_rows(Execution& run) {
                        {"changed", changed},
                        {"unchanged", static_cast<int64_t>(items.size()) - created - changed},
                        {"changes", anything()},
+                       {"removals", anything()},
                        {"notes", List{}}})};
 }
 

@@ -38,7 +38,9 @@ Request draw_settings(Draw& d) {
   if (d.profile.small_quotas && d.chance(850))
     request.body =
         with(request.body, {{"quota_bytes", 200 + d.number(d.profile.fills_quota ? 20'000 : 900)}});
-  if (d.profile.small_quotas && d.chance(700)) request.body = with(request.body, {{"eviction", "expiring"}});
+  if (d.profile.small_quotas && d.chance(700))
+    request.body =
+        with(request.body, {{"eviction", d.state().is_third && d.chance(400) ? "oldest" : "expiring"}});
   return if_unchanged(d, request, d.state().settings);
 }
 

@@ -215,7 +215,8 @@ std::optional<WireResult> decode_redis(const model::Request& request, const mode
     if (text.starts_with("-ERR not every node") || text.starts_with("-ERR a transaction that writes"))
       return upgrade_pending();
     if (text.starts_with("-OOM command")) return WireResult{kResponse, {507}};
-    if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-TRYAGAIN") || text.starts_with("-OOM the log"))
+    if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-LOADING") || text.starts_with("-TRYAGAIN") ||
+        text.starts_with("-OOM the log"))
       return WireResult{kNotDone};
     if (is_abandoned_script(text)) return WireResult{kNotDone};
     if (text.starts_with("-UNCERTAIN")) return WireResult{kUnknown};

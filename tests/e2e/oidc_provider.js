@@ -15,7 +15,9 @@ const PEOPLE = {
 
 function new_key() {
   const { privateKey } =
-    algorithm === "RS256" ? generateKeyPairSync("rsa", { modulusLength: 2048 }) : generateKeyPairSync("ec", { namedCurve: "P-256" });
+    algorithm === "EdDSA"
+      ? generateKeyPairSync("ed25519")
+      : generateKeyPairSync(algorithm.startsWith("ES") ? "ec" : "rsa", { modulusLength: 2048, namedCurve: `P-${algorithm.slice(2)}` });
   return { ...privateKey.export({ format: "jwk" }), kid: randomUUID() };
 }
 
@@ -27,12 +29,15 @@ const configuration = {
     backchannel_logout_uri: `${dashboard}/api/v1/auth/sso/logout`,
     backchannel_logout_session_required: true,
     id_token_signed_response_alg: algorithm,
+    userinfo_signed_response_alg: algorithm === "RS256" ? undefined : algorithm,
   }],
+  enabledJWA: { idTokenSigningAlgValues: [algorithm], userinfoSigningAlgValues: [algorithm] },
   jwks: { keys: [new_key()] },
   claims: { email: ["email", "email_verified"], profile: ["name"], groups: ["groups"] },
   pkce: { required: () => true },
   features: {
     devInteractions: { enabled: false },
+    jwtUserinfo: { enabled: true },
     backchannelLogout: { enabled: true },
     rpInitiatedLogout: {
       logoutSource: (context, form) => (context.body = `${form}<button form="op.logoutForm" name="logout" value="yes">Leave</button>`),

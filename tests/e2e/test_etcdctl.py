@@ -66,7 +66,7 @@ class WithEtcdctl(Case):
             url for member in json.loads(etcdctl("member", "list", "-w", "json"))["members"] for url in member.get("clientURLs", [])))
         health = etcdctl.run("endpoint", "health", "--cluster")
         self.assertEqual((health.stdout + health.stderr).count("is healthy"), 3, health)
-        self.assertIn("3.5.13", etcdctl("endpoint", "status"))
+        self.assertIn("3.5.24", etcdctl("endpoint", "status"))
         self.assertEqual(etcdctl("alarm", "list"), "")
         self.assertIn("Finished defragmenting", etcdctl("defrag"))
         self.assertIn("use patronusctl token", etcdctl.run("user", "list").stderr)

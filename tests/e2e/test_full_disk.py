@@ -94,7 +94,7 @@ class FullDisk(Case):
             self.assertTrue(problem["retryable"])
             for node in cluster.nodes:
                 check_bulk(node, dict(list(written.items())[-3:]))
-                self.assertEqual(node.put(BULK, "more", b"x").status, 507)
+                self.assertFalse(self.assert_problem(node.put(BULK, "more", b"x"), 507)["maybe_applied"])
             wait_for("it to be found", lambda: self.finds_full_disks(cluster.nodes[0]))
             leader = cluster.leader()
             leader.kill()

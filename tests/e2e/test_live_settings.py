@@ -88,6 +88,24 @@ class LiveSettings(Ctl):
         self.assert_status(browser.post("/api/v1/auth/login", {"email": ADMIN, "password": PASSWORD}), 200)
         return browser
 
+    def test_a_secret_stays_while_a_node_has_no_other(self) -> None:
+        with BalancedCluster(drain_grace="0").start() as cluster:
+            assert cluster.authority is not None
+            file, node = cluster.authority.secret, cluster.followers()[0]
+            old = file.read_text()
+            file.write_text(old + self.ok(self.operator(cluster).run("secret", "new")))
+            for one in cluster.nodes:
+                one.signal(signal.SIGHUP)
+                one.wait_logged("the fingerprints of this node's cluster secrets")
+            self.ok(self.ctl(cluster, "secret", "switch"))
+            node.kill()
+            file.write_text(old)
+            node.start()
+            leader = cluster.leader()
+            wait_for("its report", lambda: any(
+                len(one["secrets"] or []) == 1 for one in leader.ask("GET", "/api/v1/cluster/secret").json()["nodes"]))
+            self.assertEqual(self.assert_status(leader.post("/api/v1/cluster/secret/retire"), 409).json()["code"], "secret_missing")
+
     def test_the_secret_is_replaced_under_load(self) -> None:
         with BalancedCluster(drain_grace="0").start() as cluster:
             assert cluster.authority is not None

@@ -200,6 +200,14 @@ class Namespaces(SharedClusterCase):
         self.assertIn("is no size", self.ctl("namespace set team --quota lots", USAGE))
         self.saw(f"{len(lines)} commands")
 
+    def test_a_setting_turns_scripts_off(self) -> None:
+        client, _ = self.client("scripts")
+        self.ctl("config set redis_scripts No")
+        self.addCleanup(self.ctl, "config unset redis_scripts")
+        self.assertIsNone(client.get("the node has caught up"))
+        with self.assertRaisesRegex(redis.ResponseError, "scripts are turned off"):
+            client.eval("return 1", 0)
+
 
 if __name__ == "__main__":
     main()

@@ -31,6 +31,7 @@ class Programs(UsesCase):
     def test_stores(self) -> None:
         php = ["php", *(word for setting in PHP_SETTINGS for word in ("-d", setting)), PROGRAMS / "in_php.php"]
         self.run_through_kills(Store("Sentinel", [sys.executable, IN_PYTHON, "sentinel"]),
+                               Store("Jedis's way", [sys.executable, IN_PYTHON, "listener"]),
                                LockedCount("PHP", php, php, php))
 
 

@@ -102,6 +102,16 @@ class Replicas(Ctl):
             cluster.nodes[0].wait_logged("is a replica with the certificate of a voter")
             cluster.wait_ready([first, second])
 
+    def test_a_replica_with_the_id_of_a_voter_is_a_finding(self) -> None:
+        cluster = WithReplicas(1)
+        with cluster.start():
+            [replica] = cluster.replicas
+            replica.environment["PATRONUS_NODE_ID"] = cluster.nodes[1].name
+            cluster.add(replica)
+            operator, voter = self.operator(cluster), cluster.nodes[0]
+            wait_for("the finding", lambda: "is a replica with the id of the voter" in operator.run(
+                "doctor", *operator.flags([voter]), PATRONUS_TOKEN=str(voter.token)).stdout)
+
     def test_a_replica_gets_the_whole_state_and_never_slows_the_voters(self) -> None:
         cluster = WithReplicas(2)
         for node in cluster.nodes:

@@ -24,6 +24,7 @@ struct PendingWrite {
   bool sent = false;  // it may be in some node's log
   Term proposed_in;   // the term in which this node appended it to its own log
   Charge charge = {};
+  bool is_repeated = false;  // it was sent more than once
 };
 
 class PendingWrites {

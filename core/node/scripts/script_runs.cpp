@@ -50,17 +50,19 @@ ScriptRuns::Process* ScriptRuns::process_numbered(uint64_t number) {
   return number == 0 || found == processes_.end() ? nullptr : &*found;
 }
 
-// It prefers the one that has compiled the application's scripts, and then one that runs already.
+// The application's own, or else an empty place, or that of the process that has been idle longest.
 ScriptRuns::Process* ScriptRuns::free_process_for(std::string_view application) {
-  Process& best = *std::ranges::min_element(processes_, {}, [&](const Process& one) {
-    return std::tuple(one.is_busy(), one.application != application, one.number == 0);
+  if (std::ranges::count_if(processes_, &Process::is_busy) >= limits::kScriptJobsMax) return nullptr;
+  return &*std::ranges::min_element(processes_, {}, [&](const Process& one) {
+    return std::tuple(one.is_busy(), one.application != application, one.number != 0, one.job_ends);
   });
-  return best.is_busy() ? nullptr : &best;
 }
 
 void ScriptRuns::begin_job(Now now, const std::string& application, scripts::Lane& lane, Effects& out) {
   Process* process = free_process_for(application);
   if (!lane.prepare(now, out) || process == nullptr) return;
+  // Its memory has values of the other application.
+  if (process->number != 0 && process->application != application) end_process(now, *process, {}, out);
   if (process->number == 0) process->number = ++last_number_;
   process->application = last_begun_ = application;
   process->deadline = now.mono + limits::kScriptTimeMax;

@@ -34,7 +34,7 @@ class ScriptRuns : public Duty {
  private:
   struct Process {
     uint64_t number = 0;                  // 0: there is none
-    std::string application;              // of its latest job
+    std::string application;              // whose scripts it runs
     Instant deadline = Instant::never();  // of its current unit; never: it has no job
     Instant job_ends;                     // after the current unit, so that the other writes get their turn
     Instant patience_ends;                // of writers, if the job is one of a reader

@@ -33,6 +33,8 @@ struct ApiToken {
   std::string etcd_namespace = {};  // the same for its keys of etcd's API
   // Names of the keys of its client certificates (tls::key_name), the oldest first.
   std::vector<std::string> keys = {};
+  // Of the applications whose login it passes. nullopt: all, if its role suffices.
+  std::optional<std::vector<std::string>> hosts = {};
 
   // Only for the keys and locks of certain namespaces.
   [[nodiscard]] bool is_limited() const {
@@ -41,9 +43,12 @@ struct ApiToken {
   [[nodiscard]] bool names(std::string_view ns) const;
 
   void serialize(auto& ar) {
-    uint8_t layout = !etcd_namespace.empty() || !keys.empty() ? 3 : !redis_namespace.empty() ? 2 : 1;
+    uint8_t layout = hosts                                      ? 4
+                     : !etcd_namespace.empty() || !keys.empty() ? 3
+                     : !redis_namespace.empty()                 ? 2
+                                                                : 1;
     ar(layout);
-    ar.check(layout >= 1 && layout <= 3);
+    ar.check(layout >= 1 && layout <= 4);
     ar(name, limits::kApiTokenNameBytesMax);
     serialize_role(ar, role);
     ar(namespaces, limits::kApiTokenNamespacesMax, 4, limits::kNamespaceBytesMax);
@@ -54,6 +59,9 @@ struct ApiToken {
     if (layout < 3) return;
     ar(etcd_namespace, limits::kNamespaceBytesMax);
     ar(keys, limits::kApiTokenKeysMax, 4, limits::kKeyNameBytes);
+    if (layout < 4) return;
+    if (!hosts) hosts.emplace();
+    ar(*hosts, limits::kApiTokenHostsMax, 4, limits::kAddressBytesMax);
   }
   friend bool operator==(const ApiToken&, const ApiToken&) = default;
 };

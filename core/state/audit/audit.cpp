@@ -27,6 +27,7 @@ std::string described(const NamespaceSettings& settings) {
   if (settings.quota_bytes) parts.push_back("quota " + std::to_string(*settings.quota_bytes));
   if (settings.history_bytes) parts.push_back("history " + std::to_string(*settings.history_bytes));
   if (settings.eviction == Eviction::kExpiring) parts.emplace_back("evicts");
+  if (settings.eviction == Eviction::kOldest) parts.emplace_back("evicts the oldest");
   for (const Grant& grant : settings.grants) {
     parts.push_back(std::string(grantee_text(grant.kind)) + " " + grant.name +
                     (grant.access == Action::kWrite ? " writes" : " reads"));
@@ -199,7 +200,7 @@ bool may_be_audited(const WriteOp& op) {
 std::string audit_text(const AuditRecord& record, const Accounts& accounts) {
   std::string text = record.action;
   if (!record.object.empty()) text += " " + record.object;
-  if (!record.detail.empty()) text += " (" + record.detail + ")";
+  if (!record.detail.empty()) text += " (" + record.detail_text() + ")";
   const User* user = accounts.user(record.user);
   if (!record.user.empty()) text += " by " + (user != nullptr ? user->email : "user " + record.user);
   return text;

@@ -30,4 +30,18 @@ const AuditRecord* AuditLog::latest_of_keys(std::string_view user, std::string_v
   return at == of_keys_.end() ? nullptr : find(at->second);
 }
 
+void AuditRecord::add_changes(const std::string& changes) {
+  if (!changes.empty()) detail += '\n' + changes;
+  if (detail.size() <= limits::kAuditDetailBytesMax) return;
+  // At a blank, and so not within a character.
+  detail.replace(detail.find_last_of(" \n", limits::kAuditDetailBytesMax - 4) + 1, std::string::npos, "...");
+}
+
+std::string AuditRecord::detail_text() const {
+  const size_t end = detail.find('\n');
+  const bool has_changes =
+      end != std::string::npos && (action.starts_with("site") || action.starts_with("polic"));
+  return has_changes ? std::string(detail).replace(end, 1, ": ") : detail;
+}
+
 }  // namespace patronus

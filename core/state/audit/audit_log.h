@@ -27,6 +27,11 @@ struct AuditRecord {
   std::string detail;                // in words, for people
   UserRole role = UserRole::kAdmin;  // that the action needs; this is its kind
 
+  // That of a changed site or policy has its name, and old and new values in a second line.
+  void add_changes(const std::string& changes);
+  [[nodiscard]] std::string subject() const { return detail.substr(0, detail.find('\n')); }
+  [[nodiscard]] std::string detail_text() const;
+
   // Everything but the index, which is the row's key.
   void serialize(auto& ar) {
     ar(wall_ms);

@@ -82,7 +82,7 @@ void tidy_up(Transaction& keys) {
     keys.commit();
     if (keys.keys().space(ns).clearing) {
       keys.sweep(ns, left);
-    } else if (keys.keys().registry().settings(ns).eviction == Eviction::kExpiring) {
+    } else if (keys.keys().registry().settings(ns).eviction != Eviction::kNone) {
       keys.evict(ns, keys.keys().excess(ns), left);
       keys.commit();
     }

@@ -110,7 +110,10 @@ std::optional<NextExpiry> Keys::next_expiry() const {
 
 Keys::Spaces::iterator Keys::make_space(std::string_view ns) {
   const auto at = spaces_.lower_bound(ns);
-  return at != spaces_.end() && at->first == ns ? at : spaces_.emplace_hint(at, ns, Space{});
+  if (at != spaces_.end() && at->first == ns) return at;
+  const auto made = spaces_.emplace_hint(at, ns, Space{});
+  made->second.keeps_ages = evicts_oldest(ns);
+  return made;
 }
 
 Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index at) {
@@ -118,6 +121,7 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
   const auto space = make_space(ns);
   auto& items = space->second.items;
   auto& expiring = space->second.expiring;
+  auto& by_age = space->second.by_age;
   const auto position = position_of(space->second, key);
   Item before = position != items.end() && position->key() == key ? *position : Item();
   const KeyView old = before ? before.view() : KeyView{};
@@ -136,11 +140,14 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
     // The mutant's index lacks the key.
     if (old.expires_lease_ms != 0 && expiring.find(Space::ByExpiry::of(before)) != nullptr)
       expiring.erase(expiring.lower_bound(Space::ByExpiry::of(before)));
+    if (!by_age.empty() && by_age.find({old.mod_revision, old.key}) != nullptr)
+      by_age.erase(by_age.lower_bound({old.mod_revision, old.key}));
     count_in(space, before, old, false);
   }
   if (after) {
     const KeyView made = after.view();
     if (made.expires_lease_ms != 0) expiring.insert(after);
+    if (space->second.keeps_ages && !made.lease) by_age.insert(after);
     count_in(space, after, made, true);
     if (made.blob == nullptr || made.value.data() != old.value.data())
       meter_.add(work_of_bytes(made.value.size()));
@@ -173,6 +180,7 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
     adjust<size_t>(cleared_count_, 1, adds);
   }
   if (one.is_collection()) elements_.refer(CollectionHead::of(one.head).id, one.type, adds);
+  if (one.lease) adjust<size_t>(keys.leased_count, 1, adds);
   if (one.lease && adds) attachments_.insert({ns, item});
   if (one.lease && !adds) attachments_.erase(attachments_.lower_bound({one.lease, ns, one.key}));
   if (is_long_key(one.key)) {
@@ -192,6 +200,8 @@ void Keys::follow_system_key(std::string_view ns, const KeyView& one, bool adds)
     return settle(space);
   }
   registry_.note(ns, one.key, adds ? std::optional(one.value) : std::nullopt);
+  if (ns == kSettingsNamespace && space(one.key).keeps_ages != evicts_oldest(one.key))
+    unordered_.emplace(one.key, "");
   // Another quota may call for evictions.
   if (ns == kSettingsNamespace) settle(one.key);
   if (ns != kConfigNamespace) return;
@@ -221,8 +231,11 @@ void Keys::settle(std::string_view ns) {
 void Keys::settle(Spaces::iterator space) {
   auto& [ns, keys] = *space;
   int64_t due = keys.expiring.empty() ? 0 : keys.expiring.begin()->expires_lease_ms();
-  const bool must_evict =
-      due != 0 && registry_.settings(ns).eviction == Eviction::kExpiring && excess(ns) > 0;
+  const bool may_keep_ages = keys.keeps_ages || is_unordered();
+  const Eviction eviction = due != 0 || may_keep_ages ? registry_.settings(ns).eviction : Eviction::kNone;
+  const bool can_evict = eviction == Eviction::kOldest ? keys.items.size() > keys.leased_count
+                                                       : eviction == Eviction::kExpiring && due != 0;
+  const bool must_evict = can_evict && excess(ns) > 0;
   if (keys.clearing || must_evict) due = 1;
   if (due != keys.due_lease_ms) {
     due_.erase({keys.due_lease_ms, ns});

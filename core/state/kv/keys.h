@@ -38,11 +38,19 @@ struct Space {
       return {item.expires_lease_ms(), item.key()};
     }
   };
+  struct ByAge {
+    static std::pair<Index, std::string_view> of(const Item& item) {
+      return {item.view().mod_revision, item.key()};
+    }
+  };
 
   SortedList<Item, ByKey> items;
   SortedList<Item, ByExpiry> expiring;  // those with a time to live
-  size_t bytes = 0;                     // in the quota
-  size_t lease_bytes = 0;               // of its locks, and of the leases of those who write only there
+  SortedList<Item, ByAge> by_age;       // those without a lease, only for Eviction::kOldest
+  bool keeps_ages = false;              // writes add to that
+  size_t leased_count = 0;
+  size_t bytes = 0;        // in the quota
+  size_t lease_bytes = 0;  // of its locks, and of the leases of those who write only there
   std::optional<Clearing> clearing;
   size_t cleared_count = 0;  // items that wait to be removed, and their bytes
   size_t cleared_bytes = 0;
@@ -121,6 +129,10 @@ class Keys : public CustomComponent {
   void expire(const Stamp& stamp) { lease_ms_ = std::max<int64_t>(stamp.lease_ms, 1); }
   std::optional<NextExpiry> next_expiry() const;
 
+  // Space::by_age is built or dropped in steps when a namespace's eviction changes (keys_by_age.cpp).
+  bool is_unordered() const { return !unordered_.empty(); }
+  void order_some(WorkMeter& meter);
+
   // These are not part of the state. The meter counts all work of the node, also that of readers.
   WorkMeter& meter() const { return meter_; }
   // How many keys for_each() has looked at.
@@ -170,11 +182,16 @@ class Keys : public CustomComponent {
   SortedList<Item, Space::ByKey>::Position position_of(const Space& space, std::string_view key) const;
   std::optional<KeyView> find_in(const Space& space, std::string_view key) const;
   Spaces::iterator make_space(std::string_view ns);
-  // Adds a key to everything that is derived from the keys but `expiring`, or takes it out.
+  // Adds a key to everything that is derived from the keys but `expiring` and `by_age`, or takes it out.
   void count_in(Spaces::iterator space, const Item& item, const KeyView& one, bool adds);
   // That of a key which the last restore has written is relative to it, so it is known in advance.
   uint64_t hash_in(std::string_view ns, const KeyView& one);
   void follow_system_key(std::string_view ns, const KeyView& one, bool adds);
+  bool evicts_oldest(std::string_view ns) const {
+    return registry_.settings(ns).eviction == Eviction::kOldest;
+  }
+  // After loading: at once.
+  void order_all();
   void store_clearing(Spaces::iterator space, std::optional<Clearing> clearing);
   // Updates due_, and removes a namespace that has nothing left.
   void settle(Spaces::iterator space);
@@ -187,6 +204,7 @@ class Keys : public CustomComponent {
   Elements elements_;
   Attachments attachments_;
   Due due_;
+  Registry::ByName<std::string> unordered_;  // namespaces, from this key on
   Registry registry_;
   std::optional<RowFeed> access_feed_;
   size_t bytes_ = 0;

@@ -119,6 +119,7 @@ std::optional<std::string> Keys::load_row(std::string_view key, std::string_view
 
 // One sort is many times faster than a search for each key.
 void Keys::finish_loading() {
+  order_all();
   for (auto next = spaces_.begin(); next != spaces_.end();) {
     const auto space = next++;
     Space& keys = space->second;

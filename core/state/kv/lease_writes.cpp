@@ -100,7 +100,10 @@ WriteResult execute(const EndLeaseOp& op, Transaction& keys) {
   // The scope doesn't tell which private namespaces the creator has used, and some leases have none.
   const std::optional<Principal>& caller = keys.terms().caller;
   const bool is_stranger = caller && (!stored->scope || stored->scope->creator != caller->id);
-  if (is_out_of_scope(*stored, keys) || (is_stranger && !Leases(keys.keys()).may_delete_all(*caller, op.id)))
+  // Programs of version 1 share such leases, and know no private namespaces.
+  const bool is_shared = !stored->scope && keys.terms().version >= protocol::kUnscopedLeases;
+  if (is_out_of_scope(*stored, keys) ||
+      (is_stranger && !Leases(keys.keys()).may_delete_all(*caller, op.id, is_shared)))
     return refused(Outcome::kOutOfScope);
   end_lease(op.id, *stored, keys);
   return done(to_hex(op.id.value));

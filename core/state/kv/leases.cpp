@@ -80,14 +80,15 @@ std::vector<std::string> Leases::keys_of(LeaseId id, std::string_view ns, size_t
 }
 
 // One search for each namespace. A lease in more of them than a token can name needs an administrator.
-bool Leases::may_delete_all(const Principal& who, LeaseId id) const {
+bool Leases::may_delete_all(const Principal& who, LeaseId id, bool only_private) const {
   const Keys::Attachments& all = keys_.attachments();
   auto at = all.lower_bound({id, "", ""});
   for (size_t seen = 0; at != all.end() && at->item.view().lease == id; ++seen) {
     if (seen == limits::kBatchOpsMax) return who.role == UserRole::kAdmin && !who.is_limited();
     const bool is_lock = at->ns == kLockNamespace;
     const std::string ns(is_lock ? namespace_of_lock(at->item.key()) : at->ns);
-    if (!keys_.registry().permits(who, Action::kWrite, ns)) return false;
+    const bool counts = !only_private || keys_.registry().settings(ns).is_private;
+    if (counts && !keys_.registry().permits(who, Action::kWrite, ns)) return false;
     at = is_lock ? all.lower_bound({id, kLockNamespace, end_of_prefix(ns + '/')})
                  : all.lower_bound({id, ns + '\0', ""});
   }

@@ -40,8 +40,9 @@ class Leases {
   [[nodiscard]] std::vector<std::string> keys_of(LeaseId id, std::string_view ns, size_t count_max) const;
   // The first key that belongs to the lease, also if the lease has ended. Null if there is none.
   [[nodiscard]] const Attachment* first_of(LeaseId id) const;
-  // True if the principal may write the namespaces of all keys and locks that end with the lease.
-  [[nodiscard]] bool may_delete_all(const Principal& who, LeaseId id) const;
+  // True if the principal may write the namespaces of all keys and locks that end with the lease, or with
+  // `only_private` those that are private.
+  [[nodiscard]] bool may_delete_all(const Principal& who, LeaseId id, bool only_private) const;
 
   // The fencing token under which the lock is held; 0 if nobody holds it.
   [[nodiscard]] FencingToken holder(std::string_view lock) const;

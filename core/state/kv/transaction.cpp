@@ -99,7 +99,7 @@ std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share sha
         growth(Room::of(0, *quota, terms_.version).left_for(own), keys_.space(ns).used_bytes());
     return excess == 0 ? 0 : std::min(excess, growth_of(ns));
   };
-  if (settings.eviction == Eviction::kExpiring)
+  if (settings.eviction != Eviction::kNone)
     evict(ns, std::max(cluster_lacks(), namespace_lacks()), limits::kEvictedPerWriteMax);
   if (has_clash_) return refused(Outcome::kRefused);
   if (namespace_lacks() > 0) return namespace_is_full(ns, *quota);
@@ -152,15 +152,20 @@ size_t Transaction::evict(std::string_view ns, size_t bytes, size_t count_max) {
   const Space& space = keys_.space(ns);
   std::vector<Item> chosen;
   size_t freed = 0;
-  for (auto at = space.expiring.begin(); at != space.expiring.end() && freed < bytes; ++at) {
-    const Item& item = MUTANT(kEvictLatest) && chosen.empty() ? space.expiring.back() : *at;
-    const KeyView one = item.view();
-    keys_.meter().add(limits::kLookedKeyWork);
-    if (one.mod_revision == terms_.at || (!chosen.empty() && chosen.front().key() == one.key)) continue;
-    if (chosen.size() == count_max) break;
-    chosen.push_back(item);
-    freed += space.is_cleared(one) ? 0 : cost_of(one);
-  }
+  const auto choose_from = [&](const auto& order) {
+    for (auto at = order.begin(); at != order.end() && freed < bytes; ++at) {
+      const Item& item = MUTANT(kEvictLatest) && chosen.empty() ? order.back() : *at;
+      const KeyView one = item.view();
+      keys_.meter().add(limits::kLookedKeyWork);
+      if (one.mod_revision == terms_.at || (!chosen.empty() && chosen.front().key() == one.key)) continue;
+      if (chosen.size() == count_max) break;
+      chosen.push_back(item);
+      freed += space.is_cleared(one) ? 0 : cost_of(one);
+    }
+  };
+  // A node has done this between the entries.
+  while (keys_.is_unordered()) keys_.order_some(keys_.meter());
+  keys_.evicts_oldest(ns) ? choose_from(space.by_age) : choose_from(space.expiring);
   for (const Item& item : chosen) {
     remove(ns, item.key());
     steps_.back().event = kEvictedEvent;

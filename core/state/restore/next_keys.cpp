@@ -44,6 +44,7 @@ void NextKeys::step(const Staging& staging, const Keys& present) {
   if (next_piece_ < staging.last()->next_piece)
     add_piece(staging.pieces().at(next_piece_++).view(), staging.last()->begun.snapshot, present);
   if (!unseen_.empty()) look_at_unseen(present);
+  if (keys_.is_unordered()) keys_.order_some(present.meter());
 }
 
 void NextKeys::add_piece(std::string_view piece, Index snapshot, const Keys& present) {
@@ -52,6 +53,8 @@ void NextKeys::add_piece(std::string_view piece, Index snapshot, const Keys& pre
   for (std::optional<StagedRow> row = in.next(); row && !is_faulty_; row = in.next()) {
     if (row->is_key()) {
       add_key(*row, present);
+    } else if (row->ns == kSettingsNamespace) {
+      settings_.emplace(row->key, row->value);
     } else if (row->ns == kStagedElements) {
       add_element(*row, present);
     } else {

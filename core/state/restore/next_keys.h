@@ -34,6 +34,8 @@ class NextKeys {
   // What they count in the quota, with the system's keys.
   [[nodiscard]] size_t bytes() const { return keys_.quota_bytes(); }
   [[nodiscard]] const Tables& tables() const { return tables_; }
+  // The snapshot's, by namespace.
+  [[nodiscard]] std::map<std::string, std::string> take_settings() { return std::move(settings_); }
 
   // Both return the keys that nobody needs any more.
   [[nodiscard]] Keys replace(Keys& present, RestoreCounts& counts) &&;
@@ -54,6 +56,7 @@ class NextKeys {
 
   Keys keys_;
   Tables tables_;
+  std::map<std::string, std::string> settings_;
   std::shared_ptr<Moment> moment_;  // far in the future until the last entry
   uint64_t next_piece_ = 1;
   std::map<std::string, std::string, std::less<>> unseen_;  // present namespaces, from this key on

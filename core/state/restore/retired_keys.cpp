@@ -46,6 +46,7 @@ size_t RetiredKeys::free_part(Keys& keys) {
   }
   if (!keys.spaces_.empty()) {
     Space& space = keys.spaces_.begin()->second;
+    if (!space.by_age.empty()) return space.by_age.drop_some();
     if (!space.expiring.empty()) return space.expiring.drop_some();
     return space.items.empty() ? free_first(keys.spaces_) : space.items.drop_some();
   }

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
+#include "core/state/rights/namespace_settings.h"
 #include "core/state/rows.h"
 
 namespace patronus {
@@ -87,7 +88,10 @@ std::optional<StagedRow> StagedReader::next() {
                            ? is_staged_table_row(row.key) && !has_lifetime && is_bytes
                            : !namespace_fault(row.ns) && !key_fault(row.key, version_) &&
                                  (is_bytes || CollectionHead::of(row.value).id != 0);
-  ok_ = in.ok() && is_sane;
+  const bool is_settings = version_ >= protocol::kRestoredSettings && row.ns == kSettingsNamespace &&
+                           !has_lifetime && is_bytes && !namespace_fault(row.key) &&
+                           deserialized<NamespaceSettings>(row.value);
+  ok_ = in.ok() && (is_sane || is_settings);
   if (!ok_) return std::nullopt;
   begin_ = at_;
   at_ += in.position();

@@ -6,7 +6,8 @@
 // The dashboard's tables are in a namespace that clients can't write to, after all others: sites, then
 // policies, each with the key and value of its row (core/state/rows.h). Long keys follow them, and
 // the elements of collections come last, in another such namespace. The key of a collection has a second mark
-// and its type, and its head as the value.
+// and its type, and its head as the value. The settings of namespaces are staged like the keys that hold
+// them.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +36,9 @@ struct StagedRow {
   LeaseId lease{};     // the key is restored only if this lease still lives
   ValueType type = ValueType::kBytes;
 
-  [[nodiscard]] bool is_key() const { return ns != kStagedTables && ns != kStagedElements; }
+  [[nodiscard]] bool is_key() const {
+    return ns != kStagedTables && ns != kStagedElements && ns != kSettingsNamespace;
+  }
   // In the quota.
   [[nodiscard]] size_t cost() const;
 };

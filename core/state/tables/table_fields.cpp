@@ -72,7 +72,7 @@ std::optional<FieldFault> fault_of(const SiteFields& fields) {
                         "must be 1 to " + std::to_string(kInterfaceTypeBytesMax) +
                             " letters, digits, '-', '_' or '.', such as fiber, lte or mpls"};
     }
-    if (endpoint.cost_per_gb_micros > kCostMicrosMax) {
+    if (endpoint.cost_or_zero() > kCostMicrosMax) {
       return FieldFault{place + "cost_per_gb", "must be 0 to 1000000"};
     }
   }

@@ -2,6 +2,7 @@
 // ids. Times are the entries' stamps.
 #pragma once
 
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -19,14 +20,21 @@ namespace patronus {
 
 // Where a site can be reached: the address of its probe responder on one of its lines.
 struct SiteEndpoint {
+  // More than any two lines whose costs are known, so that a path with such a line is the last to be chosen
+  // by cost.
+  static constexpr uint64_t kUnknownCost = 2 * limits::kCostMicrosMax + 1;
   std::string address;         // host:port, for UDP; unique within the site
   std::string interface_type;  // such as fiber or lte; the user chooses the name
   uint64_t cost_per_gb_micros = 0;
 
+  [[nodiscard]] bool has_cost() const { return cost_per_gb_micros != kUnknownCost; }
+  // For fields that are always numbers.
+  [[nodiscard]] uint64_t cost_or_zero() const { return has_cost() ? cost_per_gb_micros : 0; }
   void serialize(auto& ar) {
     ar(address, limits::kEndpointAddressBytesMax);
     ar(interface_type, limits::kInterfaceTypeBytesMax);
     ar(cost_per_gb_micros);
+    if (!has_cost()) ar.needs(protocol::kUnknownCosts);
   }
   friend bool operator==(const SiteEndpoint&, const SiteEndpoint&) = default;
 };
@@ -51,6 +59,7 @@ struct SiteContent : SiteFields {
 };
 
 enum class PathPreference : uint8_t { kScore = 1, kLatency = 2, kLoss = 3, kCost = 4 };
+inline constexpr std::array<std::string_view, 5> kPreferenceNames{"", "score", "latency", "loss", "cost"};
 // How traffic goes from one site to another. Each endpoint of the source with each endpoint of the
 // destination is a path of the policy.
 struct PolicyFields {

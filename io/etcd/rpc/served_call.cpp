@@ -25,7 +25,8 @@ ServedCall::ServedCall(Dispatcher& dispatcher, Owner& owner, grpc::CallId id, co
       method_(method),
       head_(std::move(head)),
       number_(dispatcher.attach(*this)),
-      since_(now) {}
+      since_(now),
+      deadline_(head_.timeout ? now + *head_.timeout : Instant::never()) {}
 
 void ServedCall::advance(Now now, const TurnBudget& budget) {
   if (method_.kind == Method::Kind::kDialogue)
@@ -47,7 +48,8 @@ void ServedCall::advance(Now now, const TurnBudget& budget) {
 void ServedCall::ask(std::string&& message, Now now) {
   has_asked_ = true;
   ++under_way_;
-  dispatcher_.begin(number_, target_of(method_), {std::move(message), head_.token}, head_.request_id, now);
+  dispatcher_.begin(number_, target_of(method_), {std::move(message), head_.token, head_.is_of_python},
+                    head_.request_id, now);
 }
 
 void ServedCall::ask_for_health(std::string_view message, Now now) {
@@ -91,6 +93,7 @@ void ServedCall::sent() {
 
 void ServedCall::check(Now now, bool has_leader) {
   if (has_ended_) return;
+  if (now.mono >= deadline_) return end({Code::kDeadlineExceeded, "context deadline exceeded"});
   const Duration age = now.mono - since_;
   if (!has_asked_ && method_.kind != Method::Kind::kRepeated) {
     if (age > limits::kGrpcPatience) end({Code::kDeadlineExceeded, "the request has not arrived in time"});
@@ -104,9 +107,10 @@ void ServedCall::check(Now now, bool has_leader) {
   }
 }
 
-void ServedCall::send_away() {
+void ServedCall::send_away(Now now) {
   if (method_.kind == Method::Kind::kSingle) return;
   if (method_.is_health_check()) report_health(false);
+  if (method_.kind == Method::Kind::kDialogue) dispatcher_.streams().drain(number_, now);
   end({Code::kUnavailable, "this node drains; connect to another one"});
 }
 

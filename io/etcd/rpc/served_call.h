@@ -42,7 +42,7 @@ class ServedCall final : public CallingClient, public http::Outlet {
   // Called several times a second.
   void check(Now now, bool has_leader);
   // A stream without an end of its own is ended, so that the client resumes it at another node.
-  void send_away();
+  void send_away(Now now);
 
   [[nodiscard]] const Method& method() const { return method_; }
   [[nodiscard]] const Remote& remote() const override { return owner_.remote(); }
@@ -55,6 +55,7 @@ class ServedCall final : public CallingClient, public http::Outlet {
   void finish(Instant, const grpc::Status& status) override { end(status); }
   [[nodiscard]] size_t unwritten() const override { return owner_.grpc().unsent(id_); }
   [[nodiscard]] std::optional<std::string> take_message() override;
+  [[nodiscard]] bool is_input_done() const override { return owner_.grpc().is_input_done(id_); }
 
  private:
   void ask(std::string&& message, Now now);
@@ -71,6 +72,7 @@ class ServedCall final : public CallingClient, public http::Outlet {
   grpc::Head head_;
   ConnId number_;  // for the dispatcher
   Instant since_;
+  Instant deadline_;
   bool has_asked_ = false;
   bool has_ended_ = false;
   bool is_health_due_ = false;

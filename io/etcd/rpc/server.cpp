@@ -9,6 +9,9 @@
 
 namespace patronus::etcd {
 
+// Of HTTP/2's "PRI * HTTP/2.0".
+constexpr std::string_view kPrefaceBegin = "PR";
+
 // The call that is refused says why, so it isn't ended here.
 bool Server::Conn::claim(std::string_view application, Now now) {
   if (server.table_.claim(place, application)) return true;
@@ -26,18 +29,23 @@ void Server::Conn::schedule(grpc::CallId call) {
   if (!std::exchange(is_queued, true)) server.queue_.add(place.application, id);
 }
 
-Server::Server(Gateway& gateway, Ports& ports, ConnectionTable& table, Dispatcher& dispatcher)
-    : gateway_(gateway), ports_(ports), table_(table), dispatcher_(dispatcher) {}
+Server::Server(Gateway& gateway, Ports& ports, ConnectionTable& table, Dispatcher& dispatcher,
+               ClientServer& http)
+    : gateway_(gateway), ports_(ports), table_(table), dispatcher_(dispatcher), http_(http) {}
 
 void Server::accept(ConnId conn, const Remote& remote, Now now) {
   ConnectionTable::Place& place = table_.add(conn, ConnectionTable::Protocol::kGrpc, *this, remote);
   Conn& one = *conns_.emplace(conn, std::make_unique<Conn>(*this, place, remote, now.mono)).first->second;
-  one.touch();
   if (is_closed_) send_away(one, now);  // its TLS handshake had begun
 }
 
 void Server::received(ConnId conn, std::string_view bytes, Now now) {
   Conn& one = *conns_.at(conn);
+  if (one.first_bytes.size() < kPrefaceBegin.size()) {
+    const std::string all = one.first_bytes + std::string(bytes);
+    one.first_bytes = all.substr(0, kPrefaceBegin.size());
+    if (!kPrefaceBegin.starts_with(one.first_bytes)) return pass_to_http(one, all, now);
+  }
   table_.touch(one.place);
   one.connection.feed(now.mono, bytes);
   follow_events(one, now);
@@ -45,6 +53,15 @@ void Server::received(ConnId conn, std::string_view bytes, Now now) {
   one.touch();
   recount(one);
   table_.enforce();
+}
+
+void Server::pass_to_http(const Conn& one, const std::string& bytes, Now now) {
+  const ConnId conn = one.id;
+  Remote remote = one.from;
+  remote.is_at_etcd_port = true;
+  ended(conn);
+  http_.accept(conn, remote, now);
+  http_.received(conn, bytes, now);
 }
 
 void Server::close(ConnId conn) {
@@ -100,7 +117,7 @@ void Server::begin_call(Conn& one, grpc::CallId id, Now now) {
         id, {grpc::Code::kResourceExhausted, "this connection watches the health already"});
   ServedCall& call =
       one.calls.try_emplace(id, dispatcher_, one, id, *method, std::move(*head), now.mono).first->second;
-  if (one.farewell != Instant::never()) call.send_away();
+  if (one.farewell != Instant::never()) call.send_away(now);
 }
 
 void Server::advance_calls(Now now) {
@@ -138,6 +155,7 @@ void Server::flush(Now now) {
 
 void Server::flush_one(Conn& one, Now now) {
   one.is_touched = false;
+  if (one.first_bytes != kPrefaceBegin && now.mono < one.farewell && !is_closed_) return;
   if (one.unwritten < limits::kGrpcUnwrittenMax) {
     std::string bytes = one.connection.take_output(limits::kGrpcUnwrittenMax - one.unwritten);
     if (const size_t size = bytes.size(); size > 0) {
@@ -191,7 +209,7 @@ void Server::send_away(Conn& one, Now now) {
   if (one.farewell != Instant::never()) return;
   one.farewell = now.mono + limits::kGrpcFarewellDelay;
   one.connection.announce_end();
-  for (auto& [id, call] : one.calls) call.send_away();
+  for (auto& [id, call] : one.calls) call.send_away(now);
   one.touch();
 }
 

@@ -23,8 +23,8 @@ namespace patronus::etcd {
 
 class Server final : public ClientServer {
  public:
-  // All must outlive the server.
-  Server(Gateway& gateway, Ports& ports, ConnectionTable& table, Dispatcher& dispatcher);
+  // All must outlive the server. `http` gets the clients that begin with HTTP/1.
+  Server(Gateway& gateway, Ports& ports, ConnectionTable& table, Dispatcher& dispatcher, ClientServer& http);
 
   void accept(ConnId conn, const Remote& remote, Now now) override;
   void received(ConnId conn, std::string_view bytes, Now now) override;
@@ -67,6 +67,7 @@ class Server final : public ClientServer {
     ConnId id;
     Remote from;
     grpc::Connection connection;
+    std::string first_bytes;  // up to two, which tell the protocol. Nothing is sent before
     std::map<grpc::CallId, ServedCall> calls;
     std::set<grpc::CallId> scheduled;
     Instant progress;  // when it was accepted, or began to have unwritten bytes, or read some
@@ -77,6 +78,7 @@ class Server final : public ClientServer {
     bool is_paused = false;
   };
 
+  void pass_to_http(const Conn& one, const std::string& bytes, Now now);
   void follow_events(Conn& one, Now now);
   void begin_call(Conn& one, grpc::CallId id, Now now);
   void advance_calls(Now now);
@@ -90,6 +92,7 @@ class Server final : public ClientServer {
   Ports& ports_;
   ConnectionTable& table_;
   Dispatcher& dispatcher_;
+  ClientServer& http_;
   std::map<ConnId, std::unique_ptr<Conn>> conns_;
   std::vector<ConnId> touched_;
   RoundRobin<ConnId> queue_;  // they have scheduled calls, and take turns

@@ -1,10 +1,13 @@
 #include "io/patronusctl/base/output.h"
 
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
+#include <iostream>
 #include <limits>
 #include <numeric>
 
@@ -38,6 +41,15 @@ void print_line(std::string_view text) {
 }
 
 void flush_output() { std::fflush(stdout); }
+
+bool is_output_open() {
+  pollfd output{STDOUT_FILENO, 0, 0};
+  if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) return false;
+  if (::poll(&output, 1, 0) <= 0) return true;
+  std::cout.setstate(std::ios::badbit);  // as the next write would
+  errno = EPIPE;
+  return false;
+}
 
 void print_rows(const Rows& rows) {
   size_t width = 0;

@@ -28,6 +28,8 @@ void print_data(std::string_view bytes);
 void print_line(std::string_view text);
 // Call this before exec.
 void flush_output();
+// False once the output is a full disk or a pipe without a reader; for verbs that have no end of their own.
+[[nodiscard]] bool is_output_open();
 // Prints "patronusctl: …" to standard error.
 void print_error(std::string_view text);
 void print_warning(std::string_view text);

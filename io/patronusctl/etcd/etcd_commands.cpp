@@ -22,6 +22,7 @@
 #include "io/patronusctl/base/output.h"
 #include "io/patronusctl/base/stop.h"
 #include "io/patronusctl/commands.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/etcd/importer.h"
 #include "io/patronusctl/verbs.h"
 
@@ -148,6 +149,7 @@ int import_from_etcd(Cluster& cluster, const Connection& connection, const Impor
   }
   cluster.format() == Format::kJson ? print_as_json(report, !stop) : print_as_text(report);
   flush_output();
+  if (!stop) warn_if_open(cluster, {given.wish.ns});
   if (!stop) return judge_import(report, given.wish.ns);
   print_error("the copy is not finished; the same command continues with the rest");
   return stop->code;

@@ -63,6 +63,7 @@ HttpReply watch_until(Cluster& cluster, const std::set<std::string>& namespaces,
       thrown = std::current_exception();
     }
     if (thrown || seen == marker.revision) cluster.end_by(std::chrono::steady_clock::now());
+    return true;
   };
   HttpReply reply = cluster.ask(question);
   cluster.end_by(std::chrono::steady_clock::time_point::max());

@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
 #include "io/base/unicode.h"
 #include "io/config/duration.h"
@@ -19,6 +20,7 @@
 #include "io/patronusctl/base/exit_codes.h"
 #include "io/patronusctl/base/output.h"
 #include "io/patronusctl/commands.h"
+#include "io/patronusctl/consequences.h"
 #include "io/patronusctl/redis/cluster_side.h"
 #include "io/patronusctl/redis/copier.h"
 #include "io/patronusctl/redis/server_side.h"
@@ -118,6 +120,10 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
     if (report.copied == 0 && report.differences.empty()) return stop->code;
   }
   cluster.format() == Format::kJson ? print_line(report_json(report, !stop)) : print_report(report);
+  std::vector<std::string> databases;
+  for (int64_t number = 0; imports && !stop && number < limits::kRedisDatabases; ++number)
+    databases.push_back(redis_database(given.application, number));
+  warn_if_open(cluster, databases);
   if (!stop) return judge_report(report);
   print_error("the copy is not finished; the same command continues with the rest");
   return stop->code;

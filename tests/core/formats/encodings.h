@@ -241,6 +241,14 @@ inline void add_records(int version, Lines& lines) {
     add("EtcdToken", ApiToken{"name", UserRole::kOperator, {}, 10, 11, "maker", "", "cluster", {"key"}});
   }
 #endif
+#ifdef HAS_VERSION_3
+  if (version >= 3) {
+    add("HostToken",
+        ApiToken{
+            "name", UserRole::kMember, {}, 10, 11, "maker", "", "", {}, std::vector<std::string>{"host"}});
+    add("UnknownCost", SiteEndpoint{"192.0.2.1:7", "lte", SiteEndpoint::kUnknownCost});
+  }
+#endif
   lines.push_back("record StoredAuthority " +
                   hex(encode(api::StoredAuthority{"certificate", "key", "roots", "pin", 8})));
   lines.push_back("record StoredToken " + hex(encode(api::StoredToken{9, "used"})));

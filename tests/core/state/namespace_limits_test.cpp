@@ -332,5 +332,34 @@ TEST(Histories, AreTheSameOnAllNodesAfterTheUpgrade) {
   ceilings.set(nullptr);
 }
 
+TEST_P(NamespaceLimits, EvictionOfTheOldestSparesAFreshLockAndKeysWithALease) {
+  write(RaiseVersionOp{protocol::kEvictionByAge});
+  write(LeaseOp{GrantLeaseOp{LeaseId{1}, 9'000}});
+  write(BatchOp{"n", {}, {{StepKind::kPut, "leased", {}, "", 0, LeaseId{1}}}, {}});
+  for (const char* key : {"a", "c", "b", "a"}) put("n", key, kValue);
+  set("n", {.quota_bytes = 3'600, .eviction = Eviction::kOldest});
+  put("n", "lock", 1, 3'000);
+  EXPECT_EQ(put("n", "page", kValue, 3'600'000), Outcome::kOk);
+  EXPECT_EQ(keys_in("n"), (Texts{"a", "b", "leased", "lock", "page"}));
+  set("n", {.quota_bytes = 1, .eviction = Eviction::kOldest});
+  EXPECT_EQ(tidy(), 1U);
+  EXPECT_EQ(keys_in("n"), Texts{"leased"});
+}
+
+TEST_P(NamespaceLimits, TheOrderOfAgeIsBuiltAndDroppedInSteps) {
+  write(RaiseVersionOp{protocol::kEvictionByAge});
+  fill("n", 4'000);
+  for (const Eviction eviction : {Eviction::kOldest, Eviction::kNone, Eviction::kOldest}) {
+    set("n", {.eviction = eviction});
+    while (store.has_chores()) {
+      const Work before = store.meter().done();
+      store.do_chore();
+      EXPECT_LT(store.meter().done() - before, 4'000 * limits::kChangedKeyWork);
+      put("n", "999");
+    }
+    EXPECT_EQ(store.kv().space("n").by_age.size(), eviction == Eviction::kOldest ? 4'000U : 0U);
+  }
+}
+
 }  // namespace
 }  // namespace patronus::namespace_limits_test

@@ -158,5 +158,16 @@ TEST_P(NamespaceRights, WritesOfPeopleAreAuditedOnceAMinute) {
   EXPECT_EQ(audited(), (Texts{"ada a", "ada b", "bob a", "ada a"}));
 }
 
+TEST_P(NamespaceRights, AnyWriterEndsALeaseOfVersionOneUnlessItHasPrivateKeys) {
+  write(RaiseVersionOp{3});
+  write(LeaseOp{GrantLeaseOp{LeaseId{1}, 9'000}});
+  write(BatchOp{"other", {}, {{StepKind::kPut, "k", {}, "", 0, LeaseId{1}}}, {}});
+  const Authority limited = token("t", kOperator, {"own"});
+  set("other", {.is_private = true});
+  EXPECT_EQ(lease(EndLeaseOp{LeaseId{1}}, limited), Outcome::kOutOfScope);
+  set("other", {});
+  EXPECT_EQ(lease(EndLeaseOp{LeaseId{1}}, limited), Outcome::kOk);
+}
+
 }  // namespace
 }  // namespace patronus::namespace_rights_test

@@ -12,6 +12,7 @@
 #include "tests/core/state/redis_units.h"
 #include "tests/core/state/restarted_state.h"
 #include "tests/core/state/store_copies.h"
+#include "tests/core/state/tenants.h"
 
 namespace patronus::test::prepared_restore_test {
 namespace {
@@ -162,6 +163,24 @@ TEST_F(LargeRestore, InASingleEntryShowsProgressToTheWatchdogs) {
   store.meter().report_progress_to([&] { ++reports; });
   EXPECT_EQ(write(ops.back()).outcome, Outcome::kOk);
   EXPECT_GE(reports, 4);
+}
+
+using RestoredSettings = Tenants;
+INSTANTIATE_TEST_SUITE_P(Restarts, RestoredSettings, testing::Bool());
+
+TEST_P(RestoredSettings, GoOnlyToNamespacesThatHaveNone) {
+  write(RaiseVersionOp{3});
+  for (const char* ns : {"1-removed", "changed"}) {
+    set(ns, {.is_private = true});
+    put(ns, "k");
+  }
+  const std::vector<RestoreOp> ops = restore_of(store, 1);
+  write(ClearOp{"1-removed", true});
+  set("changed", {.quota_bytes = 9'000});
+  for (const RestoreOp& op : ops) EXPECT_EQ(write(op).outcome, Outcome::kOk);
+  EXPECT_EQ(keys_in("1-removed"), Texts{"k"});
+  EXPECT_TRUE(store.registry().settings("1-removed").is_private);
+  EXPECT_EQ(store.registry().settings("changed"), NamespaceSettings{.quota_bytes = 9'000});
 }
 
 }  // namespace

@@ -129,6 +129,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
     if (end == std::string::npos) return {};
     return {std::stoi(text.substr(9, 3)), text.substr(0, end + 2), text.substr(end + 4)};
   }
+  HttpServer& http_server() { return server_; }
   // More bytes from a client, such as frames of a WebSocket.
   void receive(ConnId conn, const std::string& bytes) { server_.received(conn, bytes, node.now()); }
   void disconnect(ConnId conn) {

@@ -111,5 +111,11 @@ TEST(ZoneOutlook, NamesTheZonesThatCannotBeLost) {
   EXPECT_EQ(outlook_of("abcde"), "2");
 }
 
+TEST_F(ClusterSettingsApi, ALoweredQuotaIsPutBackWithoutReportsOfMemory) {
+  EXPECT_EQ(patch(R"({"quota_bytes":"20MiB"})").status, 200);
+  EXPECT_EQ(roll_back(0).status, 200);
+  EXPECT_EQ(patch(R"({"quota_bytes":"385MiB"})").outcome(), "409 memory_unknown");
+}
+
 }  // namespace
 }  // namespace patronus::api::cluster_settings_api_test

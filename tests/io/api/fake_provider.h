@@ -6,6 +6,7 @@
 #include <openssl/evp.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -134,6 +135,7 @@ class FakeProvider {
   Json person = parsed_json(
       R"({"sub":"1","email":"Ann@example.org","email_verified":true,"name":"Ann","groups":["staff"]})");
   Json userinfo = parsed_json(R"({"sub":"1"})");
+  std::optional<WebAnswer> userinfo_answer;  // instead
   ProviderKey signer{"first", false};
   std::vector<ProviderKey> published{signer};
   std::string algorithm;  // in the header; empty: the right one
@@ -145,7 +147,8 @@ class FakeProvider {
     requests.push_back(request);
     if (is_down) return {.error = "Could not connect"};
     if (request.url.ends_with("/openid-configuration")) return {0, 200, metadata.serialize()};
-    if (request.url.ends_with("/me")) return {0, 200, userinfo.serialize()};
+    if (request.url.ends_with("/me"))
+      return userinfo_answer.value_or(WebAnswer{0, 200, userinfo.serialize()});
     if (request.url.ends_with("/token")) return redeem(request);
     if (!request.url.ends_with("/keys"))
       return {0, 303, "", parameter_in(request.url, "redirect_uri") + "?error=login_required"};

@@ -158,7 +158,7 @@ TEST_F(ImportsApi, ExportedCellsAreNoFormulasAndComeBackUnchanged) {
     const std::string site =
         R"({"name":")" + name + R"(","tags":["-x"],"endpoints":[{"address":"-h:1","interface_type":"-"}]})";
     ASSERT_EQ(api_.ask("POST /api/v1/sites", site).status, 201);
-    EXPECT_NE(exported("sites").find("\n" + cell + ",'-h:1,'-,0,'-x,,\r\n"), std::string::npos) << name;
+    EXPECT_NE(exported("sites").find("\n" + cell + ",'-h:1,'-,,'-x,,\r\n"), std::string::npos) << name;
   }
   for (const char* format : {"csv", "json"})
     EXPECT_EQ(import("sites/import", exported("sites", format)), "0 0 10");

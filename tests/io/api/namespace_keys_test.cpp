@@ -72,6 +72,14 @@ TEST_F(NamespaceKeys, AGrantCountsThatTheNodeLearnsOfWhileItCatchesUp) {
   EXPECT_EQ(api_.answer(without_body).outcome(), "404 key_not_found");
 }
 
+TEST_F(NamespaceKeys, SoDoesAGrantForTheNamespaceOfALock) {
+  ASSERT_EQ(api_.ask("PUT /api/v1/namespaces/own", R"({"grants":[{"user":"m","access":"write"}]})").status,
+            201);
+  const ConnId conn = api_.send("DELETE /api/v1/state/own/k?lock=app/job&fencing_token=1", "", member_);
+  grant(Action::kRead);
+  EXPECT_EQ(api_.answer(conn).outcome(), "412 lock_not_held");
+}
+
 TEST(NamespaceRights, ANodeAtTheFirstVersionCatchesUpBeforeItRefuses) {
   test::ApiNode api({}, true, protocol::kOldest);
   api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "password", false});

@@ -320,5 +320,82 @@ TEST_F(Sso, TheTestNamesWhatIsWrong) {
   EXPECT_NE(failed_checks().find("has no key"), std::string::npos);
 }
 
+TEST_F(Sso, NoOtherLetterPassesForOneOfTheDomain) {
+  EXPECT_EQ(set(R"({"domains":["initek.example\u00a0"]})").status, 200);
+  for (const std::string domain :
+       {"\u0130nitek.example", "I\u0307nitek.example", "inite\u212A.example", "initek.example\u00A0"}) {
+    tell(R"({"groups":[],"email":"a@)" + domain + "\"}");
+    EXPECT_EQ(idp_.log_in().outcome(), "403 not_admitted") << domain;
+  }
+  tell(R"({"email":"a@INITEK.example"})");
+  EXPECT_EQ(role(), "member");
+}
+
+TEST_F(Sso, UserinfoVouchesForItsOwnAddressAndMayObject) {
+  const auto verified = [](const std::string& own, const std::string& more) {
+    oidc::Claims claims = parsed_json(R"({"sub":"1",)" + own + "}");
+    EXPECT_TRUE(oidc::add_userinfo(claims, parsed_json(R"({"sub":"1",)" + more + "}")));
+    return claims.get("email_verified").to_str();
+  };
+  EXPECT_EQ(verified(R"("email":"a@b","email_verified":null)", R"("email":"a@b","email_verified":false)"),
+            "false");
+  EXPECT_EQ(verified(R"("email":"a@b")", R"("email":"A@b","email_verified":false)"), "false");
+  EXPECT_EQ(verified(R"("email":"a@b","email_verified":true)", R"("email_verified":false)"), "false");
+  EXPECT_EQ(verified(R"("email":"a@b","email_verified":false)", R"("email":"a@b","email_verified":true)"),
+            "false");
+  EXPECT_EQ(verified(R"("email":"a@b")", R"("email":"A@b","email_verified":true)"), "true");
+  EXPECT_EQ(verified(R"("email":"a@b")", R"("email":"c@b","email_verified":true)"), "null");
+  EXPECT_EQ(verified(R"("email_verified":true)", R"("email":"c@b")"), "null");
+}
+
+TEST_F(Sso, ALoginWhoseAddressIsTakenEndsTheEarlierSessions) {
+  tell(R"({"groups":["it"]})");
+  EXPECT_EQ(role(), "admin");
+  tell(R"({"groups":["staff"],"email":"u@example.org"})");
+  EXPECT_EQ(idp_.log_in().outcome(), "403 not_admitted");
+  EXPECT_TRUE(accounts().sessions_of(ann()).empty());
+}
+
+TEST_F(Sso, UsersLeaveAGroupThatIsNoLongerCopied) {
+  const auto size_of = [&](const char* group) {
+    return (*api_.node).store().registry().group(group)->users.size();
+  };
+  EXPECT_EQ(api_.ask("POST /api/v1/groups", R"({"name":"a","users":["u"]})").status, 201);
+  EXPECT_EQ(set(R"({"copied_groups":["staff=a","staff=b"]})").status, 200);
+  EXPECT_EQ(role(), "viewer");
+  EXPECT_EQ(set(R"({"copied_groups":["staff=b"]})").status, 200);
+  EXPECT_EQ(size_of("a"), 1U) << "the local user stays";
+  EXPECT_EQ(size_of("b"), 1U);
+  EXPECT_EQ(api_.ask("DELETE /api/v1/auth/sso").status, 204);
+  EXPECT_EQ(size_of("b"), 0U);
+}
+
+TEST_F(Sso, ACompleteTokenNeedsNoUserinfo) {
+  idp_.userinfo_answer = WebAnswer{0, 401, ""};
+  EXPECT_EQ(set(R"({"email_claim":"upn"})").status, 200);
+  tell(R"({"email":null,"email_verified":null,"upn":"Ann@corp.example"})");
+  ASSERT_EQ(role(), "viewer");
+  EXPECT_EQ(accounts().user(ann())->email, "ann@corp.example");
+  tell(R"({"groups":null})");
+  EXPECT_EQ(idp_.log_in().outcome(), "409 provider_failed");
+}
+
+TEST_F(Sso, UserinfoMayBeSignedAndHaveRolesAsKeys) {
+  tell(R"({"groups":null})");
+  const Json claims = parsed_json(R"({"sub":"1","groups":{"staff":{"7":"example.org"},"it":false}})");
+  idp_.userinfo_answer = WebAnswer{0, 200, idp_.signer.sign(claims)};
+  EXPECT_EQ(role(), "viewer");
+  for (const std::string& wrong :
+       {idp_.signer.sign(with(claims, {{"aud", "other"}})), ProviderKey("first", false).sign(claims)}) {
+    idp_.userinfo_answer->body = wrong;
+    EXPECT_EQ(idp_.log_in().outcome(), "401 login_failed");
+  }
+}
+
+TEST_F(Sso, AProviderThatNamesItselfInAnswersAlwaysDoes) {
+  idp_.metadata = with(idp_.metadata, {{"authorization_response_iss_parameter_supported", true}});
+  EXPECT_EQ(role(), "the answer lacks iss, which this provider always sends");
+}
+
 }  // namespace
 }  // namespace patronus::api::provider_test

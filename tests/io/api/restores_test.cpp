@@ -148,7 +148,8 @@ TEST_F(Restores, ADryRunComparesTheSnapshotWithTheStateAndWritesNothing) {
   const int64_t age_ms = (*api_.node).cluster_stamp(now_).wall_ms - intact().content->wall_ms;
   EXPECT_EQ(plan, parsed_json(R"({"id":"70-0123456789abcdef","dry_run":true,"same_cluster":true,"revision":70,
       "keys":41,"sites":42,"policies":43,"keys_left_out":0,"left_out":[],"taken_at":"2020-09-13T12:26:40.123Z",
-      "keys_now":2,"sites_now":1,"policies_now":0,"replaces_tables":true,"sessions_end":2,"age_ms":)" +
+      "keys_now":2,"sites_now":1,"policies_now":0,"replaces_tables":true,"restores_settings":true,
+      "sessions_end":2,"age_ms":)" +
                               std::to_string(age_ms) + R"(,"cluster_id":")" + test::LoneNode::kCluster.hex() +
                               "\"}"));
   EXPECT_EQ(ask(R"(,"dry_run":true,"keep_sessions":true)").text("sessions_end"), "0");

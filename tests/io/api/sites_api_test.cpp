@@ -43,8 +43,8 @@ TEST_F(SitesApi, ASiteKeepsExtremeValuesAndIsFoundByItsName) {
   name.resize(limits::kTableNameBytesMax, 'n');
   const std::string longest = std::string(limits::kEndpointAddressBytesMax - 6, 'a') + ":65535";
   const picojson::value endpoints = parsed_json(R"([
-      {"address":"[2001:db8::1]:1","interface_type":"m.p-l_S","cost_per_gb":1.999999},
-      {"interface_type":"a-type-that-has-32-characters...","cost_per_gb":1000000,"address":")" +
+      {"address":"[2001:db8::1]:1","interface_type":"m.p-l_S","cost_per_gb":1.999999,"cost_unknown":false},
+      {"interface_type":"a-type-that-has-32-characters...","cost_per_gb":1000000,"cost_unknown":false,"address":")" +
                                                 longest + "\"}]");
   for (const char* generation : {"1000000000", "null"}) {
     const std::string body = R"({"name":)" + picojson::value(name).serialize() + R"(,"endpoints":)" +
@@ -105,7 +105,7 @@ TEST_F(SitesApi, ARestoreThatOnlyDeletesOrOnlyAddsChangesTheVersionOfTheTables) 
   (void)create_site("west");
   const std::string with_three = test::snapshot_of(store);
   for (const auto& [snapshot, sites] : {std::pair{with_two, 2U}, {with_three, 3U}}) {
-    RestoreSource source(true, 1'000);
+    RestoreSource source(true, 1'000, {.version = store.version()});
     ASSERT_FALSE(source.feed(snapshot) || source.finish());
     const SnapshotContent file = source.content();
     const std::string id = "r" + std::to_string(sites);
@@ -118,6 +118,86 @@ TEST_F(SitesApi, ARestoreThatOnlyDeletesOrOnlyAddsChangesTheVersionOfTheTables) 
     EXPECT_EQ(store.tables().sites().size(), sites);
     EXPECT_NE(store.tables().version(), version);
   }
+}
+
+TEST_F(SitesApi, AnUnknownCostIsNotZero) {
+  const auto cost_after = [&](const std::string& more) {
+    const ApiAnswer answer =
+        api_.ask("PUT /api/v1/sites/" + north_,
+                 R"({"name":"north","endpoints":[{"address":"h:1","interface_type":"lte")" + more + "}]}");
+    if (answer.status != 200) return answer.body;
+    const picojson::value line = answer.json().get("endpoints").get(0);
+    return line.get("cost_per_gb").to_str() + (line.get("cost_unknown").evaluate_as_boolean() ? "?" : "");
+  };
+  EXPECT_EQ(cost_after(""), "0?");
+  EXPECT_EQ(cost_after(R"(,"cost_per_gb":2,"cost_unknown":true)"), "2");
+  EXPECT_EQ(cost_after(R"(,"cost_per_gb":0)"), "0");
+  EXPECT_EQ(cost_after(""), "0") << "a program that has always left it out changes nothing";
+  EXPECT_EQ(cost_after(R"(,"cost_per_gb":null)"), "0?");
+  for (const std::string format : {"csv", "json"})
+    EXPECT_EQ(
+        api_.ask("POST /api/v1/sites/import", api_.ask("GET /api/v1/sites/export?format=" + format).body)
+            .text("unchanged"),
+        "2");
+}
+
+TEST_F(SitesApi, ALineOfUnknownCostIsTheLastChoice) {
+  EXPECT_EQ(
+      api_.ask("POST /api/v1/sites/import",
+               "name,address,interface_type,cost_per_gb\nnorth,h:1,satellite,\nnorth,h:2,fiber,1000000\n")
+          .status,
+      200);
+  const std::string id = write_policy("POST /api/v1/policies", R"(,"prefer":"cost")").text("id");
+  const Tables& tables = (*api_.node).store().tables();
+  VerdictsOp all;
+  for (const auto& [key, state] : tables.paths()) all.paths.push_back({key, PathStatus::kUp, 1, 1, 0, 99});
+  EXPECT_TRUE(api_.node.write(TableOp{all}));
+  EXPECT_EQ(tables.selection(id)->path.value().source_endpoint, "h:2");
+}
+
+TEST_F(SitesApi, PreviewsAndAuditRecordsHaveOldAndNewValues) {
+  const auto audited = [&] {
+    return api_.ask("GET /api/v1/audit?limit=1").json().get("items").get(0).get("detail").to_str();
+  };
+  const std::string id = write_policy("POST /api/v1/policies", R"(,"max_latency_ms":12.5)").text("id");
+  const std::string file =
+      "name,address,interface_type,cost_per_gb\neast,e:1,lte,1\nnorth,h:2,lte,0.25\nnorth,h:3,dsl,3\n";
+  const std::string text =
+      "removes the line h:1 (lte, cost unknown); policies that lose a path: p; the line h:2 from (lte, cost "
+      "unknown) to (lte, cost 0.25); adds the line h:3 (dsl, cost 3)";
+  const ApiAnswer preview = api_.ask("POST /api/v1/sites/import?dry_run=1", file);
+  EXPECT_EQ(preview.text("removals"), "1");
+  EXPECT_EQ(preview.json().get("changes").get(0).get("text").to_str(), text);
+  EXPECT_EQ(api_.ask("POST /api/v1/sites/import", file).status, 200);
+  EXPECT_EQ(audited(), "1 created, 1 changed: north: " + text);
+  EXPECT_EQ(write_policy("PUT /api/v1/policies/" + id).status, 200);
+  EXPECT_EQ(audited(), "p: max_latency_ms from 12.5 to none");
+}
+
+TEST_F(SitesApi, ANewAddressThatWouldBeMisreadIsRefused) {
+  const auto site_at = [](const std::string& host) {
+    return R"({"name":"old","endpoints":[{"address":")" + host + R"(:7","interface_type":"lte"}]})";
+  };
+  for (const std::string host : {"127.0.0.010", "127.8", "0x7f.0.0.8"}) {
+    EXPECT_NE(api_.ask("POST /api/v1/sites", site_at(host)).body.find("is read as 127.0.0.8"),
+              std::string::npos);
+    EXPECT_EQ(
+        api_.ask("POST /api/v1/sites/import", "name,address,interface_type\na," + host + ":7,lte\n").status,
+        422);
+  }
+  EXPECT_TRUE(api_.node.write(TableOp{PutSiteOp{"old", true, {"old", {{"10.0.0.01:7", "lte", 0}}, 1}, {}}}));
+  EXPECT_EQ(api_.ask("PUT /api/v1/sites/old", site_at("10.0.0.01")).status, 200);
+}
+
+TEST_F(SitesApi, APastedSpaceMakesNoSecondSiteOrUser) {
+  EXPECT_EQ(api_.ask("POST /api/v1/sites", R"({"name":"north\u00a0","endpoints":[]})").outcome(),
+            "409 name_taken");
+  for (const std::string email : {"u@example.org\u00A0", "\u202Fu@example.org", "u\u200B@example.org"})
+    EXPECT_EQ(
+        api_.ask("POST /api/v1/users",
+                 R"({"name":"U","role":"viewer","password":"seven grey herons","email":")" + email + "\"}")
+            .outcome(),
+        "409 email_taken");
 }
 
 }  // namespace

@@ -200,5 +200,14 @@ TEST_F(SocketsTest, EndWithTheirSession) {
   EXPECT_TRUE(has(text, "\x03\xf0the session or token has ended")) << testing::PrintToString(text);
 }
 
+TEST_F(SocketsTest, NoEventFollowsTheEndOfTheSession) {
+  const ConnId conn = open("events");
+  api_.write(EndSessionsOp{"u", "s", ""});
+  api_.write(CreateUserOp{"v", "secret@example.org", "V", UserRole::kViewer, "password", false});
+  const std::string text = messages(conn);
+  EXPECT_FALSE(has(text, "secret@example.org"));
+  EXPECT_TRUE(has(text, "the session or token has ended"));
+}
+
 }  // namespace
 }  // namespace patronus::api::sockets_test

@@ -93,10 +93,12 @@ TEST_F(WatchDelivery, AnIdleWatchGetsProgressEvents) {
   EXPECT_EQ(count(pass(2 * limits::kWatchProgressInterval + 500ms), progress(revision)), 2U);
 }
 
-TEST_F(WatchDelivery, ANodeThatDrainsEndsTheResponse) {
+TEST_F(WatchDelivery, ANodeThatDrainsSaysWhereToGoOnAndEndsTheResponse) {
   (void)watch();
+  const std::string revision = put("a");
+  (void)api_.output(conn_);
   api_.dispatcher().set_draining(true);
-  EXPECT_EQ(api_.output(conn_), "0\r\n\r\n");
+  EXPECT_TRUE(api_.output(conn_).ends_with(progress(revision) + "\r\n0\r\n\r\n"));
 }
 
 }  // namespace

@@ -21,6 +21,14 @@ std::string fault_of(const std::string& text) {
   return std::holds_alternative<std::string>(parsed) ? std::get<std::string>(parsed) : "";
 }
 
+TEST(BackupTarget, HasADollarSignOnlyIfItIsEncoded) {
+  const std::vector<Target> targets = targets_of("file:///a%24b/backup");
+  ASSERT_EQ(targets.size(), 1U);
+  EXPECT_EQ(targets[0].path, "/a$b/backup");
+  EXPECT_EQ(targets_of(targets[0].url()), targets);
+  EXPECT_NE(fault_of("file:///$HOME/backup").find("%24"), std::string::npos);
+}
+
 TEST(BackupTarget, OfEachKind) {
   const std::vector<Target> targets = targets_of(
       "file:///var/backups/a%20b, s3://bucket/some/prefix/?region=eu-central-1\n"

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -70,6 +71,11 @@ TEST(Values, Paths) {
   for (const char* text : {"~/data", "$HOME/data", "${HOME}/data"})
     EXPECT_EQ(parse_path(text).path, "/home/someone/data") << text;
   EXPECT_NE(parse_path("$OTHER/data").error, "");
+  std::string odd = ::testing::TempDir() + "patronus-a$b-XXXXXX";
+  EXPECT_NE(parse_path(odd + "/data").error, "");
+  ASSERT_NE(::mkdtemp(odd.data()), nullptr);
+  EXPECT_EQ(parse_path(odd + "/data").path, odd + "/data");
+  std::filesystem::remove(odd);
 }
 
 TEST(Values, InSettings) {

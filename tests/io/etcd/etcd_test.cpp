@@ -112,6 +112,12 @@ TEST_F(Etcd, ReadsWhatEtcdsGatewayReads) {
     ask("kv/range", body, 400);
 }
 
+TEST_F(Etcd, ComparesWithNegativeNumbers) {
+  EXPECT_EQ(ask("kv/txn", R"({"compare":[{"key":"YQ==","version":-1}]})"), "{}");
+  EXPECT_EQ(ask("kv/txn", R"({"compare":[{"key":"YQ==","result":"GREATER","version":-1}]})"),
+            R"({"succeeded":true})");
+}
+
 TEST_F(Etcd, WrongRequestsAreRefusedAndChangeNothing) {
   const std::string put = R"({"request_put":{"key":"YQ=="}})";
   std::string many = put;
@@ -136,7 +142,6 @@ TEST_F(Etcd, WrongRequestsAreRefusedAndChangeNothing) {
       {"kv/txn", R"({"failure":[)" + put + R"(,{"request_txn":{"success":[)" + put + "]}}]}",
        "duplicate key"},
       {"kv/txn", R"({"success":[{"request_delete_range":{"key":"YQ=="}},)" + put + "]}", "duplicate key"},
-      {"kv/txn", R"({"compare":[{"key":"YQ==","version":-1}]})", "negative"},
       {"kv/compaction", R"({"revision":99999999})", "future revision"},
       {"lease/grant", R"({"TTL":9000000001})", "too large lease TTL"},
       {"watch", "{}", "create_request"},
@@ -373,7 +378,7 @@ TEST_F(Etcd, ProgramsUseTheirTokens) {
     EXPECT_EQ(api_.ask("POST /v3/" + operation, "{}", "Authorization: " + other + "\r\n").status, 403)
         << operation;
   }
-  EXPECT_EQ(api_.ask("GET /version").text("etcdserver"), "3.5.13");
+  EXPECT_EQ(api_.ask("GET /version").text("etcdserver"), "3.5.24");
 }
 
 }  // namespace

@@ -20,7 +20,8 @@ namespace patronus::test {
 class GrpcNode : public ::testing::Test {
  protected:
   struct Peer {
-    Peer(ConnId id, uint32_t window) : conn(id), client("a", false, window) {}
+    // With the authority that Go's client 3.5.0 sends.
+    Peer(ConnId id, uint32_t window) : conn(id), client("#initially=[a:1;b:1]", false, window) {}
     ConnId conn;
     grpc::Client client;
     bool reads = true;
@@ -29,7 +30,8 @@ class GrpcNode : public ::testing::Test {
 
   explicit GrpcNode(const ClientLimits& clients = {})
       : api({}, true, protocol::kNewest, clients),
-        server(api.services().gateway, api.services().ports, api.table(), api.dispatcher()) {}
+        server(api.services().gateway, api.services().ports, api.table(), api.dispatcher(),
+               api.http_server()) {}
 
   Peer& connect(const Remote& remote = {"192.0.2.7"}, uint32_t window = INT32_MAX) {
     Peer& peer = peers_.emplace_back(1'000'000 + peers_.size(), window);

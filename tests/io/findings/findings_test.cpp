@@ -100,9 +100,9 @@ TEST(Findings, NameTheCommandThatMakesExposedNamespacesPrivate) {
   const auto with = [](const std::string& names) {
     return find({node("n1", kThree, R"(,"exposed_namespaces":)" + names)});
   };
-  EXPECT_TRUE(finds(with(R"(["etcd","redis-1"])"), Severity::kWarning, "namespaces etcd, redis-1",
+  EXPECT_TRUE(finds(with(R"(["etcd","redis-1"])"), Severity::kOk, "namespaces etcd, redis-1",
                     ": patronusctl namespace set etcd redis-1 --private"));
-  EXPECT_TRUE(finds(with(R"(["-x"])"), Severity::kWarning, "namespace -x", "set --private -- -x"));
+  EXPECT_TRUE(finds(with(R"(["-x"])"), Severity::kOk, "namespace -x", "set --private -- -x"));
 }
 
 TEST(Findings, OfferAHigherQuotaToANamespaceThatFillsUp) {
@@ -169,7 +169,7 @@ TEST(Findings, WarnsOfFileSystems) {
   EXPECT_TRUE(found(EXT4_SUPER_MAGIC).empty());
   EXPECT_TRUE(finds(found(BTRFS_SUPER_MAGIC), Severity::kOk, "is on btrfs: if that disk gets full", "ext4"));
   EXPECT_TRUE(
-      finds(found(NFS_SUPER_MAGIC), Severity::kWarning, "is on nfs, which is not supported", "local disk"));
+      finds(found(NFS_SUPER_MAGIC), Severity::kOk, "is on nfs, which is not supported", "local disk"));
 }
 
 TEST(Findings, NamesANodeWhoseClockIsWrong) {
@@ -367,6 +367,23 @@ TEST(Findings, CountWholeDaysUntilTheFirstExpiry) {
   EXPECT_EQ(days_until_first(ends, 2 * kDay), 3);
   EXPECT_EQ(days_until_first(ends, 2 * kDay + 1), 2);
   EXPECT_EQ(days_until_first({}, 0), std::nullopt);
+}
+
+TEST(Findings, TakeNoMissingNumberForZero) {
+  EXPECT_TRUE(
+      find({node("n1", kThree, R"(,"state_bytes":5,"namespaces_near_quota":[{"name":"a","bytes":5}])")})
+          .empty());
+  EXPECT_TRUE(finds(find({node("n1", kThree, R"(,"exports":[{"lags":true}])")}), Severity::kWarning,
+                    "an unknown time", ""));
+  EXPECT_EQ(days_until_first({1'000}, 1'001), -1);
+}
+
+TEST(Findings, AdviseOnWhatApplicationsShare) {
+  Examined one = node("n1", kThree, R"(,"overlapping_names":["a-1 is also"],"tokens_without_hosts":["bot"])");
+  one.report = parsed(R"({"scripts_unconfined":true})");
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "a-1 is also", "another name"));
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "the token bot passes", "--host"));
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "seccomp", "redis_scripts off"));
 }
 
 }  // namespace

@@ -25,7 +25,9 @@ class RedisClients : public RedisFixture {
 
 TEST_F(RedisClients, SetUpTheirConnection) {
   connect(2);
-  EXPECT_TRUE(say("HELLO 2", 2).starts_with("-NOAUTH "));
+  EXPECT_TRUE(say("HELLO 3", 2).starts_with("%7\r\n"));
+  EXPECT_EQ(say("CLIENT SETINFO lib-name x", 2), kOk);
+  for (const char* command : {"CLIENT LIST", "GET k"}) EXPECT_TRUE(say(command, 2).starts_with("-NOAUTH "));
   expect_replies(
       {{"HELLO 2 AUTH app " + secret_ + " SETNAME shop", "*14\r\n" + text("server") + text("redis")},
        {"CLIENT GETNAME", text("shop")},
@@ -34,9 +36,10 @@ TEST_F(RedisClients, SetUpTheirConnection) {
        {"CLIENT SETINFO lib-name x", kOk},
        {"CLIENT ID", number(1)},
        {"SELECT 15", kOk},
-       {"CLIENT INFO", text("id=1 name=cart db=15 user=app resp=2\n")},
        {"ping x", text("x")},
        {R"(ECHO "a\x41\n")", text("aA\n")}});
+  for (const char* field : {"\nid=1 addr=192.0.2.7:0 ", " name=cart ", " db=15 ", " user=app ", " resp=2"})
+    EXPECT_NE(say("CLIENT INFO").find(field), std::string::npos) << field;
 }
 
 TEST_F(RedisClients, AskAboutTheServer) {

@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <map>
+#include <set>
 #include <string>
 
 #include "tests/io/redis/redis_fixture.h"
@@ -114,6 +116,21 @@ TEST_F(RedisVersionOne, StringsWorkAndTheRestWaitsForTheUpgrade) {
   for (const std::string& command :
        {std::string("HSET h f v"), std::string("SUBSCRIBE c"), std::string("BLPOP q 1"), kDoubles})
     EXPECT_EQ(say(command), error(std::string(kNeedsUpgrade))) << command;
+}
+
+TEST_F(RedisScripts, NoProcessServesTwoApplications) {
+  std::map<uint64_t, std::set<ConnId>> served;
+  ConnId conn = 0;
+  node_.on_effect = [&, pass_on = node_.on_effect](const Effect& effect) {
+    if (const auto* tell = std::get_if<TellScripts>(&effect)) served[tell->process].insert(conn);
+    pass_on(effect);
+  };
+  for (conn = 10; conn < 12 + limits::kScriptProcessesMax; ++conn) {
+    log_in(conn, make_token("app", UserRole::kOperator, {}, "own" + std::to_string(conn)));
+    for (int i = 0; i < 2; ++i) EXPECT_EQ(say("EVAL \"return 1\" 0", conn), number(1));
+  }
+  EXPECT_EQ(served.size(), limits::kScriptProcessesMax + 2);
+  for (const auto& [process, clients] : served) EXPECT_EQ(clients.size(), 1U);
 }
 
 }  // namespace

@@ -21,6 +21,7 @@ using RedisServer = RedisFixture;
 
 // What its clients write would wait in its memory until the disk answers again.
 TEST_F(RedisServer, ANodeThatIsCutOffTakesNoWrites) {
+  EXPECT_EQ(say("GET k"), kNil);
   Now later = node_.now();
   later.mono = later.mono + std::chrono::hours(1);
   server_.received(kConn, "SET k 1\r\n", later);
@@ -342,6 +343,7 @@ TEST_F(RedisServer, WhatIsUnknownIsNamed) {
 }
 
 TEST_F(RedisServer, FailuresSayWhatHappened) {
+  EXPECT_EQ(say("GET k"), kNil);
   failure_ = WriteResult{};
   failure_->outcome = Outcome::kMaybeApplied;
   failure_->maybe_applied = true;
@@ -354,6 +356,7 @@ TEST_F(RedisServer, FailuresSayWhatHappened) {
 
 // Clients such as go-redis repeat the whole pipeline if its first command is refused with such an error.
 TEST_F(RedisServer, APipelineIsRefusedToItsEnd) {
+  EXPECT_EQ(say("GET k"), kNil);
   failure_ = WriteResult{};
   failure_->outcome = Outcome::kNoLeader;
   const size_t before = core_requests_;

@@ -195,5 +195,45 @@ TEST_F(RedisWaits, ClientsOfASentinelNeedNoLogin) {
   EXPECT_EQ(heard(4), "");
 }
 
+TEST_F(RedisWaits, ClientsOfASentinelIntroduceThemselvesFirst) {
+  connect(4);
+  EXPECT_TRUE(say("HELLO 3", 4).starts_with("%7\r\n"));
+  EXPECT_EQ(say("CLIENT SETINFO LIB-NAME redis-py\r\nCLIENT SETNAME a", 4), kOk + kOk);
+  EXPECT_TRUE(say("CLIENT MAINT_NOTIFICATIONS ON", 4).starts_with("-ERR "));
+  EXPECT_TRUE(say("PSUBSCRIBE switch-master [-+]sdown", 4).starts_with(">3\r\n"));
+  for (const char* command : {"GET k", "CLIENT LIST", "INFO"})
+    EXPECT_TRUE(say(command, 4).starts_with("-NOAUTH "));
+}
+
+TEST_F(RedisWaits, WorkersAndNewConnectionsSeeAnOutageAsWithRedis) {
+  EXPECT_EQ(say("GET k"), kNil);
+  failure_ = refused(Outcome::kNoLeader);
+  EXPECT_TRUE(say("XREAD STREAMS s 0").starts_with("-CLUSTERDOWN "));
+  EXPECT_EQ(say("BRPOP jobs 1"), "");
+  for (const ConnId conn : {4U, 5U, 6U}) log_in(conn);
+  EXPECT_TRUE(say("SADD k v", 4).starts_with("-LOADING "));
+  EXPECT_EQ(say("XREAD BLOCK 0 STREAMS s $", 4), "");
+  failure_->maybe_applied = true;
+  EXPECT_EQ(say("SADD k v", 5), "");
+  EXPECT_EQ(closed_, (std::vector<ConnId>{kConn, 4, 5}));
+  Now later = node_.now();
+  later.mono = later.mono + std::chrono::hours(1);
+  server_.received(6, "PING\r\nINFO persistence\r\n", later);
+  server_.flush(later);
+  EXPECT_TRUE(output_[6].starts_with("-LOADING ") && output_[6].ends_with("loading:1\r\n\r\n")) << output_[6];
+}
+
+TEST_F(RedisWaits, TheListOfClientsHasTheFieldsOfRedis) {
+  log_in(4);
+  EXPECT_EQ(say("CLIENT SETNAME worker\r\nBLPOP jobs 0", 4), kOk);
+  pass(std::chrono::seconds(2));
+  const std::string line = say("CLIENT LIST ID 4");
+  for (const char* part :
+       {"id=4 addr=192.0.2.7:", " name=worker age=2 idle=2 flags=b db=0 sub=0 psub=0 ssub=0 multi=-1 ",
+        " cmd=blpop user=app "})
+    EXPECT_NE(line.find(part), std::string::npos) << line;
+  EXPECT_EQ(say("CLIENT LIST TYPE pubsub"), text(""));
+}
+
 }  // namespace
 }  // namespace patronus::redis::redis_waits_test

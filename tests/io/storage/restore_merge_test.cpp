@@ -12,6 +12,7 @@
 #include "io/storage/limits.h"
 #include "io/storage/restore.h"
 #include "tests/core/state/feeder.h"
+#include "tests/core/state/restarted_state.h"
 #include "tests/core/state/table_life.h"
 
 namespace patronus::restore_merge_test {
@@ -194,6 +195,19 @@ TEST_F(MergingStates, CreatesADataDirectory) {
       << "no watch may resume from before the restore";
   EXPECT_EQ(data.state.store.tables().hash(), store.tables().hash());
   fs::remove_all(place);
+}
+
+TEST(RestoreMerge, KeysOfARemovedNamespaceReturnWithItsSettings) {
+  test::RestartedState state;
+  state.write(RaiseVersionOp{2});
+  state.write(BatchOp{std::string(kSettingsNamespace),
+                      {},
+                      {{StepKind::kPut, "n", Blob(serialized(NamespaceSettings{.is_private = true})), ""}},
+                      {}});
+  StateContent snapshot = transfer_copy_of(state.store);
+  state.write(ClearOp{"n", true});
+  const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
+  EXPECT_TRUE(build(std::get<StateContent>(merged)).registry().settings("n").is_private);
 }
 
 }  // namespace
