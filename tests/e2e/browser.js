@@ -57,11 +57,11 @@ async function ask_before(page, faults, patterns, url) {
   await session.send("Fetch.enable", { patterns: [...steps, { resourceType: "Document", requestStage: "Response" }] });
 }
 
-async function add_authenticator(page) {
+async function add_authenticator(page, other) {
   const session = await page.context().newCDPSession(page);
   await session.send("WebAuthn.enable");
   const options = { protocol: "ctap2", transport: "internal", hasResidentKey: true, hasUserVerification: true, isUserVerified: true };
-  await session.send("WebAuthn.addVirtualAuthenticator", { options });
+  await session.send("WebAuthn.addVirtualAuthenticator", { options: other ?? options });
 }
 
 async function answer({ id, method, args }) {
@@ -71,7 +71,7 @@ async function answer({ id, method, args }) {
   if (method === "longest_task") return longest_task(page, ...args);
   if (method === "hold_requests_except") return page.route(url => !new RegExp(args[0]).test(url.pathname), () => {});
   if (method === "ask_before") return ask_before(page, faults, ...args);
-  if (method === "add_authenticator") return add_authenticator(page);
+  if (method === "add_authenticator") return add_authenticator(page, ...args);
   if (method === "press") return page.keyboard.press(...args);
   if (method === "close") return page.context().close();
   return page[method](...args);

@@ -140,11 +140,24 @@ class CompanyLogin(CompanyCase):
         again.wait_text("Ann Åberg")
         self.finish(13, ann, bob, again)
 
-    def invited(self) -> Page:
+    def test_other_algorithms_and_another_account(self) -> None:
+        self.name_hosts()
+        self.set_provider("--name", "Corp", "--viewer-group", "staff", "--provider-ca", str(self.authority.certificate))
+        page = self.open(self.dashboard, kills=False)
+        for algorithm in ("PS256", "ES384", "EdDSA"):
+            provider = self.start_provider(algorithm)
+            go_through_provider(page, "ann").wait_text("Ann Åberg")
+            page.click("button:text-is('Log out')")
+            page.click("button:text-is('Choose another account there')")
+            page.call("fill", "[name=who]", "bob")
+            page.call("goto", self.dashboard)
+            provider.kill()
+
+    def invited(self, kills: bool = True) -> Page:
         """An operator who has chosen a password, and must add a factor."""
         self.name_hosts()
         self.ctl("config", "set", "second_factor_roles", "operator")
-        page = self.open(self.ctl("user", "invite", USER, "--role", "operator").splitlines()[0])
+        page = self.open(self.ctl("user", "invite", USER, "--role", "operator").splitlines()[0], kills)
         page.wait_text("Choose your password")
         page.fill({"password": PASSWORD})
         page.click("form button.main")
@@ -196,6 +209,18 @@ class CompanyLogin(CompanyCase):
         self.ctl("user", "reset-factors", USER)
         self.assertIn("your role needs a second factor", self.ctl("login", "--email", USER, user="cy"))
         self.finish(21, page, second)
+
+    def test_a_security_key_that_stores_nothing(self) -> None:
+        page = self.invited(kills=False)
+        page.call("add_authenticator", {"protocol": "u2f", "transport": "usb"})
+        page.click("button:text-is('Add passkey'):not([aria-disabled])")
+        page.fill({"name": "key"})
+        page.click("dialog button.main")
+        self.take_recovery_codes(page)
+        page.click("button:text-is('Log out')")
+        type_password(page)
+        page.click("button:text-is('Use a passkey')")
+        page.wait_text("Writes work")
 
     def test_passkey(self) -> None:
         page = self.invited()

@@ -81,6 +81,21 @@ class Data(OneNodeCase):
         page.wait_text("Changed at revision")
         self.assertEqual(node.get("app", "config").body, b'{"a":0,"b":2,"c":4}')
 
+    def test_a_quota_that_deletes_keys_is_confirmed(self) -> None:
+        page = self.page
+        self.assert_status(self.node.put("cache", "k", b"x" * 1000), 201)
+        go(page, "state/cache", "1 key")
+        page.click("text=Settings and grants")
+        page.click("main button:text-is('Change')")
+        page.fill({"quota_bytes": "256"})
+        page.call("selectOption", "[name=eviction]", "oldest")
+        page.click("dialog button.main")
+        page.wait_text("This will delete keys of cache", "fit into 256 B", selector="dialog")
+        self.assert_status(self.node.get("cache", "k"), 200)
+        page.click("dialog button.main")
+        page.wait_text("0 keys")
+        page.click("text=Settings and grants")
+
     def test_settings_and_grants_of_a_namespace(self) -> None:
         page = self.page
         go(page, "state/shop", "0 keys")

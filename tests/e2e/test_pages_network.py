@@ -16,6 +16,13 @@ SLIDER = ".plot [role=slider]"
 PLACES = "[...document.querySelectorAll('.place title')].map(one => one.textContent)"
 OVERLAPS = """[...document.querySelectorAll('.place')].map(one => one.getBoundingClientRect()).filter((a, at, all) =>
     all.slice(0, at).some(b => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)).length"""
+SLOWER_LAST = """(real => { window.fetch = async (url, options) => {
+    const response = await real(url, options);
+    if (new URL(url, location).pathname !== "/api/v1/paths") return response;
+    const list = await response.json();
+    list.items.forEach((path, at) => Object.assign(path, {status: "up", latency_ms: at ? 213 : 180}));
+    return Response.json(list);
+}; })(fetch)"""
 
 
 class Network(NetworkCase):
@@ -29,6 +36,13 @@ class Network(NetworkCase):
         page.wait_text("The dsl line of site Lisbon", selector=".alarms")
         page.click("#site-policies a[title=Payments]")
         page.wait_text("the dsl line of Lisbon is down", selector="#choices")
+
+    def test_the_matrix_has_the_slowest_of_paths_that_are_equally_well(self) -> None:
+        self.reload_at("history")
+        self.addCleanup(self.reload_at, "history")
+        self.page.run(SLOWER_LAST)
+        go(self.page, "paths", "Worst path")
+        self.page.wait_text("213 ms", selector=".matrix")
 
     def test_the_map_groups_a_thousand_sites_and_opens_by_keyboard(self) -> None:
         page = self.page

@@ -166,27 +166,33 @@ const add_token = () =>
         label: "Own etcd namespace",
         hint: "For its keys of etcd's API. The token then permits only this and the namespaces above.",
       },
+      !needs_version_2() && {
+        name: "hosts",
+        label: "Hosts of applications",
+        hint: "Separated by spaces. The token passes only their login. Empty: none for a member, and otherwise all.",
+      },
     ],
-    command: ({ name, role, days, namespaces, redis_namespace, etcd_namespace }) =>
+    command: ({ name, role, days, namespaces, redis_namespace, etcd_namespace, hosts = "" }) =>
       [
         `patronusctl token add --role ${role}`,
         days && `--expires ${days}d`,
         ...names_in(namespaces).map(one => `--namespace ${quoted(one)}`),
         redis_namespace && `--redis ${quoted(redis_namespace)}`,
         etcd_namespace && `--etcd ${quoted(etcd_namespace)}`,
+        ...names_in(hosts).map(one => `--host ${quoted(one)}`),
         name.startsWith("-") && "--",
         quoted(name || "NAME"),
       ]
         .filter(Boolean)
         .join(" "),
-    run: async ({ name, role, days, namespaces, redis_namespace, etcd_namespace }) => {
+    run: async ({ name, role, days, namespaces, redis_namespace, etcd_namespace, hosts = "" }) => {
       const only = names_in(namespaces);
       const expires_at = days ? new Date(Date.now() + contact.ahead_ms + days * DAY_MS).toISOString() : undefined;
       const own = { ...(redis_namespace && { redis_namespace }), ...(etcd_namespace && { etcd_namespace }) };
       const made = await write(
         "POST",
         "tokens",
-        { name, role, expires_at, ...(only.length > 0 && { namespaces: only }), ...own },
+        { name, role, expires_at, ...(only.length > 0 && { namespaces: only }), ...own, ...(hosts.trim() && { hosts: names_in(hosts) }) },
         { keyed: false },
       );
       expire("tokens");

@@ -20,6 +20,7 @@ export class Problem extends Error {
       code: fields.code ?? "",
       maybe_applied: fields.maybe_applied === true,
       errors: fields.errors ?? [],
+      passkey_ids: fields.passkey_ids ?? [],
     });
   }
 }

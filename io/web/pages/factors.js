@@ -169,9 +169,10 @@ async function create_passkey(options) {
 }
 
 // Without a password, the authenticator must ask for a PIN or a fingerprint.
-/** @type {(options: any, is_alone: boolean) => Promise<object>} */
-export async function use_passkey(options, is_alone) {
-  const { rawId, response } = await credential("get", { ...options, userVerification: is_alone ? "required" : "preferred" });
+/** @type {(options: any, is_alone: boolean, ids?: string[]) => Promise<object>} */
+export async function use_passkey(options, is_alone, ids = []) {
+  const allowCredentials = ids.map(id => ({ type: "public-key", id: decoded(id) }));
+  const { rawId, response } = await credential("get", { ...options, allowCredentials, userVerification: is_alone ? "required" : "preferred" });
   return {
     id: encoded(rawId),
     user: encoded(response.userHandle ?? new ArrayBuffer(0)),

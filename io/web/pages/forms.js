@@ -28,3 +28,11 @@ export const invalid = (field, reason) => new Problem(422, { errors: [{ field, r
 // Nodes of release 20a673b report no version.
 export const needs_version_2 = () =>
   /** @type {any} */ (app).data.status?.value?.cluster_version >= 2 ? "" : "This needs cluster version 2: finish the upgrade of all nodes.";
+
+/** Shows what a form would destroy, and lets it pass when it is sent again. @param {string[]} losses */
+export function confirm_losses(losses) {
+  const { dialog } = /** @type {any} */ (app);
+  if (losses.length === 0 || dialog.confirmed === dialog.command) return;
+  dialog.confirmed = dialog.command;
+  throw new Problem(409, { detail: `this will ${losses.join(", and ")}. Choose ${dialog.label} again to do it` });
+}

@@ -18,7 +18,7 @@ const WAY_BACK = "patronus-way-back";
 /** @type {{ busy: boolean, problem: any }} */
 export const form = { busy: false, problem: null };
 // A password that was right, and the fields that can complete it.
-/** @type {?{ email: string, password: string, fields: string[] }} */
+/** @type {?{ email: string, password: string, fields: string[], passkey_ids: string[] }} */
 let half = null;
 /** @type {?{ public_url?: string, passkeys?: boolean, provider?: string }} */
 let methods = null;
@@ -76,7 +76,7 @@ export async function begin_with_password(email, password) {
     await log_in(email, password);
   } catch (/** @type {any} */ problem) {
     if (problem.code !== "second_factor_required") throw problem;
-    half = { email, password, fields: problem.errors.map((/** @type {any} */ one) => one.field) };
+    half = { email, password, fields: problem.errors.map((/** @type {any} */ one) => one.field), passkey_ids: problem.passkey_ids };
   }
 }
 
@@ -87,10 +87,10 @@ async function complete(factor) {
 }
 
 const ask_passkey = async (/** @type {boolean} */ is_alone) =>
-  use_passkey(await patiently(() => login_step("passkeys/challenge")), is_alone);
+  use_passkey(await patiently(() => login_step("passkeys/challenge")), is_alone, half?.passkey_ids);
 
-async function go_to_provider() {
-  const { location: next } = await patiently(() => login_step("sso/begin"));
+async function go_to_provider(query = "") {
+  const { location: next } = await patiently(() => login_step(`sso/begin${query}`));
   try {
     sessionStorage.setItem(WAY_BACK, location.hash);
   } catch {
@@ -169,6 +169,7 @@ function first_step() {
       (is_home
         ? other_way(`Continue with ${provider}`, go_to_provider, "main")
         : h("a", { class: "button", key: "home", href: `${public_url}/${location.hash}` }, `For ${provider}, go to ${public_url}`)),
+    provider && is_home && other_way("Choose another account there", () => go_to_provider("?choose_account=1"), "plain"),
     input(
       {
         name: "email",

@@ -3,7 +3,7 @@ import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { may, read_all, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { ask_live, invalid, needs_version_2 } from "./forms.js";
+import { ask_live, confirm_losses, invalid, needs_version_2 } from "./forms.js";
 import { login_help } from "./installation.js";
 import { expire } from "./poll.js";
 import { button, bytes, card, command, count, empty, facts, pending, quoted, search, state, table, title, under } from "./ui.js";
@@ -14,6 +14,8 @@ import { button, bytes, card, command, count, empty, facts, pending, quoted, sea
  */
 /** @type {(name: string) => any} */
 const known = name => /** @type {any} */ (app).data[name]?.value;
+
+const evicts = (/** @type {Namespace} */ one) => (one.eviction ?? "none") !== "none";
 
 // Nodes of release 20a673b know only names and numbers of keys.
 const read_namespaces = () =>
@@ -47,7 +49,7 @@ function size_of({ usage, quota_bytes, eviction }) {
 }
 /** @type {(one: Namespace) => unknown} */
 const badges_of = one =>
-  [one.private && "private", one.eviction === "expiring" && "evicts"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
+  [one.private && "private", evicts(one) && "evicts"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
 /** @type {(one: Namespace) => string} */
 const history_of = ({ usage, history_bytes: budget }) =>
   budget === 0 ? "none" : usage.history_bytes == null ? "–" : `${bytes(usage.history_bytes)}${budget ? ` of ${bytes(budget)}` : ""}`;
@@ -98,7 +100,7 @@ const UNITS = ["B", "KiB", "MiB", "GiB"];
 const size_text = (size, unit = 0) =>
   size == null ? "" : size && size % 1024 === 0 && unit < 3 ? size_text(size / 1024, unit + 1) : size + UNITS[unit];
 /** @type {(field: string, text: string) => number | null} */
-function parse_size(field, text) {
+export function parse_size(field, text) {
   if (!text.trim()) return null;
   const [, number, prefix, binary] = /^(\d+(?:\.\d+)?) *(?:([KMG])(i?)B|B)?$/i.exec(text.trim()) ?? [];
   if (!number) throw invalid(field, "is a size such as 64MiB");
@@ -117,13 +119,22 @@ async function send(one, method, body, more = "") {
   }
 }
 
+/** What a namespace loses with these settings. @type {(one: Namespace, cluster_quota: number) => string[]} */
+export function losses_of(one, cluster_quota) {
+  const quota = one.quota_bytes ?? cluster_quota / 2;
+  return [
+    evicts(one) && one.usage.bytes > quota ? `delete keys of ${one.name}, until its ${bytes(one.usage.bytes)} fit into ${bytes(quota)}` : "",
+    one.usage.history_bytes > (one.history_bytes ?? Infinity) ? `shorten the history of ${one.name}, which ends watches that lag` : "",
+  ].filter(Boolean);
+}
+
 /** @type {(one: Namespace) => void} */
 const edit = one =>
   ask_live({
     title: `Settings of ${one.name}`,
     label: "Save",
     fields: [
-      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "Such as 64MiB. Empty: only the cluster's quota." },
+      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "Such as 64MiB. Empty: the cluster's, or with eviction half of it." },
       { name: "eviction", label: "When it is full", value: one.eviction, options: Object.entries(WHEN_FULL) },
       { name: "history_bytes", label: "History", value: size_text(one.history_bytes), hint: "For watches. Empty: a shared budget. 0: none." },
       { name: "private", label: `Private: ${PRIVATE}`, type: "checkbox", value: one.private },
@@ -134,11 +145,16 @@ const edit = one =>
     },
     run: async (/** @type {Namespace} */ values) => {
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
+      confirm_losses(losses_of({ ...one, ...values }, known("status")?.state_quota_bytes));
       await send(one, "PUT", values);
     },
   });
 /** @type {Grant} */
-const WHEN_FULL = { none: "writes are refused", expiring: "keys that expire soonest are evicted" };
+const WHEN_FULL = {
+  none: "writes are refused",
+  oldest: "keys that were written least recently are evicted",
+  expiring: "keys that expire soonest are evicted",
+};
 const PRIVATE = "administrators, grants, and tokens that name it";
 
 /** @type {(one: Namespace, is_all: boolean) => void} */
@@ -151,6 +167,7 @@ const remove = (one, is_all) =>
     effects: [
       ["Keys", one.usage.keys, 0],
       ["Settings and grants", one.mod_revision ? "set" : "none", is_all ? "none" : "the same"],
+      ...(is_all && one.private ? [["New keys", "private", "open to all viewers"]] : []),
     ],
     command: line(one, is_all ? "remove" : "clear"),
     run: () => (is_all ? send(one, "DELETE") : send(one, "POST", undefined, "/clear")),
@@ -234,7 +251,7 @@ export function namespace_summary() {
             "div",
             { class: "body" },
             facts([
-              ["Quota", one.quota_bytes ? bytes(one.quota_bytes) : "only the cluster's"],
+              ["Quota", one.quota_bytes ? bytes(one.quota_bytes) : evicts(one) ? "half of the cluster's" : "only the cluster's"],
               ["When it is full", WHEN_FULL[one.eviction]],
               ["History", `${history_of(one)}, from revision ${one.usage.oldest_revision}`],
               ["Open to", one.private ? PRIVATE : "all viewers and operators, and grants"],

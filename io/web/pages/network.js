@@ -5,7 +5,7 @@ import { contact, read_all } from "./api.js";
 import { state } from "./ui.js";
 
 /**
- * @typedef {{address: string, interface_type: string, cost_per_gb: number, reachable?: ?boolean}} Endpoint
+ * @typedef {{address: string, interface_type: string, cost_per_gb: number, cost_unknown?: boolean, reachable?: ?boolean}} Endpoint
  * @typedef {{from: string, until: string, reason: string}} Maintenance
  * Nodes of release 20a673b send no tags, coordinates or maintenance.
  * @typedef {{id: string, name: string, status: string, endpoints: Endpoint[], last_seen: string, created_at: string,

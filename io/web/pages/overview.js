@@ -189,6 +189,7 @@ function worst_state(path) {
 function backup_state(backup) {
   if (backup.targets.length === 0) return state("warning", "no off-site copy");
   if (backup.problem) return state("critical", backup.problem);
+  if (backup.warning) return state("warning", backup.warning);
   const lag = Math.max(...backup.targets.map(target => target.lag_ms ?? Infinity));
   const verified = backup.targets.map(target => target.verified);
   const bad = verified.some(one => one && !one.ok);

@@ -101,7 +101,8 @@ function matrix(all) {
   const worst = new Map();
   for (const path of all) {
     const cell = `${path.source_site} ${path.destination_site}`;
-    if (!worst.has(cell) || rank(path) > rank(worst.get(cell))) worst.set(cell, path);
+    const other = worst.get(cell);
+    if (!other || (rank(path) - rank(other) || path.latency_ms - other.latency_ms) > 0) worst.set(cell, path);
   }
   const sources = used.filter(id => all.some(path => path.source_site === id));
   const targets = used.filter(id => all.some(path => path.destination_site === id));

@@ -58,6 +58,10 @@ export function typed_time(field, text) {
   const [, day, time = "00:00"] = text.trim().match(/^(\d{4}-\d\d-\d\d)(?:[ T]+(\S+))?$/) ?? [];
   const ms = day ? Date.parse(`${day}T${time}`) : NaN;
   if (Number.isNaN(ms)) throw invalid(field, "must be a time such as 2030-01-31 14:30");
+  // Browsers move a day or an hour that doesn't exist.
+  if (iso(Date.parse(day)).slice(0, 10) !== day) throw invalid(field, `has the day ${day}, which doesn't exist`);
+  const is_local = /^[\d:.]+$/.test(time) && !time.startsWith("24");
+  if (is_local && local_text(ms).slice(11, 16) !== time.slice(0, 5)) throw invalid(field, `has the time ${time}, which the clocks skip on that day`);
   return ms;
 }
 

@@ -1,9 +1,10 @@
 // The settings that the whole cluster shares, and their history.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { may, write } from "./api.js";
+import { may, read_all, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { ask_live, needs_version_2 } from "./forms.js";
+import { ask_live, confirm_losses, needs_version_2 } from "./forms.js";
+import { losses_of, parse_size } from "./namespaces.js";
 import { expire } from "./poll.js";
 import { ago, button, bytes, card, empty, pending, quoted, table, title, under } from "./ui.js";
 
@@ -26,6 +27,7 @@ const MEANINGS = {
   probe_interval: "How often sites are probed; 0: never",
   public_url: "Where browsers find this dashboard",
   quota_bytes: "For all keys, users and tables, such as 2GiB",
+  redis_scripts: "Whether Redis clients may run Lua scripts: on or off",
   session_idle: "A session that is unused for so long ends",
   session_life: "Every session ends after this time",
   trusted_proxies: "Load balancers whose X-Forwarded-For counts",
@@ -43,6 +45,13 @@ async function save(config, method, path, body) {
   }
 }
 
+/** Namespaces that evict may have half of the quota. @type {(config: Config, value: Value) => Promise<void>} */
+async function confirm_quota(config, value) {
+  const quota = parse_size("quota_bytes", String(value ?? "")) ?? Number(config.defaults.quota_bytes);
+  const { items } = await read_all("namespaces?consistency=stale");
+  confirm_losses(items.flatMap((/** @type {object} */ one) => losses_of(one, quota)));
+}
+
 /** @type {(config: Config, name: string) => void} */
 const edit = (config, name) =>
   ask_live({
@@ -51,19 +60,29 @@ const edit = (config, name) =>
     fields: [{ name, label: MEANINGS[name], value: config[name], hint: `Empty: the default, ${shown(name, config.defaults[name])}` }],
     command: values => `patronusctl config ${values[name] === "" ? `unset ${name}` : `set ${name} ${quoted(String(values[name]))}`}`,
     label: "Save",
-    run: (/** @type {Record<string, string>} */ values) =>
-      save(config, "PATCH", "cluster/config", { [name]: values[name].trim() || null }),
+    run: async (/** @type {Record<string, string>} */ values) => {
+      if (name === "quota_bytes") await confirm_quota(config, values[name]);
+      await save(config, "PATCH", "cluster/config", { [name]: values[name].trim() || null });
+    },
   });
 
 /** @type {(config: Config, version: number) => void} */
-const roll_back = (config, version) =>
+function roll_back(config, version) {
+  /** @type {Change[]} The latest first. */
+  const changes = /** @type {any} */ (app).data.changes.value.changes;
+  const values = new Map(changes.filter(one => one.version > version).flatMap(one => one.edits.map(({ name, before }) => [name, before])));
   ask({
     title: "Undo changes",
     text: "This undoes the change and all later ones. It is recorded as a new change.",
+    effects: [...values].map(([name, value]) => [name, ...[config[name], value].map(one => shown(name, one ?? config.defaults[name]))]),
     command: `patronusctl config rollback ${version}`,
     label: "Undo",
-    run: () => save(config, "POST", "cluster/config/rollback", { version }),
+    run: async () => {
+      if (values.has("quota_bytes")) await confirm_quota(config, values.get("quota_bytes") ?? null);
+      await save(config, "POST", "cluster/config/rollback", { version });
+    },
   });
+}
 
 /** @type {(config: Config, name: string) => unknown[]} */
 const value_view = (config, name) => [

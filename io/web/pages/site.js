@@ -78,7 +78,7 @@ const ENDPOINT_COLUMNS = [
     width: "24%",
   },
   { name: "Address", class: "middle", value: one => one.address, view: one => h("code", { title: one.address }, one.address), width: "36%" },
-  { name: "Cost per GB", class: "middle end", value: one => one.cost_per_gb },
+  { name: "Cost per GB", class: "middle end", value: one => (one.cost_unknown ? "unknown" : one.cost_per_gb) },
 ];
 
 /** @param {Site} site */

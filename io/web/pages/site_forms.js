@@ -14,9 +14,13 @@ import { button, command } from "./ui.js";
 const ENDPOINTS_MAX = 8;
 const UNITS_MS = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 
+/** As they are written, where an unknown cost is null. @type {(site: Site) => any[]} */
+const endpoints_of = site =>
+  site.endpoints.map(({ address, interface_type, ...more }) => ({ address, interface_type, cost_per_gb: more.cost_unknown ? null : more.cost_per_gb }));
+
 /** A site is replaced as a whole, unless somebody has changed it meanwhile. @type {(site: Site, changes: object) => Promise<void>} */
 async function change(site, changes) {
-  const endpoints = site.endpoints.map(({ address, interface_type, cost_per_gb }) => ({ address, interface_type, cost_per_gb }));
+  const endpoints = endpoints_of(site);
   const headers = { "If-Match": `"${site.mod_revision}"` };
   await write("PUT", `sites/${site.id}`, { name: site.name, endpoints, ...changes }, { headers });
   expire("sites", "site", "paths", "alarms");
@@ -37,7 +41,7 @@ function endpoint_rows(endpoints) {
       field(/** @type {any} */ ({
         name: `${member}_${row.key}`,
         label,
-        value: row[member] || "",
+        value: row[member] ?? "",
         "aria-label": `${label} of line ${at + 1}`,
         "aria-invalid": errors.some(error => error.field === `endpoints[${at}].${member}`) ? "true" : null,
         ...more,
@@ -53,7 +57,7 @@ function endpoint_rows(endpoints) {
       { key: row.key },
       input("address", "Address", { required: true, placeholder: "198.51.100.7:7700", mounted }),
       input("interface_type", "Type", { required: true, placeholder: "fiber" }),
-      input("cost_per_gb", "Cost per GB", { type: "number", min: 0 }),
+      input("cost_per_gb", "Cost per GB", { type: "number", min: 0, placeholder: "unknown" }),
       h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove line ${at + 1}` }, "Remove"),
     );
   };
@@ -72,7 +76,7 @@ function endpoint_rows(endpoints) {
       rows.map(({ key }) => ({
         address: form[`address_${key}`].value.trim(),
         interface_type: form[`interface_type_${key}`].value.trim(),
-        cost_per_gb: Number(form[`cost_per_gb_${key}`].value),
+        cost_per_gb: form[`cost_per_gb_${key}`].value === "" ? null : Number(form[`cost_per_gb_${key}`].value),
       })),
   };
 }
@@ -89,7 +93,7 @@ export function edit_site(site) {
     label: site ? "Save" : "Add site",
     fields: [
       { name: "name", label: "Name", value: site?.name, required: true, dir: "auto" },
-      endpoint_rows(site?.endpoints ?? [{}]),
+      endpoint_rows(site ? endpoints_of(site) : [{}]),
       { name: "tags", label: "Tags", value: tags_text, disabled, hint: too_old || "With commas, such as europe, hub. The map groups sites by them." },
       degrees("latitude", "Latitude", 90),
       degrees("longitude", "Longitude", 180),

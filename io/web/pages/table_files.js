@@ -12,13 +12,13 @@ import { button, count, isolated, sentence, state } from "./ui.js";
 /**
  * @typedef {"sites" | "policies"} Table
  * @typedef {{created: number, changed: number, unchanged: number, notes: string[],
- *   changes: {name: string, action: string, fields: string[]}[]}} ImportReport
+ *   changes: {name: string, action: string, fields: string[], text?: string}[]}} ImportReport
  */
 
 const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow line
 const NOUNS = { sites: "site", policies: "policy" };
 const COLUMNS = {
-  sites: "name, address, interface_type; optional: cost_per_gb, tags, latitude, longitude. One row for each line of a site.",
+  sites: "name, address, interface_type; optional: cost_per_gb, tags, latitude, longitude. One row for each line of a site; its other lines are removed.",
   policies: "name, source_site, destination_site; optional: prefer, enabled, max_latency_ms, max_jitter_ms, max_packet_loss_pct.",
 };
 
@@ -57,7 +57,7 @@ function preview(table, report) {
     listing(
       "Changes",
       ["Name", "Change"],
-      report.changes.map(({ name, action, fields }) => [named(name), action === "create" ? "new" : `changes ${fields.join(", ")}`]),
+      report.changes.map(({ name, action, fields, text }) => [named(name), action === "create" ? "new" : isolated(text ?? `changes ${fields.join(", ")}`)]),
     ),
     more > 0 && h("p", { class: "soft small" }, `And ${more.toLocaleString("en")} more.`),
   ];
