@@ -4,6 +4,8 @@ append lines such as `@ accepted 7` to one file."""
 from __future__ import annotations
 
 import re
+import signal
+import time
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
@@ -19,6 +21,7 @@ from waiting import wait_for
 
 PROGRAMS = Path(__file__).with_name("redis_programs")
 STEPS = 10  # that each program makes after each kill
+OUTAGE_SECONDS = 12  # longer than a request's timeout
 
 
 class Use:
@@ -154,8 +157,9 @@ class CeleryQueue(Queue):
 
 
 class UsesCase(Case):
-    def run_through_kills(self, *uses: Use) -> None:
-        """Kills the leader and then each other node, so also the one that a program is connected to."""
+    def run_through_kills(self, *uses: Use, loses_majority: bool = False) -> None:
+        """Kills the leader and then each other node, so also the one that a program is connected to. With `loses_majority`
+        it kills all but that node instead, while the workers are idle."""
         ports = Ports()
         self.addCleanup(ports.release)
         cluster = RedisCluster(ports)
@@ -169,7 +173,7 @@ class UsesCase(Case):
                 self._expect_steps(uses)
                 leader = cluster.leader()
                 for node in (leader, *cluster.others(leader)):
-                    self._kill(cluster, node, uses)
+                    (self._leave_alone if loses_majority else self._kill)(cluster, node, uses)
                 for use in uses:
                     with self.subTest(use.name):
                         use.check()
@@ -186,6 +190,23 @@ class UsesCase(Case):
         node.start()
         cluster.wait_ready()
         cluster.balancer.wait_all_up()
+
+    def _leave_alone(self, cluster: RedisCluster, node: Node, uses: Sequence[Use]) -> None:
+        producers = [use.processes[-1].process for use in uses]
+        for use, producer in zip(uses, producers):
+            producer.send_signal(signal.SIGSTOP)
+            use.check()
+        for other in cluster.others(node):
+            other.kill()
+        wait_for("the node to notice", lambda: not node.is_ready())
+        time.sleep(OUTAGE_SECONDS)
+        for other in cluster.others(node):
+            other.start()
+        cluster.wait_ready()
+        cluster.balancer.wait_all_up()
+        for producer in producers:
+            producer.send_signal(signal.SIGCONT)
+        self._expect_steps(uses)
 
     @staticmethod
     def _expect_steps(uses: Sequence[Use]) -> None:

@@ -24,8 +24,24 @@ async function againAndAgain(step) {
   }
 }
 
+/** @type {(client: any, key: string) => Promise<void>} */
+const storeAndRead = (client, key) =>
+  againAndAgain(async (number) => {
+    say('read', Number(await client.get(key)));
+    await client.set(key, String(number));
+    say('stored', number);
+  });
+const sentinels = String(process.env.SENTINEL_PORTS).split(' ').map((port) => ({ host: '127.0.0.1', port: Number(port) }));
+const login = { username: 'app', password: process.env.REDIS_PASSWORD };
+
 /** @type {Record<string, (argument: string) => unknown>} */
 const programs = {
+  ioredis: () => storeAndRead(new Redis({ sentinels, name: 'mymaster', ...login }).on('error', failed), 'ioredis'),
+  async nodeRedis() {
+    const client = load('redis').createSentinel({ name: 'mymaster', sentinelRootNodes: sentinels, nodeClientOptions: login });
+    await client.on('error', failed).connect();
+    return storeAndRead(client, 'node-redis');
+  },
   redlock() {
     const Redlock = load('redlock');
     const redlock = new Redlock([connect()]);

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 import os
 import sys
+import threading
 import time
 from typing import Any, Callable
 
@@ -54,6 +56,26 @@ def sentinel() -> None:
     store_and_read(sentinels.master_for("mymaster", username="app", password=os.environ["REDIS_PASSWORD"]), "sentinel")
 
 
+def listener() -> None:
+    """Like Jedis's pool, it asks once and then follows what any Sentinel publishes."""
+    sentinels = [redis.Redis("127.0.0.1", int(port)) for port in os.environ["SENTINEL_PORTS"].split()]
+    ports = [sentinels[0].execute_command("SENTINEL", "get-master-addr-by-name", "mymaster")[1]]
+
+    def listen(sentinel: redis.Redis, _: int) -> None:
+        with sentinel.pubsub(ignore_subscribe_messages=True) as channel:
+            channel.subscribe("+switch-master")
+            ports.extend(message["data"].split()[4] for message in channel.listen())
+
+    def step(number: int) -> None:
+        with redis.Redis("127.0.0.1", int(ports[-1]), username="app", password=os.environ["REDIS_PASSWORD"]) as master:
+            master.set("listener", number)
+        say("stored", number)
+
+    for one in sentinels:
+        threading.Thread(target=again_and_again, args=(functools.partial(listen, one),)).start()
+    again_and_again(step)
+
+
 def django() -> None:
     from django.conf import settings  # type: ignore[import]
     from django.core.cache import cache  # type: ignore[import]
@@ -81,5 +103,21 @@ def celery() -> None:
         again_and_again(step, (redis.RedisError, OperationalError))
 
 
+def rq() -> None:
+    from rq import Queue, Worker  # type: ignore[import]
+    client = redis.Redis.from_url(URL)
+    queue = Queue(connection=client)
+
+    def step(number: int) -> None:
+        queue.enqueue("os.write", 1, f"@ ran {number}\n".encode())
+        say("accepted", number)
+        time.sleep(0.2)
+
+    if sys.argv[2] == "work":
+        Worker([queue], connection=client).work(logging_level="WARNING")
+    else:
+        again_and_again(step)
+
+
 if __name__ == "__main__":
-    {"lock": lock, "sentinel": sentinel, "django": django, "celery": celery}[sys.argv[1]]()
+    {"lock": lock, "sentinel": sentinel, "listener": listener, "django": django, "celery": celery, "rq": rq}[sys.argv[1]]()
