@@ -337,6 +337,11 @@ class Applications(Case):
             self.assertEqual((told["remote-user"], told["remote-name"]), ([token["id"]], ["robot"]))
             self.assertNotIn("authorization", told)
             self._refused(program.open(url, headers={"Authorization": "Bearer wrong", "Accept": "*/*"}), 401)
+        if "nginx" in self.behind:
+            for host, status in ((f"app.test:{self.nginx_port}", 200), ("wiki.test", 403)):
+                secret = self.cluster.nodes[0].post("/api/v1/tokens", {"name": host, "role": "member", "hosts": [host]}).json()["token"]
+                sent = {"Authorization": f"Bearer {secret}", "Host": host}
+                self.assertEqual(Browser(self.authority).open(self.behind["nginx"], headers=sent).status, status)
 
     def _use_the_page(self, chromium: Chromium) -> None:
         """What the others here do by themselves, the dashboard's page does in a real browser."""
