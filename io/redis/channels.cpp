@@ -120,7 +120,7 @@ void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {
   for (const auto& [kind, name] : std::exchange(one.subscriptions, {}))
     set_subscribed(conn, {application, kind, name}, false, now);
   one.shard_channels = 0;
-  failovers_.listeners.erase(conn);
+  if (failovers_.listeners.erase(conn) > 0 && failovers_.listeners.empty()) failovers_ = {};
   if (!one.subscribing) return;
   for (const std::string& name : one.subscribing->names)
     set_subscribed(conn, {application, channel_kind_of(one.subscribing->info->name), name}, false, now);

@@ -31,8 +31,10 @@ void tell_listener(Connection& one, std::string_view channel, const std::string&
 }  // namespace
 
 bool is_sentinel_channel(std::string_view name) {
-  return name.starts_with('+') || name.starts_with('-') || name.starts_with("[-+]") ||
-         name == "switch-master";
+  constexpr size_t kBytesMax = 64;  // messages repeat the pattern, also for clients without a login
+  const size_t sign = name.starts_with("[-+]") ? 4 : name.starts_with('+') || name.starts_with('-') ? 1 : 0;
+  const bool is_event = sign > 0 && sign < name.size() && name[sign] >= 'a' && name[sign] <= 'z';
+  return name.size() <= kBytesMax && (is_event || name == "switch-master");
 }
 
 std::map<NodeId, Address> other_sentinels(const Gateway& gateway) {
@@ -51,8 +53,10 @@ void Server::announce_failover(Now now) {
   if (!gateway_.vouches(now) || gateway_.is_draining() || gateway_.leader().empty()) return;
   std::map<NodeId, Address> heard = other_sentinels(gateway_);
   std::erase_if(heard, [&](const auto& other) { return gateway_.is_silent(other.first, now); });
-  for (const auto& [id, address] : std::exchange(failovers_.heard, heard)) {
-    if (heard.contains(id)) continue;
+  // One look is not enough, since a new leader has heard nobody at first.
+  const auto earlier = std::exchange(failovers_.heard_before, std::exchange(failovers_.heard, heard));
+  for (const auto& [id, address] : earlier) {
+    if (heard.contains(id) || failovers_.heard_before.contains(id)) continue;
     for (const ConnId conn : failovers_.listeners) {
       Conn& one = *conns_.at(conn);
       gateway_.meter().add(limits::kRedisDeliveryWork + one.subscriptions.size() * limits::kRedisFindWork);

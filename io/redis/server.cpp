@@ -287,11 +287,16 @@ void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, 
   one.repeats_since = Instant::never();
   one.short_entries = 0;
   unblock(conn, one);
+  // With these a worker announces itself. Other writes would count twice if the client repeated them.
+  const bool is_start = !one.was_served && std::ranges::all_of(group, [](const Task& task) {
+    const std::string_view name = task.info != nullptr ? task.info->name : "";
+    return name == "sadd" || name == "set" || name == "hset" || name == "expire";
+  });
   for (const Task& task : group) {
     if (task.unit.waiter) holder_.end_wait(*task.unit.waiter, false);
     // Workers take any error for final, but connect again for as long as a Redis is down.
     const bool passes = error == kNoLeader || error == kBusy || error == kUncertain || error == kLogFull;
-    one.closes = one.closes || (passes && may_wait(task)) || (error == kUncertain && !one.was_served);
+    one.closes = one.closes || (passes && may_wait(task)) || (error == kUncertain && is_start);
     if (one.closes) continue;
     const size_t reply_at = one.output.size();
     one.out().error(error == kNoLeader ? one.no_leader() : error);

@@ -94,6 +94,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   struct Failovers {
     std::set<ConnId> listeners;
     std::map<NodeId, Address> heard;  // at the last look
+    std::map<NodeId, Address> heard_before;
     Instant next_look;
   };
   using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name

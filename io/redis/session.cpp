@@ -44,7 +44,6 @@ std::string describe(const Connection& one, const ServerView& server) {
 }
 
 void list_clients(const Asked& asked) {
-  if (!asked.session.is_known()) return asked.out.error(kNoAuthentication);
   const Words filter = asked.words.subspan(2);
   const bool by_type = filter.size() == 2 && is_word(filter[0], "type");
   const bool by_id = filter.size() >= 2 && is_word(filter[0], "id");

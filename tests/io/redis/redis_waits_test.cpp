@@ -201,8 +201,9 @@ TEST_F(RedisWaits, ClientsOfASentinelIntroduceThemselvesFirst) {
   EXPECT_EQ(say("CLIENT SETINFO LIB-NAME redis-py\r\nCLIENT SETNAME a", 4), kOk + kOk);
   EXPECT_TRUE(say("CLIENT MAINT_NOTIFICATIONS ON", 4).starts_with("-ERR "));
   EXPECT_TRUE(say("PSUBSCRIBE switch-master [-+]sdown", 4).starts_with(">3\r\n"));
-  for (const char* command : {"GET k", "CLIENT LIST", "INFO"})
+  for (const char* command : {"GET k", "CLIENT LIST", "INFO", "PSUBSCRIBE +*"})
     EXPECT_TRUE(say(command, 4).starts_with("-NOAUTH "));
+  EXPECT_TRUE(say("PSUBSCRIBE +s" + std::string(100, '*'), 4).starts_with("-NOAUTH "));
 }
 
 TEST_F(RedisWaits, WorkersAndNewConnectionsSeeAnOutageAsWithRedis) {
@@ -214,6 +215,7 @@ TEST_F(RedisWaits, WorkersAndNewConnectionsSeeAnOutageAsWithRedis) {
   EXPECT_TRUE(say("SADD k v", 4).starts_with("-LOADING "));
   EXPECT_EQ(say("XREAD BLOCK 0 STREAMS s $", 4), "");
   failure_->maybe_applied = true;
+  EXPECT_TRUE(say("INCR k", 5).starts_with("-UNCERTAIN "));
   EXPECT_EQ(say("SADD k v", 5), "");
   EXPECT_EQ(closed_, (std::vector<ConnId>{kConn, 4, 5}));
   Now later = node_.now();
