@@ -28,6 +28,12 @@ void read_coordinates(json::Fields& in, DetailsChange& details) {
 
 }  // namespace
 
+bool is_free(const Site* site, const std::string& address) {
+  return site != nullptr && std::ranges::any_of(site->fields.endpoints, [&](const SiteEndpoint& line) {
+           return line.address == address && line.cost_per_gb_micros == 0;
+         });
+}
+
 ImportedSite read_site_fields(json::Fields& in, std::set<bool>* costs, const Site* before) {
   ImportedSite site{{in.required_string("name", {.bytes_max = limits::kTableNameBytesMax}), {}, 0}};
   in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& one) {
@@ -41,10 +47,8 @@ ImportedSite read_site_fields(json::Fields& in, std::set<bool>* costs, const Sit
     if (!micros) one.error("cost_per_gb", "must be 0 to 1000000");
     // A program may send back what it has read, with a cost of its own.
     const bool is_unknown = (one.optional_bool("cost_unknown").value_or(false) && micros == 0U) || !cost;
-    const bool stays_free = !one.has("cost_per_gb") && !one.has("cost_unknown") && before != nullptr &&
-                            std::ranges::any_of(before->fields.endpoints, [&](const SiteEndpoint& old) {
-                              return old.address == endpoint.address && old.cost_per_gb_micros == 0;
-                            });
+    const bool stays_free =
+        !one.has("cost_per_gb") && !one.has("cost_unknown") && is_free(before, endpoint.address);
     endpoint.cost_per_gb_micros = is_unknown && !stays_free ? SiteEndpoint::kUnknownCost : micros.value_or(0);
     if (costs != nullptr) {
       costs->insert(one.has("cost_per_gb"));
@@ -82,7 +86,8 @@ std::vector<json::FieldError> fit_to_cluster(SiteFields& site, const Site* befor
 void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint) {
   out.field("address", endpoint.address).field("interface_type", endpoint.interface_type);
   out.field("cost_per_gb", static_cast<double>(endpoint.cost_or_zero()) / kMicros);
-  out.field("cost_unknown", !endpoint.has_cost());
+  // Clients send back what they have read, and nodes of earlier releases refuse this field.
+  if (!endpoint.has_cost()) out.field("cost_unknown", true);
 }
 
 void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details) {

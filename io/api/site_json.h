@@ -26,4 +26,7 @@ void judge_site(json::Fields& in, const ImportedSite& site);
 void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint);
 void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details);
 
+// True if the site, which may be null, has this line with the cost 0.
+[[nodiscard]] bool is_free(const Site* site, const std::string& address);
+
 }  // namespace patronus::api

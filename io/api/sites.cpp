@@ -21,7 +21,7 @@ const Object kEndpoint{"",
                        {{"address", kText, "host:port of the site's probe responder, UDP."},
                         {"interface_type", kText},
                         {"cost_per_gb", kNumber, "0 if it is unknown."},
-                        {"cost_unknown", kBoolean},
+                        {"cost_unknown", optional(kBoolean), "Present only if it is true."},
                         {"reachable", or_null(kBoolean), "null: not probed yet."}}};
 const Object kMaintenance{"", {{"from", kTime}, {"until", kTime}, {"reason", kText}}};
 const Object kSite{

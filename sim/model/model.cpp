@@ -291,7 +291,7 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
         return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id);
       };
       const bool is_equal =
-          now != nullptr && content(*now) == content(key) && !(run.state.is_third && key.expires_ms != 0);
+          now != nullptr && content(*now) == content(key) && (!run.state.is_third || key.expires_ms == 0);
       restored[name] = is_equal ? *now : run.put(space, name, key);
     }
     run.state.spaces.at(space) = restored;

@@ -21,8 +21,7 @@ Json table_item(const std::string& id, const Row& row) {
   if (!has(item, "endpoints")) return with(item, {{"selected_path", anything()}, {"compliance", anything()}});
   List endpoints;
   for (const Json& endpoint : list_of(item, "endpoints"))
-    endpoints.push_back(
-        with(endpoint, {{"reachable", anything()}, {"cost_unknown", flag_of(endpoint, "cost_unknown")}}));
+    endpoints.push_back(with(endpoint, {{"reachable", anything()}}));
   return with(item, {{"endpoints", endpoints}, {"status", anything()}, {"last_seen", anything()}});
 }
 
@@ -106,6 +105,18 @@ Json with_site_ids(const Execution& run, Json policy) {
 }
 
 // A new row's id is the chosen one of 22 characters, with the row's position as the last five.
+// A free line stays free if the file has no cost for it. Each gets a note.
+void keep_free_lines(const Json& before, Json& site, List& notes) {
+  const List& stored = list_of(before, "endpoints");
+  for (Json& line : site.get("endpoints").get<List>()) {
+    const bool is_free = std::ranges::any_of(stored, [&](const Json& old) {
+      return old.get("address") == line.get("address") && old.get("cost_per_gb").to_str() == "0" &&
+             !old.contains("cost_unknown");
+    });
+    if (is_free && line.get<picojson::object>().erase("cost_unknown") > 0) notes.push_back(anything());
+  }
+}
+
 Response import_rows(Execution& run) {
   const std::string table = is_about_sites(run.request) ? "sites" : "policies";
   const bool is_dry_run = run.has_arg("dry_run");
@@ -114,11 +125,13 @@ Response import_rows(Execution& run) {
   if (!run.state.is_upgraded) refuse(409, "upgrade_pending");
   int64_t created = 0;
   int64_t changed = 0;
+  List notes;
   for (size_t i = 0; i < items.size(); ++i) {
     std::string id = id_by_name(table_of(run), items[i].get("name"));
     const Json before = !id.empty()        ? table_of(run).at(id).fields
                         : table == "sites" ? new_site()
                                            : new_policy();
+    if (table == "sites") keep_free_lines(before, items[i], notes);
     if (merged(before, items[i]) == before) continue;
     ++(id.empty() ? created : changed);
     if (id.empty()) id = run.chosen_id.substr(0, 17) + "0000" + std::to_string(i);
@@ -133,7 +146,7 @@ Response import_rows(Execution& run) {
                        {"unchanged", static_cast<int64_t>(items.size()) - created - changed},
                        {"changes", anything()},
                        {"removals", anything()},
-                       {"notes", List{}}})};
+                       {"notes", notes}})};
 }
 
 Response delete_row(Execution& run) {

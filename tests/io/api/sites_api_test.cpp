@@ -43,8 +43,8 @@ TEST_F(SitesApi, ASiteKeepsExtremeValuesAndIsFoundByItsName) {
   name.resize(limits::kTableNameBytesMax, 'n');
   const std::string longest = std::string(limits::kEndpointAddressBytesMax - 6, 'a') + ":65535";
   const picojson::value endpoints = parsed_json(R"([
-      {"address":"[2001:db8::1]:1","interface_type":"m.p-l_S","cost_per_gb":1.999999,"cost_unknown":false},
-      {"interface_type":"a-type-that-has-32-characters...","cost_per_gb":1000000,"cost_unknown":false,"address":")" +
+      {"address":"[2001:db8::1]:1","interface_type":"m.p-l_S","cost_per_gb":1.999999},
+      {"interface_type":"a-type-that-has-32-characters...","cost_per_gb":1000000,"address":")" +
                                                 longest + "\"}]");
   for (const char* generation : {"1000000000", "null"}) {
     const std::string body = R"({"name":)" + picojson::value(name).serialize() + R"(,"endpoints":)" +
@@ -133,6 +133,10 @@ TEST_F(SitesApi, AnUnknownCostIsNotZero) {
   EXPECT_EQ(cost_after(R"(,"cost_per_gb":2,"cost_unknown":true)"), "2");
   EXPECT_EQ(cost_after(R"(,"cost_per_gb":0)"), "0");
   EXPECT_EQ(cost_after(""), "0") << "a program that has always left it out changes nothing";
+  const ApiAnswer again =
+      api_.ask("POST /api/v1/sites/import", "name,address,interface_type,cost_per_gb\nnorth,h:1,lte,\n");
+  EXPECT_EQ(again.text("unchanged"), "1");
+  EXPECT_NE(again.body.find("keeps the cost 0"), std::string::npos);
   EXPECT_EQ(cost_after(R"(,"cost_per_gb":null)"), "0?");
   for (const std::string format : {"csv", "json"})
     EXPECT_EQ(
