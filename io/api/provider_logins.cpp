@@ -184,10 +184,15 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   // Without these claims the user could lose a role, so there is no login either.
   Step told_more(const ProviderCall& call, const WebAnswer& answer) {
     // AD FS and Entra refuse access tokens that were issued for another resource.
-    if ((answer.status == 401 || answer.status == 403) && oidc::is_complete(call.setup.settings, claims_))
-      return enter(call);
-    if (answer.status != 200)
-      return provider_failed(call.provider().userinfo_endpoint + " " + oidc::failure_of(answer));
+    const bool is_refused = answer.status == 401 || answer.status == 403;
+    if (is_refused && oidc::is_complete(call.setup.settings, claims_)) return enter(call);
+    if (answer.status != 200) {
+      // They also leave out the claim of a user who has lost the last group.
+      const User* user = node_.node.store().accounts().user_of_provider(call.provider().issuer,
+                                                                        oidc::text_claim(claims_, "sub"));
+      return turn_away(node_, is_refused ? user : nullptr,
+                       provider_failed(call.provider().userinfo_endpoint + " " + oidc::failure_of(answer)));
+    }
     const oidc::CheckedToken more =
         oidc::check_userinfo(answer.body, {call.provider(), call.setup.settings.client_id});
     if (const auto* fault = std::get_if<oidc::TokenFault>(&more))

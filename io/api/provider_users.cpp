@@ -84,14 +84,13 @@ std::optional<UserRole> role_to_set(const oidc::Settings& settings, const oidc::
   return std::nullopt;
 }
 
-// The provider's latest word also counts for the user's other sessions.
+}  // namespace
+
 Step turn_away(const Services& node, const User* user, Problem refusal) {
   if (user == nullptr || node.node.store().accounts().sessions_of(user->id).empty()) return refusal;
   return AccountWriter{}.write(EndSessionsOp{user->id, "", ""}, UserRole::kViewer,
                                [refusal](const WriteResult&, Now) { return Step(refusal); });
 }
-
-}  // namespace
 
 Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCall& call,
                        const oidc::Claims& claims, const Challenge& challenge) {

@@ -7,6 +7,9 @@
 
 namespace patronus::api {
 
+// The provider's latest word also counts for the user's other sessions. `user` may be null.
+[[nodiscard]] Step turn_away(const Services& node, const User* user, Problem refusal);
+
 // `claims` are checked, and answer `challenge`.
 [[nodiscard]] Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCall& call,
                                      const oidc::Claims& claims, const Challenge& challenge);

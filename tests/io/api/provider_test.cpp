@@ -378,6 +378,7 @@ TEST_F(Sso, ACompleteTokenNeedsNoUserinfo) {
   EXPECT_EQ(accounts().user(ann())->email, "ann@corp.example");
   tell(R"({"groups":null})");
   EXPECT_EQ(idp_.log_in().outcome(), "409 provider_failed");
+  EXPECT_TRUE(accounts().sessions_of(ann()).empty());
 }
 
 TEST_F(Sso, UserinfoMayBeSignedAndHaveRolesAsKeys) {
