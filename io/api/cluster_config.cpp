@@ -144,17 +144,16 @@ Step get_config(Services& node, Call& call, Now) {
                   [&node](const ReadResult&, Now now) { return present_config(node, now); });
 }
 
-// In the history. A quota that the cluster has had can be put back, whichever nodes are down.
-uint64_t highest_quota(const StateView& store) {
-  uint64_t highest = store.quota();
+// A setting can always be put back.
+bool was_quota(const StateView& store, uint64_t quota) {
   for (const SettingsChange& change : store.registry().cluster_settings().history) {
     for (const SettingEdit& edit : change.edits) {
-      if (edit.name == kQuotaSetting)
-        highest =
-            std::max(highest, quota_in({{edit.name, edit.before.value_or("")}}).value_or(default_quota()));
+      if (edit.name == kQuotaSetting &&
+          quota_in({{edit.name, edit.before.value_or("")}}).value_or(default_quota()) == quota)
+        return true;
     }
   }
-  return highest;
+  return false;
 }
 
 // Why some member may be unable to hold this quota; nullopt if all have reported that they can.
@@ -293,7 +292,8 @@ Step write_settings(Services& node, const Call& call, Now now, SettingTexts want
   SettingsChange change{0, node.node.cluster_stamp(now).wall_ms, call.caller->user, rolled_back_to,
                         edits_between(cluster_texts(store), wanted)};
   if (change.edits.empty()) return present_config(node, now);
-  if (const uint64_t quota = quota_in(wanted).value_or(default_quota()); quota > highest_quota(store)) {
+  if (const uint64_t quota = quota_in(wanted).value_or(default_quota());
+      quota > store.quota() && !was_quota(store, quota)) {
     if (const auto refusal = refuse_higher_quota(node, quota, now)) return *refusal;
   }
   return submit_settings(node, call,

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/number_text.h"
+#include "io/api/limits.h"
 #include "io/base/text.h"
 #include "io/config/config.h"
 #include "io/config/live_settings.h"

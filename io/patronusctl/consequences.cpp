@@ -6,6 +6,7 @@
 #include "core/state/accounts/api_token.h"
 #include "io/base/percent.h"
 #include "io/config/size.h"
+#include "io/limits.h"
 #include "io/patronusctl/settings.h"
 #include "io/patronusctl/verbs.h"
 

@@ -206,6 +206,19 @@ bool may_change_issuer(Cluster& cluster, const SsoGiven& given) {
                                 text_of(present, "issuer") + " (" + rules + ")");
 }
 
+// The given rules replace the present ones.
+bool may_stop_copying(Cluster& cluster, const std::vector<std::string>& kept) {
+  const auto group_of = [](const std::string& rule) { return rule.substr(rule.rfind('=') + 1); };
+  const picojson::value present = json_of(cluster.ask(get(kSsoPath)));
+  picojson::array left;
+  for (const picojson::value& rule : array_of(present, "copied_groups")) {
+    if (std::ranges::count(kept, group_of(rule.to_str()), group_of) == 0)
+      left.emplace_back(group_of(rule.to_str()));
+  }
+  return left.empty() ||
+         may_go_on(cluster, "take the provider's users out of these groups: " + comma_list(left));
+}
+
 int set_sso(Cluster& cluster, const SsoGiven& given) {
   std::string body;
   json::Writer out(body);
@@ -222,6 +235,8 @@ int set_sso(Cluster& cluster, const SsoGiven& given) {
     return kUsage;
   }
   if (given.has("issuer") && !may_change_issuer(cluster, given)) return kUsage;
+  if (given.has("copied_groups") && !may_stop_copying(cluster, given.values.at("copied_groups").list))
+    return kUsage;
   if (body != "{}") {
     if (const HttpReply reply = patch(cluster, kSsoPath, std::move(body)); reply.status != 200)
       return explain_sso(reply);
@@ -238,6 +253,7 @@ int set_sso(Cluster& cluster, const SsoGiven& given) {
 }
 
 int unset_sso(Cluster& cluster, const std::vector<std::string>& names) {
+  if (std::ranges::count(names, "copy-group") > 0 && !may_stop_copying(cluster, {})) return kUsage;
   std::string body;
   json::Writer out(body);
   out.begin_object();

@@ -111,6 +111,10 @@ int add_token(Cluster& cluster, const Given& given) {
   if (reply.status != 201) return explain(reply);
   if (!given.redis.empty()) warn_of_used_databases(cluster, given.redis, others);
   const picojson::value token = json_of(reply);
+  const bool is_limited = !given.namespaces.empty() || !given.redis.empty() || !given.etcd.empty();
+  if (given.role == "member" && !is_limited &&
+      !(token.contains("hosts") && token.get("hosts").is<picojson::array>()))
+    print_warning("this token passes the login of every application; replace it once all nodes are upgraded");
   // No program must start with this token while its keys are open to others.
   if (const int code = given.is_private ? make_private(cluster, given) : kOk; code != kOk) {
     const std::string id = text_of(token, "id");
@@ -154,9 +158,26 @@ int list_tokens(Cluster& cluster) {
                     });
 }
 
+// A name that overlaps with another one gets a new token only while it has one.
+void warn_of_lost_name(const picojson::value& token, const picojson::array& tokens) {
+  const std::string name = text_of(token, "redis_namespace");
+  const auto has_name = [&](const auto& one) { return text_of(one, "redis_namespace") == name; };
+  if (std::ranges::count_if(tokens, has_name) > 1) return;
+  for (const picojson::value& one : tokens) {
+    const std::string other = text_of(one, "redis_namespace");
+    for (int64_t number = 1; number < limits::kRedisDatabases; ++number) {
+      if (redis_database(name, number) != other && redis_database(other, number) != name) continue;
+      return print_warning("without this token, no other can get the name " + name +
+                           ", which overlaps with " + other + "; add its successor first");
+    }
+  }
+}
+
 int revoke_token(Cluster& cluster, const std::string& id) {
-  for (const picojson::value& token : visible_items(cluster, "/api/v1/tokens")) {
+  const picojson::array tokens = visible_items(cluster, "/api/v1/tokens");
+  for (const picojson::value& token : tokens) {
     if (text_of(token, "id") != id) continue;
+    warn_of_lost_name(token, tokens);
     const std::string used = text_of(token, "last_used_at");
     if (!may_go_on(cluster, "revoke the token " + text_of(token, "name") +
                                 (used == "-" ? "" : ", which was last used at " + used)))

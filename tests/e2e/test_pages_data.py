@@ -96,6 +96,21 @@ class Data(OneNodeCase):
         page.wait_text("0 keys")
         page.click("text=Settings and grants")
 
+    def test_so_is_a_quota_of_the_cluster(self) -> None:
+        page = self.page
+        self.assert_status(self.node.ask("PUT", "/api/v1/namespaces/large", b'{"eviction": "oldest"}', JSON), 201)
+        self.addCleanup(self.node.ask, "DELETE", "/api/v1/namespaces/large")
+        self.addCleanup(self.node.ask, "PATCH", "/api/v1/cluster/config", b'{"quota_bytes": null}', JSON)
+        for key in "abcdefghij":
+            self.assert_status(self.node.put("large", key, b"x" * 1_000_000), 201)
+        go(page, "settings", "quota_bytes")
+        page.click("main tr:has-text('quota_bytes') button")
+        page.fill({"quota_bytes": "16M"})
+        page.click("dialog button.main")
+        page.wait_text("This will delete keys of large", "fit into 8.0 MiB", selector="dialog")
+        page.click("dialog button.main")
+        wait_for("the oldest key to go", lambda: self.node.get("large", "a").status == 404)
+
     def test_settings_and_grants_of_a_namespace(self) -> None:
         page = self.page
         go(page, "state/shop", "0 keys")

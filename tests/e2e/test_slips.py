@@ -75,6 +75,9 @@ class Slips(SharedClusterCase):
         self.assert_asks("token revoke -- " + made.split()[-1], "revoke the token app")
         self.said("sso set --issuer https://a.example --client-id c --no-client-secret --admit-all")
         self.assert_asks("sso set --issuer https://b.example --no-client-secret", "admit-all")
+        for line in ("sso set --copy-group b", "sso unset copy-group"):
+            self.said("sso set --copy-group staff=a")
+            self.assert_asks(line, "out of these groups: a")
         self.said("config set second_factor_roles member,viewer")
         self.assert_asks("config set second_factor_roles member", "role viewer do without a second factor")
 
@@ -85,7 +88,7 @@ class Slips(SharedClusterCase):
         with open("/dev/full", "wb") as full, open(closed, "wb") as pipe:
             for line in (f"state watch watched --from-revision {revision}", "status --watch"):
                 for output, why in ((full, "No space"), (pipe, "Broken pipe")):
-                    done = self.run_ctl(line, stdout=output)
+                    done = self.run_ctl(line, stdout=output, restore_signals=False)  # as under systemd, SIGPIPE is ignored
                     self.assertEqual(done.returncode, ERROR)
                     self.assertIn(why, done.stderr)
 

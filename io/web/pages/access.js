@@ -166,7 +166,7 @@ const add_token = () =>
         label: "Own etcd namespace",
         hint: "For its keys of etcd's API. The token then permits only this and the namespaces above.",
       },
-      !needs_version_2() && {
+      app.data.status?.value?.cluster_version >= 3 && {
         name: "hosts",
         label: "Hosts of applications",
         hint: "Separated by spaces. The token passes only their login. Empty: none for a member, and otherwise all.",

@@ -102,9 +102,9 @@ const size_text = (size, unit = 0) =>
 /** @type {(field: string, text: string) => number | null} */
 export function parse_size(field, text) {
   if (!text.trim()) return null;
-  const [, number, prefix, binary] = /^(\d+(?:\.\d+)?) *(?:([KMG])(i?)B|B)?$/i.exec(text.trim()) ?? [];
+  const [, number, prefix, decimal] = /^(\d+(?:\.\d+)?) *(?:([KMG])(?:(B)|iB?)?|B)?$/i.exec(text.trim()) ?? [];
   if (!number) throw invalid(field, "is a size such as 64MiB");
-  return Math.round(Number(number) * (binary ? 1024 : 1000) ** (prefix ? "KMG".indexOf(prefix.toUpperCase()) + 1 : 0));
+  return Math.round(Number(number) * (decimal ? 1000 : 1024) ** (prefix ? "KMG".indexOf(prefix.toUpperCase()) + 1 : 0));
 }
 
 /** @type {(one: Namespace, verb: string, options?: string) => string} */
@@ -145,7 +145,11 @@ const edit = one =>
     },
     run: async (/** @type {Namespace} */ values) => {
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
-      confirm_losses(losses_of({ ...one, ...values }, known("status")?.state_quota_bytes));
+      const losses = losses_of({ ...one, ...values }, known("status")?.state_quota_bytes);
+      if (!evicts(values) && values.quota_bytes !== one.quota_bytes && one.usage.bytes > (values.quota_bytes ?? Infinity))
+        losses.push(`refuse new keys, since ${one.name} has more than ${bytes(values.quota_bytes)}`);
+      if (one.private && !values.private) losses.push(`open ${one.name} to all viewers and operators`);
+      confirm_losses(losses);
       await send(one, "PUT", values);
     },
   });

@@ -113,6 +113,7 @@ TEST(ZoneOutlook, NamesTheZonesThatCannotBeLost) {
 
 TEST_F(ClusterSettingsApi, ALoweredQuotaIsPutBackWithoutReportsOfMemory) {
   EXPECT_EQ(patch(R"({"quota_bytes":"20MiB"})").status, 200);
+  EXPECT_EQ(patch(R"({"quota_bytes":"300MiB"})").outcome(), "409 memory_unknown");
   EXPECT_EQ(roll_back(0).status, 200);
   EXPECT_EQ(patch(R"({"quota_bytes":"385MiB"})").outcome(), "409 memory_unknown");
 }
