@@ -94,6 +94,13 @@ void Requests::on_forwarded(Now now, const PeerMessage& event, const ForwardWrit
   const Replica* replica =
       event.is_from_replica ? store_.replicas().find(event.from, event.incarnation) : nullptr;
   const Incarnation sender = replica != nullptr ? replica->origin() : event.incarnation;
+  if (!forwarders_.contains(event.from)) {
+    std::erase_if(forwarders_, [&](const auto& one) {
+      return !raft_.is_member(one.first, one.second.origin) && !store_.replicas().all().contains(one.first);
+    });
+  }
+  Forwarder& forwarder = forwarders_[event.from];
+  if (forwarder.origin != sender) forwarder = {sender};
   for (const Blob& command : writes.commands) {
     const std::optional<Origin> origin = decode_origin(command.view());
     // A node may only send writes of its own clients.
@@ -104,7 +111,8 @@ void Requests::on_forwarded(Now now, const PeerMessage& event, const ForwardWrit
       continue;
     }
     const Charge charge = decoded ? charge_of(*decoded, command.size(), store_) : Charge{};
-    const std::optional<Outcome> why = propose(now, command, charge, out);
+    const std::optional<Outcome> why =
+        forwarder.offer(origin->sequence, [&] { return propose(now, command, charge, out); });
     if (why && why != Outcome::kNoLeader) refused[*why].push_back(origin->sequence);
     // The sender keeps the write, and sends it to the next leader if there is one.
     if (why == Outcome::kNoLeader && postponed_bytes_ + command.size() <= limits::kPendingWriteBytesMax) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "core/node/context.h"
 #include "core/node/reconfiguration.h"
 #include "core/node/requests/bounded_reads.h"
+#include "core/node/requests/forwarder.h"
 #include "core/node/requests/pending_reads.h"
 #include "core/node/requests/pending_writes.h"
 
@@ -98,6 +100,7 @@ class Requests : public Duty {
   // Writes of other nodes that arrived during a leadership transfer. The rest is sent again by those nodes.
   std::vector<std::pair<Blob, Charge>> postponed_;
   size_t postponed_bytes_ = 0;
+  std::map<NodeId, Forwarder> forwarders_;
 };
 
 }  // namespace patronus

@@ -235,6 +235,13 @@ TEST_F(FlushTest, ForwardedWritesDoNotUseUpTheReserveOfAFullDisk) {
   ASSERT_EQ(refused.size(), 1U);
   EXPECT_EQ(refused[0].why, Outcome::kFull);
   EXPECT_EQ(refused[0].sequences, (std::vector<uint64_t>{2, 3}));
+
+  a_.hear("b", kB, 2, ForwardWrites{{writes.commands[0]}});
+  EXPECT_EQ(sent_to<WritesRefused>("b").back().why, Outcome::kBusy) << "its first copy is in the log";
+  a_.step(LogRoom{limits::kWalSegmentBytes});
+  const Index last = a_->raft().log().last_index();
+  a_.hear("b", kB, 2, ForwardWrites{{writes.commands[1]}});
+  EXPECT_EQ(a_->raft().log().last_index(), last) << "its client was told that nothing was done";
 }
 
 TEST_F(FlushTest, ALeaderWithTooManyReadsDoesNotAskAgainAndAgain) {
