@@ -115,6 +115,9 @@ Request draw_factor_removal(Draw& d) {
   Request request =
       as_somebody(d, {d.pick({"DELETE /api/v1/auth/totp", "POST /api/v1/auth/recovery-codes"})});
   const auto user = d.state().users.find(d.caller ? d.caller->principal : "");
+  if (user != d.state().users.end() && request.action.ends_with("totp") &&
+      model::text_of(user->second.fields, "totp").empty() && d.chance(800))
+    return draw_new_factor(d);
   if (user == d.state().users.end() || model::list_of(user->second.fields, "passkeys").empty() ||
       d.chance(400))
     return request;

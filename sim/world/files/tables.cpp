@@ -120,7 +120,7 @@ std::vector<std::string> readable_tables(const Tables& tables) {
   }
   for (const auto& [index, record] : tables.audit()) {
     lines.push_back(table_line("audit", {whole_text(index.value), rfc3339(record.wall_ms), record.user,
-                                         record.action, record.object, record.detail}));
+                                         record.action, record.object, record.detail_text()}));
   }
   std::sort(lines.begin(), lines.end());
   return lines;
