@@ -16,7 +16,7 @@ from pathlib import Path
 MUTANTS = {"leader-counts-undurable": 20, "no-deduplication": 100}  # and how many decisions may be left
 
 SEEDS = 60
-RUNS = 2500
+RUNS = 1000
 
 
 def run(sim: str, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -25,20 +25,24 @@ def run(sim: str, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 def smallest(sim: str, mutant: str, directory: str) -> tuple[str, str]:
     """Of the seeds that fail the one whose world has decided least, and what fires there: which seeds fail is chance, and a
-    large world takes long. Failures that need the fate of one particular frame come last: nearly every edit of their tape shifts the
-    frames, so the minimiser can remove little."""
+    large world takes long. Its tape is left in the directory, under the seed's name, without the decisions about frames if it fails
+    without them. Other failures come last: nearly every edit of their tape shifts the frames, so the minimiser can remove little."""
     found = run(sim, "--mutant", mutant, "--seeds", f"1..{SEEDS}", "--jobs", "1", "--check-every", "0")
     seeds: list[tuple[str, str]] = re.findall(r"^seed (\d+): (\w+)", found.stderr, re.M)
     assert seeds, f"{mutant} is not found within {SEEDS} seeds"
 
-    def difficulty(seed: str) -> tuple[bool, int]:
-        tape = Path(directory) / "whole"
+    def difficulty(seed: str, checker: str) -> tuple[bool, int, str, str]:
+        tape = Path(directory) / seed
         run(sim, "--mutant", mutant, "--seed", seed, "--keep-tape", str(tape))
-        lines = [line for line in tape.read_text().splitlines(keepends=True) if not line.startswith(("network ", "latency "))]
+        whole = tape.read_text()
+        lines = [line for line in whole.splitlines(keepends=True) if not line.startswith(("network ", "latency "))]
         tape.write_text("".join(lines))
-        return "violation: " not in run(sim, "--mutant", mutant, "--tape", str(tape)).stdout, len(lines)
+        fired = re.findall(r"violation: (\w+)", run(sim, "--mutant", mutant, "--tape", str(tape)).stdout)
+        if not fired:
+            tape.write_text(whole)
+        return not fired, len(lines), seed, fired[0] if fired else checker
 
-    return min(seeds, key=lambda one: difficulty(one[0]))
+    return min(difficulty(*one) for one in seeds)[2:]
 
 
 def interrupted(sim: str) -> None:
@@ -72,7 +76,7 @@ def main() -> int:
         with tempfile.TemporaryDirectory() as directory:
             seed, checker = smallest(sim, mutant, directory)
             tape = str(Path(directory) / "tape")
-            made = run(sim, "--mutant", mutant, "--seed", seed, "--minimise", tape, "--runs", str(RUNS))
+            made = run(sim, "--mutant", mutant, "--tape", str(Path(directory) / seed), "--minimise", tape, "--runs", str(RUNS))
             left, before, runs = (int(n) for n in re.findall(
                 r"(\d+) decisions of (\d+) are left after (\d+) runs", made.stdout)[0])
             again = [run(sim, "--mutant", mutant, "--tape", tape) for _ in range(2)]
