@@ -1,4 +1,6 @@
 // patronusctl upgrade status, hold and finish.
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
@@ -93,7 +95,11 @@ bool has_risen(const picojson::value& upgrade) {
 }
 
 int finish_upgrade(Cluster& cluster) {
-  if (!may_go_on(cluster, "finish the upgrade, so that no node can be downgraded any more")) return kUsage;
+  // A script gets no warning of a step that will be refused.
+  const bool is_early = ::isatty(STDIN_FILENO) == 0 &&
+                        text_of(json_of(ask_upgraded_node(cluster, get(kUpgradePath))), "state") == "mixed";
+  if (!is_early && !may_go_on(cluster, "finish the upgrade, so that no node can be downgraded any more"))
+    return kUsage;
   HttpReply reply = change_hold(cluster, "finish");
   const auto until = std::chrono::steady_clock::now() + kRisePatience;
   while (reply.status == 200 && !has_risen(json_of(reply))) {
