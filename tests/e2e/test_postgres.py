@@ -99,6 +99,16 @@ class Export(ExportCase):
         self.assertEqual(self.changes_of_export(), {"users": (2, 0)})
         self.assert_equal_tables(self.copy, self.node)
 
+    def test_so_does_a_table_of_endpoints_without_unknown_costs(self) -> None:
+        self.export()
+        self.copy.sql("ALTER TABLE endpoints DROP cost_unknown, OWNER TO postgres; GRANT ALL ON endpoints TO exporter")
+        site = {"name": "ship", "endpoints": [{"address": "127.0.0.1:9", "interface_type": "satellite"}]}
+        self.assert_status(self.node.post("/api/v1/sites", site), 201)
+        self.assertIn("without cost_unknown", self.export().stderr)
+        self.copy.sql("ALTER TABLE endpoints OWNER TO exporter")
+        self.export()
+        self.assertEqual(self.copy.sql("SELECT interface_type, cost_per_gb FROM endpoints WHERE cost_unknown"), [("satellite", 0)])
+
     def test_under_load_every_commit_is_the_cluster_at_one_revision(self) -> None:
         for first in range(0, 2500, 125):  # so the first copy has several pages
             puts = [{"op": "put", "key": f"a{number}", "value": ""} for number in range(first, first + 125)]

@@ -67,7 +67,7 @@ void export_dashboard(Cluster& cluster, Schema& schema) {
   export_list(cluster, schema, kSitesTable, "/api/v1/sites" + query, [&](const picojson::value& site) {
     for (const std::string& row : endpoint_rows_of(site)) endpoints.add(row);
   });
-  schema.replace(kEndpointsTable, endpoints);
+  schema.replace(schema.endpoints_table(), endpoints);
   export_list(cluster, schema, kPoliciesTable, "/api/v1/policies" + query);
   export_list(cluster, schema, kPathsTable, "/api/v1/paths" + query);
   export_list(cluster, schema, schema.users_table(), "/api/v1/users?limit=1000");  // always linearizable

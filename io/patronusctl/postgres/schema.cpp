@@ -74,9 +74,9 @@ void Schema::create(const std::string& cluster_id) {
 
 // Returns false if the table must stay without them. A user's own column of the same name is never
 // overwritten.
-bool Schema::add_login_columns() {
-  const std::string table = qualified(name_, kUsersTable.name);
-  const auto columns = kUsersTable.columns.subspan(kUsersTableWithoutLogins.columns.size());
+bool Schema::add_columns(const ExportTable& earlier, const ExportTable& wanted) {
+  const std::string table = qualified(name_, wanted.name);
+  const auto columns = wanted.columns.subspan(earlier.columns.size());
   std::string names;
   std::string additions;
   for (const Column& column : columns) {
@@ -96,7 +96,7 @@ bool Schema::add_login_columns() {
     database_.run("ALTER TABLE " + table + " " + additions);
     return true;
   }
-  print_warning("the users in the " + place() + " are exported without " + names +
+  print_warning("the " + std::string(wanted.name) + " in the " + place() + " are exported without " + names +
                 (present == 0
                      ? "; to add these columns, export once as the table's owner"
                      : "; to add these columns, rename your own column that has one of these names"));
@@ -151,7 +151,11 @@ void Schema::claim(const Claim& claim, const std::string& replaced) {
           " SET fencing_token = $1, exporter = $2 WHERE cluster_id = $3 AND fencing_token <= $1",
       {token, machine_name(), claim.cluster_id});
   if (stored.count == 0) throw superseded(state());
-  users_table_ = add_login_columns() ? &kUsersTable : &kUsersTableWithoutLogins;
+  const auto widened = [&](const ExportTable& earlier, const ExportTable& wanted) {
+    return add_columns(earlier, wanted) ? &wanted : &earlier;
+  };
+  users_table_ = widened(kUsersTableWithoutLogins, kUsersTable);
+  endpoints_table_ = widened(kEndpointsTableWithoutUnknown, kEndpointsTable);
 }
 
 ExportState Schema::begin(const Claim& claim) {

@@ -54,8 +54,9 @@ class Schema {
   [[nodiscard]] ExportState begin(const Claim& claim);
   ChangedRows commit(uint64_t revision, const std::set<std::string>& namespaces);
 
-  // The columns of `users` that the exporter writes. Known after claim().
+  // The columns of these tables that the exporter writes. Known after claim().
   const ExportTable& users_table() const { return *users_table_; }
+  const ExportTable& endpoints_table() const { return *endpoints_table_; }
 
   void upsert(const ExportTable& table, const RowList& rows);
   void remove(const ExportTable& table, const RowList& rows);
@@ -71,13 +72,14 @@ class Schema {
 
  private:
   void create(const std::string& cluster_id);
-  [[nodiscard]] bool add_login_columns();
+  [[nodiscard]] bool add_columns(const ExportTable& earlier, const ExportTable& wanted);
   ExportState read_state(std::string_view locking);
   std::string state_table() const { return qualified(name_, "export_state"); }
 
   Database database_;
   std::string name_;
   const ExportTable* users_table_ = &kUsersTable;
+  const ExportTable* endpoints_table_ = &kEndpointsTable;
   ChangedRows changed_;
   bool has_kept_keys_ = false;
 };

@@ -27,9 +27,10 @@ constexpr Column kSiteColumns[] = {{"id", "text"},
                                    {"create_revision", "bigint"},
                                    {"mod_revision", "bigint"},
                                    {"version", "bigint"}};
-constexpr Column kEndpointColumns[] = {{"site_id", "text"},       {"address", "text"},
-                                       {"position", "integer"},   {"interface_type", "text"},
-                                       {"cost_per_gb", "float8"}, {"reachable", "boolean"}};
+constexpr Column kEndpointColumns[] = {{"site_id", "text"},        {"address", "text"},
+                                       {"position", "integer"},    {"interface_type", "text"},
+                                       {"cost_per_gb", "float8"},  {"reachable", "boolean"},
+                                       {"cost_unknown", "boolean"}};
 constexpr Column kPolicyColumns[] = {{"id", "text"},
                                      {"name", "text"},
                                      {"enabled", "boolean"},
@@ -171,6 +172,8 @@ std::string same_key(const ExportTable& table) {
 
 const ExportTable kSitesTable{"sites", 1, kSiteColumns};
 const ExportTable kEndpointsTable{"endpoints", 2, kEndpointColumns};
+const ExportTable kEndpointsTableWithoutUnknown{
+    "endpoints", 2, std::span(kEndpointColumns).first(std::size(kEndpointColumns) - 1)};
 const ExportTable kPoliciesTable{"policies", 1, kPolicyColumns};
 const ExportTable kPathsTable{"paths", 1, kPathColumns};
 const ExportTable kUsersTable{"users", 1, kUserColumns};
@@ -199,6 +202,7 @@ std::vector<std::string> endpoint_rows_of(const picojson::value& site) {
     if (!endpoint.is<picojson::object>()) continue;
     endpoint.get<picojson::object>()["site_id"] = site.get("id");
     endpoint.get<picojson::object>()["position"] = picojson::value(static_cast<int64_t>(rows.size()));
+    endpoint.get<picojson::object>().emplace("cost_unknown", picojson::value(false));
     rows.push_back(row_of(kEndpointsTable, endpoint));
   }
   return rows;

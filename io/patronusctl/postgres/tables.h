@@ -26,6 +26,7 @@ struct ExportTable {
 
 extern const ExportTable kSitesTable;
 extern const ExportTable kEndpointsTable;
+extern const ExportTable kEndpointsTableWithoutUnknown;  // as release 0.2.0 creates it
 extern const ExportTable kPoliciesTable;
 extern const ExportTable kPathsTable;
 extern const ExportTable kUsersTable;

@@ -28,9 +28,10 @@ TEST(ExportTables, NulInATextIsReplaced) {
 
 TEST(ExportTables, EndpointsNameTheirSiteAndPosition) {
   const auto site = parsed(R"({"id": "s", "endpoints": [{"address": "b:1"}, {"address": "a:1"}]})");
-  EXPECT_EQ(endpoint_rows_of(site),
-            (std::vector<std::string>{R"({"site_id":"s","address":"b:1","position":0})",
-                                      R"({"site_id":"s","address":"a:1","position":1})"}));
+  EXPECT_EQ(
+      endpoint_rows_of(site),
+      (std::vector<std::string>{R"({"site_id":"s","address":"b:1","position":0,"cost_unknown":false})",
+                                R"({"site_id":"s","address":"a:1","position":1,"cost_unknown":false})"}));
 }
 
 TEST(ExportTables, KeysAndValuesAreTextOnlyIfPostgresCanStoreThem) {
