@@ -83,7 +83,7 @@ file(GLOB PAGES CONFIGURE_DEPENDS web/pages/*)
 add_custom_command(OUTPUT embedded_pages.inc
   COMMAND ${CMAKE_COMMAND} -DPAGES=${CMAKE_CURRENT_SOURCE_DIR}/web/pages -DOUT=${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc
     -DCHARTJS=${chartjs_MODULE} -DESBUILD=${esbuild_PROGRAM} -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed.cmake
-  DEPENDS ${PAGES} ${chartjs_MODULE} web/embed.cmake)
+  DEPENDS ${PAGES} ${chartjs_MODULE} web/embed.cmake VERBATIM)
 
 # The memory allocator of programs in which a single slow step matters. Sanitizers have their own.
 add_library(patronus_heap INTERFACE)
