@@ -88,7 +88,7 @@ void add_site(const Tables& tables, const Site& site, std::vector<std::string>& 
     const bool is_known = state != nullptr;
     lines.push_back(
         table_line("endpoints", {site.id, endpoint.address, whole_text(i), endpoint.interface_type,
-                                 fraction_text(static_cast<double>(endpoint.cost_per_gb_micros) / 1e6),
+                                 fraction_text(static_cast<double>(endpoint.cost_or_zero()) / 1e6),
                                  is_known ? whole_text(state->reachable ? 1 : 0) : kSqlNull,
                                  is_known ? moment_if_any(state->since_wall_ms) : kSqlNull,
                                  is_known ? moment_if_any(state->seen_wall_ms) : kSqlNull}));
