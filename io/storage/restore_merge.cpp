@@ -62,14 +62,17 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
     merged.rows.push_back(std::move(row));
   }
   std::set<std::string> configured;
+  std::set<std::string> policies;
   for (const auto& [key, value] : merged.rows) {
     if (is_settings_row(key)) configured.insert(key);
+    if (static_cast<RowKind>(key.front()) == RowKind::kPolicy) policies.insert(key.substr(1));
   }
   if (snapshot) {
     for (auto& row : snapshot->rows) {
       const auto kind = static_cast<RowKind>(row.first.front());
-      // The cluster may have been upgraded between snapshot and database.
-      const bool is_outdated = kind == RowKind::kChange && has_histories;
+      // Between snapshot and database, the cluster may have been upgraded, or a policy deleted.
+      const bool is_outdated = (kind == RowKind::kChange && has_histories) ||
+                               (kind == RowKind::kSelection && !policies.contains(row.first.substr(1)));
       // The keys of a namespace that was removed since then return, and must be as private as they were.
       const bool is_needed = is_settings_row(row.first) && !configured.contains(row.first);
       if (is_needed || (!is_in_database(row.first) && kind != RowKind::kSession && !is_outdated))

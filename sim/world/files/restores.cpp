@@ -131,7 +131,12 @@ void Restores::restore_merged(const Backup& latest, const Backup& older) {
   if (tape_.chance(700)) {
     options.file = older.file;
     for (const auto& [key, value] : older.rows) {
-      if (!is_in_database(key) && kind_of_row(key) != RowKind::kSession) rows.emplace(key, value);
+      if (kind_of_row(key) == RowKind::kSelection && !rows.contains(row_key(RowKind::kPolicy, key.substr(1))))
+        continue;
+      // Those of a namespace that has settings in the database are not taken.
+      const bool is_settings = is_access_row(key) && key_name(key).ns == kSettingsNamespace;
+      if (is_settings || (!is_in_database(key) && kind_of_row(key) != RowKind::kSession))
+        rows.emplace(key, value);
     }
   }
   const auto done = restore_database(std::move(database), "founder", options);

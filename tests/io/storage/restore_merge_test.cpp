@@ -11,6 +11,7 @@
 #include "io/storage/data_directory.h"
 #include "io/storage/limits.h"
 #include "io/storage/restore.h"
+#include "tests/core/formats/samples.h"
 #include "tests/core/state/feeder.h"
 #include "tests/core/state/restarted_state.h"
 #include "tests/core/state/table_life.h"
@@ -195,6 +196,23 @@ TEST_F(MergingStates, CreatesADataDirectory) {
       << "no watch may resume from before the restore";
   EXPECT_EQ(data.state.store.tables().hash(), store.tables().hash());
   fs::remove_all(place);
+}
+
+TEST(RestoreMerge, LeavesOutTheSelectedPathOfADeletedPolicy) {
+  feeder::Feeder state;
+  state.write(RaiseVersionOp{2});
+  for (const char* id : {"s1", "s2"}) state.write(TableOp{PutSiteOp{id, true, formats::site(id), {}}});
+  for (const char* id : {"kept", "gone"}) {
+    PolicyFields fields = formats::policy();
+    fields.name = id;
+    state.write(TableOp{PutPolicyOp{id, true, fields, {}}});
+  }
+  state.write(TableOp{formats::verdicts()});
+  ASSERT_NE(state.store.tables().selection("gone"), nullptr);
+  StateContent snapshot = transfer_copy_of(state.store);
+  state.write(TableOp{DeletePolicyOp{"gone", {}}});
+  const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
+  EXPECT_NE(build(std::get<StateContent>(merged)).tables().selection("kept"), nullptr);
 }
 
 TEST(RestoreMerge, KeysOfARemovedNamespaceReturnWithItsSettings) {
