@@ -90,7 +90,7 @@ build-asan: deps
 # The whole node, and the unit tests of what has threads, under the thread sanitizer.
 build-tsan: deps
 	@deploy/deps.sh unit asan
-	@$(BUILD) tsan patronusd io_storage_tests io_auth_tests
+	@$(BUILD) tsan patronusd io_storage_tests io_protocols_tests
 
 build-fuzz: deps
 	@deploy/deps.sh fuzz

@@ -17,7 +17,7 @@ import subprocess
 from pathlib import Path
 
 # Files of io/ that are linked and that no simulated node runs.
-OUTSIDE = re.compile(r"io/(storage|uv|tls|config|backup|sdwan|web)/")
+OUTSIDE = re.compile(r"io/(storage/(?!snapshot/|history/)|.*/(uv|tls|offsite|probes|web)/|contract/settings/)")
 COUNTS = "counts.profdata"
 
 

@@ -8,10 +8,10 @@
 #include <variant>
 #include <vector>
 
-#include "io/auth/bearer.h"
-#include "io/auth/cookies.h"
-#include "io/auth/limits.h"
-#include "io/auth/remote.h"
+#include "io/protocols/auth/bearer.h"
+#include "io/protocols/auth/cookies.h"
+#include "io/protocols/auth/limits.h"
+#include "io/protocols/auth/remote.h"
 
 namespace {
 

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "io/etcd/rpc/methods.h"
-#include "io/grpc/client.h"
-#include "io/grpc/protobuf.h"
-#include "tests/io/driver/served.h"
+#include "io/protocols/grpc/client.h"
+#include "io/protocols/grpc/protobuf.h"
+#include "io/services/etcd/rpc/methods.h"
+#include "tests/io/node/driver/served.h"
 
 namespace {
 

@@ -9,12 +9,12 @@
 #include <string_view>
 #include <vector>
 
-#include "io/http/authority.h"
-#include "io/http/connection.h"
-#include "io/http/entity_tag.h"
-#include "io/http/media_type.h"
-#include "io/http/syntax.h"
-#include "io/http/target.h"
+#include "io/protocols/http/authority.h"
+#include "io/protocols/http/connection.h"
+#include "io/protocols/http/entity_tag.h"
+#include "io/protocols/http/media_type.h"
+#include "io/protocols/http/syntax.h"
+#include "io/protocols/http/target.h"
 
 namespace {
 

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <variant>
 
-#include "io/json/base64.h"
-#include "io/json/json.h"
-#include "io/json/writer.h"
+#include "io/base/json/base64.h"
+#include "io/base/json/json.h"
+#include "io/base/json/writer.h"
 
 namespace {
 

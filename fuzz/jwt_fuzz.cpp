@@ -7,10 +7,10 @@
 #include <string_view>
 #include <variant>
 
-#include "io/auth/jwt.h"
-#include "io/auth/limits.h"
-#include "io/auth/refresh_token.h"
-#include "io/json/base64.h"
+#include "io/base/json/base64.h"
+#include "io/protocols/auth/jwt.h"
+#include "io/protocols/auth/limits.h"
+#include "io/protocols/auth/refresh_token.h"
 #include "sim/world/sim_crypto.h"
 
 namespace {

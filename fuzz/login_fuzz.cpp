@@ -14,13 +14,13 @@
 #include <string_view>
 #include <variant>
 
-#include "io/auth/challenge.h"
-#include "io/auth/one_time_codes.h"
-#include "io/auth/public_keys.h"
-#include "io/auth/webauthn.h"
-#include "io/json/base64.h"
-#include "io/oidc/admission.h"
-#include "io/oidc/tokens.h"
+#include "io/base/json/base64.h"
+#include "io/protocols/auth/challenge.h"
+#include "io/protocols/auth/one_time_codes.h"
+#include "io/protocols/auth/public_keys.h"
+#include "io/protocols/auth/webauthn.h"
+#include "io/protocols/oidc/admission.h"
+#include "io/protocols/oidc/tokens.h"
 #include "sim/world/sim_crypto.h"
 
 namespace {

@@ -10,8 +10,8 @@
 
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
-#include "io/api/relay.h"
-#include "io/peer/session.h"
+#include "io/node/operations/relay.h"
+#include "io/node/peers/session.h"
 
 namespace {
 

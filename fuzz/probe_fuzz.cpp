@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "io/sdwan/probe_key.h"
-#include "tests/io/sdwan/probe_world.h"
+#include "io/node/probes/probe_key.h"
+#include "tests/io/node/probes/probe_world.h"
 
 namespace {
 

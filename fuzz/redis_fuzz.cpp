@@ -10,8 +10,8 @@
 
 #include "core/raft/configuration.h"
 #include "core/state/store.h"
-#include "io/redis/protocol/request_reader.h"
-#include "io/redis/writes.h"
+#include "io/protocols/resp/request_reader.h"
+#include "io/services/redis/writes.h"
 
 namespace {
 

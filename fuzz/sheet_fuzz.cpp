@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/state/tables/tables.h"
-#include "io/api/table_files.h"
+#include "io/services/sdwan/table_files.h"
 
 namespace {
 

@@ -13,8 +13,8 @@
 #include "core/base/bytes.h"
 #include "core/raft/entry.h"
 #include "core/state/store.h"
-#include "io/snapshot/format.h"
-#include "io/snapshot/restore_source.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/restore_source.h"
 
 namespace {
 

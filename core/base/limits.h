@@ -1,5 +1,5 @@
 // The core's limits, and how they relate. Above a limit, requests are refused with a clear error; nothing
-// grows without bound. Limits that only io/ needs are in io/limits.h and in the limits.h of its folders.
+// grows without bound. Limits that only io/ needs are in io/base/limits.h and in the limits.h of its folders.
 //
 // Those that decoders or apply() read belong to a protocol version, and tests/fixtures pins them.
 #pragma once

@@ -12,7 +12,7 @@ namespace patronus {
 // Identifies a snapshot by its content.
 struct Snapshot {
   Index index;        // the last entry that the state contains
-  uint64_t hash = 0;  // of the file's content (io/snapshot/format.h)
+  uint64_t hash = 0;  // of the file's content (io/storage/snapshot/format.h)
   uint64_t bytes = 0;
 
   // True if a part of the snapshot begins there. All parts but the last have the same size.

@@ -1,4 +1,4 @@
-// The operations of the log; io/api/operations.h has those of the HTTP API. Each has one row in
+// The operations of the log; io/node/operations/operations.h has those of the HTTP API. Each has one row in
 // operation_table.h, lists its fields in serialize(), and is applied by one component.
 #pragma once
 

@@ -1,4 +1,4 @@
-// What a node asks of the process that copies its database off site (io/backup/mailbox.h).
+// What a node asks of the process that copies its database off site (io/services/backups/offsite/mailbox.h).
 #pragma once
 
 #include <cstdint>

@@ -11,7 +11,7 @@
 
 namespace patronus {
 
-// The last known addresses of other nodes (io/uv/address_file.h). They don't count as data.
+// The last known addresses of other nodes (io/programs/uv/address_file.h). They don't count as data.
 inline constexpr std::string_view kAddressFile = "addresses";
 
 // Tells the node to continue from the data in the directory as a new cluster with the id `cluster`. The note

@@ -14,8 +14,8 @@
 #include "core/node/effect.h"
 #include "core/node/event.h"
 #include "io/base/worker.h"
-#include "io/snapshot/snapshot_file.h"
 #include "io/storage/checkpoint_store.h"
+#include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus {
 

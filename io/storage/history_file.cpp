@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/history/limits.h"
+#include "io/storage/history/limits.h"
 
 namespace patronus {
 namespace {

@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "io/history/point.h"
-#include "io/history/thinning.h"
+#include "io/storage/history/point.h"
+#include "io/storage/history/thinning.h"
 #include "io/storage/sqlite.h"
 
 namespace patronus {

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "io/history/limits.h"
-#include "io/history/query.h"
-#include "io/history/thinning.h"
+#include "io/storage/history/limits.h"
+#include "io/storage/history/query.h"
+#include "io/storage/history/thinning.h"
 #include "io/storage/history_file.h"
 
 namespace patronus {

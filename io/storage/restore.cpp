@@ -15,13 +15,13 @@
 #include "core/state/rows.h"
 #include "core/state/store.h"
 #include "core/wal/format.h"
-#include "io/snapshot/first_release.h"
-#include "io/snapshot/format.h"
-#include "io/snapshot/restore_source.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/file.h"
 #include "io/storage/log_directory.h"
 #include "io/storage/segments.h"
+#include "io/storage/snapshot/first_release.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/restore_source.h"
 #include "io/storage/transfer_files.h"
 
 namespace patronus {

@@ -8,8 +8,8 @@
 
 #include "core/base/types.h"
 #include "core/snapshot/snapshot.h"
-#include "io/snapshot/snapshot_file.h"
 #include "io/storage/restore_merge.h"
+#include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus {
 

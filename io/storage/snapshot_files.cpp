@@ -9,8 +9,8 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "io/snapshot/limits.h"
 #include "io/storage/file.h"
+#include "io/storage/snapshot/limits.h"
 #include "io/storage/transfer_files.h"
 
 namespace patronus {

@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
-#include "io/snapshot/snapshot_file.h"
 #include "io/storage/checkpoint_store.h"
+#include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus {
 

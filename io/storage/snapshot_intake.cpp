@@ -11,8 +11,8 @@
 #include <filesystem>
 
 #include "core/base/limits.h"
-#include "io/snapshot/limits.h"
 #include "io/storage/limits.h"
+#include "io/storage/snapshot/limits.h"
 #include "io/storage/snapshot_files.h"
 
 namespace patronus {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "io/snapshot/format.h"
-#include "io/snapshot/snapshot_file.h"
 #include "io/storage/file.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus {
 

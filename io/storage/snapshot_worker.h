@@ -11,9 +11,9 @@
 #include "core/node/effect.h"
 #include "core/node/event.h"
 #include "io/base/worker.h"
-#include "io/snapshot/snapshot_file.h"
-#include "io/snapshot/snapshot_reading.h"
 #include "io/storage/file.h"
+#include "io/storage/snapshot/snapshot_file.h"
+#include "io/storage/snapshot/snapshot_reading.h"
 #include "io/storage/snapshot_intake.h"
 #include "io/storage/transfer_files.h"
 

@@ -11,10 +11,10 @@
 
 #include "core/base/limits.h"
 #include "core/state/store.h"
-#include "io/snapshot/format.h"
-#include "io/snapshot/state_copy.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/state_copy.h"
 
 namespace patronus {
 namespace {

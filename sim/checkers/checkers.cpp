@@ -7,7 +7,7 @@
 #include "core/raft/configuration.h"
 #include "core/raft/leader_record.h"
 #include "core/state/kv/key_rows.h"
-#include "io/snapshot/format.h"
+#include "io/storage/snapshot/format.h"
 #include "sim/checkers/version_checks.h"
 #include "sim/world/violation.h"
 

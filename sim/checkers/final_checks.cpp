@@ -4,7 +4,7 @@
 #include <set>
 
 #include "core/base/limits.h"
-#include "io/limits.h"
+#include "io/base/limits.h"
 #include "sim/world/violation.h"
 #include "sim/world/world.h"
 

@@ -8,8 +8,8 @@
 #include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
-#include "io/snapshot/format.h"
-#include "io/snapshot/snapshot_file.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/snapshot_file.h"
 #include "sim/checkers/key_reader.h"
 #include "sim/world/violation.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/json/value.h"
+#include "io/base/json/value.h"
 
 namespace patronus::sim::model {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/node/message.h"
-#include "io/json/writer.h"
+#include "io/base/json/writer.h"
 
 namespace patronus::sim {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "core/base/assert.h"
 #include "core/state/rows.h"
-#include "io/auth/public_keys.h"
-#include "io/json/base64.h"
+#include "io/base/json/base64.h"
+#include "io/protocols/auth/public_keys.h"
 
 namespace patronus::sim {
 namespace {

@@ -1,8 +1,8 @@
 // Requests about second factors, and logins with them. Most codes and challenges are sent more than once.
 #include <string>
 
-#include "io/auth/one_time_codes.h"
-#include "io/json/base64.h"
+#include "io/base/json/base64.h"
+#include "io/protocols/auth/one_time_codes.h"
 #include "sim/model/accounts.h"
 #include "sim/workload/authenticator.h"
 #include "sim/workload/draw.h"

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "io/grpc/protobuf.h"
-#include "io/json/base64.h"
-#include "io/json/json.h"
+#include "io/base/json/base64.h"
+#include "io/base/json/json.h"
+#include "io/protocols/grpc/protobuf.h"
 #include "sim/model/json.h"
 #include "sim/world/violation.h"
 

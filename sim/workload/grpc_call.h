@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "io/grpc/client.h"
+#include "io/protocols/grpc/client.h"
 #include "sim/workload/http_text.h"
 
 namespace patronus::sim {

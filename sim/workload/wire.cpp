@@ -6,9 +6,9 @@
 #include <iterator>
 #include <vector>
 
+#include "io/base/json/base64.h"
+#include "io/base/json/json.h"
 #include "io/base/percent.h"
-#include "io/json/base64.h"
-#include "io/json/json.h"
 #include "sim/model/state.h"
 #include "sim/world/violation.h"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "io/grpc/client.h"
+#include "io/protocols/grpc/client.h"
 #include "sim/model/request.h"
 #include "sim/workload/grpc_call.h"
 #include "sim/workload/http_text.h"

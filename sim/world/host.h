@@ -13,9 +13,9 @@
 #include <variant>
 #include <vector>
 
-#include "io/driver/driver.h"
-#include "io/limits.h"
-#include "io/snapshot/snapshot_reading.h"
+#include "io/base/limits.h"
+#include "io/node/driver/driver.h"
+#include "io/storage/snapshot/snapshot_reading.h"
 #include "sim/checkers/replay.h"
 #include "sim/world/database.h"
 #include "sim/world/disk.h"

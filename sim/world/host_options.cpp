@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "io/auth/join_token.h"
+#include "io/protocols/auth/join_token.h"
 #include "sim/workload/http_text.h"
 #include "sim/world/host.h"
 #include "sim/world/sim_crypto.h"

@@ -4,8 +4,8 @@
 
 #include "core/base/limits.h"
 #include "core/wal/judgement.h"
-#include "io/snapshot/format.h"
-#include "io/snapshot/state_copy.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/state_copy.h"
 #include "sim/world/files/files.h"
 #include "sim/world/host.h"
 #include "sim/world/violation.h"

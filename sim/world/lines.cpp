@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "core/base/hash.h"
-#include "io/sdwan/probe.h"
-#include "io/sdwan/probe_key.h"
-#include "io/sdwan/responder.h"
+#include "io/node/probes/probe.h"
+#include "io/node/probes/probe_key.h"
+#include "io/node/probes/responder.h"
 #include "sim/workload/http_text.h"
 #include "sim/world/sim_issuer.h"
 

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "core/state/tables/tables.h"
-#include "io/ports.h"
-#include "io/sdwan/udp_address.h"
+#include "io/node/ports.h"
+#include "io/node/probes/udp_address.h"
 #include "sim/world/events.h"
 #include "sim/world/network.h"
 #include "sim/world/profile.h"

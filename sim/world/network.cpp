@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/bytes.h"
-#include "io/peer/session.h"
+#include "io/node/peers/session.h"
 
 namespace patronus::sim {
 

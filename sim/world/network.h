@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/node/event.h"
-#include "io/ports.h"
+#include "io/node/ports.h"
 #include "sim/world/events.h"
 #include "sim/world/profile.h"
 #include "sim/world/recording.h"

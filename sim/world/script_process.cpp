@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/scripts/engine.h"
+#include "io/node/scripts/engine.h"
 
 // They exist only with the address sanitizer, which must know the stack that is in use.
 extern "C" {

@@ -2,8 +2,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/hash.h"
-#include "io/auth/limits.h"
-#include "io/auth/secret.h"
+#include "io/protocols/auth/limits.h"
+#include "io/protocols/auth/secret.h"
 
 namespace patronus::sim {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "io/auth/cluster_secrets.h"
-#include "io/auth/crypto.h"
+#include "io/protocols/auth/cluster_secrets.h"
+#include "io/protocols/auth/crypto.h"
 
 namespace patronus::sim {
 

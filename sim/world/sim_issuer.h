@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "io/auth/node_issuer.h"
+#include "io/protocols/auth/node_issuer.h"
 #include "sim/workload/http_text.h"
 
 namespace patronus::sim {

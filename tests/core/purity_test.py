@@ -22,10 +22,9 @@ MAY_KNOW = {
     "snapshot": {"base", "raft", "state"},
     "node": {"base", "raft", "state", "snapshot"},
 }
-# Which folders of io the simulator may include: those that do no I/O, and the storage, whose files it compares with its own
-# disks. It may also include the headers directly in io, and all limits.
-SIM_MAY_KNOW = {"api", "auth", "base", "config", "driver", "etcd", "findings", "grpc", "history", "http", "json", "metrics", "peer",
-                "redis", "scripts", "sdwan", "snapshot", "storage", "streams", "websocket"}
+# The folders of io that use the network or start processes. The simulator may include the others: they do no I/O, or are the
+# storage, whose files it compares with its own disks. It may also include all limits.
+NOT_FOR_SIM = {"programs", "offsite", "tls"}
 INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^>"]+)[>"]')
 FORBIDDEN_WORDS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device|unordered_\w+|"
                              r"thread|mutex|printf|fopen)\b")
@@ -56,8 +55,8 @@ def broken_rule(path: pathlib.Path, is_system: bool, name: str) -> str:
         return "io never includes sim or tests"
     if top == "sim" and to[:1] == ("tests",):
         return "sim never includes tests"
-    if top == "sim" and to[:1] == ("io",) and len(to) > 2 and to[1] not in SIM_MAY_KNOW and to[-1] != "limits.h":
-        return f"sim doesn't include io/{to[1]}, only parts of io that do no I/O, and io/storage"
+    if top == "sim" and to[:1] == ("io",) and NOT_FOR_SIM & set(to) and to[-1] != "limits.h":
+        return f"sim doesn't include {'/'.join(to[:-1])}, only parts of io that do no I/O, and io/storage"
     return ""
 
 

@@ -18,7 +18,7 @@ from typing import Iterator
 
 from websocket import BINARY, CLOSE, CONTINUATION, PING, PONG, TEXT
 
-FRAME_BYTES_MAX = 4096  # io/websocket/limits.h
+FRAME_BYTES_MAX = 4096  # io/protocols/websocket/limits.h
 KIB, MIB = 1 << 10, 1 << 20
 MASK = b"\x37\xfa\x21\x3d"  # as in the examples of RFC 6455
 

@@ -55,7 +55,7 @@ class Network(NetworkCase):
 
     @classmethod
     def settings(cls) -> dict[str, str]:
-        return {"PATRONUS_WEB_DIR": os.fspath(ROOT / "io/web/pages")}
+        return {"PATRONUS_WEB_DIR": os.fspath(ROOT / "io/services/web/pages")}
 
     def test_pages_work_and_buttons_say_what_needs_the_upgrade(self) -> None:
         page = self.page

@@ -1,4 +1,4 @@
-"""Frames between nodes, as io/peer/session.cpp and core/raft/message.h write them, for tests in which
+"""Frames between nodes, as io/node/peers/session.cpp and core/raft/message.h write them, for tests in which
 somebody speaks to nodes who is none."""
 
 from __future__ import annotations

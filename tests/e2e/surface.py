@@ -99,14 +99,14 @@ def _command(program: Path, verbs: tuple[str, ...] = ()) -> Iterator[str]:
 
 def _tables(root: Path) -> Iterator[str]:
     """A running node shows some metrics only when they apply, so these come from the tables in the sources."""
-    for subject, name, pattern in (("metric", "io/metrics/metrics.cpp", r'\(\s*all,\s*"(\w+)"'),
-                                   ("redis", "io/redis/command_table.cpp", r'\{"([a-z]+)", k'),
-                                   ("redis", "io/redis/command_table.cpp", r'(?:about\(|\{\{)"([a-z]+)",'),
+    for subject, name, pattern in (("metric", "io/node/metrics/metrics.cpp", r'\(\s*all,\s*"(\w+)"'),
+                                   ("redis", "io/services/redis/command_table.cpp", r'\{"([a-z]+)", k'),
+                                   ("redis", "io/services/redis/command_table.cpp", r'(?:about\(|\{\{)"([a-z]+)",'),
                                    *(("redis", file, r'\{"([a-z_|]+)",\s+(?:\w+,|\[\])')
                                      for file in sorted((root / "core/state/redis").glob("*.cpp"))),
-                                   ("grpc", "io/etcd/rpc/methods.cpp", r'\{"(/[\w./]+)", "/'),
-                                   ("patronusctl exit", "io/patronusctl/base/exit_codes.h", r"int (k\w+ = \d+);"),
-                                   ("patronusd exit", "io/exit_codes.h", r"int (k\w+ = \d+);")):
+                                   ("grpc", "io/services/etcd/rpc/methods.cpp", r'\{"(/[\w./]+)", "/'),
+                                   ("patronusctl exit", "io/programs/patronusctl/base/exit_codes.h", r"int (k\w+ = \d+);"),
+                                   ("patronusd exit", "io/base/exit_codes.h", r"int (k\w+ = \d+);")):
         if (root / name).exists():
             yield from (f"{subject} {found}" for found in re.findall(pattern, (root / name).read_text()))
 

@@ -330,7 +330,7 @@ class Pages(PagesCase):
         self.assertEqual(client.ask("GET", "/", headers={"If-None-Match": page.headers["etag"]}).status, 304)
         head = client.ask("HEAD", "/")
         self.assertEqual((head.status, head.body, head.headers["etag"]), (200, b"", page.headers["etag"]))
-        names = [path.name for path in (ROOT / "io/web/pages").iterdir() if path.suffix in (".js", ".css")]
+        names = [path.name for path in (ROOT / "io/services/web/pages").iterdir() if path.suffix in (".js", ".css")]
         version = re.findall(r"assets/([0-9a-f]+)/main.js", page.text())[0]
         for name in names:
             self.assertIn(f"assets/{version}/{name}", page.text(), "the document must load everything at once")

@@ -47,7 +47,7 @@ def run_tidy(root: Path, compile_commands: Path, name: str, headers: list[str]) 
 
 
 def batches_of(names: list[str]) -> list[list[str]]:
-    """Files of one part, such as io/api or tests/io/api. The largest batch comes first."""
+    """Files of one part, such as io/services or tests/io/services. The largest batch comes first."""
     parts: dict[tuple[str, ...], list[str]] = {}
     for name in sorted(names):
         parts.setdefault(Path(name).parent.parts[:3 if name.startswith("tests/") else 2], []).append(name)

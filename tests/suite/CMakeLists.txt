@@ -164,7 +164,7 @@ suite_test(computes e2e/full_containers ${PYTHON} ${ROOT}/tests/e2e/full_contain
 only_in_full(thread-sanitizer)
 suite_test(computes tsan/storage ${ROOT}/build-tsan/io_storage_tests
   --gtest_filter=DatabaseLockTest.*:DatabaseWriterTest.*:LogWriterTest.*:CheckpointWriter.*:*Worker*-*AFailedSync* MAKE build-tsan)
-suite_test(computes tsan/password_workers ${ROOT}/build-tsan/io_auth_tests --gtest_filter=PasswordWorkers.* MAKE build-tsan)
+suite_test(computes tsan/password_workers ${ROOT}/build-tsan/io_protocols_tests --gtest_filter=PasswordWorkers.* MAKE build-tsan)
 set(WITH_TSAN MAKE build-tsan ENV PATRONUSD=${ROOT}/build-tsan/patronusd TSAN_OPTIONS=halt_on_error=1)
 e2e_test(tsan/failover test_failover.py ${WITH_TSAN})
 e2e_test(tsan/tls test_tls.py ${WITH_TSAN})

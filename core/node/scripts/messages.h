@@ -1,6 +1,6 @@
-// What a leader and a process for scripts (io/scripts) say to each other. The leader sends a job. For each of
-// its units in turn, the process asks any number of questions, each of which the leader answers, and then
-// says that the unit is done.
+// What a leader and a process for scripts (io/node/scripts) say to each other. The leader sends a job. For
+// each of its units in turn, the process asks any number of questions, each of which the leader answers, and
+// then says that the unit is done.
 //
 // The process runs the calls that need only the job's keys by itself, and tells of them with its next
 // message. That is only a prediction: the leader runs every call again, and compares the replies.

@@ -1,5 +1,5 @@
 // Edits: changes of keys that depend on what is there, such as adding to a number. In protocol version 1, the
-// commands of Redis are made of them (io/redis/writes.h).
+// commands of Redis are made of them (io/services/redis/writes.h).
 #pragma once
 
 #include <cstdint>

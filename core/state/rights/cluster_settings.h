@@ -1,5 +1,6 @@
 // What administrators set for the whole cluster. Each is a key in kConfigNamespace, so it is in checkpoints,
-// snapshots and backups. apply() reads only the quota; io/config/live_settings.h gives the rest its meaning.
+// snapshots and backups. apply() reads only the quota; io/contract/settings/live_settings.h gives the rest
+// its meaning.
 #pragma once
 
 #include <algorithm>
@@ -89,7 +90,7 @@ struct ProviderRecord {
   std::string issuer;
   std::string change;          // the latest one, for the audit log
   std::string wrapped_secret;  // of the client, encrypted with the cluster secret; empty: it has none
-  std::string settings;        // JSON (io/oidc/settings.h)
+  std::string settings;        // JSON (io/protocols/oidc/settings.h)
 
   void serialize(auto& ar) {
     ar(issuer, limits::kIssuerBytesMax);
@@ -114,8 +115,8 @@ struct KeptKey {
   friend bool operator==(const KeptKey&, const KeptKey&) = default;
 };
 
-// Which cluster secrets count (io/auth/cluster_secrets.h). They are named by fingerprints. A cluster that has
-// never replaced its secret has no such record.
+// Which cluster secrets count (io/protocols/auth/cluster_secrets.h). They are named by fingerprints. A
+// cluster that has never replaced its secret has no such record.
 struct SecretRecord {
   std::string active;
   std::string previous;              // still accepted; empty once it is retired

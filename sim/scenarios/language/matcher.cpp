@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "io/base/text.h"
-#include "io/config/duration.h"
+#include "io/base/values/duration.h"
 
 namespace patronus::sim::language {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/config/duration.h"
+#include "io/base/values/duration.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim::language {

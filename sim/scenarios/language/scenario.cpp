@@ -9,7 +9,7 @@
 
 #include "io/base/small_file.h"
 #include "io/base/text.h"
-#include "io/config/duration.h"
+#include "io/base/values/duration.h"
 #include "sim/scenarios/language/matcher.h"
 
 namespace patronus::sim::language {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "io/config/duration.h"
+#include "io/base/values/duration.h"
 #include "sim/scenarios/language/runner.h"
 
 namespace patronus::sim::language {

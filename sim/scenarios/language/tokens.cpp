@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/base/json/utf8.h"
 #include "io/base/text.h"
-#include "io/json/utf8.h"
 #include "sim/scenarios/language/scenario.h"
 
 namespace patronus::sim::language {

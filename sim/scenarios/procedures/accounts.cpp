@@ -1,7 +1,7 @@
 // Trials about logins and sessions that need several nodes.
 #include "core/base/limits.h"
-#include "io/auth/limits.h"
-#include "io/limits.h"
+#include "io/base/limits.h"
+#include "io/protocols/auth/limits.h"
 #include "sim/scenarios/procedures/trials.h"
 
 namespace patronus::sim {

@@ -2,8 +2,8 @@
 
 #include <variant>
 
-#include "io/json/json.h"
-#include "io/json/members.h"
+#include "io/base/json/json.h"
+#include "io/base/json/members.h"
 
 namespace patronus::sim {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "io/json/value.h"
+#include "io/base/json/value.h"
 #include "sim/scenarios/procedures/small_world.h"
 #include "sim/scenarios/procedures/trials.h"
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "io/json/members.h"
+#include "io/base/json/members.h"
 #include "sim/scenarios/procedures/people.h"
 
 namespace patronus::sim {

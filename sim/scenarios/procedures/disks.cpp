@@ -3,8 +3,8 @@
 
 #include "core/base/limits.h"
 #include "core/raft/quorum.h"
-#include "io/config/limits.h"
-#include "io/json/members.h"
+#include "io/base/json/members.h"
+#include "io/base/values/limits.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

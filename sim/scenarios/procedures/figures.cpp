@@ -7,8 +7,8 @@
 
 #include "core/base/protocol.h"
 #include "core/raft/quorum.h"
+#include "io/base/json/members.h"
 #include "io/base/time_text.h"
-#include "io/json/members.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

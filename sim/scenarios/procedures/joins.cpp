@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/api/join_records.h"
-#include "io/api/limits.h"
-#include "io/auth/join_token.h"
-#include "io/auth/renewal_token.h"
+#include "io/base/json/base64.h"
+#include "io/base/json/members.h"
+#include "io/base/json/writer.h"
+#include "io/base/limits.h"
 #include "io/base/time_text.h"
-#include "io/json/base64.h"
-#include "io/json/members.h"
-#include "io/json/writer.h"
-#include "io/limits.h"
+#include "io/contract/limits.h"
+#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/renewal_token.h"
+#include "io/services/cluster/join_records.h"
 #include "sim/scenarios/procedures/apart.h"
 #include "sim/world/sim_crypto.h"
 #include "sim/world/sim_issuer.h"

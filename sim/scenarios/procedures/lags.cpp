@@ -1,9 +1,9 @@
 // Trials at a node that lacks the latest entries of the log. They run in small worlds, where the trial alone
 // decides which node lags. The reference model (sim/model/) checks reads and permissions at such a node.
 #include "core/node/message.h"
-#include "io/auth/join_token.h"
-#include "io/json/base64.h"
-#include "io/json/members.h"
+#include "io/base/json/base64.h"
+#include "io/base/json/members.h"
+#include "io/protocols/auth/join_token.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

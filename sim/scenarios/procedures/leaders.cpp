@@ -5,7 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/raft/leader_record.h"
-#include "io/json/members.h"
+#include "io/base/json/members.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

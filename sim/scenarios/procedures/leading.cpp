@@ -4,8 +4,8 @@
 #include <variant>
 
 #include "core/base/limits.h"
-#include "io/api/limits.h"
-#include "io/limits.h"
+#include "io/base/limits.h"
+#include "io/contract/limits.h"
 
 namespace patronus::sim {
 

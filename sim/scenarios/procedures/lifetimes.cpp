@@ -1,8 +1,8 @@
 // A session lasts as long as any node sees it in use. The trial writes sessions with the shortest idle time
 // to the log.
 #include "core/base/limits.h"
-#include "io/auth/session_cookie.h"
-#include "io/config/limits.h"
+#include "io/base/values/limits.h"
+#include "io/protocols/auth/session_cookie.h"
 #include "sim/scenarios/procedures/people.h"
 #include "sim/world/sim_crypto.h"
 

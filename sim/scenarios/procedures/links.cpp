@@ -7,9 +7,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
-#include "io/api/limits.h"
-#include "io/auth/limits.h"
-#include "io/limits.h"
+#include "io/base/limits.h"
+#include "io/contract/limits.h"
+#include "io/protocols/auth/limits.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/node/member_reports.h"
-#include "io/limits.h"
+#include "io/base/limits.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

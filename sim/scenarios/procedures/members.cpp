@@ -6,8 +6,8 @@
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/node/member_reports.h"
-#include "io/json/members.h"
-#include "io/limits.h"
+#include "io/base/json/members.h"
+#include "io/base/limits.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "io/json/members.h"
+#include "io/base/json/members.h"
 #include "sim/scenarios/procedures/apart.h"
 #include "sim/workload/wire.h"
 

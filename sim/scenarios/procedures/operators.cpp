@@ -4,8 +4,8 @@
 #include "core/base/ceiling.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
-#include "io/api/limits.h"
-#include "io/snapshot/format.h"
+#include "io/contract/limits.h"
+#include "io/storage/snapshot/format.h"
 #include "sim/scenarios/procedures/trials.h"
 
 namespace patronus::sim {

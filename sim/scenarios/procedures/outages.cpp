@@ -4,7 +4,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/node/member_reports.h"
-#include "io/limits.h"
+#include "io/base/limits.h"
 #include "sim/scenarios/procedures/trials.h"
 
 namespace patronus::sim {

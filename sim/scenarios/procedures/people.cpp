@@ -4,9 +4,9 @@
 #include <utility>
 #include <variant>
 
-#include "io/json/json.h"
-#include "io/json/members.h"
-#include "io/json/writer.h"
+#include "io/base/json/json.h"
+#include "io/base/json/members.h"
+#include "io/base/json/writer.h"
 
 namespace patronus::sim {
 

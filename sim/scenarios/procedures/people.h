@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/types.h"
-#include "io/json/value.h"
+#include "io/base/json/value.h"
 #include "sim/scenarios/procedures/trials.h"
 
 namespace patronus::sim {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "io/api/node_status.h"
+#include "io/services/cluster/node_status.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/raft/quorum.h"
-#include "io/json/members.h"
+#include "io/base/json/members.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

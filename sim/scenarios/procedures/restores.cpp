@@ -8,8 +8,8 @@
 #include "core/base/ceiling.h"
 #include "core/node/message.h"
 #include "core/state/rows.h"
-#include "io/api/limits.h"
-#include "io/json/members.h"
+#include "io/base/json/members.h"
+#include "io/contract/limits.h"
 #include "sim/checkers/key_reader.h"
 #include "sim/scenarios/procedures/apart.h"
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "io/auth/cluster_secrets.h"
-#include "io/json/members.h"
+#include "io/base/json/members.h"
+#include "io/protocols/auth/cluster_secrets.h"
 #include "sim/scenarios/procedures/apart.h"
 #include "sim/world/sim_crypto.h"
 

@@ -6,10 +6,10 @@
 
 #include "core/base/limits.h"
 #include "core/state/rows.h"
-#include "io/api/limits.h"
-#include "io/json/members.h"
-#include "io/snapshot/format.h"
-#include "io/snapshot/limits.h"
+#include "io/base/json/members.h"
+#include "io/contract/limits.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/limits.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "io/api/limits.h"
+#include "io/base/json/members.h"
 #include "io/base/time_text.h"
-#include "io/json/members.h"
+#include "io/contract/limits.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

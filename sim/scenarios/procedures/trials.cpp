@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/snapshot/limits.h"
+#include "io/storage/snapshot/limits.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {

@@ -6,8 +6,8 @@
 #include <variant>
 #include <vector>
 
-#include "io/snapshot/format.h"
 #include "io/storage/checkpoint_store.h"
+#include "io/storage/snapshot/format.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {

@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "io/config/limits.h"
+#include "io/base/values/limits.h"
 #include "io/storage/limits.h"
 #include "sim/world/files/content.h"
 #include "sim/world/files/tables.h"

@@ -8,9 +8,9 @@
 
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
-#include "io/snapshot/format.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/restore.h"
+#include "io/storage/snapshot/format.h"
 #include "sim/checkers/key_reader.h"
 #include "sim/world/files/content.h"
 #include "sim/world/files/directory.h"

@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "io/snapshot/limits.h"
-#include "io/snapshot/snapshot_reading.h"
+#include "io/storage/snapshot/limits.h"
+#include "io/storage/snapshot/snapshot_reading.h"
 #include "io/storage/snapshot_files.h"
 #include "sim/hooks/hooks.h"
 #include "sim/world/files/content.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/api/join_records.h"
+#include "io/services/cluster/join_records.h"
 #include "tests/core/formats/layout.h"
 #include "tests/core/formats/samples.h"
 

@@ -6,8 +6,8 @@
 
 #include "core/base/limits.h"
 #include "core/node/member_reports.h"
-#include "io/limits.h"
-#include "io/peer/session.h"
+#include "io/base/limits.h"
+#include "io/node/peers/session.h"
 
 namespace patronus::largest_messages_test {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "io/api/node_status.h"
+#include "io/services/cluster/node_status.h"
 #include "tests/core/node/lone_node.h"
 
 namespace patronus::node_database_test {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/state/kv/elements.h"
-#include "io/snapshot/restore_source.h"
+#include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/redis_units.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/core/state/tenants.h"

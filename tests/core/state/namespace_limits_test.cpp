@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/base/ceiling.h"
-#include "io/snapshot/restore_source.h"
+#include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/core/state/tenants.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "io/snapshot/restore_source.h"
+#include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/redis_units.h"
 #include "tests/core/state/restarted_state.h"
 #include "tests/core/state/store_copies.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/state/store.h"
-#include "io/snapshot/restore_source.h"
+#include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/core/state/table_life.h"
 

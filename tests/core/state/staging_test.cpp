@@ -11,7 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/random.h"
 #include "core/state/store.h"
-#include "io/snapshot/restore_source.h"
+#include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/mutant_guard.h"
 

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "core/state/store.h"
-#include "io/snapshot/format.h"
+#include "io/storage/snapshot/format.h"
 
 namespace patronus::test {
 

@@ -9,7 +9,7 @@
 
 #include "core/base/ceiling.h"
 #include "core/state/kv/access_keys.h"
-#include "io/snapshot/restore_source.h"
+#include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/feeder.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/mutant_guard.h"

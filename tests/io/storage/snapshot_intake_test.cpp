@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "io/snapshot/limits.h"
+#include "io/storage/snapshot/limits.h"
 #include "io/storage/snapshot_files.h"
 #include "tests/io/storage/plain_files.h"
 #include "tests/io/storage/some_snapshot.h"

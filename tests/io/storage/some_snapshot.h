@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/state/store.h"
-#include "io/snapshot/format.h"
+#include "io/storage/snapshot/format.h"
 #include "io/storage/snapshot_files.h"
 
 namespace patronus {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "io/api/node_status.h"
+#include "io/services/cluster/node_status.h"
 #include "tests/core/node/small_cluster.h"
 #include "tests/mutant_guard.h"
 

@@ -1,0 +1,7 @@
+#include "io/base/version.h"
+
+namespace patronus {
+
+const char* const kProgramVersion = PATRONUS_VERSION;
+
+}  // namespace patronus

@@ -1,0 +1,96 @@
+#include "io/contract/findings/canary.h"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+
+#include "core/base/number_text.h"
+#include "io/base/json/members.h"
+#include "io/node/metrics/metrics.h"
+
+namespace patronus::findings {
+namespace {
+
+// Fewer requests say too little, and fewer errors may be chance.
+constexpr uint64_t kRequestsMin = 20;
+constexpr uint64_t kErrorsMin = 3;
+constexpr double kErrorShareMargin = 0.01;
+// Neighbouring buckets differ by a factor of up to five, so requests near a bound must not decide.
+constexpr size_t kBucketsMargin = 1;
+constexpr double kLatencyIgnoredSeconds = 0.01;
+
+std::optional<Traffic> traffic_in(const picojson::value& report) {
+  if (!report.is<picojson::object>() || !report.contains("traffic")) return std::nullopt;
+  const picojson::value& traffic = report.get("traffic");
+  const auto count = [](const std::string& text) {
+    return static_cast<uint64_t>(exact_number(text).value_or(0));
+  };
+  Traffic read{count(json::text_of(traffic, "requests")), count(json::text_of(traffic, "errors")), {}};
+  for (const picojson::value& bucket : json::array_of(traffic, "latency"))
+    read.latency.push_back(count(bucket.to_str()));
+  read.latency.resize(DurationHistogram::kBounds.size() + 1);
+  return read;
+}
+
+std::optional<size_t> usual_bucket(const Traffic& traffic) {
+  const uint64_t all = std::accumulate(traffic.latency.begin(), traffic.latency.end(), uint64_t{0});
+  if (all < kRequestsMin) return std::nullopt;
+  size_t bucket = 0;
+  for (uint64_t seen = traffic.latency[0]; seen * 10 < all * 9; seen += traffic.latency[bucket]) ++bucket;
+  return bucket;
+}
+
+double bound_of(size_t bucket) {
+  return DurationHistogram::kBounds.at(std::min(bucket, DurationHistogram::kBounds.size() - 1));
+}
+
+std::string in_milliseconds(double seconds) {
+  return std::to_string(std::lround(std::ceil(seconds * 1000))) + " ms";
+}
+
+}  // namespace
+
+std::optional<Traffic> traffic_between(const picojson::value& before, const picojson::value& after) {
+  const std::optional<Traffic> first = traffic_in(before);
+  std::optional<Traffic> last = traffic_in(after);
+  if (!first || !last || json::text_of(before, "process") != json::text_of(after, "process"))
+    return std::nullopt;
+  const auto subtract = [](uint64_t& from, uint64_t earlier) { from -= std::min(from, earlier); };
+  subtract(last->requests, first->requests);
+  subtract(last->errors, first->errors);
+  for (size_t i = 0; i < last->latency.size(); ++i) subtract(last->latency[i], first->latency[i]);
+  return last;
+}
+
+CanaryCheck compare_errors(const Traffic& canary, const std::vector<Traffic>& others) {
+  Traffic rest;
+  for (const Traffic& one : others) {
+    rest.requests += one.requests;
+    rest.errors += one.errors;
+  }
+  const auto share = [](const Traffic& of) {
+    return static_cast<double>(of.errors) / static_cast<double>(std::max<uint64_t>(of.requests, 1));
+  };
+  const std::string text = std::to_string(canary.errors) + " of " + std::to_string(canary.requests) +
+                           " requests failed; at the others, " + std::to_string(rest.errors) + " of " +
+                           std::to_string(rest.requests);
+  if (canary.errors >= kErrorsMin &&
+      share(canary) > std::max(2 * share(rest), share(rest) + kErrorShareMargin))
+    return {"errors", Comparison::kWorse, text};
+  if (canary.requests < kRequestsMin) return {"errors", Comparison::kUnknown, text + ": too few to tell"};
+  return {"errors", Comparison::kGood, text};
+}
+
+// With the slowest of the others: the leader is faster than any follower, and so is a node near it.
+CanaryCheck compare_latency(const Traffic& canary, const std::vector<Traffic>& others) {
+  const std::optional<size_t> own = usual_bucket(canary);
+  std::optional<size_t> slowest;
+  for (const Traffic& one : others) slowest = std::max(slowest, usual_bucket(one));
+  if (!own || !slowest) return {"latency", Comparison::kUnknown, "too few requests to tell"};
+  const bool is_worse = *own > *slowest + kBucketsMargin && bound_of(*own) > kLatencyIgnoredSeconds;
+  return {"latency", is_worse ? Comparison::kWorse : Comparison::kGood,
+          "nine in ten requests took at most " + in_milliseconds(bound_of(*own)) +
+              "; at the slowest other node, " + in_milliseconds(bound_of(*slowest))};
+}
+
+}  // namespace patronus::findings

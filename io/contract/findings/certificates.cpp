@@ -1,0 +1,89 @@
+#include "io/contract/findings/certificates.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <optional>
+
+#include "io/base/json/members.h"
+
+namespace patronus::findings {
+namespace {
+
+// As in the alerts of deploy/prometheus/alerts.yml.
+constexpr int64_t kExpiryDays = 21;
+
+std::string until(int64_t days) {
+  return days == 0 ? "within a day" : "in " + plural(static_cast<uint64_t>(days), "day");
+}
+
+}  // namespace
+
+bool signs_certificates(const picojson::value* status) {
+  return status != nullptr && json::is_true(*status, "signs_certificates");
+}
+
+Help renewal_of(const picojson::value* status, const std::string& node, bool has_expired) {
+  if (node.empty() || status == nullptr) {
+    return {
+        "if the authority's directory made it, renew it there with `patronusctl tls renew --node ID`. If "
+        "`patronusctl setup` did, run this on its machine, where patronusd must be running",
+        "patronusctl node renew --now"};
+  }
+  if (!signs_certificates(status))
+    return {"renew it where the authority's directory is. Copy the new files to the node if it has copies",
+            "patronusctl tls renew --node " + node};
+  // Nobody connects to a node with an expired certificate.
+  std::string other;
+  for (const picojson::value& one : json::array_of(*status, "nodes")) {
+    const std::string address = json::text_of(one, "address");
+    if (json::text_of(one, "id") != node && json::is_true(one, "healthy") && address != "-") other = address;
+  }
+  return {
+      "run this on the machine of node " + node,
+      "patronusctl node renew --now" + (has_expired && !other.empty() ? " --endpoint https://" + other : "")};
+}
+
+void look_at_certificates(const Examined& one, const picojson::value* status,
+                          std::vector<Finding>& findings) {
+  if (!one.certificate_days || *one.certificate_days > kExpiryDays) return;
+  const bool has_expired = *one.certificate_days < 0;
+  findings.push_back(
+      finding_of(Severity::kWarning, has_expired ? "certificate_expired" : "certificate_expires", one.node,
+                 "a certificate of node " + one.node +
+                     (has_expired ? " has expired" : " expires " + until(*one.certificate_days)),
+                 renewal_of(status, one.node, has_expired)));
+}
+
+// The nodes have copies of one list.
+void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
+  std::string nodes;
+  int64_t days = kExpiryDays;
+  for (const Examined& one : examined) {
+    if (!one.revocations_days || *one.revocations_days > kExpiryDays) continue;
+    nodes += (nodes.empty() ? "" : ", ") + one.node;
+    days = std::min(days, *one.revocations_days);
+  }
+  if (nodes.empty()) return;
+  findings.push_back(finding_of(
+      Severity::kWarning, "revocations_expire", "",
+      "the list of revoked certificates" + (days < 0 ? " has expired" : " expires " + until(days)) + " on " +
+          nodes + "; HAProxy refuses all nodes once its copy has expired",
+      {"sign it again where the authority's directory is. Copy the new ca.crl to each node that has a copy, "
+       "and run `patronusctl balancer renew` on HAProxy's machine",
+       "patronusctl tls crl"}));
+}
+
+std::optional<int64_t> days_until_first(const std::vector<double>& ends, int64_t now_s) {
+  constexpr int64_t kDaySeconds = 86'400;
+  std::optional<int64_t> days;
+  for (const double end : ends) {
+    if (!std::isfinite(end)) continue;
+    const int64_t seconds = static_cast<int64_t>(end) - now_s;
+    const int64_t left = seconds < 0 ? std::min<int64_t>(seconds / kDaySeconds, -1) : seconds / kDaySeconds;
+    days = std::min(days.value_or(left), left);
+  }
+  return days;
+}
+
+}  // namespace patronus::findings

@@ -1,0 +1,416 @@
+#include "io/contract/findings/findings.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "io/base/json/members.h"
+#include "io/contract/findings/belonging.h"
+#include "io/contract/findings/certificates.h"
+#include "io/contract/findings/exports.h"
+#include "io/contract/findings/help.h"
+#include "io/contract/findings/quotas.h"
+#include "io/contract/findings/resources.h"
+#include "io/contract/findings/settings.h"
+#include "io/contract/findings/versions.h"
+#include "io/contract/findings/zones.h"
+
+namespace patronus::findings {
+namespace {
+
+using json::array_of;
+using json::is_true;
+using json::text_of;
+
+constexpr const char* kRecover = "patronusctl node recover --skip-unreachable --yes";
+
+// What helps if a component of a node fails.
+std::string component_remedy(const std::string& component, const std::string& node) {
+  static const std::map<std::string, std::string> kRemedies{
+      {"leader", "check that it reaches the other nodes, by default on port 7443"},
+      {"replication", "wait until it has caught up; if it doesn't, its disk or network is too slow"},
+      {"wal", "its disk is slow or broken: check it, and replace the machine if necessary"},
+      {"database", "the node creates the database again by itself; if that fails, its log says why"},
+      {"keys", "give it the PATRONUS_CLUSTER_SECRET of the other nodes, and reload or restart it"},
+      {"admission",
+       "check that the voters reach its peer address, and that the cluster's upgrade is finished"},
+      {"clients", "find out why that client needs so much, or raise the limit if one is named"}};
+  const auto at = kRemedies.find(component);
+  return at != kRemedies.end() ? at->second : "restart node " + node + "; its log says more";
+}
+
+class Diagnosis {
+ public:
+  explicit Diagnosis(const std::vector<Examined>& examined) : examined_(examined), status_(fullest()) {}
+
+  std::vector<Finding> run() {
+    look_at_places();
+    look_at_clusters();
+    for (const Examined& one : examined_) {
+      if (&one.status == status_) is_contradicted_ = look_at_contradictions(one.node, one.status, findings_);
+    }
+    look_at_leadership();
+    for (const Examined& one : examined_) {
+      if (one.certificate_expired || one.certificate_days.value_or(0) < 0)
+        expired_.insert(one.node.empty() ? one.member : one.node);
+      look_at_components(one);
+      look_at_settings(one, findings_);
+      look_at_certificates(one, status_, findings_);
+      const picojson::value* member = listed(one.node);
+      look_at_disk(one, member != nullptr && has_full_disk(*member), findings_);
+    }
+    look_at_revocations(examined_, findings_);
+    if (status_ != nullptr) {
+      look_at_members();
+      look_at_outlook();
+      look_at_quota(*status_, findings_);
+      look_at_memory(examined_, *status_, findings_);
+      look_at_namespaces(*status_, findings_);
+      look_at_removed_nodes(*status_, findings_);
+      look_at_zones(*status_, findings_);
+      look_at_weights(*status_, findings_);
+      look_at_exports(*status_, findings_);
+      look_at_secrets(examined_, *status_, findings_);
+    }
+    if (status_ == nullptr && has_leader_) look_at_public_status();
+    look_at_backups(examined_, findings_);
+    std::stable_sort(findings_.begin(), findings_.end(),
+                     [](const Finding& a, const Finding& b) { return a.severity > b.severity; });
+    return std::move(findings_);
+  }
+
+ private:
+  void add(Severity severity, std::string code, const std::string& node, std::string text, Help help) {
+    findings_.push_back(finding_of(severity, std::move(code), node, std::move(text), std::move(help)));
+  }
+
+  // What the status says about a node; null if nothing.
+  const picojson::value* listed(const std::string& id) const {
+    if (status_ == nullptr) return nullptr;
+    const picojson::array& nodes = array_of(*status_, "nodes");
+    const auto at = std::find_if(nodes.begin(), nodes.end(),
+                                 [&](const picojson::value& node) { return text_of(node, "id") == id; });
+    return at == nodes.end() ? nullptr : &*at;
+  }
+
+  void look_at_places() {
+    const bool nobody_answers =
+        std::all_of(examined_.begin(), examined_.end(), [](const Examined& one) { return one.node.empty(); });
+    for (const Examined& one : examined_) {
+      if (one.certificate_expired) {
+        const std::string whose = one.member.empty() ? one.place : "node " + one.member;
+        add(nobody_answers ? Severity::kCritical : Severity::kWarning, "certificate_expired", one.member,
+            "the certificate of " + whose + " has expired, so nobody can connect to it",
+            renewal_of(status_, one.member, true));
+        continue;
+      }
+      const picojson::value* member = listed(one.member);
+      const bool is_silent = member != nullptr && !is_true(*member, "healthy");  // reported as that
+      if (one.node.empty() && !is_silent) {
+        add(nobody_answers ? Severity::kCritical : Severity::kWarning, "unreachable", one.member,
+            one.place + " does not answer: " + one.error,
+            {"check that patronusd runs there, and that the address and --ca are right"});
+      }
+    }
+  }
+
+  static bool has_cluster(const Examined& one) {
+    return one.status.is<picojson::object>() && text_of(one.status, "cluster_id") != "-";
+  }
+
+  static bool has_other_disk(const picojson::value& node) { return text_of(node, "role") == "nonmember"; }
+
+  // If one name leads to nodes of several clusters, clients see different states.
+  void look_at_clusters() {
+    std::map<std::string, std::string> clusters;
+    for (const Examined& one : examined_) {
+      if (!has_cluster(one)) continue;
+      std::string& nodes = clusters[text_of(one.status, "cluster_id")];
+      nodes += (nodes.empty() ? "" : ", ") + one.node;
+    }
+    for (const Examined& one : examined_) {
+      if (!one.status.is<picojson::object>() || has_cluster(one)) continue;
+      if (const picojson::value* member = listed(one.node); member != nullptr && has_other_disk(*member))
+        continue;
+      const std::string waits = text_of(one.status, "waits_for");
+      add(clusters.empty() ? Severity::kCritical : Severity::kWarning, "no_cluster", one.node,
+          "node " + one.node + " belongs to no cluster yet" + (waits == "-" ? "" : ": " + waits),
+          {"start the nodes that it waits for. PATRONUS_PEERS of each must name all of them, or be a dns: "
+           "name that leads to all of them"});
+    }
+    if (clusters.size() < 2) return;
+    std::string all;
+    for (const auto& [id, nodes] : clusters) all += (all.empty() ? "" : "; ") + nodes + " of cluster " + id;
+    add(Severity::kCritical, "several_clusters", "", "these nodes belong to different clusters: " + all,
+        {"decide which cluster to keep. On each node of the other one, stop patronusd, move its data "
+         "directory away and start it again: it then joins the nodes in its PATRONUS_PEERS"});
+  }
+
+  void look_at_leadership() {
+    uint64_t answering = 0;
+    bool healthy = false;
+    for (const Examined& one : examined_) {
+      if (!has_cluster(one)) continue;
+      ++answering;
+      healthy = healthy || is_true(one.status, "healthy");
+    }
+    if (healthy || answering == 0) return;
+    has_leader_ = false;
+    if (is_contradicted_) return;
+    const bool is_full = std::any_of(examined_.begin(), examined_.end(), [](const Examined& one) {
+      return text_of(one.status, "writes") == "disks_full";
+    });
+    if (is_full) {
+      add(Severity::kCritical, "disks_full", "",
+          "nobody can write: the disks of a majority of the nodes are full",
+          {"free some space on the disks that are named here, or enlarge them; nothing must be restarted"});
+      return;
+    }
+    uint64_t quorum = 0;      // 0: unknown
+    uint64_t with_disks = 0;  // voters that have theirs, as far as anybody knows
+    if (status_ != nullptr) {
+      quorum = number_in(*status_, "quorum").value_or(0);
+      uint64_t heard = 0;
+      for (const picojson::value& node : array_of(*status_, "nodes")) {
+        if (!is_true(node, "voter") || has_other_disk(node)) continue;
+        ++with_disks;
+        if (is_true(node, "healthy")) ++heard;
+      }
+      answering = std::max(answering, heard);
+    }
+    if (with_disks < quorum) {
+      add(Severity::kCritical, "no_quorum", "",
+          "nobody can write, and no leader can be elected: that takes " + plural(quorum, "node") +
+              " with their data, and only " + std::to_string(with_disks) + " can still have it",
+          {"give them their data directories back. If those are lost for good, let one node go on alone; "
+           "without --yes, this only shows what would be lost",
+           kRecover, true});
+      return;
+    }
+    const std::string text = "nobody can write, because there is no leader: " + plural(answering, "node") +
+                             (answering == 1 ? " answers" : " answer");
+    if (quorum != 0 && answering >= quorum) {
+      add(Severity::kCritical, "no_quorum", "", text + ", which is enough to elect one",
+          {"wait a few seconds. If there is still no leader, check that the nodes reach each other, by "
+           "default on port 7443. If they do, their disks don't fit together: let one node go on alone; "
+           "without --yes, this only shows what would be lost",
+           kRecover, true});
+      return;
+    }
+    add(Severity::kCritical, "no_quorum", "",
+        text + (quorum == 0 ? "" : ", and " + std::to_string(quorum) + " are needed"),
+        {"start the nodes that are down. Only if their disks are lost for good, let one node go on alone; "
+         "without --yes, this only shows what would be lost",
+         kRecover, true});
+  }
+
+  void look_at_public_status() {
+    const auto says_degraded = [](const Examined& one) {
+      return is_true(one.status, "healthy") && is_true(one.status, "degraded");
+    };
+    if (std::any_of(examined_.begin(), examined_.end(), says_degraded))
+      add(Severity::kWarning, "degraded", "", "writes are served, but not all is well: a node may be down",
+          {"the nodes say more after `patronusctl login`"});
+  }
+
+  void look_at_components(const Examined& one) {
+    for (const picojson::value& component : array_of(one.ready, "components")) {
+      const std::string name = text_of(component, "name");
+      std::string reason = text_of(component, "reason");
+      // The report needs a login, so it may say more, such as which client is the cause.
+      for (const picojson::value& reported : array_of(one.report, "components")) {
+        if (text_of(reported, "name") == name && text_of(reported, "reason").starts_with(reason))
+          reason = text_of(reported, "reason");
+      }
+      if (is_true(component, "ok") || is_reported_otherwise(one, name)) continue;
+      if (name == "clock") {
+        add(Severity::kWarning, "clock", one.node, "node " + one.node + ": " + reason,
+            {"set the clock of its machine, and keep it right with chrony or systemd-timesyncd; the node "
+             "notices it by itself"});
+      } else if (name == "log") {
+        look_at_log(one.node, component, findings_);
+      } else if (name == "state") {
+        look_at_state(one.node, component, findings_);
+      } else if (name == "identity") {
+        // Several nodes may notice it.
+        if (namesakes_.insert(reason).second)
+          add(Severity::kWarning, "same_id", "", reason.substr(0, reason.find(';')),
+              {"stop the wrong one, and start it again with a PATRONUS_NODE_ID of its own and an empty data "
+               "directory. Copies of machines become a cluster of their own with `patronusctl node fork`"});
+      } else if (is_true(component, "tolerated")) {
+        add(Severity::kWarning, "impaired", one.node,
+            "node " + one.node + " serves clients, but its component " + name + " fails: " + reason,
+            {component_remedy(name, one.node)});
+      } else {
+        add(Severity::kWarning, "not_ready", one.node,
+            "node " + one.node + " is not ready, so load balancers send it no clients: " + name + ": " +
+                reason,
+            {component_remedy(name, one.node)});
+      }
+    }
+  }
+
+  // For these causes there is a finding with more details.
+  bool is_reported_otherwise(const Examined& one, const std::string& component) const {
+    const bool is_named =
+        std::ranges::any_of(findings_, [](const Finding& found) { return found.code == "log_contradicted"; });
+    if (is_named && (component == "log" || component == "leader")) return true;
+    if (component == "leader")
+      return !has_leader_ || (one.status.is<picojson::object>() && !has_cluster(one));
+    const picojson::value* member = component == "vote" ? listed(one.node) : nullptr;
+    return member != nullptr && !is_true(*member, "voter");
+  }
+
+  void look_at_members() {
+    for (const picojson::value& node : array_of(*status_, "nodes")) look_at_member(node);
+    if (const std::string user = text_of(*status_, "keyed_writes_refused_to"); user != "-")
+      add(Severity::kWarning, "keyed_writes_refused", "",
+          "writes of user " + user +
+              " with an Idempotency-Key are refused, because they are more than can be remembered for ten "
+              "minutes",
+          {"let that program write less often, or without the key. `patronusctl user list` shows who it is"});
+  }
+
+  static bool has_full_disk(const picojson::value& node) {
+    const std::string room = text_of(node, "log_room");
+    return room == "low" || room == "none";
+  }
+
+  void look_at_member(const picojson::value& node) {
+    const std::string id = text_of(node, "id");
+    const std::string state = text_of(node, "standing");
+    if (state == "expected") {
+      if (!has_leader_) return;  // nothing can be done about it now
+      add(Severity::kOk, "expected", id, "node " + id + " was added, but has not joined yet",
+          {"start it with an empty data directory; or, if it isn't needed any more",
+           "patronusctl node remove " + id});
+      return;
+    }
+    if (state == "replica") {
+      if (!is_true(node, "healthy"))
+        add(Severity::kOk, "replica_silent", id, "replica " + id + " is not reached",
+            {"nothing is needed: the cluster forgets it, and admits it again if it comes back"});
+      return;
+    }
+    if (node.contains("contradicts")) return;
+    if (has_other_disk(node))
+      add(Severity::kWarning, "other_disk", id,
+          "node " + id + " has another data directory than the one that the cluster knows",
+          has_leader_
+              ? Help{"it joins by itself if that is empty and PATRONUS_AUTO_JOIN is on. Else give it its own "
+                     "disk back. Only "
+                     "if that is lost, remove it, and then add it again with `patronusctl node add`",
+                     "patronusctl node remove " + id, true}
+              : Help{"give it its own disk back; with an empty one it can join only once there is a leader"});
+    // For an expired certificate there is a finding already.
+    else if (!is_true(node, "healthy") && !expired_.contains(id))
+      add(Severity::kWarning, "silent", id, "node " + id + " is down, or the other nodes can't reach it",
+          // Without a leader no node can be removed.
+          has_leader_
+              ? Help{"start it. Only if its machine is lost for good", "patronusctl node remove " + id, true}
+              : Help{"start it"});
+    if (is_true(node, "draining"))
+      add(Severity::kWarning, "drains", id,
+          "node " + id + " is draining, so load balancers send it no new clients",
+          {"when the work on it is done", "patronusctl node undrain " + id});
+    if (has_full_disk(node))
+      add(Severity::kWarning, "disk_full", id,
+          "the disk of node " + id + " is full, so it takes no more writes", {kMakeRoom});
+    if (state == "learner" || state == "joining")
+      add(Severity::kOk, "no_vote", id,
+          "node " + id + " has no vote yet: it is catching up, " + text_of(node, "lag_entries") +
+              " entries to go",
+          {"wait until it has one before you stop another node"});
+  }
+
+  // What the whole cluster can bear.
+  void look_at_outlook() {
+    uint64_t voters = 0;
+    std::string draining;
+    bool takes_clients = false;
+    for (const picojson::value& node : array_of(*status_, "nodes")) {
+      const bool drains = is_true(node, "draining");
+      takes_clients = takes_clients || (is_true(node, "healthy") && !drains);
+      if (drains && is_true(node, "healthy")) draining = text_of(node, "id");
+      if (is_true(node, "voter")) ++voters;
+    }
+    look_at_upgrade(*status_, findings_);
+    if (!is_true(*status_, "healthy")) return;
+    if (!takes_clients)
+      add(Severity::kCritical, "all_drain", "",
+          "all nodes that work are draining, so load balancers send new clients to none of them",
+          {"put one back into service", "patronusctl node undrain " + draining});
+    if (voters > 1 && text_of(*status_, "failure_tolerance") == "0")
+      add(Severity::kWarning, "no_spare", "", "if one more node fails, nobody can write",
+          {"solve the other problems that are named here first; if there are none, add a node"});
+    if (voters == 1)
+      add(Severity::kOk, "one_voter", "", "only one node has a vote: if it fails, nobody can write",
+          {"add two nodes" + how_to_add()});
+    if (voters > 1 && voters % 2 == 0)
+      add(Severity::kOk, "even_voters", "",
+          std::to_string(voters) + " nodes with a vote bear no more failures than " +
+              std::to_string(voters - 1),
+          {"add a node" + how_to_add() + "; or remove one"});
+  }
+
+  std::string how_to_add() const {
+    return signs_certificates(status_) ? ", each with a token from `patronusctl node invite`"
+                                       : ", started with an empty data directory";
+  }
+
+  // A complete status, from a node that accepted the login; the leader's if there is one.
+  const picojson::value* fullest() const {
+    const picojson::value* found = nullptr;
+    for (const Examined& one : examined_) {
+      if (!one.status.is<picojson::object>() || !one.status.contains("nodes")) continue;
+      if (found == nullptr || text_of(one.status, "leader") == one.node) found = &one.status;
+    }
+    return found;
+  }
+
+  const std::vector<Examined>& examined_;
+  const picojson::value* status_;  // null if no node has told everything
+  bool has_leader_ = true;
+  bool is_contradicted_ = false;
+  std::set<std::string> expired_;    // nodes with expired certificates
+  std::set<std::string> namesakes_;  // what was said about nodes with the same id
+  std::vector<Finding> findings_;
+};
+
+}  // namespace
+
+std::string_view severity_name(Severity severity) {
+  static constexpr std::string_view kNames[] = {"ok", "warning", "critical"};
+  return kNames[static_cast<size_t>(severity)];
+}
+
+void write(json::Writer& out, const std::vector<Finding>& findings) {
+  const auto text_or_null = [&](std::string_view name, std::string_view text) {
+    out.key(name);
+    if (text.empty())
+      out.null();
+    else
+      out.value(text);
+  };
+  out.begin_array("findings");
+  for (const Finding& one : findings) {
+    out.begin_object().field("severity", severity_name(one.severity)).field("code", one.code);
+    text_or_null("node", one.node);
+    out.field("text", one.text).field("remedy", one.remedy);
+    text_or_null("command", one.command);
+    if (one.is_last_resort) out.field("last_resort", true);
+    if (!one.alarm.empty()) out.field("alarm", one.alarm);
+    out.end();
+  }
+  out.end();
+}
+
+std::vector<Finding> with_alarms(std::vector<Finding> found, const std::vector<Finding>& alarms) {
+  found.insert(std::ranges::find(found, Severity::kOk, &Finding::severity), alarms.begin(), alarms.end());
+  return found;
+}
+
+std::vector<Finding> find(const std::vector<Examined>& examined) { return Diagnosis(examined).run(); }
+
+}  // namespace patronus::findings

@@ -1,0 +1,108 @@
+#include "io/contract/findings/quotas.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "io/base/json/members.h"
+#include "io/base/values/size.h"
+#include "io/contract/findings/help.h"
+
+namespace patronus::findings {
+namespace {
+
+// The command line would take a name that begins with '-' for an option.
+std::string namespace_set_command(const std::string& names, const std::string& options) {
+  const bool has_dash = names.starts_with('-') || names.find(" -") != std::string::npos;
+  return "patronusctl namespace set " + (has_dash ? options + " -- " + names : names + " " + options);
+}
+
+void look_at_exposed(const picojson::array& exposed, std::vector<Finding>& findings) {
+  if (exposed.empty()) return;
+  std::string listed;
+  std::string words;
+  for (const picojson::value& name : exposed) {
+    listed += (listed.empty() ? "" : ", ") + name.to_str();
+    words += (words.empty() ? "" : " ") + name.to_str();
+  }
+  findings.push_back(finding_of(
+      Severity::kOk, "keys_exposed", "",
+      "viewers and operators can read the keys of Redis or etcd clients in the namespace" +
+          std::string(exposed.size() == 1 ? " " : "s ") + listed,
+      {"check with `patronusctl token list` that each of these clients has a token that names its namespace, "
+       "since other tokens lose access. Then keep everybody else out",
+       namespace_set_command(words, "--private")}));
+}
+
+void look_at_near_quota(const picojson::value& space, std::vector<Finding>& findings) {
+  const std::string name = json::text_of(space, "name");
+  if (!number_in(space, "bytes") || !number_in(space, "quota_bytes")) return;
+  const uint64_t bytes = number_in(space, "bytes").value();
+  const uint64_t quota = number_in(space, "quota_bytes").value();
+  const uint64_t doubled_mib = (2 * std::max(bytes, quota) + limits::kMiB - 1) / limits::kMiB;
+  const uint64_t higher = std::min<uint64_t>(doubled_mib * limits::kMiB, limits::kQuotaBytesMax);
+  findings.push_back(finding_of(
+      Severity::kWarning, "namespace_fills", "",
+      "the namespace " + name + " takes " + rounded_size(bytes) + " of its quota of " + rounded_size(quota) +
+          "; writes beyond it are refused",
+      {"delete keys that aren't needed, let a cache evict with --eviction oldest, or raise its quota",
+       namespace_set_command(name, "--quota " + format_size(higher))}));
+}
+
+}  // namespace
+
+std::optional<NodeMemory> memory_in(const picojson::value& report) {
+  const uint64_t bytes = number_in(report, "memory_bytes").value_or(0);
+  if (bytes == 0) return std::nullopt;
+  return NodeMemory{bytes, json::is_true(report, "addresses_limited")};
+}
+
+std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory& memory,
+                                       uint64_t quota_bytes, uint64_t needed_bytes) {
+  const bool is_above_default = quota_bytes > limits::kStateBytesMax;
+  if (memory.is_address_space_limited && is_above_default) {
+    return finding_of(Severity::kWarning, "memory_low", node,
+                      "node " + node + " may reserve too few addresses for a quota above " +
+                          rounded_size(limits::kStateBytesMax),
+                      {"remove its limit (ulimit -v, LimitAS=) and restart it, or choose a lower quota"});
+  }
+  if (memory.bytes >= needed_bytes) return std::nullopt;
+  // Many small clusters never come near the default quota.
+  return finding_of(is_above_default ? Severity::kWarning : Severity::kOk, "memory_low", node,
+                    "node " + node + " has " + rounded_size(memory.bytes) + " of memory, and a quota of " +
+                        rounded_size(quota_bytes) + " needs " + rounded_size(needed_bytes),
+                    {"give the node more memory, or choose a lower quota with `patronusctl config set "
+                     "quota_bytes SIZE`"});
+}
+
+void look_at_memory(const std::vector<Examined>& examined, const picojson::value& status,
+                    std::vector<Finding>& findings) {
+  const std::optional<uint64_t> quota = number_in(status, "state_quota_bytes");
+  const std::optional<uint64_t> needed = number_in(status, "memory_needed_bytes");
+  for (const Examined& one : examined) {
+    if (!one.memory || !quota || !needed) continue;
+    if (auto shortage = memory_shortage(one.node, *one.memory, *quota, *needed))
+      findings.push_back(std::move(*shortage));
+  }
+}
+
+void look_at_namespaces(const picojson::value& status, std::vector<Finding>& findings) {
+  look_at_exposed(json::array_of(status, "exposed_namespaces"), findings);
+  for (const picojson::value& overlap : json::array_of(status, "overlapping_names")) {
+    findings.push_back(
+        finding_of(Severity::kOk, "names_overlap", "",
+                   overlap.to_str() + ", so each application can read and delete the other's keys",
+                   {"move one of them to a token with another name, and revoke its old one"}));
+  }
+  for (const picojson::value& name : json::array_of(status, "tokens_without_hosts")) {
+    findings.push_back(finding_of(
+        Severity::kOk, "token_without_hosts", "",
+        "the token " + name.to_str() + " passes the login of every application that admits members",
+        {"replace it by one from `patronusctl token add NAME --role member`, with --host for each "
+         "application that it needs"}));
+  }
+  for (const picojson::value& space : json::array_of(status, "namespaces_near_quota"))
+    look_at_near_quota(space, findings);
+}
+
+}  // namespace patronus::findings

@@ -1,0 +1,31 @@
+// Findings about namespaces, and about the memory that the cluster's quota needs.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/base/json/value.h"
+#include "io/contract/findings/findings.h"
+
+namespace patronus::findings {
+
+// Less than a tenth is left, as in the alerts of deploy/prometheus/alerts.yml.
+[[nodiscard]] constexpr bool is_quota_near(uint64_t bytes, uint64_t quota_bytes) {
+  return bytes > quota_bytes - quota_bytes / 10;
+}
+
+// What a node's report says about its memory; nullopt if it says nothing.
+[[nodiscard]] std::optional<NodeMemory> memory_in(const picojson::value& report);
+
+// Why the node can't hold this quota, which needs `needed_bytes` of memory; nullopt if it can.
+[[nodiscard]] std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory& memory,
+                                                     uint64_t quota_bytes, uint64_t needed_bytes);
+
+// `status` is a complete one.
+void look_at_memory(const std::vector<Examined>& examined, const picojson::value& status,
+                    std::vector<Finding>& findings);
+void look_at_namespaces(const picojson::value& status, std::vector<Finding>& findings);
+
+}  // namespace patronus::findings

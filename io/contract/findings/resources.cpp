@@ -1,0 +1,71 @@
+#include "io/contract/findings/resources.h"
+
+#include <algorithm>
+
+#include "io/base/json/members.h"
+#include "io/contract/findings/file_system.h"
+#include "io/contract/findings/help.h"
+#include "io/contract/findings/quotas.h"
+
+namespace patronus::findings {
+namespace {
+
+// As in the alerts of deploy/prometheus/alerts.yml.
+constexpr double kLowShare = 0.1;
+constexpr double kLowBytes = 10.0 * (1 << 30);
+constexpr uint64_t kQuotaFullShare = 32;  // Redis clients leave that much
+
+std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
+
+}  // namespace
+
+void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings) {
+  if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.file_system)) {
+    findings.push_back({Severity::kOk, "file_system", one.node,
+                        "the data directory of node " + one.node + " " + risk->text, risk->remedy, ""});
+  }
+  if (is_full || !one.disk || one.disk->free_bytes >= std::min(kLowShare * one.disk->size_bytes, kLowBytes))
+    return;
+  findings.push_back({Severity::kWarning, "disk_fills", one.node,
+                      "the disk of node " + one.node + " is nearly full: " +
+                          mebibytes(static_cast<uint64_t>(std::max(one.disk->free_bytes, 0.0))) + " are left",
+                      kMakeRoom, ""});
+}
+
+void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
+  for (const Examined& one : examined) {
+    if (one.backup_problem.empty()) continue;
+    findings.push_back({Severity::kWarning, "backup", one.node,
+                        "the off-site backups of node " + one.node + " don't work: " + one.backup_problem,
+                        "solve this on its machine. `patronusctl backup status` then shows whether each "
+                        "target is up to date",
+                        ""});
+  }
+  const auto has_none = [](const Examined& one) { return one.has_backups == false; };
+  if (examined.empty() || !std::ranges::all_of(examined, has_none)) return;
+  findings.push_back({Severity::kOk, "no_backup", "",
+                      "no backup is configured: if a majority of the disks is lost, data may be lost too",
+                      "set PATRONUS_BACKUP_TARGETS on each node, and start patronus-backup.service or "
+                      "`patronusctl backup run` beside it",
+                      ""});
+}
+
+bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes) {
+  return state_bytes > quota_bytes - quota_bytes / kQuotaFullShare;
+}
+
+void look_at_quota(const picojson::value& status, std::vector<Finding>& findings) {
+  const std::optional<uint64_t> used = number_in(status, "state_bytes");
+  const std::optional<uint64_t> most = number_in(status, "state_quota_bytes");
+  if (!used || !most || !is_quota_near(*used, *most)) return;
+  const bool is_full = is_quota_full(*used, *most);
+  findings.push_back(
+      finding_of(is_full ? Severity::kWarning : Severity::kOk, is_full ? "quota_full" : "quota_fills", "",
+                 "the state takes " + mebibytes(*used) + " of its quota of " + mebibytes(*most) +
+                     (is_full ? ", so writes that need more room are refused" : ""),
+                 {"delete keys that aren't needed, give them a time to live, or raise the quota with "
+                  "`patronusctl config set quota_bytes SIZE`. This lists the namespaces",
+                  "patronusctl namespace list"}));
+}
+
+}  // namespace patronus::findings

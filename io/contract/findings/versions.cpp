@@ -1,0 +1,77 @@
+#include "io/contract/findings/versions.h"
+
+#include <set>
+#include <utility>
+
+#include "io/base/json/members.h"
+#include "io/contract/findings/help.h"
+
+namespace patronus::findings {
+namespace {
+
+Help help_for_state(const std::string& code, const std::string& node) {
+  const std::string reinit = "patronusctl node reinit " + node;
+  if (code == "rebuilds")
+    return {
+        "wait: it is rebuilt by itself. Its old data stays in aside-N in its data directory; send that to "
+        "the "
+        "makers of Patronus, or delete it"};
+  if (code == "waits")
+    return {
+        "start the nodes that are down. It is rebuilt by itself once all are present, no other one is being "
+        "rebuilt, added or removed, and the quota has room for a record of it"};
+  if (code == "mixed_programs" || code == "disputed_before")
+    return {
+        std::string(code == "mixed_programs"
+                        ? "the nodes run different programs; once they don't, it is rebuilt by itself"
+                        : "the majority may have copied its state from one node") +
+            ". This node may be the right one, so stop it and copy its data directory first. If it is right, "
+            "see 'States differ' in troubleshooting.md. If the majority is, start it again, and",
+        reinit, true};
+  if (code == "again")
+    return {
+        "this node has differed before, so it is not rebuilt by itself. Check its memory, its disk and its "
+        "patronusd; then",
+        reinit};
+  return {
+      "start the nodes that are down, and upgrade those that don't compare states: a majority then shows "
+      "which "
+      "node differs. Else save a snapshot at each node, and decide which is right. If this one is wrong",
+      reinit, true};
+}
+
+}  // namespace
+
+void look_at_state(const std::string& node, const picojson::value& component,
+                   std::vector<Finding>& findings) {
+  const std::string code = json::text_of(component, "code");
+  const bool is_disputed = code == "no_majority";
+  findings.push_back(finding_of(code == "rebuilds" ? Severity::kWarning : Severity::kCritical,
+                                is_disputed ? "state_disputed" : "state_diverged", node,
+                                "node " + node +
+                                    (is_disputed ? " may give wrong answers: " : " is not ready: ") +
+                                    json::text_of(component, "reason"),
+                                help_for_state(code, node)));
+}
+
+void look_at_upgrade(const picojson::value& status, std::vector<Finding>& findings) {
+  std::set<std::string> programs;
+  for (const picojson::value& node : json::array_of(status, "nodes")) {
+    if (std::string version = json::text_of(node, "version"); version != "-" && !version.empty())
+      programs.insert(std::move(version));
+  }
+  const std::string version = json::text_of(status, "cluster_version");
+  if (programs.size() > 1) {
+    findings.push_back(
+        finding_of(Severity::kOk, "mixed_versions", "",
+                   "the nodes run " + std::to_string(programs.size()) + " versions of the program",
+                   {"upgrade the others too; until then, new features may be refused"}));
+  } else if (json::is_true(status, "upgrade_held") && json::text_of(status, "protocol") != version) {
+    findings.push_back(
+        finding_of(Severity::kOk, "upgrade_held", "",
+                   "all nodes are upgraded, but the cluster is held at version " + version,
+                   {"once you are sure that you won't go back", "patronusctl upgrade finish", true}));
+  }
+}
+
+}  // namespace patronus::findings

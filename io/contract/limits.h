@@ -1,0 +1,104 @@
+// Limits of what the HTTP API accepts and answers.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "core/base/limits.h"
+#include "io/base/limits.h"
+#include "io/storage/snapshot/limits.h"
+
+namespace patronus::limits {
+
+// Requests.
+inline constexpr size_t kBatchBytesMax =
+    kWideValueBytesMax + 256 * kKiB;  // keys and values of one batch together
+inline constexpr size_t kListItemsMax = 1'000;
+inline constexpr size_t kListItemsDefault = 100;
+inline constexpr size_t kElementPageBytes = 256 * kKiB;      // then a page of a collection ends
+inline constexpr size_t kHttpRedisReplyBytesMax = 8 * kMiB;  // to one Redis command that reads
+inline constexpr size_t kOperatorBodyBytesMax = 4 * kKiB;
+inline constexpr size_t kAccountBodyBytesMax = 16 * kKiB;
+inline constexpr size_t kImportJsonMembersMax = 32 * kSitesMax;
+inline constexpr size_t kImportErrorsMax = 1'000;  // then the rest of a sheet isn't checked
+inline constexpr size_t kImportItemsShown = 100;   // changes or errors in the response
+inline constexpr size_t kHoldingsShown = 20;       // waiters of a lock, and keys of a lease
+
+// Reports about nodes and copies.
+inline constexpr size_t kSettingsBytesKept = 256 * kKiB;  // the cluster's settings with their history
+inline constexpr size_t kSettingsBodyMembersMax = 1'024;
+inline constexpr size_t kReportedReasonBytesMax = kKiB;
+inline constexpr Duration kNodeReportInterval = 2s;  // between a node's reports about its own health
+inline constexpr Duration kNodeReportValid = 10s;    // how long such a report counts
+
+// Restore into a running cluster.
+inline constexpr size_t kRestoreWindow = 4;  // pieces on their way into the log
+inline constexpr Duration kRestoreWriteTimeout = 3s;
+inline constexpr Duration kRestoreRetryMin = 100ms;  // until a refused piece is tried again, doubled up to
+inline constexpr Duration kRestoreRetryMax = 2s;
+inline constexpr Duration kRestorePatience = 60s;         // without progress
+inline constexpr Duration kRestoreDiscardPatience = 10s;  // then the leader deletes what is left
+
+// Tokens of programs, and of nodes that join.
+inline constexpr size_t kApiTokensMax = 1'000;
+inline constexpr Duration kJoinTokenLife = 1h;
+inline constexpr size_t kJoinTokensMax = 100;  // that haven't expired
+inline constexpr size_t kJoinNamesMax = 16;    // of one certificate
+inline constexpr size_t kJoinNameBytesMax = 253;
+inline constexpr size_t kJoinRecordBytesMax = 16 * kKiB;  // each stored or sent certificate, request or list
+
+// Namespaces, groups and the cluster's quota. The node that takes a request checks these, so requests at the
+// same moment can exceed them a little.
+inline constexpr size_t kConfiguredNamespacesMax = 4'096;
+inline constexpr size_t kGroupsMax = 256;
+inline constexpr size_t kGroupsOfUserMax = 64;
+inline constexpr size_t kQuotaBytesMin = 16 * kMiB;
+inline constexpr size_t kRedisNamespaceBytesMax = kNamespaceBytesMax - 3;  // "-15" follows for a database
+static_assert(kRedisDatabases <= 100);
+static_assert(kGroupsOfUserMax * (kGroupNameBytesMax + 1) <= kHttpHeaderBytesMax / 4, "Remote-Groups fits");
+
+// The memory that a node needs when the cluster's quota and the namespaces' own history budgets are used up.
+struct MemoryRule {
+  uint64_t percent = 0;  // of the quota and these budgets
+  uint64_t besides_bytes = 0;
+
+  [[nodiscard]] constexpr uint64_t needed_for(uint64_t bytes) const {
+    return bytes * percent / 100 + besides_bytes;
+  }
+};
+inline constexpr MemoryRule kNodeMemory{150, 256 * kMiB};
+
+// Namespaces in metrics and in the cluster's status.
+inline constexpr size_t kMeasuredNamespaces = 32;      // the largest of those without settings,
+inline constexpr size_t kNamespacesSurveyed = 16'384;  // among the first so many by name
+inline constexpr size_t kNamespacesInStatusMax = 32;   // of each list
+
+// Tickets for WebSockets.
+inline constexpr Duration kSocketTicketLife = 30s;
+inline constexpr Duration kSocketTicketRemembered = 5min;  // after its use
+
+// Second factors, and logins that are confirmed in a browser.
+inline constexpr Duration kChallengeLife = 10min;
+inline constexpr Duration kFreshLogin = 10min;  // for so long a session may change factors
+inline constexpr Duration kDeviceCodeLife = 10min;
+inline constexpr size_t kDeviceCodesMax = 2'000;
+
+// Logins at other applications.
+inline constexpr Duration kLoginCodeLife = 60s;          // from the dashboard back to the application
+inline constexpr Duration kLoginCodeRemembered = 10min;  // after its use
+inline constexpr Duration kLoginAttemptLife = 24h;  // until a browser that was sent to the dashboard returns
+// Encoded. Longer ones lead to the application's first page.
+inline constexpr size_t kReturnPathBytesMax = 7'680;
+// A code is still remembered when a delayed request brings it again.
+static_assert(kLoginCodeRemembered >= 5 * kLoginCodeLife);
+static_assert(kSocketTicketRemembered >= 5 * kSocketTicketLife);
+static_assert(kReturnPathBytesMax + kKiB / 2 <= kHttpTargetBytesMax, "an encoded path fits into a request");
+static_assert(kEntryBytesMax >= kBatchBytesMax + 3 * kBatchOpsMax * 64 + 4 * kKiB, "any batch fits an entry");
+static_assert(kHttpBodyBytesMax >= kBatchBytesMax);
+static_assert(kCtlAnswerBytesMax > kListBytesMax + kHttpRedisReplyBytesMax + kWideKeyBytesMax);
+static_assert(kPendingWriteBytesMax >= 4 * kRestoreWindow * kWideStagedPieceBytesMax,
+              "others may write meanwhile");
+static_assert(kRestoreIdle > 2 * kRestoreWriteTimeout, "who is alive is not given up");
+static_assert(kSnapshotPartBytes < kHttpBodyBytesMax);
+
+}  // namespace patronus::limits

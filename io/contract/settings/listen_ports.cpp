@@ -1,0 +1,244 @@
+// Reads the listen addresses and their certificates. HTTPS needs a certificate and a key; listeners for peers
+// also need an authority. Without TLS only loopback addresses are allowed.
+#include <charconv>
+#include <utility>
+
+#include "io/base/text.h"
+#include "io/contract/settings/reading.h"
+
+namespace patronus {
+namespace {
+
+constexpr const char* kHowToGetCertificates =
+    "the files that patronusctl tls init and patronusctl tls issue make";
+
+bool is_given(const Reading& in, std::string_view name) { return !in.text(name, "").empty(); }
+
+// Refuses PEM text in place of a path. That is an easy mistake, since PATRONUS_X_FILE is replaced by the
+// file's content, and an error message with the value would write a key to the log.
+bool is_path(Reading& in, std::string_view name) {
+  const std::string text = in.text(name, "");
+  if (text.find("-----BEGIN") == std::string::npos && text.find('\n') == std::string::npos) return true;
+  in.wrong_secret(name, "holds what belongs into a file; set PATRONUS_" + std::string(name) +
+                            " itself, without _FILE, to the path of the file");
+  return false;
+}
+
+PathSetting path_of(Reading& in, std::string_view name) {
+  return {"PATRONUS_" + std::string(name), in.path(name, "")};
+}
+
+// True if both are set. Adds an error if one is missing.
+bool has_pair(Reading& in, std::string_view certificate, std::string_view key, std::string_view what) {
+  if (!is_path(in, certificate) || !is_path(in, key)) return false;
+  if (is_given(in, certificate) && is_given(in, key)) return true;
+  const bool lacks_key = is_given(in, certificate);
+  in.wrong(lacks_key ? key : certificate, "",
+           "is not set, but PATRONUS_" + std::string(lacks_key ? certificate : key) + " is; " +
+               std::string(what) + " needs both, use " + kHowToGetCertificates);
+  return false;
+}
+
+// A port alone has the host of `otherwise`.
+std::optional<Address> read_address(Reading& in, std::string_view name, std::string_view otherwise) {
+  const std::string text = in.text(name, otherwise);
+  std::optional<Address> address = parse_address(text, otherwise.substr(0, otherwise.find(':')));
+  if (address && address->is_loopback() && !parse_address(text))
+    in.warn(name, text, "is taken as " + address->text() + ", because without TLS only loopback is served");
+  if (!address) {
+    in.wrong(name, text, "is not an address; use host:port, for example " + std::string(otherwise));
+  }
+  return address;
+}
+
+void read_https(Reading& in, Config& config) {
+  const bool wanted = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
+  if (!wanted) {
+    if (const std::optional<std::string> address = in.given("NODE_ADDR")) {
+      in.wrong("NODE_ADDR", *address,
+               std::string("is for HTTPS, which needs a certificate; set PATRONUS_TLS_CERT and "
+                           "PATRONUS_TLS_KEY to ") +
+                   kHowToGetCertificates);
+    }
+    return;
+  }
+  const std::optional<Address> address = read_address(in, "NODE_ADDR", "0.0.0.0:8443");
+  if (!has_pair(in, "TLS_CERT", "TLS_KEY", "HTTPS") || !address) return;
+  config.listen_https = address;
+  config.https_tls = TlsPaths{path_of(in, "TLS_CERT"), path_of(in, "TLS_KEY"), {}};
+}
+
+void read_plain(Reading& in, Config& config) {
+  const std::string text = in.text("LISTEN_PLAIN", "");
+  const bool has_https = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
+  if (in.is_off("LISTEN_PLAIN")) {
+    if (has_https || in.given("NODE_ADDR")) return;
+    in.wrong("LISTEN_PLAIN", text,
+             std::string("is not set, nor is PATRONUS_TLS_CERT for HTTPS; set PATRONUS_TLS_CERT and "
+                         "PATRONUS_TLS_KEY to ") +
+                 kHowToGetCertificates + ", or serve plain HTTP on loopback, for example 127.0.0.1:8081");
+    return;
+  }
+  const std::optional<Address> address = read_address(in, "LISTEN_PLAIN", "127.0.0.1:8081");
+  if (!address) return;
+  if (!address->is_loopback()) {
+    in.wrong("LISTEN_PLAIN", text,
+             "is not a loopback address; plain HTTP is served there only, use for example 127.0.0.1:" +
+                 std::to_string(address->port) + ", and PATRONUS_NODE_ADDR for HTTPS");
+    return;
+  }
+  config.listen_plain = address;
+}
+
+// For the clients of another protocol.
+std::optional<Address> read_client_port(Reading& in, std::string_view name, const std::string& usual_port) {
+  const std::string text = in.text(name, "off");
+  if (in.is_off(name)) return std::nullopt;
+  const bool has_certificate = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
+  std::optional<Address> address =
+      read_address(in, name, (has_certificate ? "0.0.0.0:" : "127.0.0.1:") + usual_port);
+  if (!address || address->is_loopback() || has_certificate) return address;
+  in.wrong(name, text,
+           std::string("is not a loopback address, so clients need TLS; set PATRONUS_TLS_CERT and "
+                       "PATRONUS_TLS_KEY to ") +
+               kHowToGetCertificates + ", or use for example 127.0.0.1:" + std::to_string(address->port));
+  return std::nullopt;
+}
+
+void read_client_limit(Reading& in, std::string_view name, size_t& limit) {
+  const std::string text = in.text(name, "");
+  if (text.empty()) return;
+  size_t number = 0;
+  const bool is_number =
+      std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
+  if (is_number && number >= limits::kClientLimitMin && number <= limits::kClientLimitMax) {
+    limit = number;
+  } else {
+    in.wrong(name, text,
+             "is not a number from " + std::to_string(limits::kClientLimitMin) + " to " +
+                 std::to_string(limits::kClientLimitMax) + "; write only its digits");
+  }
+}
+
+void read_redis(Reading& in, Config& config) {
+  const std::string reads = ascii_lower(in.text("REDIS_READS", "linearizable"));
+  if (reads != "linearizable" && reads != "stale")
+    in.wrong("REDIS_READS", reads, "is neither; use linearizable or stale");
+  config.redis_reads_stale = reads == "stale";
+  config.listen_redis = read_client_port(in, "REDIS_ADDR", "6379");
+}
+
+// True if TLS between nodes is requested, even if the settings have errors.
+bool read_peer_tls(Reading& in, Config& config) {
+  const bool has_own = is_given(in, "PEER_CERT") || is_given(in, "PEER_KEY");
+  if (!is_given(in, "PEER_CA")) {
+    if (!has_own) return false;
+    in.wrong("PEER_CA", "",
+             "is not set, but " +
+                 std::string(is_given(in, "PEER_CERT") ? "PATRONUS_PEER_CERT" : "PATRONUS_PEER_KEY") +
+                 " is; peers are checked against it, use the ca.crt that patronusctl tls init makes");
+    return true;
+  }
+  if (!is_path(in, "PEER_CA")) return true;
+  const std::string_view certificate = has_own ? "PEER_CERT" : "TLS_CERT";
+  const std::string_view key = has_own ? "PEER_KEY" : "TLS_KEY";
+  if (!has_own && !is_given(in, certificate) && !is_given(in, key)) {
+    in.wrong("PEER_CERT", "",
+             std::string("is not set, nor is PATRONUS_TLS_CERT, but PATRONUS_PEER_CA is; a node shows its "
+                         "peers a certificate too, use ") +
+                 kHowToGetCertificates);
+    return true;
+  }
+  // A missing file for HTTPS was reported by read_https().
+  const bool complete =
+      has_own ? has_pair(in, certificate, key, "a node's own certificate") : config.https_tls.has_value();
+  if (complete)
+    config.peer_tls = TlsPaths{path_of(in, certificate), path_of(in, key), path_of(in, "PEER_CA")};
+  return true;
+}
+
+void read_revocations(Reading& in, Config& config) {
+  if (!is_given(in, "TLS_CRL") || !is_path(in, "TLS_CRL")) return;
+  if (!is_given(in, "PEER_CA")) {
+    in.wrong("TLS_CRL", in.text("TLS_CRL", ""),
+             "can't be checked without the authority that signed it; set PATRONUS_PEER_CA to the ca.crt "
+             "beside it");
+    return;
+  }
+  config.revocations = path_of(in, "TLS_CRL");
+}
+
+void read_node_authority(Reading& in, Config& config) {
+  if (!is_given(in, "NODE_CA") || !is_path(in, "NODE_CA")) return;
+  if (!is_given(in, "PEER_CA")) {
+    in.wrong("NODE_CA", in.text("NODE_CA", ""),
+             "is of no use without the root that signed it; set PATRONUS_PEER_CA to the ca.crt beside it");
+    return;
+  }
+  config.node_authority = path_of(in, "NODE_CA");
+}
+
+void read_peer_listen_port(Reading& in, Config& config) {
+  const bool encrypted = read_peer_tls(in, config);
+  const std::optional<Address> address =
+      read_address(in, "PEER_ADDR", encrypted ? "0.0.0.0:7443" : "127.0.0.1:7443");
+  if (!address) return;
+  if (!encrypted && !address->is_loopback()) {
+    in.wrong("PEER_ADDR", in.text("PEER_ADDR", ""),
+             std::string("is not a loopback address, and without TLS nodes talk there only; set "
+                         "PATRONUS_PEER_CA, PATRONUS_TLS_CERT and PATRONUS_TLS_KEY to ") +
+                 kHowToGetCertificates + ", or use for example 127.0.0.1:" + std::to_string(address->port));
+  }
+  config.peer_address = *address;
+}
+
+// The address for others: a wildcard is replaced by the host name.
+std::optional<Address> reachable(const Reading& in, const Address& served) {
+  if (!is_wildcard(served.host)) return served;
+  return parse_address(in.host_name() + ":" + std::to_string(served.port));
+}
+
+void read_advertised(Reading& in, Config& config) {
+  config.advertised_peer = reachable(in, config.peer_address).value_or(config.peer_address).text();
+  if (const std::optional<std::string> text = in.given("ADVERTISE_ADDR")) {
+    const std::optional<Address> address = parse_address(*text);
+    if (!address || is_wildcard(address->host)) {
+      in.wrong("ADVERTISE_ADDR", *text,
+               "is not an address that clients could use; use host:port, for example dashboard1:8443");
+      return;
+    }
+    if (const auto misread = misread_address(*text)) in.warn("ADVERTISE_ADDR", *text, *misread);
+    config.advertised_api = address->text();
+    return;
+  }
+  const std::optional<Address>& served = config.listen_https ? config.listen_https : config.listen_plain;
+  if (!served) return;  // reported by read_https() or read_plain()
+  const std::optional<Address> address = reachable(in, *served);
+  if (!address) {
+    in.wrong("ADVERTISE_ADDR", "",
+             "is not set, and this host has no name to use instead; use for example dashboard1:" +
+                 std::to_string(served->port));
+    return;
+  }
+  config.advertised_api = address->text();
+}
+
+}  // namespace
+
+void read_listen_ports(Reading& in, Config& config) {
+  read_https(in, config);
+  read_plain(in, config);
+  read_client_limit(in, "HTTP_CONNECTIONS", config.http_connections);
+  read_client_limit(in, "REDIS_CONNECTIONS", config.redis_connections);
+  read_client_limit(in, "ETCD_CONNECTIONS", config.etcd_connections);
+  read_client_limit(in, "HTTP_STREAMS", config.http_streams);
+  read_client_limit(in, "ETCD_STREAMS", config.etcd_streams);
+  read_redis(in, config);
+  config.listen_etcd = read_client_port(in, "ETCD_ADDR", "2379");
+  read_peer_listen_port(in, config);
+  read_revocations(in, config);
+  read_node_authority(in, config);
+  read_advertised(in, config);
+}
+
+}  // namespace patronus

@@ -1,0 +1,61 @@
+#include "io/node/calls/dispatcher.h"
+
+namespace patronus {
+
+Dispatcher::Dispatcher(api::Services& services, ConnectionTable& table, Listener& listener)
+    : services_(services),
+      gateway_(services.gateway),
+      ports_(services.ports),
+      table_(table),
+      listener_(listener),
+      streams_(gateway_.meter(), [this](ConnId conn) { client_of(conn)->touch(); }) {}
+
+ConnId Dispatcher::attach(CallingClient& client) {
+  attach(next_client_, client);
+  return next_client_++;
+}
+
+// Forgets the client's request if it only reads or waits for its turn. Writes continue, since they may be in
+// the log already, and so do checks of passwords, which count as guesses.
+void Dispatcher::detach(ConnId conn) {
+  streams_.remove(conn);
+  const uint64_t request = clients_.extract(conn).mapped().request;
+  // Most clients have their answer, and then no pause is theirs.
+  if (request == 0) return;
+  client_left();
+  const auto at = waiting_.find(request);
+  if (at == waiting_.end() || !at->second.only_reads) return;
+  if (at->second.replay) replay_bytes_ -= at->second.replay->body().size();
+  waiting_.erase(at);
+}
+
+CallingClient* Dispatcher::client_of(ConnId conn) const {
+  const auto at = clients_.find(conn);
+  return at == clients_.end() ? nullptr : at->second.client;
+}
+
+void Dispatcher::serve(Now now) {
+  serve_postponed(now);
+  pursue_restore(now);
+  for (const ConnId conn : gateway_.watches().update(gateway_.store())) streams_.wake(conn);
+  services_.events.update(gateway_.store(), now, streams_);
+  if (services_.measurements.deadline() <= now.mono) {
+    const Now cluster_time{now.mono, WallTime{gateway_.cluster_stamp(now).wall_ms}};
+    services_.measurements.take(cluster_time, listener_.node_status(), gateway_.store().tables(),
+                                services_.samples, streams_);
+  }
+  streams_.serve(now, draining_);
+  serve_pauses(now);
+  if (relays_.deadline() <= now.mono) end_relays(relays_.take_late(now.mono), now);
+  if (now.mono >= next_relay_check_) leave_silent_nodes(now);
+}
+
+Instant Dispatcher::deadline() const {
+  if (needs_turn()) return Instant{};
+  const Instant relays = relays_.deadline();
+  return std::min({services_.restore.deadline(), streams_.deadline(), relays,
+                   relays == Instant::never() ? relays : next_relay_check_, services_.events.deadline(),
+                   services_.measurements.deadline(), pauses_.all.empty() ? Instant::never() : pauses_.next});
+}
+
+}  // namespace patronus

@@ -1,0 +1,218 @@
+// Runs the operations of io/services and io/services/etcd for the servers of HTTP and gRPC, and for other
+// nodes. It checks the caller, calls the handler, and gives that what it needs of the gateway, of other
+// threads and of disks.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "io/base/limits.h"
+#include "io/base/shares.h"
+#include "io/node/calls/client.h"
+#include "io/node/calls/relays.h"
+#include "io/node/clients/connection_table.h"
+#include "io/node/clients/turn.h"
+#include "io/node/gateway/gateway.h"
+#include "io/node/operations/access.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/conditions.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/services.h"
+#include "io/node/ports.h"
+#include "io/node/streams/streams.h"
+
+namespace patronus {
+
+class Dispatcher final : private Gateway::Codec {
+ public:
+  class Listener : public api::NodeControl {
+   public:
+    // Returns false if too many passwords are waiting; otherwise password_done() brings the result.
+    [[nodiscard]] virtual bool hash_password(auth::PasswordJob&& job) = 0;
+    // snapshot_answered() brings the result of both. They return false if the caller must try again later.
+    [[nodiscard]] virtual bool make_snapshot(uint64_t ticket) = 0;
+    [[nodiscard]] virtual bool query_snapshots(SnapshotQuery&& query) = 0;
+    // PeerLinks::relay().
+    [[nodiscard]] virtual bool relay(const NodeId&, std::string_view) { return false; }
+  };
+
+  // All must outlive it.
+  Dispatcher(api::Services& services, ConnectionTable& table, Listener& listener);
+
+  // The client must live until detach().
+  void attach(ConnId conn, CallingClient& client) { clients_.emplace(conn, Attached{&client}); }
+  // For one of several on a connection. Returns a number that stands for its own.
+  [[nodiscard]] ConnId attach(CallingClient& client);
+  void detach(ConnId conn);
+  // CallingClient::has_left() has become true.
+  void client_left() { pauses_.next = Instant{}; }
+  // CallingClient::answer() follows.
+  void begin(ConnId conn, http::Request&& request, Now now);
+  void begin(ConnId conn, const api::Target& target, api::Rpc&& rpc, const std::string& request_id, Now now);
+  [[nodiscard]] Streams& streams() { return streams_; }
+
+  // For requests that a server refuses by itself. `given` is the client's id, if there is one.
+  [[nodiscard]] std::string new_request_id(const std::string* given);
+  void count_request(std::string_view path, http::Method method, int status, Duration took);
+
+  // The result of hash_password().
+  void password_done(auth::PasswordDone&& done, Now now);
+  // The result of make_snapshot() or query_snapshots().
+  void snapshot_answered(SnapshotAnswer&& answered, Now now);
+
+  // The result of Ports::fetch().
+  void fetched(const WebAnswer& answered, Now now);
+  // The result of Ports::query_history().
+  void history_answered(const history::Answer& answered, Now now);
+
+  // A member's request about this node, or its response to one of this node's.
+  void relayed(const NodeId& from, std::string_view bytes, Now now);
+  // The link to that node has ended.
+  void lost_link(const NodeId& node, Now now);
+
+  // Goes on with what has waited for this turn: reads, streams, pauses and a restore.
+  void serve(Now now);
+  // From then on streams and pauses end, so that clients go to other nodes.
+  void set_draining(bool draining) { draining_ = draining; }
+  [[nodiscard]] bool is_draining() const { return draining_; }
+  [[nodiscard]] size_t unanswered() const { return waiting_.size() + pauses_.all.size(); }
+  // Of requests that wait until this node has caught up.
+  [[nodiscard]] size_t held_bytes() const { return replay_bytes_; }
+  // True if reads wait for nothing but the next serve().
+  [[nodiscard]] bool needs_turn() const { return !postponed_.empty(); }
+  [[nodiscard]] Instant deadline() const;
+
+ private:
+  // A request that is not answered yet.
+  struct Waiting {
+    ConnId conn = {};
+    api::Target target = {};
+    http::Method method = http::Method::kGet;
+    std::string request_id = {};
+    Instant began = {};
+    std::unique_ptr<api::Validators> validators = nullptr;  // for reads: what the client already has
+    std::unique_ptr<api::Call> replay = nullptr;            // repeated when this node has applied enough
+    bool is_rpc = false;
+    bool caught_up = false;    // the replayed request may rely on this node's state being recent
+    bool only_reads = false;   // nothing was begun that must be completed
+    bool reads_state = false;  // as in PostponedReads::Read
+    std::string user = {};     // whose share of what is scarce the request takes
+    // Who reads which namespace. The state that answers may be later than the one that has admitted them.
+    std::optional<std::pair<Caller, std::string>> reader = {};
+    size_t body_bytes = 0;
+    bool has_written = false;  // before its latest write
+    Instant write_began = Instant::never();
+    // What follows, once the result is there.
+    std::variant<std::monostate, std::function<api::Step(const WriteResult&, Now)>,
+                 std::function<api::Step(const ReadResult&, Now)>,
+                 std::function<api::Step(const TransferResult&, Now)>,
+                 std::function<api::Step(auth::PasswordDone&&, Now)>,
+                 std::function<api::Step(SnapshotAnswer&&, Now)>,
+                 std::function<api::Step(const history::Answer&, Now)>,
+                 std::function<api::Step(const WebAnswer&, Now)>>
+        then = {};
+  };
+  struct Attached {
+    CallingClient* client = nullptr;
+    uint64_t request = 0;  // the last one that the core was asked for
+  };
+
+  // Null if it is gone, or another node.
+  [[nodiscard]] CallingClient* client_of(ConnId conn) const;
+
+  // requests.cpp
+  void run(Waiting&& waiting, api::Call&& call, Now now);
+  api::Who identify(const api::Operation& operation, const api::Call& call, Now now, bool stale_will_do);
+  // Checks that the caller may make the request. Returns false if it is answered, or waits until this node
+  // can tell.
+  bool admit(Waiting& waiting, api::Call& call, Now now);
+  void wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRead&& read, Now now,
+                        std::optional<Duration> patience = std::nullopt);
+  std::optional<api::Step> redirect(const api::Operation& operation, const http::Request& request) const;
+  void answer(const Waiting& waiting, http::Response&& response, Now now);
+  void answer(const Waiting& waiting, const api::Problem& problem, Now now);
+  // Logs that this node or the cluster could not serve a request.
+  void tell_failure(const Waiting& waiting, const http::Response& response, Now now);
+  api::Origin origin_of(const Waiting& waiting) const { return {waiting.request_id, listener_.leader_id()}; }
+
+  // steps.cpp
+  // Does what a handler has returned.
+  void take_step(RequestId id, Waiting&& waiting, api::Step&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, http::Response&& response, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::Problem&& problem, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::Write&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::Read&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::ChangeLeader&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::HashPassword&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::Fetch&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::AskSnapshots&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::AskHistory&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::Reply&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::BeginStream&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::Later&& step, Now now);
+  // Keeps the request until the core has answered. Call it before Gateway::submit(), which may answer at
+  // once.
+  Waiting& await_core(RequestId id, Waiting&& waiting, const ClientRead* read = nullptr);
+  void answered(RequestId request, const Answer& answer, Now now) override;
+  void turned_away(RequestId request, Now now) override;
+  bool is_abandoned(RequestId request) const override;
+  void finish(RequestId request, const Answer& answer, Now now);
+  // Answers postponed reads, as many as fit into this turn.
+  void serve_postponed(Now now);
+  // Removes the request with this id; nullopt if there is none.
+  std::optional<Waiting> take_waiting(uint64_t id);
+  // True if the client has disconnected.
+  bool is_gone(ConnId conn) const;
+  // Continues requests whose pause may be over.
+  void serve_pauses(Now now);
+  // Continues the current restore, if there is one.
+  void pursue_restore(Now now);
+
+  // relaying.cpp
+  // Passes a request on to the node that it is about.
+  void relay(Waiting&& waiting, api::Call&& call, const NodeId& node, Now now);
+  // Answers a request that another node has passed on.
+  void answer_relay(const Waiting& waiting, http::Response&& response);
+  void end_relays(const std::vector<Relays::Ended>& ended, Now now);
+  void leave_silent_nodes(Now now);
+
+  api::Services& services_;
+  Gateway& gateway_;
+  Ports& ports_;
+  ConnectionTable& table_;
+  Listener& listener_;
+  std::unordered_map<ConnId, Attached> clients_;
+  ConnId next_client_ = ConnId{1} << 61;  // the driver never gets there
+  Relays relays_;
+  Instant next_relay_check_;
+  TurnBudget for_reads_{gateway_.meter()};
+  PostponedReads postponed_;                       // they stay in waiting_
+  std::unordered_map<uint64_t, Waiting> waiting_;  // by request id
+  uint64_t next_request_ = 1;
+  struct {
+    Instant until;  // end of the second in which so many were logged
+    size_t told = 0;
+  } failures_;
+  size_t replay_bytes_ = 0;  // of requests that wait to be repeated
+  bool draining_ = false;
+  Shares http_streams_{table_.limits().http_streams};
+  Shares grpc_streams_{table_.limits().grpc_streams};
+  Streams streams_;  // of clients_
+  struct {
+    std::vector<std::pair<Waiting, api::Pause>> all;
+    Shares shares{limits::kLockWaitsMax};
+    Instant next;           // when to look at them, if there are any
+    uint64_t released = 0;  // Keys::released() at the last look
+    Index applied;          // the same for Pause::is_over
+  } pauses_;
+};
+
+}  // namespace patronus

@@ -1,0 +1,198 @@
+#include "io/node/clients/connection_table.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "core/base/buggify.h"
+
+namespace patronus {
+namespace {
+
+// When a connection has to be closed, up to this many busy ones are skipped.
+constexpr int kBusySkipped = 8;
+// This part of the memory is freed at once, since that looks at all connections.
+constexpr size_t kFreedShare = 8;
+
+bool has_no_room(size_t connections, size_t strangers, size_t limit) {
+  return connections >= limit &&
+         strangers >= std::clamp<size_t>(limit / limits::kNewcomersShare, 1, limits::kNewcomersMax);
+}
+
+}  // namespace
+
+ConnectionTable::ConnectionTable(const ClientLimits& limits, Ports& ports, Metrics& metrics)
+    : limits_(limits),
+      ports_(ports),
+      metrics_(metrics),
+      pools_{{{limits.http, &metrics.http_connections, "clients", "requests", "PATRONUS_HTTP_CONNECTIONS"},
+              {limits.redis, &metrics.redis_connections, "Redis clients", "commands",
+               "PATRONUS_REDIS_CONNECTIONS"},
+              {limits.grpc, &metrics.etcd_connections, "etcd's clients", "calls",
+               "PATRONUS_ETCD_CONNECTIONS"}}} {}
+
+ConnectionTable::Place& ConnectionTable::add(ConnId conn, Protocol protocol, ClientServer& server,
+                                             const Remote& remote) {
+  Pool& pool = pool_of(protocol);
+  const bool is_full =
+      has_no_room(*pool.count, pool.strangers.size(), pool.limits.connections) ||
+      (protocol == Protocol::kHttp && pool.strangers.size() > 0 && BUGGIFY(kConnectionsFull));
+  if (is_full || has_no_room(places_.size(), count_of(&Pool::strangers), limits_.connections)) {
+    Pool* full = is_full ? &pool : nullptr;
+    Place& loser = first_to_go(most_loaded(full, &Pool::strangers));
+    // The stranger only waited for room that an application has taken.
+    ClientRoom& applications = most_loaded(full, &Pool::applications);
+    const bool is_innocent = applications.highest_load() > room_of(loser).highest_load();
+    note({text_of_limit(full), is_innocent ? first_to_go(applications).application : "", loser.address});
+    end(loser);
+  }
+  const std::optional<auth::IpAddress> ip = auth::parse_ip(remote.ip);
+  Place& place = places_[conn] = {conn, protocol, &server, auth::client_of(remote.ip, {}, proxies_).limit_key,
+                                  ip && proxies_.contains(*ip)};
+  pool.strangers.add(conn, place.address, place.is_proxys);
+  ++*pool.count;
+  return place;
+}
+
+void ConnectionTable::remove(Place& place) {
+  const ConnId conn = place.conn;
+  set_input(place, 0);
+  set_output(place, 0);
+  room_of(place).remove(conn);
+  --*pool_of(place.protocol).count;
+  places_.erase(conn);
+}
+
+ClientServer* ConnectionTable::server_of(ConnId conn) const {
+  const auto at = places_.find(conn);
+  return at == places_.end() ? nullptr : at->second.server;
+}
+
+bool ConnectionTable::admit(Place& place, std::string_view application) {
+  Pool& pool = pool_of(place.protocol);
+  Pool* full = pool.applications.size() >= pool.limits.connections ? &pool : nullptr;
+  if (place.application.empty() &&
+      (full != nullptr || count_of(&Pool::applications) >= limits_.connections)) {
+    ClientRoom& room = most_loaded(full, &Pool::applications);
+    Place& loser = first_to_go(room);
+    note({text_of_limit(full), loser.application});
+    const bool has_more = room.highest_load() > pool.applications.load_of(application) + limits::kProxyWeight;
+    // A client of HTTP loses nothing with a connection that it doesn't use.
+    const bool is_spare = loser.protocol == Protocol::kHttp && !loser.server->is_busy(loser.conn);
+    if (!has_more && !is_spare) return false;
+    room.remove(loser.conn);
+    loser.is_lost = true;
+    lost_.push_back(loser.conn);
+    needs_look_ = true;
+  }
+  room_of(place).remove(place.conn);
+  place.application = application;
+  pool.applications.add(place.conn, application, false);
+  return true;
+}
+
+void ConnectionTable::count_for(Place& place, std::string_view address, bool is_proxy) {
+  if (place.is_lost) return;
+  room_of(place).remove(place.conn);
+  place.application.clear();
+  place.address = address;
+  room_of(place).add(place.conn, address, is_proxy);
+}
+
+size_t ConnectionTable::count_of(ClientRoom Pool::* room) const {
+  size_t count = 0;
+  for (const Pool& pool : pools_) count += (pool.*room).size();
+  return count;
+}
+
+ClientRoom& ConnectionTable::most_loaded(Pool* full, ClientRoom Pool::* room) {
+  if (full != nullptr) return full->*room;
+  return (*std::ranges::max_element(pools_, {},
+                                    [&](const Pool& pool) { return (pool.*room).highest_load(); })).*
+         room;
+}
+
+ConnectionTable::Place& ConnectionTable::first_to_go(ClientRoom& room) {
+  for (int skipped = 0;; ++skipped) {
+    Place& place = places_.at(room.first_to_go().value());
+    if (skipped == kBusySkipped || !place.server->is_busy(place.conn)) return place;
+    room.touch(place.conn);
+  }
+}
+
+std::string ConnectionTable::text_of_limit(const Pool* full) const {
+  if (full == nullptr) {
+    return "all " + std::to_string(limits_.connections) +
+           " connections for clients are in use (the limit of open files: ulimit -n, LimitNOFILE=)";
+  }
+  return "all " + std::to_string(full->limits.connections) + " connections for " +
+         std::string(full->clients) + " are in use (" + std::string(full->setting) + ")";
+}
+
+void ConnectionTable::end_excess() {
+  for (; !lost_.empty(); lost_.pop_back()) {
+    if (const auto at = places_.find(lost_.back()); at != places_.end()) end(at->second);
+  }
+  for (const Pool& pool : pools_) {
+    const bool is_input_full = pool.input > pool.limits.input_bytes ||
+                               (&pool == pools_.data() && pool.input > 0 && BUGGIFY(kInputFull));
+    if (is_input_full)
+      free_memory(pool, &Place::input, pool.input / kFreedShare,
+                  std::string(pool.requests) + " that have not arrived in full, or wait,");
+    if (pool.output > pool.limits.output_bytes)
+      free_memory(pool, &Place::output, pool.output / kFreedShare, "responses that clients do not read");
+  }
+}
+
+// The client that holds the most loses its largest connection, until enough is free.
+void ConnectionTable::free_memory(const Pool& pool, size_t Place::* held, size_t bytes,
+                                  const std::string& what) {
+  struct Client {
+    size_t bytes = 0;
+    std::set<std::pair<int64_t, ConnId>> connections;  // the largest first, then the oldest
+  };
+  needs_look_ = true;  // this may not be enough
+  std::map<std::string, Client> clients;
+  for (const auto& [conn, place] : places_) {
+    if (&pool_of(place.protocol) != &pool || place.*held == 0) continue;
+    Client& client = clients[place.application.empty() ? "@" + place.address : place.application];
+    client.bytes += place.*held;
+    client.connections.emplace(-static_cast<int64_t>(place.*held), conn);
+  }
+  std::set<std::pair<size_t, std::string_view>> by_bytes;
+  for (const auto& [name, client] : clients) by_bytes.emplace(client.bytes, name);
+  for (size_t freed = 0; !by_bytes.empty() && (freed == 0 || freed < bytes);) {
+    const auto [own_bytes, name] = by_bytes.extract(std::prev(by_bytes.end())).value();
+    auto& connections = clients.at(std::string(name)).connections;
+    Place& place = places_.at(connections.extract(connections.begin()).value().second);
+    if (!connections.empty()) by_bytes.emplace(own_bytes - place.*held, name);
+    freed += place.*held;
+    disconnect(place, what + " have filled the memory for them");
+  }
+}
+
+void ConnectionTable::disconnect(Place& place, std::string limit) {
+  note({std::move(limit), place.application, place.address});
+  end(place);
+}
+
+void ConnectionTable::end(const Place& place) {
+  ++metrics_.http_disconnected;
+  ports_.reset(place.conn);
+  place.server->ended(place.conn);
+}
+
+void ConnectionTable::note(Shortage&& shortage) {
+  shortage_ = std::move(shortage);
+  shown_until_ = ports_.now().mono + limits::kShortageShown;
+}
+
+size_t ConnectionTable::held_bytes() const {
+  size_t bytes = 0;
+  for (const Pool& pool : pools_) bytes += pool.input + pool.output;
+  return bytes;
+}
+
+}  // namespace patronus

@@ -1,0 +1,149 @@
+// The connections of all clients: which server has each, whose it is, and what memory it holds. When a limit
+// is reached, whoever holds the most loses. A connection counts for its address until its client has said who
+// it is, and from then on for that application. So strangers can't push out applications, and an application
+// can take all that the others leave, but must give it back.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "io/node/clients/client_limits.h"
+#include "io/node/clients/client_room.h"
+#include "io/node/metrics/metrics.h"
+#include "io/node/ports.h"
+#include "io/protocols/auth/remote.h"
+
+namespace patronus {
+
+// The server of one protocol.
+class ClientServer {
+ public:
+  virtual ~ClientServer() = default;
+  virtual void accept(ConnId conn, const Remote& remote, Now now) = 0;
+  virtual void received(ConnId conn, std::string_view bytes, Now now) = 0;
+  // The client sends no more.
+  virtual void end_of_input(ConnId conn, Now now) = 0;
+  virtual void written(ConnId conn, size_t bytes, Now now) = 0;
+  // The server removes it from the table.
+  virtual void ended(ConnId conn) = 0;
+  // Its client waits for something, so another connection is rather closed.
+  [[nodiscard]] virtual bool is_busy(ConnId conn) const = 0;
+};
+
+class ConnectionTable {
+ public:
+  enum class Protocol : uint8_t { kHttp, kRedis, kGrpc };
+  // Only the table changes it.
+  struct Place {
+    ConnId conn = 0;
+    Protocol protocol = Protocol::kHttp;
+    ClientServer* server = nullptr;
+    std::string address;
+    bool is_proxys = false;        // comes from a trusted proxy
+    std::string application = {};  // empty: a stranger's
+    bool is_lost = false;          // enforce() will end it
+    size_t input = 0;
+    size_t output = 0;
+  };
+  // A limit that was reached, and who held the most: an application, or else an address.
+  struct Shortage {
+    std::string limit;
+    std::string application;
+    std::string address = {};
+  };
+
+  ConnectionTable(const ClientLimits& limits, Ports& ports, Metrics& metrics);
+
+  // For the clients that connect from then on.
+  void trust(const auth::TrustedProxies& proxies) { proxies_ = proxies; }
+  // If there is no room, a stranger is disconnected. The place is valid until remove().
+  [[nodiscard]] Place& add(ConnId conn, Protocol protocol, ClientServer& server, const Remote& remote);
+  void remove(Place& place);
+  // Null if it is no client's connection.
+  [[nodiscard]] ClientServer* server_of(ConnId conn) const;
+  // The connection was used.
+  void touch(const Place& place) { room_of(place).touch(place.conn); }
+  // Its client has proved to belong to the application. False if that has its share and there is no more
+  // room; the server then tells the client and closes the connection.
+  [[nodiscard]] bool claim(Place& place, std::string_view application) {
+    return place.application == application || place.is_lost || admit(place, application);
+  }
+  // It is a stranger's again, at this address. A proxy's counts for the client whose request it is passing
+  // on.
+  void count_for(Place& place, std::string_view address, bool is_proxy);
+
+  void set_input(Place& place, size_t bytes) {
+    needs_look_ = needs_look_ || bytes > place.input;
+    pool_of(place.protocol).input += bytes - place.input;
+    place.input = bytes;
+  }
+  void set_output(Place& place, size_t bytes) {
+    needs_look_ = needs_look_ || bytes > place.output;
+    pool_of(place.protocol).output += bytes - place.output;
+    place.output = bytes;
+  }
+  // Ends the connections that have lost their place, or hold too much memory. It may end any, so call it
+  // when none is being served.
+  void enforce() {
+    if (std::exchange(needs_look_, false)) end_excess();
+  }
+  // Resets the connection without an answer, which would need the memory that may be lacking.
+  void disconnect(Place& place, std::string limit);
+
+  void note(Shortage&& shortage);
+  // The latest within limits::kShortageShown; null if there was none.
+  [[nodiscard]] const Shortage* shortage(Instant now) const {
+    return now < shown_until_ ? &shortage_ : nullptr;
+  }
+  [[nodiscard]] const ClientLimits& limits() const { return limits_; }
+  [[nodiscard]] size_t held_bytes() const;
+
+ private:
+  struct Pool {
+    ProtocolLimits limits;
+    uint64_t* count = nullptr;  // the metric
+    std::string_view clients;   // these three are for findings
+    std::string_view requests;
+    std::string_view setting;
+    ClientRoom strangers = {};
+    ClientRoom applications = {};
+    size_t input = 0;
+    size_t output = 0;
+  };
+
+  [[nodiscard]] Pool& pool_of(Protocol protocol) { return pools_[static_cast<size_t>(protocol)]; }
+  [[nodiscard]] ClientRoom& room_of(const Place& place) {
+    return place.application.empty() ? pool_of(place.protocol).strangers
+                                     : pool_of(place.protocol).applications;
+  }
+  [[nodiscard]] bool admit(Place& place, std::string_view application);
+  // In all pools.
+  [[nodiscard]] size_t count_of(ClientRoom Pool::* room) const;
+  // The room with the client that holds the most: in the pool that is full, or if none is, in any.
+  [[nodiscard]] ClientRoom& most_loaded(Pool* full, ClientRoom Pool::* room);
+  [[nodiscard]] Place& first_to_go(ClientRoom& room);
+  [[nodiscard]] std::string text_of_limit(const Pool* full) const;
+  void end_excess();
+  void free_memory(const Pool& pool, size_t Place::* held, size_t bytes, const std::string& what);
+  void end(const Place& place);
+
+  ClientLimits limits_;
+  Ports& ports_;
+  Metrics& metrics_;
+  auth::TrustedProxies proxies_;
+  std::array<Pool, 3> pools_;
+  std::unordered_map<ConnId, Place> places_;
+  std::vector<ConnId> lost_;
+  bool needs_look_ = false;  // enforce() may find something
+  Shortage shortage_;
+  Instant shown_until_;
+};
+
+}  // namespace patronus

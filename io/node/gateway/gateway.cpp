@@ -1,0 +1,160 @@
+#include "io/node/gateway/gateway.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/node/member_reports.h"
+#include "core/state/accounts/api_token.h"
+
+#include "core/node/requests/charge.h"
+#include "io/base/limits.h"
+#include "io/node/gateway/version_one.h"
+
+namespace patronus {
+namespace {
+
+// A request's id is a serial number, and below it the request's place, counted from 1.
+constexpr int kPlaceBits = 32;
+constexpr uint64_t kPlaceMask = (uint64_t{1} << kPlaceBits) - 1;
+
+}  // namespace
+
+Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core)
+    : request_timeout_(options.request_timeout),
+      node_(node),
+      crypto_(crypto),
+      core_(core),
+      identifier_(node, crypto),
+      writes_(options.write_bytes) {}
+
+Identification Gateway::identify(const shown::Credentials& credentials, Now now, bool stale_will_do) {
+  Identification who =
+      std::visit([&](const auto& one) { return identifier_.identify(one, now, stale_will_do); }, credentials);
+  const auto* caller = std::get_if<Caller>(&who);
+  if (caller != nullptr && caller->is_program()) token_uses_.note(caller->user, cluster_stamp(now).wall_ms);
+  return who;
+}
+
+bool Gateway::confirm(const Caller& program, Now now) {
+  const ApiToken* token = store().api_token(program.user);
+  const Stamp stamp = cluster_stamp(now);
+  if (token == nullptr || has_expired(*token, stamp)) return false;
+  token_uses_.note(program.user, stamp.wall_ms);
+  return true;
+}
+
+std::string_view Gateway::etcd_namespace(const Caller& caller) const {
+  const ApiToken* token = caller.is_confined ? store().api_token(caller.user) : nullptr;
+  return token == nullptr || token->etcd_namespace.empty() ? kSharedEtcdNamespace : token->etcd_namespace;
+}
+
+Permission Gateway::authorize(const Caller& caller, Action action, std::string_view ns) const {
+  const std::optional<Principal> who = store().principal(caller.user, caller.is_program());
+  return who ? store().registry().permission(*who, action, ns) : Permission::kNeedsRole;
+}
+
+bool Gateway::authorize_anywhere(const Caller& caller, Action action) const {
+  const std::optional<Principal> who = store().principal(caller.user, caller.is_program());
+  return who && store().registry().permits_anywhere(*who, action);
+}
+
+void Gateway::submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience) {
+  const RequestId id = asker.codec == nullptr ? RequestId{} : take_place(asker).id;
+  ask(id, std::move(request), now, patience.value_or(request_timeout_));
+}
+
+void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
+                             Now now) {
+  Pending& pending = take_place(asker);
+  WriteQueue::Claim& claim = pending.claim;
+  claim.bytes = bytes;
+  claim.work = expected_work(write.op, bytes, store().version());
+  claim.account = application_of(user);
+  if (claim.work == 0) claim.account += " reserve";
+  if (writes_.grant(claim)) return ask(pending.id, std::move(write), now, request_timeout_);
+  write.request = pending.id;
+  write.deadline = now.mono + request_timeout_;
+  const Instant until = now.mono + (request_timeout_ - request_timeout_ / limits::kCommitTimeShare);
+  if (!writes_.add({claim, std::move(write), until})) turn_away(pending, now);
+}
+
+void Gateway::serve_waiting(Now now) {
+  // An answer that comes at once leads here again.
+  if (writes_.empty() || std::exchange(serves_waiting_, true)) return;
+  while (std::optional<WriteQueue::Waiting> next = writes_.take_next(now.mono)) {
+    Pending& pending = pending_[(next->write.request.value & kPlaceMask) - 1];
+    pending.claim = std::move(next->claim);
+    if (pending.claim.taken == 0 || pending.asker.codec->is_abandoned(pending.asker.ticket)) {
+      turn_away(pending, now);
+    } else {
+      const Duration patience = next->write.deadline - now.mono;
+      ask(pending.id, std::move(next->write), now, patience);
+    }
+  }
+  serves_waiting_ = false;
+}
+
+void Gateway::turn_away(Pending& pending, Now now) {
+  const Asker asker = free_place(pending);
+  asker.codec->turned_away(asker.ticket, now);
+}
+
+Gateway::Asker Gateway::free_place(Pending& pending) {
+  writes_.give_back(pending.claim);
+  unused_.push_back(static_cast<uint32_t>((std::exchange(pending.id, {}).value & kPlaceMask) - 1));
+  return pending.asker;
+}
+
+Gateway::Pending& Gateway::take_place(Asker asker) {
+  if (unused_.empty()) {
+    unused_.push_back(static_cast<uint32_t>(pending_.size()));
+    pending_.emplace_back();
+  }
+  const uint32_t place = unused_.back();
+  unused_.pop_back();
+  Pending& pending = pending_[place];
+  pending.id = RequestId{uint64_t{++serial_} << kPlaceBits | (place + 1)};
+  pending.asker = asker;
+  return pending;
+}
+
+void Gateway::ask(RequestId id, CoreRequest&& request, Now now, Duration patience) {
+  const auto* write = std::get_if<ClientWrite>(&request);
+  if (write != nullptr && version_one::has_binary_key(store(), write->op))
+    return answered(id, refused(Outcome::kTooOld), now);
+  std::visit(
+      [&](auto& concrete) {
+        concrete.request = id;
+        concrete.deadline = now.mono + patience;
+      },
+      request);
+  core_.on_request(std::move(request));
+}
+
+void Gateway::answered(RequestId request, const Answer& answer, Now now) {
+  const uint64_t number = request.value & kPlaceMask;
+  if (number == 0 || number > pending_.size() || pending_[number - 1].id != request) return;
+  // The codec may submit another request, which takes this place.
+  const Asker asker = free_place(pending_[number - 1]);
+  serve_waiting(now);
+  if (asker.codec != nullptr) asker.codec->answered(asker.ticket, answer, now);
+}
+
+bool Gateway::is_member(const NodeId& id) const {
+  if (store().replicas().all().contains(id)) return true;
+  return node_.raft().log().configuration().find(id) != nullptr;
+}
+
+bool Gateway::runs_scripts() const {
+  const std::string* setting = store().registry().cluster_settings().find(kScriptsSetting);
+  return setting == nullptr || *setting != "off";
+}
+
+bool Gateway::is_silent(const NodeId& member, Now now) const {
+  const std::map<NodeId, MemberHealth> health = member_health(node_.raft(), now);
+  const auto known = health.find(member);
+  return known != health.end() && known->second.silent;
+}
+
+}  // namespace patronus

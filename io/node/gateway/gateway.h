@@ -1,0 +1,152 @@
+// The one place between the clients' protocols and the node. It identifies callers, decides what they may do
+// in a namespace, counts their pending writes, passes their requests to the core and the answers back, and
+// knows who watches what. A codec (HTTP, Redis) only translates.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/node/node.h"
+#include "core/node/requests/request.h"
+#include "io/node/gateway/caller.h"
+#include "io/node/gateway/credentials.h"
+#include "io/node/gateway/identifier.h"
+#include "io/node/gateway/token_uses.h"
+#include "io/node/gateway/watches.h"
+#include "io/node/gateway/write_queue.h"
+#include "io/protocols/auth/crypto.h"
+
+namespace patronus {
+
+inline constexpr std::string_view kScriptsSetting = "redis_scripts";
+// Where Redis clients reach each voter, by its id.
+inline constexpr std::string_view kRedisAddressNamespace = "_redis_addresses";
+
+using CoreRequest = std::variant<ClientWrite, ClientRead, ClientTransfer>;
+
+class Gateway {
+ public:
+  struct Options {
+    Duration request_timeout{};
+    size_t write_bytes = limits::kPendingWriteBytesMax;  // of all pending writes
+  };
+  // The node's driver.
+  class Core {
+   public:
+    virtual ~Core() = default;
+    // answered() follows, unless the request's id is 0.
+    virtual void on_request(CoreRequest&& request) = 0;
+    virtual void on_session_used(const std::string& id) = 0;
+  };
+  class Codec {
+   public:
+    virtual ~Codec() = default;
+    virtual void answered(RequestId ticket, const Answer& answer, Now now) = 0;
+    // Instead of answered(), for a counted write that has found no room or is abandoned. Nothing was done.
+    virtual void turned_away(RequestId ticket, Now now) { answered(ticket, refused(Outcome::kBusy), now); }
+    // True if a write that has waited for room needn't be done, since its client's connection is gone.
+    [[nodiscard]] virtual bool is_abandoned(RequestId /*ticket*/) const { return false; }
+  };
+  // Who gets an answer.
+  struct Asker {
+    Codec* codec = nullptr;  // null: nobody waits for it
+    RequestId ticket = {};   // the codec's own number for the request
+  };
+
+  Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core);
+  Gateway(const Gateway&) = delete;
+  Gateway& operator=(const Gateway&) = delete;
+
+  // `stale_will_do`: don't ask how old this node's state is, since the node has just caught up, or since the
+  // request is to find out why the node can't check tokens.
+  [[nodiscard]] Identification identify(const shown::Credentials& credentials, Now now, bool stale_will_do);
+  // For a connection that shows its token only once: false if the token has ended.
+  [[nodiscard]] bool confirm(const Caller& program, Now now);
+  // Of a program that was just identified.
+  [[nodiscard]] const ApiToken& token_of(const Caller& program) const {
+    return *store().api_token(program.user);
+  }
+  // Where the caller's keys of etcd's API are. Valid until the next entry.
+  [[nodiscard]] std::string_view etcd_namespace(const Caller& caller) const;
+  // The caller's session was used, so it doesn't expire.
+  void keep_alive(const Caller& caller) { core_.on_session_used(caller.session); }
+
+  // Whether the caller may read or write the keys and locks of a namespace, by this node's present state.
+  // To watch, and to fence by a lock, is to read.
+  [[nodiscard]] Permission authorize(const Caller& caller, Action action, std::string_view ns) const;
+  // The same for leases, which need the right to any namespace.
+  [[nodiscard]] bool authorize_anywhere(const Caller& caller, Action action) const;
+
+  // Gives the request its id and deadline, and passes it to the core. The answer may come before this
+  // returns. Without `patience`, the core has the request timeout.
+  void submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience = std::nullopt);
+  // The same for a write whose `bytes` and work count for the share of the user's application, in all
+  // protocols together, until it is answered. It waits if the share has no room.
+  void submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes, Now now);
+  // Passes on the waiting writes that have room, and turns away those whose time is over. Call it at
+  // deadline().
+  void serve_waiting(Now now);
+  [[nodiscard]] Instant deadline() const { return writes_.deadline(); }
+  // The core's answer, once it may be seen.
+  void answered(RequestId request, const Answer& answer, Now now);
+  [[nodiscard]] size_t unanswered() const { return pending_.size() - unused_.size(); }
+  [[nodiscard]] Duration request_timeout() const { return request_timeout_; }
+
+  [[nodiscard]] Watches& watches() { return watches_; }
+  [[nodiscard]] TokenUses& token_uses() { return token_uses_; }
+
+  // What codecs may know of the node.
+  [[nodiscard]] const StateView& store() const { return node_.store(); }
+  [[nodiscard]] WorkMeter& meter() const { return store().meter(); }
+  [[nodiscard]] std::string_view application_of(std::string_view user) const {
+    return store().registry().application_of(user);
+  }
+  [[nodiscard]] Stamp cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
+  [[nodiscard]] bool vouches(Now now) const { return node_.vouches(now); }
+  [[nodiscard]] bool runs_scripts() const;
+  [[nodiscard]] bool is_draining() const { return node_.is_draining(); }
+  [[nodiscard]] uint64_t random_word() { return Reader(crypto_.random(sizeof(uint64_t))).u64(); }
+  [[nodiscard]] const NodeId& self() const { return node_.context().boot.id; }
+  [[nodiscard]] const ClusterId& cluster_id() const { return node_.raft().hard_state().cluster_id; }
+  [[nodiscard]] NodeId leader() const { return node_.raft().leader(); }  // empty: none is known
+  [[nodiscard]] Term term() const { return node_.raft().term(); }
+  [[nodiscard]] Index commit() const { return node_.raft().commit(); }
+  [[nodiscard]] Duration election_timeout() const { return node_.raft().election_timeout(); }
+  // Or a replica.
+  [[nodiscard]] bool is_member(const NodeId& id) const;
+  [[nodiscard]] bool is_silent(const NodeId& member, Now now) const;
+
+ private:
+  // A request that the core hasn't answered. Places are used again, so a request allocates nothing here.
+  struct Pending {
+    RequestId id;  // 0: the place is unused
+    Asker asker;
+    WriteQueue::Claim claim;  // of a counted write
+  };
+
+  Pending& take_place(Asker asker);
+  Asker free_place(Pending& pending);
+  void turn_away(Pending& pending, Now now);
+  void ask(RequestId id, CoreRequest&& request, Now now, Duration patience);
+
+  const Duration request_timeout_;
+  const Node& node_;
+  auth::Crypto& crypto_;
+  Core& core_;
+  Identifier identifier_;
+  WriteQueue writes_;
+  bool serves_waiting_ = false;
+  Watches watches_;
+  TokenUses token_uses_;
+  std::vector<Pending> pending_;
+  std::vector<uint32_t> unused_;  // places in pending_
+  uint32_t serial_ = 0;           // of the last request
+};
+
+}  // namespace patronus

@@ -1,0 +1,200 @@
+#include "io/node/gateway/identifier.h"
+
+#include <algorithm>
+#include <deque>
+#include <optional>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "core/state/accounts/api_token.h"
+#include "io/protocols/auth/api_token_text.h"
+#include "io/protocols/auth/jwt.h"
+#include "io/protocols/auth/recovery_token.h"
+#include "io/protocols/auth/refresh_token.h"
+
+namespace patronus {
+namespace {
+
+// True if the token expires later than any token issued now, allowing for clock differences between nodes.
+bool is_of_wrong_time(const auth::Claims& claims, int64_t wall_ms) {
+  if (MUTANT(kTakeTokensOfWrongTime)) return false;
+  return claims.exp > (wall_ms + in_ms(limits::kAccessTokenLife) + limits::kWallOffsetMaxMs) / 1000;
+}
+
+Caller caller_of(const User& user, std::string_view session, const Registry& registry) {
+  return {user.id, std::string(session), user.role, false, lacks_factor(user, registry)};
+}
+
+}  // namespace
+
+bool lacks_factor(const User& user, std::string_view roles) {
+  return !user.login.factors.any() && !user.login.provider &&
+         roles.find(role_text(user.role)) != std::string_view::npos;
+}
+
+bool lacks_factor(const User& user, const Registry& registry) {
+  const std::string* roles = registry.cluster_settings().find(kFactorRolesSetting);
+  return roles != nullptr && lacks_factor(user, *roles);
+}
+
+bool may_still_verify(const SigningKey& key, int64_t wall_ms) {
+  if (key.retired_wall_ms == 0) return true;
+  return wall_ms - key.retired_wall_ms <= in_ms(2 * limits::kAccessTokenLife);
+}
+
+Identification Identifier::too_old(Now now) const {
+  // A load balancer sends clients to a new address before it has checked it, and a replica is soon admitted.
+  const NodeContext& node = node_.context();
+  const bool is_new_replica =
+      node.boot.is_replica && !node.raft.had_leader_contact() && !node.has_no_leader(now);
+  if (!node_.expects_leader(now) && !is_new_replica) return CannotVouch{};
+  return NotYet{};
+}
+
+Identification Identifier::unknown(std::string reason, Now now) const {
+  if (!node_.vouches(now)) return CannotVouch{};
+  return WrongCredentials{std::move(reason)};
+}
+
+std::variant<const auth::Claims*, Identification> Identifier::verified(std::string_view token, Now now) {
+  // Once a key is replaced, check its tokens again.
+  const SigningKey* active = node_.store().accounts().active_key();
+  if (active != nullptr && active->id != active_key_) {
+    cache_.forget_kid(active_key_);
+    active_key_ = active->id;
+  }
+  if (const auth::Claims* claims = cache_.find(token)) return claims;
+  std::variant<auth::ParsedToken, std::string> parsed = auth::parse_token(token);
+  if (auto* reason = std::get_if<std::string>(&parsed)) return WrongCredentials{std::move(*reason)};
+  const auto& one = std::get<auth::ParsedToken>(parsed);
+  // A node without a cluster can't tell which cluster a token belongs to.
+  const ClusterId& cluster = node_.raft().hard_state().cluster_id;
+  if (!cluster) return CannotVouch{};
+  // Sessions survive when a lost cluster is continued as a new one, so accept tokens of the former clusters
+  // too.
+  const std::deque<ClusterId>& former = node_.store().members().former();
+  const bool is_known = one.claims.iss == cluster.hex() ||
+                        std::any_of(former.begin(), former.end(),
+                                    [&](const ClusterId& lost) { return one.claims.iss == lost.hex(); });
+  if (!is_known) return unknown("the token is another cluster's; log in", now);
+  const SigningKey* key = node_.store().accounts().key(one.kid);
+  if (key == nullptr) {
+    // The key may be new and not replicated to this node yet. The token's revision is not verified, so don't
+    // wait for it: let the client try another node.
+    if (Index{static_cast<uint64_t>(one.claims.rev)} > node_.store().applied()) return CannotVouch{};
+    return unknown("the token is signed with a key that is not in use; log in again", now);
+  }
+  if (!auth::verify_token(one, key->public_key, crypto_))
+    return WrongCredentials{"the token's signature is wrong"};
+  // Nodes may have signed with the former key until they learned of the new one, but not longer: a stolen key
+  // that was replaced must not create valid tokens.
+  const int64_t last_exp_ms =
+      key->retired_wall_ms + in_ms(limits::kAccessTokenLife) + in_ms(2 * node_.raft().election_timeout());
+  if (key->retired_wall_ms != 0 && one.claims.exp * 1000 > last_exp_ms)
+    return WrongCredentials{"the token is signed with a key that was replaced before; log in again"};
+  cache_.put(token, one.kid, one.claims);
+  return cache_.find(token);
+}
+
+Identification Identifier::identify(const shown::Token& token, Now now, bool stale_will_do) {
+  // Keys and sessions are in the state, so no token can be checked if the state is too old.
+  if (!stale_will_do && !node_.vouches(now)) return too_old(now);
+  return auth::is_api_token(token.text)
+             ? identify_program(auth::api_token_id(token.text, crypto_), now, stale_will_do)
+             : identify_user(token.text, now);
+}
+
+Identification Identifier::identify_user(std::string_view token, Now now) {
+  std::variant<const auth::Claims*, Identification> checked = verified(token, now);
+  if (auto* refusal = std::get_if<Identification>(&checked)) return std::move(*refusal);
+  const auth::Claims& claims = *std::get<const auth::Claims*>(checked);
+  // Check this first: entries that this node hasn't applied yet may have corrected the cluster's time.
+  const Index needs{static_cast<uint64_t>(claims.rev)};
+  if (needs > node_.store().applied()) return NotYet{needs};
+  const Stamp time = node_.cluster_stamp(now);
+  if (auth::has_expired(claims, WallTime{time.wall_ms}))
+    return WrongCredentials{"the token has expired; refresh it"};
+  // Otherwise a token issued while the cluster's time was wrong would stay valid for too long. A node that
+  // has not heard from the leader recently can't tell.
+  if (is_of_wrong_time(claims, time.wall_ms) && node_.vouches(now))
+    return WrongCredentials{"the token was issued before the cluster's time was corrected; refresh it"};
+  const std::optional<SessionView> session = node_.store().accounts().session_view(claims.sid);
+  const User* user = session ? node_.store().accounts().user(session->user_id) : nullptr;
+  const bool over = session && is_over(*session, time);
+  if (user == nullptr || user->disabled || user->id != claims.sub || over)
+    return unknown("the session has ended; log in again", now);
+  return caller_of(*user, session->id, node_.store().registry());
+}
+
+Identification Identifier::identify_program(std::string id, Now now, bool stale_will_do) const {
+  const ApiToken* known = node_.store().api_token(id);
+  if (known != nullptr && !has_expired(*known, node_.cluster_stamp(now)))
+    return Caller{std::move(id), "", known->role, known->is_limited()};
+  // Another node may have created it a moment ago.
+  if (known == nullptr && !stale_will_do) return NotYet{};
+  return unknown(known != nullptr ? "the token has expired; an administrator can create another"
+                                  : "the token is unknown or was revoked",
+                 now);
+}
+
+Identification Identifier::identify(const shown::Password& password, Now now, bool stale_will_do) const {
+  if (!auth::is_api_token(password.secret)) return WrongCredentials{"the password is no program's token"};
+  Identification who = identify_program(auth::api_token_id(password.secret, crypto_), now, stale_will_do);
+  const auto* caller = std::get_if<Caller>(&who);
+  if (caller != nullptr && password.name && *password.name != node_.store().api_token(caller->user)->name)
+    return WrongCredentials{"the token has another name"};
+  return who;
+}
+
+Identification Identifier::identify(const shown::Certificate& certificate, Now now,
+                                    bool stale_will_do) const {
+  if (!stale_will_do && !node_.vouches(now)) return too_old(now);
+  const ApiToken* token = node_.store().api_token(certificate.token);
+  if (token != nullptr && std::ranges::find(token->keys, certificate.key) != token->keys.end())
+    return identify_program(std::string(certificate.token), now, stale_will_do);
+  if (!stale_will_do) return NotYet{};
+  return unknown("the certificate is no token's", now);
+}
+
+Identification Identifier::identify(const shown::Sessions& sessions, Now now, bool stale_will_do) const {
+  if (sessions.ids.empty()) return Nobody{};
+  if (!stale_will_do && !node_.vouches(now)) return too_old(now);
+  const Accounts& accounts = node_.store().accounts();
+  for (const std::string& id : sessions.ids) {
+    const std::optional<SessionView> session = accounts.session_view(id);
+    const User* user = session ? accounts.user(session->user_id) : nullptr;
+    if (user != nullptr && !user->disabled && !is_over(*session, node_.cluster_stamp(now)))
+      return caller_of(*user, session->id, node_.store().registry());
+  }
+  // The user may have logged in at another node a moment ago.
+  if (!stale_will_do) return NotYet{};
+  if (!node_.vouches(now)) return CannotVouch{};
+  return Nobody{};
+}
+
+Identification Identifier::identify(const shown::RefreshToken& refresh, Now now, bool) const {
+  const std::optional<auth::RefreshToken> token = auth::read_refresh_token(refresh.text, crypto_);
+  if (!token) return WrongCredentials{"this is no refresh token of this cluster; log in"};
+  const Accounts& accounts = node_.store().accounts();
+  const std::optional<SessionView> session = accounts.session_view(token->sid);
+  const User* user = session ? accounts.user(session->user_id) : nullptr;
+  // The response to the last refresh may have been lost with the leader.
+  if (user == nullptr || user->disabled || is_over(*session, node_.cluster_stamp(now)) ||
+      token->generation + 1 < session->generation)
+    return unknown("the session has ended; log in again", now);
+  Caller caller = caller_of(*user, token->sid, node_.store().registry());
+  if (includes(caller.role, UserRole::kViewer)) caller.role = UserRole::kViewer;
+  return caller;
+}
+
+Identification Identifier::identify(const shown::RecoveryToken& recovery, Now, bool) const {
+  const ClusterId& cluster = node_.raft().hard_state().cluster_id;
+  if (!cluster) return CannotVouch{};
+  if (!auth::is_authentic(recovery.text, crypto_,
+                          [&](auth::Crypto& one) { return auth::recovery_token(cluster.hex(), one); }))
+    return WrongCredentials{"this was not made with the cluster's secret"};
+  return Caller{"cluster-secret", "", UserRole::kViewer};
+}
+
+}  // namespace patronus

@@ -1,0 +1,59 @@
+#include "io/node/gateway/write_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/node/requests/charge.h"
+#include "io/base/limits.h"
+
+namespace patronus {
+
+WriteQueue::WriteQueue(size_t bytes_max)
+    : pending_(bytes_max), waiting_room_(limits::kWaitingWritesFactor * bytes_max) {}
+
+bool WriteQueue::take(Claim& claim) {
+  const auto own = work_.find(claim.account);
+  if (own != work_.end() && !fits_beside(own->second, claim.work)) return false;
+  claim.taken = pending_.take(claim.account, claim.bytes);
+  if (claim.taken > 0 && claim.work > 0)
+    (own != work_.end() ? own->second : work_[claim.account]) += claim.work;
+  return claim.taken > 0;
+}
+
+void WriteQueue::give_back(Claim& claim) {
+  if (claim.taken == 0) return;
+  pending_.give_back(claim.account, std::exchange(claim.taken, 0));
+  const auto own = work_.find(claim.account);
+  if (own == work_.end()) return;
+  own->second -= claim.work;
+  if (own->second == 0 && work_.size() > 1) work_.erase(own);
+}
+
+bool WriteQueue::add(Waiting&& waiting) {
+  waiting.room = waiting_room_.take(waiting.claim.account, waiting.claim.bytes);
+  if (waiting.room == 0) return false;
+  std::deque<Waiting>& queue = waiting_[waiting.claim.account];
+  queue.push_back(std::move(waiting));
+  return true;
+}
+
+std::optional<WriteQueue::Waiting> WriteQueue::take_next(Instant now) {
+  for (auto at = waiting_.begin(); at != waiting_.end(); ++at) {
+    std::deque<Waiting>& queue = at->second;
+    if (now < queue.front().until && !take(queue.front().claim)) continue;
+    Waiting next = std::move(queue.front());
+    queue.pop_front();
+    if (queue.empty()) waiting_.erase(at);
+    waiting_room_.give_back(next.claim.account, next.room);
+    return next;
+  }
+  return std::nullopt;
+}
+
+Instant WriteQueue::deadline() const {
+  Instant next = Instant::never();
+  for (const auto& [account, queue] : waiting_) next = std::min(next, queue.front().until);
+  return next;
+}
+
+}  // namespace patronus

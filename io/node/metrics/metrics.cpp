@@ -1,0 +1,393 @@
+#include "io/node/metrics/metrics.h"
+
+#include <prometheus/client_metric.h>
+#include <prometheus/metric_family.h>
+#include <prometheus/metric_type.h>
+#include <prometheus/text_serializer.h>
+
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <vector>
+
+namespace patronus {
+namespace {
+
+using prometheus::ClientMetric;
+using prometheus::MetricFamily;
+using prometheus::MetricType;
+using Families = std::vector<MetricFamily>;
+
+MetricFamily& family(Families& all, const char* name, const char* help, MetricType type) {
+  all.push_back({name, help, type, {}});
+  return all.back();
+}
+
+// For values that are unknown, where any number would be wrong.
+constexpr double kUnknown = std::numeric_limits<double>::quiet_NaN();
+
+void gauge(Families& all, const char* name, const char* help, double value) {
+  ClientMetric metric;
+  metric.gauge.value = value;
+  family(all, name, help, MetricType::Gauge).metric.push_back(metric);
+}
+
+void counter(Families& all, const char* name, const char* help, double value) {
+  ClientMetric metric;
+  metric.counter.value = value;
+  family(all, name, help, MetricType::Counter).metric.push_back(metric);
+}
+
+ClientMetric histogram(const DurationHistogram& from) {
+  ClientMetric metric;
+  metric.histogram.sample_count = from.count();
+  metric.histogram.sample_sum = from.sum_seconds();
+  uint64_t cumulative = 0;
+  for (size_t i = 0; i < from.counts().size(); ++i) {
+    cumulative += from.counts()[i];
+    const double bound = i < DurationHistogram::kBounds.size() ? DurationHistogram::kBounds[i]
+                                                               : std::numeric_limits<double>::infinity();
+    metric.histogram.bucket.push_back({cumulative, bound});
+  }
+  return metric;
+}
+
+// Dashboards and alerts depend on these names, so they must not change.
+void cluster_families(Families& all, const Status& status) {
+  gauge(all, "cluster_nodes_total", "Nodes in the cluster's configuration",
+        static_cast<double>(status.nodes.size()));
+  gauge(all, "cluster_nodes_healthy", "Nodes heard of within the election timeout",
+        static_cast<double>(status.nodes_healthy));
+  gauge(all, "cluster_is_leader", "1 if this node leads", status.role == "leader" ? 1 : 0);
+  gauge(all, "cluster_current_term", "Raft term", static_cast<double>(status.term.value));
+  gauge(all, "cluster_state_size_bytes", "Size of the replicated state",
+        static_cast<double>(status.state_bytes));
+  gauge(all, "patronus_state_quota_bytes", "Size of the replicated state at which writes are refused",
+        static_cast<double>(status.state_quota_bytes));
+  counter(all, "cluster_elections_total", "Elections won since the cluster was founded",
+          static_cast<double>(status.elections_total));
+  counter(all, "cluster_heartbeats_sent_total", "Heartbeats this node sent as leader",
+          static_cast<double>(status.counters.heartbeats_sent));
+  counter(all, "cluster_heartbeats_received_total", "Heartbeats this node received as follower",
+          static_cast<double>(status.counters.heartbeats_received));
+  counter(all, "cluster_state_replications_total", "Batches of entries replicated to or by this node",
+          static_cast<double>(status.counters.replications));
+  counter(all, "cluster_failovers_total",
+          "Leader changes from one node to another since the cluster was founded",
+          static_cast<double>(status.failovers_total));
+}
+
+// Whether the cluster serves, as far as this node knows.
+void service_families(Families& all, const Status& status) {
+  gauge(all, "patronus_writes_served", "1 if the cluster accepts writes",
+        status.writes == WriteService::kServed ? 1 : 0);
+  gauge(all, "patronus_failure_tolerance", "Healthy voters that can still be lost before writes stop",
+        static_cast<double>(status.failure_tolerance));
+  if (status.zone_tolerance)
+    gauge(all, "patronus_zone_tolerance", "Zones that can still be lost before writes stop",
+          static_cast<double>(*status.zone_tolerance));
+  gauge(all, "patronus_replicas", "Replicas that the cluster has admitted",
+        static_cast<double>(status.replicas.size()));
+  gauge(all, "patronus_is_replica", "1 if this node is a replica", status.role == "replica" ? 1 : 0);
+  const auto own = std::ranges::find(status.nodes, status.id, &NodeView::id);
+  gauge(all, "patronus_node_weight", "This node's share of the clients, 0 to 100",
+        own == status.nodes.end() ? kFullWeight : own->weight);
+  gauge(all, "patronus_settings_version", "Changes of the cluster's settings that this node has applied",
+        static_cast<double>(status.settings_version));
+}
+
+// The first release had other names for these.
+void renamed_families(Families& all, const Status& status, const Metrics& metrics) {
+  gauge(all, "patronus_image_applied_index", "The same as patronus_checkpoint_applied_index",
+        static_cast<double>(status.checkpoint_applied.value));
+  counter(all, "patronus_image_damage_total", "The same as patronus_checkpoint_damage_total",
+          static_cast<double>(metrics.checkpoint_damage));
+  counter(all, "patronus_artefact_sent_bytes_total", "The same as patronus_snapshot_sent_bytes_total",
+          static_cast<double>(metrics.snapshot_bytes_sent));
+}
+
+// Whether the nodes' states are equal, and by which version they work.
+void state_families(Families& all, const Status& status) {
+  const auto state = std::ranges::find(status.components, "state", &ComponentView::name);
+  const bool is_amiss = state != status.components.end();
+  gauge(all, "patronus_state_diverged", "1 if this node's state differs from the majority's",
+        is_amiss && !state->tolerated ? 1 : 0);
+  gauge(all, "patronus_state_disputed",
+        "1 if this node's state differs from another's, and none has a majority",
+        is_amiss && state->tolerated ? 1 : 0);
+  gauge(all, "patronus_state_compared_index",
+        "Last index at which this node's state was compared with a majority's",
+        static_cast<double>(status.compared.value));
+  gauge(all, "patronus_state_divergences", "Records of states that differed, within a year",
+        static_cast<double>(status.divergences));
+  counter(all, "patronus_work_total", "Work that the node has counted, in steps of about 25 ns",
+          static_cast<double>(status.work));
+  counter(all, "patronus_malformed_entries_total", "Entries of the log that every node ignores",
+          static_cast<double>(status.malformed_entries));
+  gauge(all, "patronus_cluster_version", "Version by which the cluster works", status.cluster_version);
+}
+
+void node_families(Families& all, const Status& status, const Metrics& metrics, const std::string& version) {
+  gauge(all, "patronus_has_leader", "1 if this node knows a leader", status.leader.empty() ? 0 : 1);
+  gauge(all, "patronus_ready", "1 if this node is ready to serve", status.ready ? 1 : 0);
+  MetricFamily& components =
+      family(all, "patronus_component_ok",
+             "1 if this part of the node works; /health/ready?verbose has the reason", MetricType::Gauge);
+  for (const ComponentView& component : status.components) {
+    ClientMetric metric;
+    metric.label.push_back({"component", component.name});
+    metric.gauge.value = component.ok ? 1 : 0;
+    components.metric.push_back(metric);
+  }
+  gauge(all, "patronus_commit_index", "Highest index known to be committed",
+        static_cast<double>(status.commit.value));
+  gauge(all, "patronus_applied_index", "Highest index applied to the state",
+        static_cast<double>(status.applied.value));
+  gauge(all, "patronus_log_bytes", "Size of the log that is kept", static_cast<double>(status.log_bytes));
+  gauge(all, "patronus_log_first_index", "First entry of the log that is kept",
+        static_cast<double>(status.log_first.value));
+  gauge(all, "patronus_checkpoint_applied_index", "Highest index whose state is in the checkpoint on disk",
+        static_cast<double>(status.checkpoint_applied.value));
+  gauge(all, "patronus_sessions_active", "Sessions that have not ended",
+        static_cast<double>(status.sessions));
+  gauge(all, "patronus_state_keys", "Keys in the replicated state", static_cast<double>(status.state_keys));
+  gauge(all, "patronus_idempotency_responses", "Stored responses to writes with an Idempotency-Key",
+        static_cast<double>(status.responses));
+  gauge(all, "patronus_idempotency_bytes", "Memory of stored responses, of 128 MiB",
+        static_cast<double>(status.responses_bytes));
+  gauge(all, "patronus_http_connections", "Open HTTP connections",
+        static_cast<double>(metrics.http_connections));
+  counter(all, "patronus_http_disconnected_total", "Connections that were closed to make room for others",
+          static_cast<double>(metrics.http_disconnected));
+  gauge(all, "patronus_protocol_version", "Version of the protocol that every member is known to speak",
+        status.protocol);
+  gauge(all, "patronus_disk_full", "1 if there is no room for the log's next segment",
+        status.room < LogSpace::kUnknown ? 1 : 0);
+  counter(all, "patronus_elections_started_total", "Elections this node started",
+          static_cast<double>(status.counters.elections_started));
+  counter(all, "patronus_wal_written_bytes_total", "Bytes written to the log on disk",
+          static_cast<double>(metrics.wal_bytes));
+  counter(all, "patronus_checkpoint_damage_total", "Times a copy of the checkpoint showed that it is damaged",
+          static_cast<double>(metrics.checkpoint_damage));
+  counter(all, "patronus_snapshot_sent_bytes_total", "Bytes of the whole state sent to nodes that lack it",
+          static_cast<double>(metrics.snapshot_bytes_sent));
+  MetricFamily& lag =
+      family(all, "patronus_peer_lag_entries", "Entries a peer is behind; NaN: not known", MetricType::Gauge);
+  for (const NodeView& node : status.nodes) {
+    if (node.id == status.id) continue;
+    ClientMetric metric;
+    metric.label.push_back({"peer", node.id});
+    metric.gauge.value = node.last_contact_ms < 0 ? kUnknown : static_cast<double>(node.lag_entries);
+    lag.metric.push_back(metric);
+  }
+  ClientMetric build;
+  build.label = {{"version", version}, {"node", status.id}};
+  build.gauge.value = 1;
+  family(all, "patronus_build_info", "What is running", MetricType::Gauge).metric.push_back(build);
+}
+
+void request_families(Families& all, const Metrics& metrics) {
+  family(all, "patronus_wal_fsync_duration_seconds", "Time of one write and fdatasync of the log",
+         MetricType::Histogram)
+      .metric.push_back(histogram(metrics.wal_fsync));
+  family(all, "patronus_checkpoint_duration_seconds", "Duration of one checkpoint", MetricType::Histogram)
+      .metric.push_back(histogram(metrics.checkpoints));
+  MetricFamily& requests = family(all, "patronus_http_request_duration_seconds",
+                                  "Time from a whole request to its answer", MetricType::Histogram);
+  for (const auto& [labels, durations] : metrics.requests) {
+    ClientMetric metric = histogram(durations);
+    metric.label = {{"route", std::string(std::get<0>(labels))},
+                    {"method", std::string(std::get<1>(labels))},
+                    {"code", std::to_string(std::get<2>(labels))}};
+    requests.metric.push_back(std::move(metric));
+  }
+}
+
+void redis_families(Families& all, const Metrics& metrics) {
+  gauge(all, "patronus_redis_connections", "Open connections of Redis clients",
+        static_cast<double>(metrics.redis_connections));
+  if (metrics.redis_commands.empty()) return;
+  MetricFamily& commands = family(all, "patronus_redis_commands_total",
+                                  "Commands of Redis clients that were answered", MetricType::Counter);
+  for (const auto& [key, count] : metrics.redis_commands) {
+    ClientMetric metric;
+    metric.label = {{"command", std::string(key.first)}, {"result", key.second ? "error" : "ok"}};
+    metric.counter.value = static_cast<double>(count);
+    commands.metric.push_back(std::move(metric));
+  }
+}
+
+void namespace_families(Families& all, const std::vector<NamespaceFigures>& namespaces) {
+  // A namespace has no series where `value_of` returns nullopt.
+  const auto add = [&](const char* name, const char* help, MetricType type, const auto& value_of) {
+    MetricFamily added{name, help, type, {}};
+    for (const NamespaceFigures& one : namespaces) {
+      const std::optional<uint64_t> value = std::invoke(value_of, one);
+      if (!value) continue;
+      ClientMetric& metric = added.metric.emplace_back();
+      metric.label = {{"name", one.name}};
+      metric.gauge.value = metric.counter.value = static_cast<double>(*value);
+    }
+    if (!added.metric.empty()) all.push_back(std::move(added));
+  };
+  add("patronus_namespace_keys", "Keys of a namespace", MetricType::Gauge, &NamespaceFigures::keys);
+  add("patronus_namespace_bytes", "What a namespace takes of its quota", MetricType::Gauge,
+      &NamespaceFigures::bytes);
+  add("patronus_namespace_quota_bytes", "Quota of a namespace that has one", MetricType::Gauge,
+      &NamespaceFigures::quota_bytes);
+  add("patronus_namespace_history_bytes", "Size of a namespace's history", MetricType::Gauge,
+      &NamespaceFigures::history_bytes);
+  add("patronus_namespace_evicted_keys_total", "Keys evicted from a namespace that evicts",
+      MetricType::Counter,
+      [](const NamespaceFigures& one) { return one.evicts ? std::optional(one.evicted) : std::nullopt; });
+}
+
+void process_families(Families& all, const ProcessFigures& process) {
+  counter(all, "process_cpu_seconds_total", "CPU time of the process", process.cpu_seconds);
+  gauge(all, "process_resident_memory_bytes", "Resident memory", process.resident_bytes);
+  gauge(all, "process_open_fds", "Open file descriptors", process.open_fds);
+  gauge(all, "process_max_fds", "Maximum number of open file descriptors", process.max_fds);
+  gauge(all, "process_start_time_seconds", "Unix time of the process's start", process.start_time_seconds);
+  if (process.disk) {
+    gauge(all, "patronus_disk_free_bytes", "Free space on the disk of the data directory",
+          process.disk->free_bytes);
+    gauge(all, "patronus_disk_size_bytes", "Size of the disk of the data directory",
+          process.disk->size_bytes);
+  }
+  counter(all, "patronus_log_lines_dropped_total", "Log lines dropped because nobody read the log",
+          process.log_lines_dropped);
+}
+
+void backup_families(Families& all, const BackupFigures& backup) {
+  gauge(all, "patronus_backup_last_success_timestamp_seconds",
+        "Unix time up to which every target off site has the database; NaN: nothing is known to be there",
+        backup.covered_ms != 0 ? static_cast<double>(backup.covered_ms) / 1000 : kUnknown);
+  gauge(all, "patronus_backup_lag_seconds", "Time since then",
+        backup.lag_ms ? static_cast<double>(*backup.lag_ms) / 1000 : kUnknown);
+  gauge(all, "patronus_backup_ok",
+        "1 if nothing is wrong with any copy off site; NaN: nobody copies this node's database",
+        backup.ok ? static_cast<double>(*backup.ok) : kUnknown);
+}
+
+void tls_families(Families& all, const Metrics& metrics, const ProcessFigures& process) {
+  if (!metrics.balancer_certificates.empty()) {
+    MetricFamily& balancers =
+        family(all, "patronus_balancer_cert_not_after_timestamp_seconds",
+               "Unix time at which the certificate of HAProxy ends, as it said with a client's last write",
+               MetricType::Gauge);
+    for (const auto& [address, certificate] : metrics.balancer_certificates) {
+      ClientMetric metric;
+      metric.label.push_back({"balancer", address});
+      metric.gauge.value = static_cast<double>(certificate.end);
+      balancers.metric.push_back(metric);
+    }
+  }
+  if (process.certificates_end.empty()) return;
+  MetricFamily& ends = family(all, "patronus_cert_not_after_timestamp_seconds",
+                              "Unix time at which a certificate in use ends", MetricType::Gauge);
+  for (const auto& [name, end] : process.certificates_end) {
+    ClientMetric metric;
+    metric.label = {{"cert", name}};
+    metric.gauge.value = end;
+    ends.metric.push_back(metric);
+  }
+  if (process.revocations_end) {
+    gauge(all, "patronus_crl_next_update_timestamp_seconds",
+          "Unix time at which the list of revoked certificates in use runs out", *process.revocations_end);
+  }
+  counter(all, "patronus_tls_failures_total", "Connections that ended by a failure of TLS",
+          process.tls_failures);
+}
+
+void probe_families(Families& all, const sdwan::Figures& probes) {
+  const auto total = [&](const char* name, const char* help, uint64_t value) {
+    counter(all, name, help, static_cast<double>(value));
+  };
+  total("patronus_probes_sent_total", "Probes of endpoints and paths sent", probes.sent);
+  total("patronus_probe_answers_total", "Authentic answers that came in time", probes.answers);
+  total("patronus_probe_lost_total", "Probes without an answer in time", probes.lost);
+  total("patronus_probe_late_total", "Authentic answers that came too late", probes.late);
+  total("patronus_probe_forged_total", "Datagrams that were not made with the site's key, or are no answers",
+        probes.forged);
+  total("patronus_probe_replayed_total", "Authentic answers that had come before", probes.replayed);
+  total("patronus_probe_malformed_total", "Datagrams that are no probes", probes.malformed);
+  total("patronus_probe_unsent_total", "Probes that the system had no room for", probes.unsent);
+  total("patronus_verdicts_proposed_total", "Verdicts on endpoints and paths proposed as leader",
+        probes.verdicts);
+  gauge(all, "patronus_endpoints", "Endpoints that are probed", static_cast<double>(probes.endpoints));
+  gauge(all, "patronus_endpoints_reachable", "Endpoints that this node reaches",
+        static_cast<double>(probes.endpoints_reachable));
+  gauge(all, "patronus_paths", "Paths that are probed", static_cast<double>(probes.paths));
+  const auto seen = [&](const char* name, const char* help, size_t value) {
+    gauge(all, name, help, probes.is_cut_off ? kUnknown : static_cast<double>(value));
+  };
+  seen("patronus_paths_up", "Paths that are up, as this node sees it; NaN: it is cut off", probes.paths_up);
+  seen("patronus_paths_degraded", "Paths that are degraded, as this node sees it; NaN: it is cut off",
+       probes.paths_degraded);
+  seen("patronus_paths_down", "Paths that are down, as this node sees it; NaN: it is cut off",
+       probes.paths_down);
+  gauge(all, "patronus_probes_cut_off", "1 if no endpoint is heard at all, so that no verdicts are given",
+        probes.is_cut_off ? 1 : 0);
+  gauge(all, "patronus_probe_interval_seconds",
+        "Time between two probes of the same endpoint or path; NaN: none is probed",
+        probes.interval_seconds > 0 ? probes.interval_seconds : kUnknown);
+}
+
+void database_families(Families& all, const Status& status, const ProcessFigures& process) {
+  if (!process.database) return;
+  gauge(all, "patronus_database_applied_index",
+        "Highest index whose state is in the dashboard's database; 0 while it is being filled",
+        static_cast<double>(status.database_applied.value_or(Index{}).value));
+  gauge(all, "patronus_database_bytes", "Size of the dashboard's database, without its WAL",
+        process.database->bytes);
+  counter(all, "patronus_database_transactions_total", "Transactions done in the dashboard's database",
+          process.database->transactions);
+  counter(all, "patronus_database_rebuilt_total",
+          "How often the dashboard's database was damaged, set aside, and made again from the state",
+          process.database->rebuilt);
+}
+
+}  // namespace
+
+bool is_monitoring(std::string_view path) { return path.starts_with("/health") || path == "/metrics"; }
+
+bool waits_by_design(std::string_view path) {
+  constexpr std::array<std::string_view, 11> kWords{"watch",    "/ws",     "lock",     "/login",
+                                                    "password", "/users",  "snapshot", "restor",
+                                                    "/admin/",  "/backup", "/import"};
+  return std::ranges::any_of(
+      kWords, [&](std::string_view word) { return path.find(word) != std::string_view::npos; });
+}
+
+void DurationHistogram::observe(Duration duration) {
+  const double seconds = static_cast<double>(duration.count()) / 1e9;
+  size_t bucket = 0;
+  while (bucket < kBounds.size() && seconds > kBounds[bucket]) ++bucket;
+  ++counts_[bucket];
+  ++count_;
+  sum_seconds_ += seconds;
+}
+
+std::string render_metrics(const Status& status, const Metrics& metrics, const ProcessFigures& process,
+                           const std::string& version, const BackupFigures& backup,
+                           const std::vector<NamespaceFigures>& namespaces) {
+  Families all;
+  cluster_families(all, status);
+  service_families(all, status);
+  state_families(all, status);
+  renamed_families(all, status, metrics);
+  node_families(all, status, metrics, version);
+  request_families(all, metrics);
+  redis_families(all, metrics);
+  gauge(all, "patronus_etcd_connections", "Open connections of etcd's gRPC clients",
+        static_cast<double>(metrics.etcd_connections));
+  namespace_families(all, namespaces);
+  process_families(all, process);
+  tls_families(all, metrics, process);
+  if (metrics.probes) probe_families(all, *metrics.probes);
+  backup_families(all, backup);
+  database_families(all, status, process);
+  return prometheus::TextSerializer().Serialize(all);
+}
+
+}  // namespace patronus

@@ -1,0 +1,47 @@
+// Reads a request's body as a JSON object and reports all mistakes at once.
+#pragma once
+
+#include <string>
+#include <variant>
+
+#include "io/base/json/fields.h"
+#include "io/base/json/json.h"
+#include "io/node/operations/problem.h"
+#include "io/protocols/http/media_type.h"
+#include "io/protocols/http/message.h"
+
+namespace patronus::api {
+
+[[nodiscard]] inline bool is_sent_as_json(const http::Request& request) {
+  const std::string* type = request.header("content-type");
+  return type != nullptr && http::is_json(*type);
+}
+
+[[nodiscard]] inline Problem not_json() {
+  return Problem::unsupported_media_type("unsupported_media_type",
+                                         "the body must be sent as application/json, in UTF-8");
+}
+
+// Calls `read(json::Fields&, Body&)`. A body larger than `bytes_max` is refused, and so is one with more than
+// `members_max` members and elements.
+template <typename Body, typename Read>
+[[nodiscard]] std::variant<Body, Problem> read_body(const http::Request& request, size_t bytes_max,
+                                                    const Read& read, size_t members_max = 64) {
+  if (!is_sent_as_json(request)) return not_json();
+  const std::variant<picojson::value, json::Error> parsed = json::parse(
+      json::without_mark(request.body), {.bytes_max = bytes_max, .depth_max = 4, .members_max = members_max});
+  if (const auto* error = std::get_if<json::Error>(&parsed)) {
+    return Problem::bad_request("malformed_json",
+                                error->reason + " at byte " + std::to_string(error->offset));
+  }
+  json::Fields in(std::get<picojson::value>(parsed));
+  Body body;
+  read(in, body);
+  if (in.finish()) return body;
+  constexpr const char* kDetail = "the body has fields that won't do";
+  return (in.only_invalid() ? Problem::invalid("invalid_fields", kDetail)
+                            : Problem::bad_request("bad_fields", kDetail))
+      .with_errors(in.errors());
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,102 @@
+// An operation of the HTTP API: a method at a path. Each is a row in the file of its resource. Everything
+// else follows from the rows: which requests lead where, the Allow header, permissions, which parameters are
+// known, the labels of metrics, and openapi.json.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <span>
+#include <string_view>
+
+#include "core/base/time.h"
+#include "io/contract/schema.h"
+#include "io/protocols/http/message.h"
+
+namespace patronus::api {
+
+struct Call;
+struct Services;
+struct Step;
+// Begins an operation. The caller has the role that it needs, and the request has known parameters only.
+using Handler = Step (*)(Services& node, Call& call, Now now);
+
+// The role that an operation needs. For one on a namespace, kViewer is the right to read that, and kOperator
+// the right to write it.
+enum class Need : uint8_t {
+  kNobody,       // no login; tokens are not read
+  kAnybody,      // no login, but the handler learns who is logged in
+  kApplication,  // the same, for logins at another application
+  kMember,       // any user who is logged in
+  kViewer,
+  kOperator,
+  kAdmin,
+};
+
+// How recent this node's state must be before the handler is called.
+enum class Freshness : uint8_t {
+  kAny,       // as recent as checking the caller's token needs; the handler may ask for more
+  kOwn,       // works without a leader: a session counts if it is valid in this node's own state
+  kCaughtUp,  // the node has applied everything that was committed before the request
+};
+
+// Which tokens of programs permit it.
+enum class Programs : uint8_t {
+  kByNamespace,     // Gateway::authorize() judges its namespace; without one only tokens for all namespaces
+  kByAnyNamespace,  // like users, those that have the role, or a grant in any namespace
+  kAll,             // the handler asks the gateway about the namespaces that it uses
+  kNone,            // it is about a user's password or sessions
+};
+
+struct Parameter {
+  std::string_view name;
+  Schema schema = kText;
+  std::string_view description = {};
+  bool is_required = false;
+};
+
+struct Content {
+  Schema schema = {};  // none: no body
+  std::string_view media_type = "application/json";
+  bool is_optional = false;
+  bool is_large = false;  // up to limits::kHttpBodyBytesMax instead of limits::kAccountBodyBytesMax
+  bool is_file = false;   // up to limits::kHttpFileBytesMax
+};
+
+struct Result {
+  int status = 200;
+  std::string_view description;
+  Schema schema = {};  // none: no body
+  std::string_view media_type = "application/json";
+  std::initializer_list<Parameter> headers = {};
+};
+
+struct Operation {
+  http::Method method = http::Method::kGet;  // GET includes HEAD
+  std::string_view path;  // a template; also for metrics, which never repeat clients' texts
+  std::string_view id;    // for programs that generate clients
+  std::string_view summary;
+  std::string_view description = {};
+  Need need = Need::kNobody;
+  Programs programs = Programs::kByNamespace;
+  bool in_etcd_namespace = false;  // it concerns that of the caller, and the path names none
+  Freshness freshness = Freshness::kAny;
+  bool writes = false;           // to the log; such requests count for the user's share of pending writes
+  bool is_exact = false;         // other spellings and methods lead to the next template that matches
+  bool ignores_query = false;    // unknown parameters are not refused
+  bool is_diagnostic = false;    // also takes the credentials of identify_in_outage()
+  bool has_head = true;          // for GET
+  bool precedes_factor = false;  // also for a caller who still lacks a second factor that the role needs
+  std::initializer_list<Parameter> query = {};
+  std::initializer_list<Parameter> headers = {};
+  Content body = {};
+  std::initializer_list<Result> results = {};
+  std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
+  Handler handler = nullptr;
+  // For clients of another protocol: rewrites the response for a Problem.
+  void (*translate)(http::Response&) = nullptr;
+};
+
+// True if it reads this header, which is given in lower case.
+[[nodiscard]] bool takes_header(const Operation& operation, std::string_view name);
+
+}  // namespace patronus::api

@@ -1,0 +1,287 @@
+#include "io/node/operations/operations.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "io/contract/limits.h"
+#include "io/node/operations/conditions.h"
+#include "io/protocols/http/syntax.h"
+
+namespace patronus::api {
+
+// Each is in the file of its resource.
+std::span<const Operation> admin_operations();
+std::span<const Operation> alarm_operations();
+std::span<const Operation> application_operations();
+std::span<const Operation> audit_operations();
+std::span<const Operation> backup_operations();
+std::span<const Operation> batch_operations();
+std::span<const Operation> certificate_operations();
+std::span<const Operation> cluster_operations();
+std::span<const Operation> config_operations();
+std::span<const Operation> device_operations();
+std::span<const Operation> etcd_cluster_operations();
+std::span<const Operation> etcd_election_operations();
+std::span<const Operation> etcd_key_operations();
+std::span<const Operation> etcd_lease_operations();
+std::span<const Operation> factor_operations();
+std::span<const Operation> group_operations();
+std::span<const Operation> health_operations();
+std::span<const Operation> history_operations();
+std::span<const Operation> holder_operations();
+std::span<const Operation> import_operations();
+std::span<const Operation> invitation_operations();
+std::span<const Operation> join_operations();
+std::span<const Operation> key_operations();
+std::span<const Operation> lease_operations();
+std::span<const Operation> lock_operations();
+std::span<const Operation> login_operations();
+std::span<const Operation> member_operations();
+std::span<const Operation> namespace_operations();
+std::span<const Operation> page_operations();
+std::span<const Operation> password_operations();
+std::span<const Operation> path_operations();
+std::span<const Operation> policy_operations();
+std::span<const Operation> proof_operations();
+std::span<const Operation> provider_login_operations();
+std::span<const Operation> provider_logout_operations();
+std::span<const Operation> provider_settings_operations();
+std::span<const Operation> provider_check_operations();
+std::span<const Operation> redis_command_operations();
+std::span<const Operation> restore_operations();
+std::span<const Operation> secret_operations();
+std::span<const Operation> session_operations();
+std::span<const Operation> site_operations();
+std::span<const Operation> snapshot_operations();
+std::span<const Operation> socket_operations();
+std::span<const Operation> token_operations();
+std::span<const Operation> upgrade_operations();
+std::span<const Operation> user_operations();
+std::span<const Operation> watch_operations();
+std::span<const Operation> weight_operations();
+
+namespace {
+
+struct Resource {
+  std::string_view tag;  // in openapi.json
+  std::span<const Operation> (*operations)();
+};
+constexpr Resource kResources[] = {{"dashboard", page_operations},
+                                   {"health", health_operations},
+                                   {"health", certificate_operations},
+                                   {"cluster", cluster_operations},
+                                   {"cluster", member_operations},
+                                   {"cluster", join_operations},
+                                   {"cluster", upgrade_operations},
+                                   {"admin", admin_operations},
+                                   {"admin", snapshot_operations},
+                                   {"admin", restore_operations},
+                                   {"admin", backup_operations},
+                                   {"state", key_operations},
+                                   {"state", batch_operations},
+                                   {"state", watch_operations},
+                                   {"streams", socket_operations},
+                                   {"etcd", etcd_key_operations},
+                                   {"etcd", etcd_lease_operations},
+                                   {"etcd", etcd_cluster_operations},
+                                   {"etcd", etcd_election_operations},
+                                   {"state", lease_operations},
+                                   {"state", lock_operations},
+                                   {"auth", login_operations},
+                                   {"auth", password_operations},
+                                   {"auth", session_operations},
+                                   {"users", user_operations},
+                                   {"users", token_operations},
+                                   {"applications", application_operations},
+                                   {"sites", site_operations},
+                                   {"policies", policy_operations},
+                                   {"paths", path_operations},
+                                   {"paths", history_operations},
+                                   {"audit", audit_operations},
+                                   {"namespaces", namespace_operations},
+                                   {"users", group_operations},
+                                   {"cluster", config_operations},
+                                   {"cluster", secret_operations},
+                                   {"cluster", weight_operations},
+                                   {"sites", import_operations},
+                                   {"sites", alarm_operations},
+                                   {"state", holder_operations},
+                                   {"state", redis_command_operations},
+                                   {"users", invitation_operations},
+                                   {"auth", proof_operations},
+                                   {"auth", factor_operations},
+                                   {"auth", device_operations},
+                                   {"sso", provider_settings_operations},
+                                   {"sso", provider_check_operations},
+                                   {"sso", provider_login_operations},
+                                   {"sso", provider_logout_operations}};
+
+constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
+
+std::vector<std::string_view> segments_of(std::string_view path) {
+  std::vector<std::string_view> segments;
+  // "/" itself has none.
+  while (path.size() > 1) {
+    path.remove_prefix(1);
+    segments.push_back(path.substr(0, path.find('/')));
+    path.remove_prefix(segments.back().size());
+  }
+  return segments;
+}
+
+std::vector<Endpoint> make_endpoints() {
+  std::vector<Endpoint> all;
+  for (const Resource& resource : kResources) {
+    for (const Operation& operation : resource.operations()) {
+      auto at = std::find_if(all.begin(), all.end(),
+                             [&](const Endpoint& one) { return one.path == operation.path; });
+      if (at == all.end())
+        at = all.insert(at, {operation.path, resource.tag, segments_of(operation.path), {}, {}});
+      at->operations.push_back(&operation);
+      at->allow += at->allow.empty() ? "" : ", ";
+      at->allow += kMethodNames[static_cast<size_t>(operation.method)];
+      if (operation.method == http::Method::kGet && operation.has_head) at->allow += ", HEAD";
+    }
+  }
+  const auto parameters = [](const Endpoint& one) {
+    return std::count_if(one.segments.begin(), one.segments.end(),
+                         [](std::string_view segment) { return segment.starts_with('{'); });
+  };
+  std::stable_sort(all.begin(), all.end(),
+                   [&](const Endpoint& a, const Endpoint& b) { return parameters(a) < parameters(b); });
+  return all;
+}
+
+using Segments = std::span<const std::string>;
+
+bool fits_template(std::span<const std::string_view> wanted, Segments segments) {
+  // From the end, since most paths begin alike.
+  return wanted.size() == segments.size() &&
+         std::equal(wanted.rbegin(), wanted.rend(), segments.rbegin(),
+                    [](std::string_view word, const std::string& segment) {
+                      return segment == word || word.starts_with('{');
+                    });
+}
+
+// A slash at the end is ignored, unless it may belong to a name, or stand before an empty one: with an unset
+// variable, DELETE /api/v1/auth/sessions/$ID must not end all sessions.
+bool may_end_with_slash(const Endpoint& endpoint, Segments segments) {
+  if (endpoint.path.find('{') != std::string_view::npos) return false;
+  return std::none_of(endpoints().begin(), endpoints().end(), [&](const Endpoint& longer) {
+    return longer.path.ends_with('}') &&
+           fits_template(std::span(longer.segments).first(longer.segments.size() - 1), segments);
+  });
+}
+
+// The usual segments of a path that has another name; empty for all others.
+std::vector<std::string> segments_of_alias(Segments segments) {
+  std::vector<std::string> usual;
+  if (segments.empty()) return usual;
+  if (segments.front() == "ws") usual = {"api", "v1", "ws"};
+  if (segments.front() == "v3beta") usual = {"v3"};
+  if (!usual.empty()) usual.insert(usual.end(), segments.begin() + 1, segments.end());
+  return usual;
+}
+
+// True if the words of the path are written as in the template, without escapes.
+bool is_spelt_out(const Endpoint& endpoint, const http::Request& request) {
+  const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
+  if (path.ends_with('/')) return false;
+  const std::vector<std::string_view> written = segments_of(path);
+  return written.size() == endpoint.segments.size() &&
+         std::equal(written.begin(), written.end(), endpoint.segments.begin(),
+                    [](std::string_view segment, std::string_view wanted) {
+                      return segment == wanted || wanted.starts_with('{');
+                    });
+}
+
+const Operation* operation_of(const Endpoint& endpoint, http::Method method) {
+  const bool is_head = method == http::Method::kHead;
+  const auto at =
+      std::find_if(endpoint.operations.begin(), endpoint.operations.end(), [&](const Operation* one) {
+        return is_head ? one->method == http::Method::kGet && one->has_head : one->method == method;
+      });
+  return at == endpoint.operations.end() ? nullptr : *at;
+}
+
+}  // namespace
+
+const std::vector<Endpoint>& endpoints() {
+  static const std::vector<Endpoint> kEndpoints = make_endpoints();
+  return kEndpoints;
+}
+
+Target find(const http::Request& request) {
+  const std::vector<std::string> usual = segments_of_alias(request.segments);
+  const Segments segments = usual.empty() ? request.segments : usual;
+  Target refused;
+  for (const Endpoint& endpoint : endpoints()) {
+    if (!fits_template(endpoint.segments, segments)) continue;
+    if (request.ends_with_slash && !may_end_with_slash(endpoint, segments)) continue;
+    const bool is_exact = endpoint.operations.front()->is_exact;
+    if (is_exact && !is_spelt_out(endpoint, request)) continue;
+    const Operation* operation = operation_of(endpoint, request.method);
+    if (operation != nullptr || !is_exact) return {&endpoint, operation};
+    refused.endpoint = &endpoint;
+  }
+  return refused;
+}
+
+std::optional<http::Response> refuse(const Target& target, const http::Request& request, bool lacks_tls,
+                                     const Origin& origin) {
+  // Probes of Kubernetes use plain HTTP unless they are told otherwise.
+  if (lacks_tls && !target.path().starts_with("/health")) {
+    http::Response response = problem_response(
+        Problem::bad_request("https_required", "this port speaks HTTPS; begin the address with https://"),
+        origin);
+    response.close = true;
+    return response;
+  }
+  if (target.endpoint == nullptr && request.ends_with_slash) {
+    return problem_response(
+        Problem::bad_request("bad_target",
+                             "the path ends with a slash; add the name that is missing, or remove it"),
+        origin);
+  }
+  if (target.endpoint == nullptr)
+    return problem_response(Problem::not_found("no_such_path", "there is nothing at this path"), origin);
+  if (target.operation != nullptr) return refuse_headers(*target.operation, request, origin);
+  const std::string& methods = target.endpoint->allow;
+  http::Response response = problem_response(
+      Problem::method_not_allowed("method_not_allowed", "this path takes " + methods), origin);
+  response.headers.push_back({"Allow", methods});
+  return response;
+}
+
+std::optional<Problem> parameter_fault(const Operation& operation, const http::Request& request) {
+  if (operation.ignores_query) return std::nullopt;
+  const auto is_called = [](const std::string& name) {
+    return [&name](const auto& parameter) { return parameter.name == name; };
+  };
+  for (auto at = request.query.begin(); at != request.query.end(); ++at) {
+    const auto& known = operation.query;
+    if (std::none_of(known.begin(), known.end(), is_called(at->name))) {
+      std::string list;
+      for (const Parameter& one : known) list += (list.empty() ? "" : ", ") + std::string(one.name);
+      return Problem::bad_request("unknown_parameter",
+                                  "unknown parameter '" + at->name + "'; " +
+                                      (list.empty() ? "there are none here" : "known here: " + list));
+    }
+    if (std::any_of(request.query.begin(), at, is_called(at->name)))
+      return Problem::bad_request("bad_parameter", "parameter '" + at->name + "' is given twice");
+  }
+  return std::nullopt;
+}
+
+size_t body_bytes_max(const Operation& operation) {
+  if (operation.body.is_file) return limits::kHttpFileBytesMax;
+  return operation.body.is_large ? limits::kHttpBodyBytesMax : limits::kAccountBodyBytesMax;
+}
+
+bool takes_header(const Operation& operation, std::string_view name) {
+  return std::any_of(operation.headers.begin(), operation.headers.end(),
+                     [&](const Parameter& one) { return http::equals_ignoring_case(one.name, name); });
+}
+
+}  // namespace patronus::api

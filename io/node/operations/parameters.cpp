@@ -1,0 +1,135 @@
+#include "io/node/operations/parameters.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "core/state/operations.h"
+#include "io/base/values/duration.h"
+#include "io/base/values/switch.h"
+#include "io/protocols/http/syntax.h"
+
+namespace patronus::api {
+namespace {
+
+Problem bad_parameter(std::string detail) { return Problem::bad_request("bad_parameter", std::move(detail)); }
+
+// Reads consistency, min_revision and max_staleness. Returns false and fills in `problem` if they are
+// invalid.
+bool read_conditions(const http::Request& request, ClientRead& read, Problem& problem) {
+  if (const std::string* text = request.param("consistency")) {
+    if (*text != "linearizable" && *text != "stale") {
+      problem = bad_parameter("consistency is linearizable or stale, not '" + *text + "'");
+      return false;
+    }
+    read.consistency = *text == "stale" ? Consistency::kStale : Consistency::kLinearizable;
+  }
+  if (const std::string* text = request.param("min_revision")) {
+    const std::optional<uint64_t> revision = http::parse_number(*text);
+    if (!revision) {
+      problem = bad_parameter("min_revision is a revision number, not '" + *text + "'");
+      return false;
+    }
+    read.min_revision = Index{*revision};
+  }
+  if (const std::string* text = request.param("max_staleness")) {
+    read.max_staleness = parse_duration(*text);
+    if (!read.max_staleness) {
+      problem = bad_parameter("max_staleness is a duration such as 2s or 500ms, not '" + *text + "'");
+      return false;
+    }
+    if (request.param("consistency") != nullptr && read.consistency == Consistency::kLinearizable) {
+      problem = bad_parameter("a linearizable read is never stale; leave out consistency or max_staleness");
+      return false;
+    }
+    read.consistency = Consistency::kStale;
+  }
+  return true;
+}
+
+}  // namespace
+
+std::optional<bool> flag(const http::Request& request, std::string_view name, Problem& problem) {
+  const std::string* text = request.param(name);
+  if (text == nullptr) return false;
+  if (text->empty()) return true;
+  if (const std::optional<bool> is_on = parse_switch(*text)) return is_on;
+  problem = bad_parameter(std::string(name) + " is 1 or 0, not '" + *text + "'");
+  return std::nullopt;
+}
+
+std::optional<PageWanted> page_wanted(const http::Request& request, Problem& problem) {
+  PageWanted page;
+  if (const std::string* cursor = request.param("cursor")) page.after = *cursor;
+  const std::string* text = request.param("limit");
+  if (text == nullptr) return page;
+  const std::optional<uint64_t> limit = http::parse_number(*text);
+  if (!limit || *limit == 0 || *limit > limits::kListItemsMax) {
+    problem =
+        bad_parameter("limit is 1 to " + std::to_string(limits::kListItemsMax) + ", not '" + *text + "'");
+    return std::nullopt;
+  }
+  page.limit = static_cast<size_t>(*limit);
+  return page;
+}
+
+bool idempotency(const http::Request& request, const std::string& user, std::optional<IdempotencyKey>& out,
+                 Problem& problem) {
+  const std::string* key = request.header("idempotency-key");
+  if (key == nullptr) return true;
+  const bool printable = std::all_of(key->begin(), key->end(), [](char c) { return c > 0x20 && c < 0x7f; });
+  if (key->empty() || key->size() > limits::kIdempotencyKeyBytesMax || !printable) {
+    problem = Problem::bad_request("bad_header", "Idempotency-Key has 1 to " +
+                                                     std::to_string(limits::kIdempotencyKeyBytesMax) +
+                                                     " visible ASCII characters");
+    return false;
+  }
+  // If the key is reused for a different request, the hash differs and the request is refused.
+  uint64_t hash = hash64(request.method_name);
+  if (!MUTANT(kKeyForAnyPath)) hash = hash64(request.target, hash);
+  hash = hash64(request.body, hash);
+  for (const std::string_view name : {"content-type", "if-match", "if-none-match"}) {
+    const std::string* value = request.header(name);
+    hash = hash64(value == nullptr ? std::string_view() : std::string_view(*value),
+                  hash + (value == nullptr ? 0 : 1));
+  }
+  out = IdempotencyKey{user, *key, hash};
+  return true;
+}
+
+std::optional<Problem> no_body(const http::Request& request) {
+  // Some libraries always send JSON, so accept an empty object.
+  if (request.body.empty() || request.body == "{}") return std::nullopt;
+  return Problem::bad_request("unexpected_body", "this takes no body");
+}
+
+Step write_for(const Call& call, WriteOp&& op, std::function<Step(const WriteResult&, Now)>&& then) {
+  Problem problem;
+  ClientWrite write = write_by(*call.caller, std::move(op));
+  if (!idempotency(call.request, call.caller->user, write.idempotency, problem)) return problem;
+  return Write{std::move(write), std::move(then)};
+}
+
+Step read_for(const http::Request& request, Query&& query, Consistency standard,
+              std::function<Step(const ReadResult&, Now)>&& then) {
+  Problem problem;
+  ClientRead read;
+  read.query = std::move(query);
+  read.consistency = standard;
+  if (!read_conditions(request, read, problem)) return problem;
+  return Read{std::move(read), std::move(then)};
+}
+
+Step read_state(Services& node, Call& call, Consistency standard, Respond respond) {
+  Step step = read_for(call.request, ReachedQuery{}, standard, nullptr);
+  if (auto* read = std::get_if<Read>(&step)) {
+    read->then = [&node, respond, request = std::move(call.request)](const ReadResult& result, Now now) {
+      return respond(node, request, result, now);
+    };
+  }
+  return step;
+}
+
+}  // namespace patronus::api

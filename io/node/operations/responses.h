@@ -1,0 +1,29 @@
+// Responses as JSON, and how values are written there.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/state/command.h"
+#include "io/base/json/writer.h"
+#include "io/node/operations/problem.h"
+#include "io/protocols/http/message.h"
+
+namespace patronus::api {
+
+// Not to be cached, like every response without a Cache-Control header.
+[[nodiscard]] http::Response json_response(int status, std::string body);
+// 204.
+[[nodiscard]] http::Response no_content();
+
+// The entity tag for something last changed at this revision.
+[[nodiscard]] std::string etag(Index revision);
+
+// Adds a field that is null if the time is 0.
+void time_or_null(json::Writer& out, std::string_view name, int64_t unix_ms);
+
+// The error response for failures that any write can have.
+[[nodiscard]] Problem write_problem(const WriteResult& result);
+
+}  // namespace patronus::api

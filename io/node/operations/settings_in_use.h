@@ -1,0 +1,44 @@
+// The live settings by which this node works: its own, and the cluster's for the rest.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/state_view.h"
+#include "io/base/json/writer.h"
+#include "io/contract/settings/live_settings.h"
+
+namespace patronus::api {
+
+[[nodiscard]] SettingTexts cluster_texts(const StateView& store);
+
+// The result of reading the node's file again.
+struct ReloadOutcome {
+  std::vector<std::string> needs_restart;  // variables that have changed, and are not live
+  std::string error;                       // why nothing was changed; empty after a success
+};
+
+class SettingsInUse {
+ public:
+  SettingsInUse(OwnSettings own, const StateView& store);
+
+  // The cluster's settings may have changed.
+  void follow(const StateView& store);
+  void set_own(OwnSettings own, const StateView& store);
+  void note_reload(ReloadOutcome outcome) { reload_ = std::move(outcome); }
+
+  // The reference stays valid, and shows every change.
+  [[nodiscard]] const LiveSettings& values() const { return resolved_.values; }
+  [[nodiscard]] const OwnSettings& own() const { return own_; }
+
+  // Adds what differs from the cluster, and how the last reload ended, to a node's report.
+  void write_report(json::Writer& out, const StateView& store) const;
+
+ private:
+  OwnSettings own_;
+  ResolvedSettings resolved_;
+  ReloadOutcome reload_;
+};
+
+}  // namespace patronus::api

@@ -1,0 +1,78 @@
+#include "io/node/operations/settings_keys.h"
+
+#include <utility>
+
+#include "core/base/protocol.h"
+#include "io/node/operations/conditions.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+
+namespace patronus::api {
+
+std::optional<Problem> refuse_version_one(const StateView& store) {
+  if (store.version() >= protocol::kNamespaces) return std::nullopt;
+  return write_problem(refused(Outcome::kTooOld));
+}
+
+Index revision_of_key(const StateView& store, std::string_view ns, std::string_view key) {
+  const std::optional<KeyView> stored = store.get(ns, key);
+  return stored ? stored->mod_revision : Index{};
+}
+
+bool settings_conditions(const http::Request& request, Expected& expected, Problem& problem) {
+  const std::optional<std::string> match = request.list("if-match");
+  if ((match != "\"0\"" && match != "0") || request.list("if-none-match"))
+    return write_conditions(request, expected, problem);
+  expected = Index{0};
+  return true;
+}
+
+Problem settings_changed(Index present) {
+  return Problem::precondition_failed("precondition_failed",
+                                      "it was changed meanwhile, and its mod_revision is " +
+                                          std::to_string(present.value) + "; read it again")
+      .with_etag(etag(present));
+}
+
+BatchOp settings_batch(std::string_view ns, const std::string& key, std::optional<std::string>&& value,
+                       const Expected& expected) {
+  BatchOp op{std::string(ns), {}, {}, std::nullopt};
+  if (expected)
+    op.compare.push_back(
+        {key, CompareTarget::kModRevision, CompareRelation::kEqual, expected->value, Blob()});
+  op.then.push_back(value ? BatchStep{StepKind::kPut, key, Blob(std::move(*value)), ""}
+                          : BatchStep{StepKind::kDelete, key, Blob(), ""});
+  return op;
+}
+
+Step write_settings_key(const StateView& store, const Call& call, std::string_view ns, const std::string& key,
+                        std::optional<std::string>&& value,
+                        std::function<Step(const Record& stored)>&& respond) {
+  Problem problem;
+  Expected expected;
+  if (!settings_conditions(call.request, expected, problem)) return problem;
+  return write_for(call, settings_batch(ns, key, std::move(value), expected),
+                   [&store, ns = std::string(ns), key, respond = std::move(respond)](
+                       const WriteResult& result, Now) -> Step {
+                     if (result.outcome == Outcome::kCompareFailed)
+                       return settings_changed(revision_of_key(store, ns, key));
+                     if (result.outcome != Outcome::kOk) return write_problem(result);
+                     return respond(result.steps.front().record.value_or(Record{}));
+                   });
+}
+
+uint64_t history_budgets(const Registry& registry) {
+  uint64_t sum = 0;
+  for (const auto& [name, settings] : registry.configured()) sum += settings.history_bytes.value_or(0);
+  return sum;
+}
+
+void number_or_null(json::Writer& out, std::string_view name, std::optional<uint64_t> number) {
+  if (number) {
+    out.field(name, *number);
+  } else {
+    out.key(name).null();
+  }
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,45 @@
+// What the operations on namespaces, groups and the cluster's settings share. Each of these is a key of the
+// system (core/state/rights/registry.h).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/kv/key_ops.h"
+#include "core/state/state_view.h"
+#include "io/base/json/writer.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/problem.h"
+
+namespace patronus::api {
+
+// 409 upgrade_pending while the cluster's version has no namespaces with settings; otherwise nullopt.
+[[nodiscard]] std::optional<Problem> refuse_version_one(const StateView& store);
+
+// The key's mod_revision; 0 if it doesn't exist.
+[[nodiscard]] Index revision_of_key(const StateView& store, std::string_view ns, std::string_view key);
+
+// Like write_conditions(). It also takes If-Match: "0", which is the ETag of settings that nobody has set.
+[[nodiscard]] bool settings_conditions(const http::Request& request, Expected& expected, Problem& problem);
+// The 412 for settings that have this revision, and not the expected one.
+[[nodiscard]] Problem settings_changed(Index present);
+
+// A batch that stores the value, or deletes the key if `value` is nullopt.
+[[nodiscard]] BatchOp settings_batch(std::string_view ns, const std::string& key,
+                                     std::optional<std::string>&& value, const Expected& expected);
+// Writes such a batch with the request's If-Match, If-None-Match and Idempotency-Key. After a success,
+// `respond` gets the key's new revisions, which are 0 if it was deleted.
+[[nodiscard]] Step write_settings_key(const StateView& store, const Call& call, std::string_view ns,
+                                      const std::string& key, std::optional<std::string>&& value,
+                                      std::function<Step(const Record& stored)>&& respond);
+
+// The sum of all namespaces' own history budgets.
+[[nodiscard]] uint64_t history_budgets(const Registry& registry);
+
+// Adds a field that is null without a number.
+void number_or_null(json::Writer& out, std::string_view name, std::optional<uint64_t> number);
+
+}  // namespace patronus::api

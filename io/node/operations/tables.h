@@ -1,0 +1,96 @@
+// What the operations on the dashboard's tables share: sites, policies, paths and the audit log.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/node/requests/request.h"
+#include "core/state/tables/table_ops.h"
+#include "core/state/tables/tables.h"
+#include "io/base/json/writer.h"
+#include "io/base/time_text.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+
+namespace patronus::api {
+
+inline constexpr size_t kTableBodyBytesMax = 16 * limits::kKiB;
+inline constexpr double kMicros = 1'000'000;
+
+// Converts a decimal number from a body to the log's integer unit; nullopt if it is out of range.
+[[nodiscard]] std::optional<uint64_t> scaled(std::optional<double> value, double factor, double most);
+
+// Checks the rules of the state. The error uses the field's name in the body.
+template <typename Fields>
+void judge(json::Fields& in, const Fields& fields) {
+  if (!in.errors().empty()) return;
+  if (std::optional<FieldFault> fault = fault_of(fields)) in.error(fault->field, fault->reason);
+}
+
+// Adds the time of its creation and its revisions to an object.
+template <typename Entity>
+void put_entity(json::Writer& out, const Entity& entity) {
+  out.field("created_at", rfc3339(entity.created_wall_ms))
+      .field("create_revision", entity.create_revision.value)
+      .field("mod_revision", entity.mod_revision.value)
+      .field("version", entity.version);
+}
+
+// Builds one page of a list, in the order of a map.
+class Page {
+ public:
+  Page(const PageWanted& wanted, const ReadResult& read) : left_(wanted.limit), revision_(read.revision) {
+    out_.begin_object().begin_array("items");
+  }
+  // Returns false if the page is full; then there is at least this one more item.
+  template <typename Put>
+  [[nodiscard]] bool add(std::string id, const Put& put) {
+    if (left_ == 0) {
+      more_ = true;
+      return false;
+    }
+    --left_;
+    put(out_);
+    last_ = std::move(id);
+    return true;
+  }
+  http::Response finish() && {
+    json::text_or_null(out_.end(), "cursor", more_ ? last_ : std::string());
+    out_.field("revision", revision_.value).finish();
+    return json_response(200, std::move(body_));
+  }
+
+ private:
+  std::string body_;
+  json::Writer out_{body_};
+  size_t left_;
+  Index revision_;
+  std::string last_;
+  bool more_ = false;
+};
+// The page that the request of a Respond function wants. Its handler has checked that with check_page().
+[[nodiscard]] PageWanted page_in(const http::Request& request);
+// Reads a page from this node's tables, which may be stale.
+[[nodiscard]] Step read_page(Services& node, Call& call, Respond respond);
+
+[[nodiscard]] inline bool matches(const std::string* wanted, std::string_view is) {
+  return wanted == nullptr || *wanted == is;
+}
+
+[[nodiscard]] Problem no_such(std::string_view what);
+
+// The error response for a failed write to a "site" or "policy".
+[[nodiscard]] Problem table_problem(const std::string& what, const WriteResult& result);
+// An object with its ETag.
+[[nodiscard]] http::Response object_response(int status, std::string body, Index mod_revision);
+// The answer to a write that created or changed an object. `object` shows it as it is now. If it was deleted
+// meanwhile, only its id and revision are shown: a repeated write with the same Idempotency-Key still gets
+// its result. `place`: the path of the table's objects, with a slash at its end.
+[[nodiscard]] http::Response put_response(const WriteResult& result, std::string_view place,
+                                          std::optional<http::Response>&& object);
+
+}  // namespace patronus::api

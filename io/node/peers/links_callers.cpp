@@ -1,0 +1,147 @@
+// Which accepted streams count. A node is the process that answers at its address. So the messages of a
+// caller wait until this node's own link leads to the same process, and a copy of a machine, which runs at
+// another address, has no effect.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "io/base/limits.h"
+#include "io/node/peers/links.h"
+
+namespace patronus {
+namespace {
+
+// Copies of a machine have the same settings, so the configured address may not tell them apart.
+std::string place_of_caller(const PeerIdentity& caller, const std::string& ip) {
+  return caller.api_address + (ip.empty() ? "" : " on " + ip);
+}
+
+}  // namespace
+
+std::vector<ConnId> PeerLinks::callers_named(const NodeId& id) const {
+  std::vector<ConnId> found;
+  for (const auto& [conn, stream] : streams_) {
+    if (stream.visits && stream.session.peer().id == id) found.push_back(conn);
+  }
+  return found;
+}
+
+// Returns false if the stream was closed.
+bool PeerLinks::welcome(ConnId conn, Instant now) {
+  Stream& stream = streams_.at(conn);
+  const PeerIdentity& caller = stream.session.peer();
+  const Slot* link = open_slot(caller.id);
+  const auto known = duplicates_.find(process_of(caller));
+  if (link != nullptr && known != duplicates_.end() && known->second == link->reached) {
+    refuse_duplicate(conn, *link, now);
+    return false;
+  }
+  // A process that connects again has abandoned its former stream, even if the end of that hasn't arrived.
+  for (const ConnId other : callers_named(caller.id)) {
+    if (other < conn && process_of(streams_.at(other).session.peer()) == process_of(caller))
+      drop(other, LinkEnd::kReset, now);
+  }
+  stream.visits = true;
+  if (name_ && link == nullptr) name_->hurry();
+  dial_namesakes(now);
+  for (auto& [index, slot] : slots_) {
+    const bool leads_there = slot.peer.id == caller.id || (slot.peer.id.empty() && slot.seen == caller.id);
+    if (link == nullptr && leads_there && slot.state == State::kIdle) slot.at = now;
+  }
+  listener_.on_joining_node(caller);
+  verify(conn, now);
+  return owns(conn);
+}
+
+// Compares the caller with the process that the link leads to. If they differ, the link may be half open, as
+// after a power failure, so it is dialled again. Only a process that answers both before and after the caller
+// has connected proves that two are running.
+void PeerLinks::verify(ConnId conn, Instant now) {
+  Stream& stream = streams_.at(conn);
+  const NodeId id = stream.session.peer().id;
+  const Slot* link = open_slot(id);
+  if (MUTANT(kTrustCallers) || (link != nullptr && link->reached == process_of(stream.session.peer()))) {
+    stream.is_verified = true;
+    deliver(stream);
+  } else if (link == nullptr) {
+    return;
+  } else if (stream.rival == link->reached) {
+    refuse_duplicate(conn, *link, now);
+  } else if (conn < link->conn) {
+    drop(conn, LinkEnd::kReset, now);  // its process has probably ended; if not, it dials again
+  } else {
+    stream.is_verified = false;
+    stream.rival = link->reached;
+    // If the link leads to a further address and the caller is at the first one, the caller is the original.
+    for (auto& [index, slot] : slots_) {
+      if (&slot == link && slot.peer.address == stream.session.peer().peer_address) slot.next_place = 0;
+    }
+    redial(id, now);
+  }
+}
+
+void PeerLinks::deliver(Stream& stream) {
+  const PeerIdentity& from = stream.session.peer();
+  for (Message& message : stream.session.take_messages()) listener_.on_peer_message(from, std::move(message));
+  for (const std::string& relayed : stream.session.take_relayed()) listener_.on_relayed(from, relayed);
+}
+
+void PeerLinks::refuse_duplicate(ConnId conn, const Slot& link, Instant now) {
+  Stream& stream = streams_.at(conn);
+  const PeerIdentity& caller = stream.session.peer();
+  const PeerIdentity& linked = streams_.at(link.conn).session.peer();
+  if (duplicates_.size() >= limits::kPeerConnectionsMax) duplicates_.clear();
+  duplicates_[process_of(caller)] = process_of(linked);
+  const bool is_copy = caller.incarnation == linked.incarnation;
+  const std::string text =
+      "node " + caller.id + " runs twice, at " + linked.api_address + " and" +
+      (is_copy ? ", from a copy of its data directory," : "") + " at " +
+      place_of_caller(caller, stream.from) +
+      (is_copy ? "; stop the copy, or make it a cluster of its own with patronusctl node fork"
+               : "; give each node a PATRONUS_NODE_ID of its own");
+  note_namesake(nullptr, text, now);
+  stream.session.refuse(is_copy ? peer::Refusal::kCopy : peer::Refusal::kSameId, text);
+  write_out(conn, stream);
+  refuse(conn, stream, "is refused: " + text, now);
+}
+
+// Returns true if the stream was closed.
+bool PeerLinks::refuse_if_revoked(ConnId conn, Instant now) {
+  Stream& stream = streams_.at(conn);
+  const std::string key = ports_.proven_key(conn);
+  if (key.empty() || !listener_.is_revoked(stream.session.peer().id, key)) return false;
+  const std::string text = "the certificate of node " + stream.session.peer().id +
+                           " was revoked when the node was removed; to join again, its machine needs a "
+                           "certificate with a new key, and an empty data directory";
+  if (stream.slot == kAccepted) {
+    stream.session.refuse(peer::Refusal::kRevoked, text);
+    write_out(conn, stream);
+  }
+  refuse(conn, stream, "is refused: " + text, now);
+  return true;
+}
+
+void PeerLinks::refuse_revoked(Instant now) {
+  std::vector<ConnId> open;
+  for (const auto& [conn, stream] : streams_) {
+    if (stream.identified) open.push_back(conn);
+  }
+  for (const ConnId conn : open) {
+    if (owns(conn)) (void)refuse_if_revoked(conn, now);
+  }
+}
+
+// The listener knows the latest caller of each id. If that one has left, an earlier one counts again.
+void PeerLinks::report_left(ConnId conn, const NodeId& id) {
+  const std::vector<ConnId> others = callers_named(id);
+  if (others.empty()) {
+    listener_.on_joining_node_left(id);
+  } else if (others.back() < conn) {
+    listener_.on_joining_node(streams_.at(others.back()).session.peer());
+  }
+}
+
+}  // namespace patronus

@@ -1,0 +1,29 @@
+// The key that a site's responder and the nodes share. It is derived from the cluster secret and stored only
+// at the responder, so it can be retrieved again at any time. A new generation is a different key.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/tables/tables.h"
+#include "io/protocols/auth/crypto.h"
+
+namespace patronus::sdwan {
+
+// What the key is derived from, besides the secret.
+[[nodiscard]] std::string probe_key_input(std::string_view site, uint32_t generation);
+
+// 32 bytes. Wipe it after use if it isn't kept.
+[[nodiscard]] std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& crypto);
+
+// {"site","key_generation","key"} with the key in base64url: the answer to GET /sites/{id}/probe-key, for
+// administrators.
+[[nodiscard]] std::string probe_key_answer(const Site& site, auth::Crypto& crypto);
+
+// Reads a key file: the key in base64url, or an object as above, which must be for that site. nullopt if it
+// is neither.
+[[nodiscard]] std::optional<std::string> read_probe_key(std::string_view text, std::string_view site);
+
+}  // namespace patronus::sdwan

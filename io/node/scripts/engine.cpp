@@ -1,0 +1,212 @@
+#include "io/node/scripts/engine.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "core/base/archive.h"
+#include "core/base/hash.h"
+#include "core/base/number_text.h"
+#include "core/state/redis/overlay.h"
+#include "core/state/redis/reply_writer.h"
+#include "core/state/redis/text.h"
+#include "io/node/scripts/digest.h"
+#include "io/node/scripts/interpreter.h"
+#include "io/node/scripts/limits.h"
+#include "io/node/scripts/transcript.h"
+
+namespace patronus::scripts {
+namespace {
+
+constexpr std::string_view kExists = "*1\r\n:1\r\n";
+constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
+
+void put_known_keys(const Job& job, redis::Overlay& known) {
+  for (const KnownKey& one : job.keys) {
+    // To an overlay, the empty key means all keys.
+    if (one.key.empty()) continue;
+    std::optional<redis::Value> value = redis::Value();
+    if (!one.dump.empty()) {
+      value = redis::undump_value(one.dump, {.key = one.key, .expires_lease_ms = one.expires_lease_ms},
+                                  known.new_collection_id());
+    }
+    if (value) known.put(job.open_space, one.key, std::move(*value));
+  }
+}
+
+// nullopt unless the reply is a string.
+std::optional<std::string_view> text_of_reply(std::string_view reply) {
+  const size_t start = reply.find('\n') + 1;
+  if (!reply.starts_with('$') || reply.size() < start + 2) return std::nullopt;
+  return reply.substr(start, reply.size() - start - 2);
+}
+
+}  // namespace
+
+void Engine::Task::refuse(std::string_view error) { redis::ReplyWriter(reply, unit.protocol).error(error); }
+
+Engine::Engine(Channel& channel) : channel_(channel) {}
+Engine::~Engine() = default;
+
+void Engine::serve() {
+  while (const std::optional<std::string> bytes = channel_.hear()) {
+    const std::optional<ToProcess> message = deserialized<ToProcess>(*bytes);
+    const Job* job = message ? std::get_if<Job>(&message->body) : nullptr;
+    if (job == nullptr || !run(*job)) return;
+  }
+}
+
+bool Engine::run(const Job& job) {
+  if (job.forgets) loaded_.clear();
+  redis::Overlay known(nullptr);
+  put_known_keys(job, known);
+  for (const JobUnit& unit : job.units) {
+    Transcript calls(job, unit, known, channel_);
+    Task task{job, unit, calls};
+    Done done;
+    try {
+      run_commands(task);
+      done = calls.finish(std::move(task.reply));
+    } catch (const Stop& stop) {
+      done.is_void = true;
+      redis::ReplyWriter(done.reply, unit.protocol).error(stop.error);
+      known.roll_back({});
+      loaded_.clear();
+      callers_.remove_if([&](const Caller& one) { return one.id == job.caller; });
+    }
+    if (calls.is_cut()) return false;
+    channel_.say(serialized(FromProcess{std::move(done)}));
+    drop_old_interpreters();
+  }
+  return true;
+}
+
+void Engine::run_commands(Task& task) {
+  if (task.unit.is_transaction) {
+    size_t count = 0;
+    for (redis::Unpacker commands(task.unit.commands.view()); !commands.next().empty();) ++count;
+    redis::ReplyWriter(task.reply, task.unit.protocol).array(count);
+  }
+  int64_t database = task.unit.database;  // of the client, which a script's SELECT doesn't change
+  redis::Unpacker commands(task.unit.commands.view());
+  for (redis::Words words = commands.next(); !words.empty(); words = commands.next()) {
+    task.calls.use_database(database);
+    const redis::CommandInfo* command = redis::find_command(words);
+    if (command == nullptr || !command->has(redis::kRunsScripts)) {
+      task.calls.use_protocol(task.unit.protocol);
+      task.reply += task.calls.call(words, command);
+      database = task.calls.database();
+      if (command != nullptr && command->name == "script|flush") loaded_.clear();
+    } else if (!command->takes(words.size())) {
+      task.refuse(redis::wrong_word_count(command->name));
+    } else if (command->name == "script|load") {
+      load(task, words[2]);
+    } else {
+      evaluate(task, words, command->name);
+    }
+    if (task.reply.size() > task.calls.room()) throw Stop{kTooLarge};
+    if (!task.unit.is_transaction) break;
+  }
+}
+
+void Engine::evaluate(Task& task, redis::Words words, std::string_view command) {
+  const bool has_digest = command.starts_with("evalsha");
+  if (has_digest && words[1].size() != kDigestLength) return task.refuse(kNoScript);
+  const std::optional<int64_t> count = exact_number(words[2]);
+  const redis::Words rest = words.subspan(3);
+  if (!count) return task.refuse(redis::kNoInteger);
+  if (*count < 0) return task.refuse("ERR Number of keys can't be negative");
+  const auto keys = static_cast<size_t>(*count);
+  if (keys > rest.size()) return task.refuse("ERR Number of keys can't be greater than number of args");
+  const std::string digest = has_digest ? redis::lower_case(words[1]) : digest_of(words[1]);
+  if (!(has_digest ? prepare_by_digest(task, digest) : prepare_by_text(task, digest, words[1]))) return;
+  interpreter(task.job).run(
+      {digest, rest.first(keys), rest.subspan(keys), command.ends_with("_ro"), task.unit.protocol},
+      task.calls, task.reply);
+}
+
+void Engine::load(Task& task, std::string_view text) {
+  const std::string digest = digest_of(text);
+  if (!compile(task, digest, text)) return;
+  const std::string_view kept = keep(task, digest, text);
+  redis::ReplyWriter out(task.reply, task.unit.protocol);
+  kept.starts_with('-') ? out.raw(kept) : out.text(digest);
+}
+
+bool Engine::compile(Task& task, const std::string& digest, std::string_view text) {
+  const std::optional<std::string> error = interpreter(task.job).compile(digest, text);
+  if (error) task.refuse(*error);
+  return !error;
+}
+
+bool Engine::prepare_by_text(Task& task, const std::string& digest, std::string_view text) {
+  const std::string_view found = exists(task, digest);
+  if (found.starts_with('-')) {
+    task.reply += found;
+    return false;
+  }
+  if (!compile(task, digest, text)) return false;
+  // Who may only read runs the script all the same.
+  if (found != kExists) keep(task, digest, text);
+  return true;
+}
+
+bool Engine::prepare_by_digest(Task& task, const std::string& digest) {
+  std::string_view reply = exists(task, digest);
+  if (reply == kExists) {
+    if (interpreter(task.job).has(digest)) return true;
+    reply = task.calls.ask({"@script", digest});
+    if (const std::optional<std::string_view> text = text_of_reply(reply))
+      return compile(task, digest, *text);
+  }
+  if (reply.starts_with('-')) {
+    task.reply += reply;
+  } else {
+    task.refuse(kNoScript);
+  }
+  return false;
+}
+
+std::string_view Engine::exists(Task& task, const std::string& digest) {
+  if (loaded_.contains(digest + task.job.application)) {
+    task.calls.predict({"script", "exists", digest}, kExists);
+    return kExists;
+  }
+  const std::string_view reply = task.calls.ask({"script", "exists", digest});
+  if (reply == kExists) note_loaded(task, digest);
+  return reply;
+}
+
+std::string_view Engine::keep(Task& task, const std::string& digest, std::string_view text) {
+  const std::string_view reply = task.calls.ask({"@keep", digest, text});
+  if (reply.starts_with('+')) note_loaded(task, digest);
+  return reply;
+}
+
+void Engine::note_loaded(const Task& task, const std::string& digest) {
+  if (loaded_.size() >= limits::kLuaDigestsMax) loaded_.clear();
+  loaded_.insert(digest + task.job.application);
+}
+
+Interpreter& Engine::interpreter(const Job& job) {
+  const auto found = std::ranges::find(callers_, job.caller, &Caller::id);
+  if (found != callers_.end()) {
+    callers_.splice(callers_.begin(), callers_, found);
+  } else {
+    const uint64_t seed = hash64(job.caller, static_cast<uint64_t>(job.now.wall_ms));
+    callers_.push_front({job.caller, std::make_unique<Interpreter>(seed)});
+  }
+  return *callers_.front().interpreter;
+}
+
+void Engine::drop_old_interpreters() {
+  size_t bytes = 0;
+  for (const Caller& one : callers_) bytes += one.interpreter->bytes();
+  while (callers_.size() > limits::kLuaInterpretersMax || bytes > limits::kLuaKeptBytesMax) {
+    bytes -= callers_.back().interpreter->bytes();
+    callers_.pop_back();
+  }
+}
+
+}  // namespace patronus::scripts

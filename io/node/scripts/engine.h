@@ -1,0 +1,68 @@
+// Runs the jobs that a leader sends (core/node/scripts/messages.h). It uses no socket, file or clock.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "core/node/scripts/messages.h"
+#include "core/state/redis/commands.h"
+#include "io/node/scripts/channel.h"
+
+namespace patronus::scripts {
+
+class Interpreter;
+class Transcript;
+
+class Engine {
+ public:
+  explicit Engine(Channel& channel);
+  ~Engine();
+  Engine(const Engine&) = delete;
+  Engine& operator=(const Engine&) = delete;
+
+  // Runs jobs until the channel ends, or brings a message that is malformed or out of turn.
+  void serve();
+
+ private:
+  struct Caller {
+    std::string id;
+    std::unique_ptr<Interpreter> interpreter;
+  };
+  // A unit that is under way.
+  struct Task {
+    const Job& job;
+    const JobUnit& unit;
+    Transcript& calls;
+    std::string reply = {};
+
+    void refuse(std::string_view error);
+  };
+
+  // False if the channel has ended.
+  [[nodiscard]] bool run(const Job& job);
+  void run_commands(Task& task);
+  void evaluate(Task& task, redis::Words words, std::string_view command);
+  void load(Task& task, std::string_view text);
+  // These return false after they have written an error.
+  [[nodiscard]] bool compile(Task& task, const std::string& digest, std::string_view text);
+  [[nodiscard]] bool prepare_by_text(Task& task, const std::string& digest, std::string_view text);
+  [[nodiscard]] bool prepare_by_digest(Task& task, const std::string& digest);
+  // These return the reply of the call that they make.
+  std::string_view exists(Task& task, const std::string& digest);
+  std::string_view keep(Task& task, const std::string& digest, std::string_view text);
+  void note_loaded(const Task& task, const std::string& digest);
+
+  Interpreter& interpreter(const Job& job);
+  void drop_old_interpreters();
+
+  Channel& channel_;
+  std::list<Caller> callers_;     // the latest first
+  std::set<std::string> loaded_;  // digests that were seen to exist, each followed by its application
+};
+
+}  // namespace patronus::scripts

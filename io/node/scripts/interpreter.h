@@ -1,0 +1,64 @@
+// One state of Lua, with the scripts that it has compiled.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/redis/redis_ops.h"
+#include "io/node/scripts/lua.h"
+#include "io/node/scripts/transcript.h"
+
+namespace patronus::scripts {
+
+struct Invocation {
+  std::string_view digest;
+  redis::Words keys;
+  redis::Words arguments;
+  bool is_read_only = false;
+  int protocol = 2;  // of the client
+};
+
+// After it has thrown Stop, it must not be used again.
+class Interpreter {
+ public:
+  explicit Interpreter(uint64_t seed);
+  Interpreter(const Interpreter&) = delete;
+  Interpreter& operator=(const Interpreter&) = delete;
+
+  [[nodiscard]] bool has(std::string_view digest) const { return scripts_.contains(digest); }
+  // Returns an error if the text is no script. It may forget all others.
+  [[nodiscard]] std::optional<std::string> compile(std::string_view digest, std::string_view text);
+  // Runs a script that it has, and appends the reply.
+  void run(const Invocation& invocation, Transcript& calls, std::string& reply);
+  [[nodiscard]] size_t bytes() const { return running_.bytes; }
+
+ private:
+  struct Script {
+    int function = 0;  // in Lua's registry, as the other numbers here
+    bool has_flags = false;
+    bool writes = true;
+  };
+
+  // Lua's errors are caught only inside this.
+  template <typename Work>
+  void protect(Work work);
+  void set_array(const char* name, redis::Words words);
+  // `text` loses the line of the flags.
+  [[nodiscard]] static std::optional<std::string> read_flags(std::string_view& text, Script& script);
+
+  Running running_;
+  std::unique_ptr<lua_State, decltype(&lua_close)> lua_;
+  int globals_ = 0;
+  int view_ = 0;  // of the globals
+  int handler_ = 0;
+  std::map<std::string, Script, std::less<>> scripts_;
+  size_t text_bytes_ = 0;
+};
+
+}  // namespace patronus::scripts

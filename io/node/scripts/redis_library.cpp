@@ -1,0 +1,200 @@
+// The table `redis` of scripts.
+#include <cmath>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/redis/commands.h"
+#include "core/state/redis/text.h"
+#include "io/node/scripts/conversions.h"
+#include "io/node/scripts/digest.h"
+#include "io/node/scripts/lua.h"
+#include "io/node/scripts/transcript.h"
+
+namespace patronus::scripts {
+namespace {
+
+// Commands of a connection or a server, between blanks. Redis refuses them in scripts too.
+constexpr std::string_view kNotForScripts =
+    " acl auth bgrewriteaof bgsave client cluster config debug discard exec failover fcall fcall_ro function "
+    "hello monitor multi psubscribe psync punsubscribe quit replicaof reset role save script shutdown "
+    "slaveof "
+    "ssubscribe subscribe sunsubscribe sync unsubscribe unwatch wait watch ";
+constexpr std::string_view kNotAllowed = "ERR This Redis command is not allowed from script";
+constexpr int kHighestLevel = 3;  // of the log, and of the flags of replication
+
+[[noreturn]] void raise_error(lua_State* lua, std::string_view text) {
+  push_error(lua, text);
+  raise_top(lua);
+}
+
+// Returns an error, or nothing. The words stay on the stack.
+std::string_view read_words(lua_State* lua, std::vector<std::string_view>& words) {
+  const int count = lua_gettop(lua);
+  if (count == 0) return "ERR Please specify at least one argument for this redis lib call";
+  words.reserve(static_cast<size_t>(count));
+  for (int i = 1; i <= count; ++i) {
+    if (lua_type(lua, i) == LUA_TNUMBER) {
+      const double number = lua_tonumber(lua, i);
+      const bool is_plain = std::abs(number) < 1e15 && number == std::floor(number) && !std::signbit(number);
+      push_text(lua, is_plain ? std::to_string(whole_number(number)) : redis::real_text(number));
+      lua_replace(lua, i);
+    }
+    if (lua_type(lua, i) != LUA_TSTRING)
+      return "ERR Lua redis lib command arguments must be strings or integers";
+    words.push_back(text_at(lua, i));
+  }
+  return {};
+}
+
+bool has_block_option(redis::Words words) {
+  for (size_t i = 1; i < words.size() && !redis::is_word(words[i], "streams"); i += 2) {
+    if (redis::is_word(words[i], "block")) return true;
+  }
+  return false;
+}
+
+// Empty if the script may run the command.
+std::string_view refusal(redis::Words words, const redis::CommandInfo* command, bool is_read_only) {
+  if (command == nullptr || command->is_internal()) {
+    const bool is_known =
+        words[0].size() < kNotForScripts.size() && words[0].find(' ') == std::string_view::npos &&
+        kNotForScripts.find(' ' + redis::lower_case(words[0]) + ' ') != std::string_view::npos;
+    return is_known ? kNotAllowed : "ERR Unknown Redis command called from script";
+  }
+  if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
+  if (command->has(redis::kNotInScripts)) return kNotAllowed;
+  // Redis lets BLMPOP and BZMPOP through, which then don't wait.
+  if (command->has(redis::kBlocks | redis::kWrites) && !command->name.ends_with("mpop")) return kNotAllowed;
+  if (command->name == "xread" && has_block_option(words))
+    return "ERR xread command is not allowed with BLOCK option from scripts";
+  if (is_read_only && command->has(redis::kWrites))
+    return "ERR Write commands are not allowed from read-only scripts.";
+  return {};
+}
+
+// Pushes the reply. False if that is an error.
+bool run_command(lua_State* lua) {
+  pass_stop_on(lua);
+  Running& run = running(lua);
+  std::vector<std::string_view> words;
+  std::string_view error = read_words(lua, words);
+  const redis::CommandInfo* command = error.empty() ? redis::find_command(words) : nullptr;
+  if (error.empty()) error = refusal(words, command, run.is_read_only);
+  if (!error.empty()) {
+    push_error(lua, error);
+    return false;
+  }
+  std::string_view reply;
+  try {
+    run.calls->use_protocol(run.protocol);
+    reply = run.calls->call(words, command);
+  } catch (const Stop& stop) {
+    run.stop = stop.error;
+  }
+  pass_stop_on(lua);
+  lua_settop(lua, 0);
+  push_reply(lua, reply);
+  return !reply.starts_with('-');
+}
+
+int redis_call(lua_State* lua) {
+  if (!run_command(lua)) raise_top(lua);
+  return 1;
+}
+
+int redis_pcall(lua_State* lua) {
+  run_command(lua);
+  return 1;
+}
+
+int redis_sha1hex(lua_State* lua) {
+  if (lua_gettop(lua) != 1) raise_error(lua, "ERR wrong number of arguments");
+  push_text(lua, digest_of(text_at(lua, 1)));
+  return 1;
+}
+
+// Pushes an error otherwise.
+bool has_one_string(lua_State* lua) {
+  if (lua_gettop(lua) == 1 && lua_type(lua, 1) == LUA_TSTRING) return true;
+  push_error(lua, "ERR wrong number or type of arguments");
+  return false;
+}
+
+int redis_error_reply(lua_State* lua) {
+  if (has_one_string(lua)) push_error(lua, text_at(lua, 1).substr(text_at(lua, 1).starts_with('-') ? 1 : 0));
+  return 1;
+}
+
+int redis_status_reply(lua_State* lua) {
+  if (!has_one_string(lua)) return 1;
+  lua_createtable(lua, 0, 1);
+  lua_pushvalue(lua, 1);
+  lua_setfield(lua, -2, "ok");
+  return 1;
+}
+
+bool is_level(lua_State* lua, int at) {
+  const int64_t level = whole_number(lua_tonumber(lua, at));
+  return level >= 0 && level <= kHighestLevel;
+}
+
+// The text is dropped: applications don't write to the node's log.
+int redis_log(lua_State* lua) {
+  if (lua_gettop(lua) < 2) raise_error(lua, "ERR redis.log() requires two arguments or more.");
+  if (lua_isnumber(lua, 1) == 0) raise_error(lua, "ERR First argument must be a number (log level).");
+  if (!is_level(lua, 1)) raise_error(lua, "ERR Invalid debug level.");
+  return 0;
+}
+
+int redis_setresp(lua_State* lua) {
+  if (lua_gettop(lua) != 1) raise_error(lua, "ERR redis.setresp() requires one argument.");
+  const int64_t version = whole_number(lua_tonumber(lua, 1));
+  if (version != 2 && version != 3) raise_error(lua, "ERR RESP version must be 2 or 3.");
+  running(lua).protocol = static_cast<int>(version);
+  return 0;
+}
+
+// Every write is replicated, whatever the flags say.
+int redis_set_repl(lua_State* lua) {
+  if (lua_gettop(lua) != 1) raise_error(lua, "ERR redis.set_repl() requires two arguments.");
+  if (!is_level(lua, 1))
+    raise_error(lua, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+  return 0;
+}
+
+int redis_replicate_commands(lua_State* lua) {
+  lua_pushboolean(lua, 1);
+  return 1;
+}
+
+}  // namespace
+
+void open_redis(lua_State* lua) {
+  static constexpr luaL_Reg kFunctions[] = {{"call", redis_call},
+                                            {"pcall", redis_pcall},
+                                            {"sha1hex", redis_sha1hex},
+                                            {"error_reply", redis_error_reply},
+                                            {"status_reply", redis_status_reply},
+                                            {"log", redis_log},
+                                            {"setresp", redis_setresp},
+                                            {"set_repl", redis_set_repl},
+                                            {"replicate_commands", redis_replicate_commands},
+                                            {nullptr, nullptr}};
+  static constexpr std::pair<const char*, int> kNumbers[] = {
+      {"LOG_DEBUG", 0},  {"LOG_VERBOSE", 1},
+      {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
+      {"REPL_NONE", 0},  {"REPL_AOF", 1},
+      {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
+      {"REPL_ALL", 3},   {"REDIS_VERSION_NUM", 0x07000f}};
+  luaL_register(lua, "redis", kFunctions);
+  for (const auto& [name, number] : kNumbers) {
+    lua_pushinteger(lua, number);
+    lua_setfield(lua, -2, name);
+  }
+  push_text(lua, "7.0.15");
+  lua_setfield(lua, -2, "REDIS_VERSION");
+  lua_pop(lua, 1);
+}
+
+}  // namespace patronus::scripts

@@ -1,0 +1,59 @@
+// The calls of one unit. Those that need only the job's keys run here; the leader is asked for the others.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+
+#include "core/node/scripts/messages.h"
+#include "core/state/redis/call.h"
+#include "io/node/scripts/channel.h"
+
+namespace patronus::scripts {
+
+// Thrown if a unit can't go on. None of its calls counts.
+struct Stop {
+  std::string_view error;
+};
+inline constexpr std::string_view kTooLarge =
+    "ERR the commands and the reply of this script are too large together, so nothing was done";
+
+class Transcript {
+ public:
+  Transcript(const Job& job, const JobUnit& unit, redis::Overlay& known, Channel& channel);
+
+  // These return the reply, which is valid until the next call, or throw Stop.
+  std::string_view call(redis::Words words, const redis::CommandInfo* command);
+  std::string_view ask(std::initializer_list<std::string_view> words);
+  // A call whose reply is taken for granted.
+  void predict(std::initializer_list<std::string_view> words, std::string_view reply);
+
+  // They make a call if the value differs.
+  void use_protocol(int protocol);
+  void use_database(int64_t database);
+  [[nodiscard]] int64_t database() const { return call_.context.database; }
+
+  // How large the reply for the client may be.
+  [[nodiscard]] size_t room() const { return limits::kRedisCommandBytesMax - bytes_; }
+  // The leader has gone, or has sent something else than an answer.
+  [[nodiscard]] bool is_cut() const { return is_cut_; }
+  [[nodiscard]] Done finish(std::string&& reply);
+
+ private:
+  void note(redis::Words words);
+  [[nodiscard]] bool run_here(redis::Words words);
+  void ask_leader();
+  std::string_view chain_reply();
+
+  Channel& channel_;
+  std::string reply_;
+  redis::Call call_;
+  std::string untold_;  // packed
+  size_t bytes_ = 0;
+  uint64_t hash_ = 0;
+  bool is_cut_ = false;
+};
+
+}  // namespace patronus::scripts

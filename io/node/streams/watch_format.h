@@ -1,0 +1,67 @@
+// What a client watches, and how its protocol writes the changes.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/types.h"
+#include "core/state/history/change_log.h"
+#include "io/node/gateway/watches.h"
+
+namespace patronus {
+
+// What one connection watches.
+struct WatchList {
+  std::vector<Watch> all;
+  Index seen;             // the client has been sent all changes up to this revision
+  bool is_named = false;  // events say to which watches they belong
+};
+
+// The revision up to which changes are compacted, if the client lacks some of them.
+[[nodiscard]] std::optional<Index> compacted_for(const WatchList& watched, const ChangeLog& log);
+
+// The changes after WatchList::seen in all namespaces that are watched. Valid until the next entry.
+class UnseenChanges {
+ public:
+  struct Change {
+    std::string_view ns;
+    const KeyChange* change;
+  };
+
+  UnseenChanges(const WatchList& watched, const ChangeLog& log);
+  // Returns the next revision, and replaces `changes` by its own. nullopt if none is left.
+  [[nodiscard]] std::optional<Index> next(std::vector<Change>& changes);
+
+ private:
+  struct Rest {
+    std::string_view ns;
+    ChangeList::Iterator at;
+    ChangeList::Iterator end;
+  };
+  std::vector<Rest> rests_;  // none is empty
+};
+
+// Writes changes in a client's protocol.
+class WatchFormat {
+ public:
+  WatchFormat() = default;
+  virtual ~WatchFormat() = default;
+  WatchFormat(const WatchFormat&) = delete;
+  WatchFormat& operator=(const WatchFormat&) = delete;
+
+  // Returns the changes after `watched.seen` and advances it. Stops after the revision that reaches
+  // `bytes_max`, or when it has compared enough for one call. The log must have all changes after
+  // `watched.seen`.
+  [[nodiscard]] virtual std::string next(WatchList& watched, const ChangeLog& log, Index applied,
+                                         size_t bytes_max) = 0;
+  // Says that all changes up to watched.seen were sent. It also shows that the stream is alive.
+  // `is_last`: the node drains.
+  [[nodiscard]] virtual std::string progress(const WatchList& watched, bool is_last) = 0;
+  // Ends the stream of a client that has fallen behind the log: it must list its keys again.
+  [[nodiscard]] virtual std::string compacted(Index revision) const = 0;
+};
+
+}  // namespace patronus

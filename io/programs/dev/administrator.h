@@ -1,0 +1,26 @@
+// Gives a development node its administrator and its token, through the HTTP API like any other client.
+#pragma once
+
+#include <string>
+#include <variant>
+
+#include "io/base/values/address.h"
+
+namespace patronus::dev {
+
+inline constexpr const char* kAdminEmail = "admin@example.org";
+inline constexpr const char* kTokenUser = "dev";  // the token's name, which is the user name for Redis
+
+// Both were checked against the node. With data of an earlier start, the user may have changed them.
+struct Credentials {
+  std::string password;  // empty if it was changed
+  std::string token;     // empty if it was revoked, and the password to create another one was changed too
+};
+
+// The node must be ready. Creates what is missing, and keeps `stored_token` if it is valid. The password is
+// derived from the cluster secret, so it is the same at each start. The error is one line.
+[[nodiscard]] std::variant<Credentials, std::string> set_up_administrator(const Address& node,
+                                                                          const std::string& cluster_secret,
+                                                                          const std::string& stored_token);
+
+}  // namespace patronus::dev

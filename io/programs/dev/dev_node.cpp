@@ -1,0 +1,205 @@
+#include "io/programs/dev/dev_node.h"
+
+#include <pthread.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "io/base/exit_codes.h"
+#include "io/contract/settings/config.h"
+#include "io/programs/dev/administrator.h"
+#include "io/programs/dev/directory.h"
+#include "io/programs/dev/loopback.h"
+#include "io/programs/dev/registry.h"
+#include "io/programs/uv/node_settings.h"
+#include "io/services/backups/offsite/child.h"
+
+namespace patronus::dev {
+namespace {
+
+// Settings whose names begin like this would connect the node to other machines or other data.
+constexpr std::string_view kRefusedSettings[] = {"ADVERTISE_", "AUTO_JOIN", "CLUSTER_SECRET",
+                                                 "FOUNDING_",  "NODE_ADDR", "NODE_CA",
+                                                 "PEER",       "RESTORE",   "TLS_"};
+struct DefaultPort {
+  const char* setting;
+  uint16_t first;
+};
+// The port for peers isn't the usual one, which `make run` may need.
+constexpr DefaultPort kDefaultPorts[] = {
+    {"LISTEN_PLAIN", 8080}, {"REDIS_ADDR", 6379}, {"ETCD_ADDR", 2379}, {"PEER_ADDR", 17443}};
+
+int report(const std::string& text, int exit_code = kExitError) {
+  std::fprintf(stderr, "patronusd: %s\n", text.c_str());
+  return exit_code;
+}
+
+std::string flag_of(std::string_view name) { return Setting{name, "", ""}.flag(); }
+
+std::optional<std::string> refused_flag(const Flags& flags) {
+  for (const auto& [name, value] : flags) {
+    if (std::any_of(std::begin(kRefusedSettings), std::end(kRefusedSettings),
+                    [&name](std::string_view refused) { return name.starts_with(refused); }))
+      return flag_of(name);
+  }
+  return std::nullopt;
+}
+
+// The environment may describe a node in production, with its data. The child gets nothing of that.
+void replace_environment(const Directory& directory) {
+  // NOLINTBEGIN(concurrency-mt-unsafe): the process has one thread
+  for (const Setting& setting : settings()) {
+    for (const std::string& variable : {setting.variable(), setting.variable() + "_FILE"}) {
+      if (std::getenv(variable.c_str()) == nullptr) continue;
+      report(variable + " is ignored: with --dev, only flags are settings");
+      ::unsetenv(variable.c_str());
+    }
+  }
+  ::setenv("PATRONUS_CLUSTER_SECRET_FILE", directory.secret_file().c_str(), 1);
+  // NOLINTEND(concurrency-mt-unsafe)
+}
+
+// Returns the error, or nullopt.
+std::optional<std::string> add_defaults(Flags& flags, const Directory& directory, PortClaims& ports) {
+  flags["DATA_DIR"] = directory.path() + "/raft";
+  flags.insert({{"DB_PATH", directory.path() + "/dashboard.db"},
+                {"NODE_ID", "dev"},
+                {"AUTO_JOIN", "off"},
+                {"DRAIN_GRACE", "0"},
+                {"PROBE_INTERVAL", "0"},  // probes need a socket on all addresses
+                {"LOG_LEVEL", "error"}});
+  for (const auto& [setting, first] : kDefaultPorts) {
+    if (flags.contains(setting)) continue;
+    const std::optional<Address> address = ports.claim(first);
+    if (!address)
+      return "port " + std::to_string(first) + " of 127.0.0.1 and the ports after it are all in use";
+    flags[setting] = address->text();
+  }
+  return std::nullopt;
+}
+
+// Blocks the signals that this process waits for, so that none ends it before it has cleaned up.
+class Signals {
+ public:
+  Signals() {
+    sigemptyset(&waited_for_);
+    for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD}) sigaddset(&waited_for_, number);
+    ::pthread_sigmask(SIG_BLOCK, &waited_for_, nullptr);
+  }
+
+  // Waits for any of them, at most for `time` if that is given. True if the process shall stop.
+  [[nodiscard]] bool wait(const timespec* time) const {
+    const int number = ::sigtimedwait(&waited_for_, nullptr, time);
+    return number > 0 && number != SIGCHLD;
+  }
+
+ private:
+  sigset_t waited_for_{};
+};
+
+void print_welcome(const Config& config, const Directory& directory, const Credentials& credentials,
+                   bool is_registered) {
+  const std::string endpoint = "http://" + config.listen_plain->text();
+  const std::string token = credentials.token.empty() ? "TOKEN" : credentials.token;
+  std::string text =
+      "Patronus runs in development mode, which is not for production: one node, no TLS, this machine "
+      "only.\n\n";
+  text += "  dashboard    " + endpoint + "\n";
+  text += std::string("  user         ") + kAdminEmail + "\n";
+  text += "  password     " +
+          (credentials.password.empty() ? "(you have changed it)" : credentials.password) + "\n";
+  text += "  token        " + (credentials.token.empty() ? "(you have revoked it)" : token) + "\n";
+  if (config.listen_redis)
+    text += std::string("  Redis        redis://") + kTokenUser + ":" + token + "@" +
+            config.listen_redis->text() + "\n";
+  if (config.listen_etcd)
+    text += "  etcd         etcdctl --endpoints " + config.listen_etcd->text() + " --user " + kTokenUser +
+            ":" + token + "\n";
+  text += "  data         " + directory.path() +
+          (directory.is_temporary() ? ", deleted at the end; --data-dir DIR keeps it" : "") + "\n\n";
+  text += "Try it: patronusctl " +
+          (is_registered ? "" : "--endpoint " + endpoint + " --token " + token + " ") +
+          "state put demo greeting hello\nCtrl-C stops the node.\n";
+  std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+}
+
+// The node has ended without being asked by this process. Ctrl-C reaches both processes, in any order.
+int exit_code_of_node(int code) {
+  constexpr int kBySignal = 128;
+  if (code <= kBySignal) return code;
+  if (code == kBySignal + SIGINT) return 0;
+  return report("the node was ended by signal " + std::to_string(code - kBySignal));
+}
+
+int supervise(backup::Child& node, const Signals& signals, const Config& config, const Directory& directory) {
+  constexpr timespec kBetweenChecks{.tv_sec = 0, .tv_nsec = 20'000'000};
+  const Address& address = *config.listen_plain;
+  while (send_request(address, {"GET", "/health/ready"}).status != 200) {
+    if (signals.wait(&kBetweenChecks)) return 0;
+    if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);
+  }
+  const auto set_up = set_up_administrator(address, config.cluster_secrets.back(), directory.stored_token());
+  if (const auto* failed = std::get_if<std::string>(&set_up))
+    return signals.wait(&kBetweenChecks) ? 0 : report(*failed);
+  const auto& credentials = std::get<Credentials>(set_up);
+  if (const std::optional<std::string> failed = directory.store_token(credentials.token))
+    return report(*failed);
+  const auto registration = Registration::add(address.port, "http://" + address.text(), credentials.token);
+  const auto* unregistered = std::get_if<std::string>(&registration);
+  if (unregistered != nullptr) report("patronusctl won't find this node without options: " + *unregistered);
+  print_welcome(config, directory, credentials, unregistered == nullptr);
+  while (true) {
+    if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);
+    if (signals.wait(nullptr)) return 0;
+  }
+}
+
+}  // namespace
+
+int run_dev_node(Flags flags) {
+  if (const std::optional<std::string> flag = refused_flag(flags)) {
+    return report(*flag +
+                      " can't be used with --dev, which runs one node for this machine only; for a cluster "
+                      "use patronusctl setup",
+                  kExitUsage);
+  }
+  const Signals signals;
+  const auto wanted = flags.find("DATA_DIR");
+  const auto opened = Directory::open(wanted == flags.end() ? std::nullopt : std::optional(wanted->second));
+  if (const auto* failed = std::get_if<std::string>(&opened)) return report(*failed);
+  const auto& directory = std::get<Directory>(opened);
+  replace_environment(directory);
+  PortClaims ports;
+  if (const std::optional<std::string> failed = add_defaults(flags, directory, ports)) return report(*failed);
+
+  const uv::NodeSettings read = uv::read_node_settings({flags, environ, ""});
+  for (const std::string& error : read.errors) report(error);
+  if (!read.errors.empty()) return kExitUsage;
+  // The administrator's password must not go to another program that listens there.
+  if (!is_free(*read.config.listen_plain))
+    return report("can't listen on " + read.config.listen_plain->text() +
+                  "; name a free port, or leave out --listen-plain");
+
+  std::error_code error;
+  backup::Command command{std::filesystem::read_symlink("/proc/self/exe", error).string()};
+  if (error) return report("can't find its own program in /proc: " + error.message());
+  for (const auto& [name, value] : flags) command.insert(command.end(), {flag_of(name), value});
+  auto started = backup::Child::start(command, backup::Child::Output::kShared);
+  if (const auto* failed = std::get_if<std::string>(&started)) return report(*failed);
+  // The child's destructor stops the node, before the directory is deleted.
+  return supervise(std::get<backup::Child>(started), signals, read.config, directory);
+}
+
+}  // namespace patronus::dev

@@ -1,0 +1,92 @@
+#include "io/programs/dev/directory.h"
+
+#include <openssl/rand.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "io/base/small_file.h"
+#include "io/contract/settings/config.h"
+#include "io/protocols/auth/limits.h"
+#include "io/storage/file.h"
+
+namespace patronus::dev {
+namespace {
+
+// This file also marks the directory as that of a development node.
+constexpr const char* kSecretName = "dev-secret";
+constexpr const char* kTokenName = "dev-token";
+constexpr size_t kTokenBytesMax = 1024;
+
+bool has_other_content(const std::string& path) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(path, error);
+       !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+    // An interrupted first start may have left a draft of the secret.
+    const std::string name = entry->path().filename().string();
+    if (name != "lost+found" && !name.starts_with(kSecretName)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::variant<Directory, std::string> Directory::open(const std::optional<std::string>& path) {
+  std::error_code error;
+  std::string chosen;
+  if (!path) {
+    const std::filesystem::path temporary = std::filesystem::temp_directory_path(error);
+    if (error) return "there is no directory for temporary files; set TMPDIR, or use --data-dir";
+    chosen = (temporary / "patronus-dev-XXXXXX").string();
+    if (::mkdtemp(chosen.data()) == nullptr)
+      return error_text("create a directory in", temporary.string()) + "; set TMPDIR, or use --data-dir";
+  } else if (path->empty()) {
+    return "--data-dir is empty; name a directory, or leave it out for temporary data";
+  } else {
+    chosen = std::filesystem::absolute(*path, error).lexically_normal().string();
+    if (!error) std::filesystem::create_directories(chosen, error);
+    if (error) return "--data-dir '" + *path + "' can't be created: " + error.message();
+  }
+  Directory directory(std::move(chosen), !path);
+  if (std::optional<std::string> failed = directory.prepare()) return std::move(*failed);
+  return directory;
+}
+
+std::optional<std::string> Directory::prepare() const {
+  std::error_code error;
+  if (std::filesystem::exists(secret_file(), error)) return std::nullopt;
+  if (has_other_content(path_))
+    return "--data-dir '" + path_ +
+           "' has files that patronusd --dev did not make; name a new or empty directory";
+  std::string secret(limits::kClusterSecretBytesMin, '\0');
+  if (RAND_bytes(reinterpret_cast<unsigned char*>(secret.data()), static_cast<int>(secret.size())) != 1)
+    return "the system gives no random numbers for a cluster secret";
+  return replace_file(path_, kSecretName, format_cluster_secret(secret) + "\n");
+}
+
+Directory::Directory(std::string path, bool is_temporary)
+    : path_(std::move(path)), is_temporary_(is_temporary) {}
+
+Directory::Directory(Directory&& other) noexcept
+    : path_(std::move(other.path_)), is_temporary_(std::exchange(other.is_temporary_, false)) {}
+
+Directory::~Directory() {
+  std::error_code ignored;
+  if (is_temporary_) std::filesystem::remove_all(path_, ignored);
+}
+
+std::string Directory::secret_file() const { return path_ + "/" + kSecretName; }
+
+std::string Directory::stored_token() const {
+  const std::variant<std::string, int> read = read_small_file(path_ + "/" + kTokenName, kTokenBytesMax);
+  const auto* text = std::get_if<std::string>(&read);
+  return text == nullptr ? "" : text->substr(0, text->find_first_of("\r\n"));
+}
+
+std::optional<std::string> Directory::store_token(const std::string& token) const {
+  return replace_file(path_, kTokenName, token + "\n");
+}
+
+}  // namespace patronus::dev

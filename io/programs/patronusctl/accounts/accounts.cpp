@@ -1,0 +1,80 @@
+#include "io/programs/patronusctl/accounts/accounts.h"
+
+#include <cstddef>
+
+#include "io/base/limits.h"
+#include "io/base/percent.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/client/verbs.h"
+
+namespace patronus::ctl {
+
+std::variant<picojson::array, int> all_items(Cluster& cluster, const std::string& path) {
+  picojson::array all;
+  std::string query;
+  for (size_t pages = 0; pages < limits::kCtlPagesMax; ++pages) {
+    const HttpReply reply = cluster.ask(get(path + query));
+    if (reply.status != 200) return explain(reply);
+    const picojson::value page = json_of(reply);
+    const picojson::array& items = array_of(page, "items");
+    all.insert(all.end(), items.begin(), items.end());
+    if (text_of(page, "cursor") == "-") return all;
+    query = (path.find('?') == std::string::npos ? "?cursor=" : "&cursor=") +
+            percent_encoded(text_of(page, "cursor"));
+  }
+  print_error("the list " + path + " doesn't end");
+  return kError;
+}
+
+std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user) {
+  if (user.find('@') == std::string::npos) return user;
+  const std::variant<picojson::array, int> users = all_items(cluster, "/api/v1/users");
+  if (const int* code = std::get_if<int>(&users)) return *code;
+  // As the nodes do at a login: the exact spelling wins.
+  const std::string exact = ascii_lower(trimmed(user));
+  const std::string normal = normal_email(user);
+  std::string similar;
+  for (const picojson::value& one : std::get<picojson::array>(users)) {
+    const std::string email = text_of(one, "email");
+    if (email == exact) return text_of(one, "id");
+    if (email == normal || (similar.empty() && normal_email(email) == normal)) similar = text_of(one, "id");
+  }
+  if (!similar.empty()) return similar;
+  print_error("there is no user " + user + "; patronusctl user list shows all");
+  return kError;
+}
+
+std::variant<std::string, int> id_of_token(Cluster& cluster, const std::string& token) {
+  const std::variant<NamesById, int> names = names_by_id(cluster, "/api/v1/tokens", "name");
+  if (const int* code = std::get_if<int>(&names)) return *code;
+  picojson::array ids;
+  for (const auto& [id, name] : std::get<NamesById>(names)) {
+    if (id == token) return id;
+    if (name == token) ids.emplace_back(id);
+  }
+  if (ids.size() == 1) return ids.front().to_str();
+  // Don't repeat the argument: it may be the token's secret.
+  print_error(ids.empty() ? "no token has this name or id; patronusctl token list shows all"
+                          : "several tokens have this name; give one of their ids: " + comma_list(ids));
+  return kError;
+}
+
+std::variant<NamesById, int> names_by_id(Cluster& cluster, const std::string& path,
+                                         const std::string& member) {
+  const std::variant<picojson::array, int> items = all_items(cluster, path);
+  if (const int* code = std::get_if<int>(&items)) return *code;
+  NamesById names;
+  for (const picojson::value& one : std::get<picojson::array>(items))
+    names.emplace(text_of(one, "id"), text_of(one, member));
+  return names;
+}
+
+std::string comma_list(const picojson::array& texts) {
+  std::string list;
+  for (const picojson::value& text : texts) list += (list.empty() ? "" : ", ") + text.to_str();
+  return list.empty() ? "-" : list;
+}
+
+}  // namespace patronus::ctl

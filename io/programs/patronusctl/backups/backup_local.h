@@ -1,0 +1,36 @@
+// The verbs of patronusctl backup that don't ask the cluster: run, verify --db, restore; also render
+// litestream.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/parser_fwd.h"
+#include "io/services/backups/offsite/target.h"
+
+namespace patronus::ctl {
+
+// Options for all of these verbs, from flags or PATRONUS_X.
+struct LocalBackup {
+  std::string targets;
+  std::string database;  // empty: dashboard.db, where a node keeps it by default
+  std::string data_directory = "/data/raft";
+  std::string litestream = "litestream";
+};
+void add_targets_option(CLI::App* verb, LocalBackup& given);
+void add_database_option(CLI::App* verb, LocalBackup& given);
+void add_data_directory_option(CLI::App* verb, LocalBackup& given);
+void add_litestream_option(CLI::App* verb, LocalBackup& given);
+
+// The given path, or the node's default.
+[[nodiscard]] std::string database_of(const LocalBackup& given);
+
+// Returns the targets; nullopt after it has printed an error.
+[[nodiscard]] std::optional<std::vector<backup::Target>> read_targets(const LocalBackup& given);
+
+// Verifies the copies of this machine's database now. Returns the exit code.
+[[nodiscard]] int verify_here(Format format, const LocalBackup& given);
+
+}  // namespace patronus::ctl

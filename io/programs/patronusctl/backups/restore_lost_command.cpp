@@ -1,0 +1,263 @@
+// patronusctl backup restore: restores a lost cluster from its off-site copies.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+
+#include "io/base/json/writer.h"
+#include "io/base/random_word.h"
+#include "io/base/time_text.h"
+#include "io/programs/patronusctl/backups/backup_local.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/services/backups/offsite/claim.h"
+#include "io/services/backups/offsite/find_member.h"
+#include "io/services/backups/offsite/restore_lost.h"
+#include "io/storage/bootstrap_note.h"
+#include "io/storage/rebuild.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct RestoreLostGiven : LocalBackup {
+  std::string from;
+  std::string cluster;
+  std::string at = "latest";
+  std::vector<std::string> nodes;
+  std::string founder;
+  // The others are for a node's own restore; patronusd sets them.
+  bool once = false;
+  std::vector<std::string> peers;
+  std::string peer_certificate;
+  std::string peer_key;
+  std::string peer_authority;
+};
+
+int usage(const std::string& fault) {
+  print_error(fault);
+  return kUsage;
+}
+int failed(const std::string& fault) {
+  print_error(fault);
+  return kError;
+}
+
+void print_restored(Format format, const backup::RestoredLost& restored, const ClusterId& cluster,
+                    const std::string& directory) {
+  const SnapshotSummary& summary = restored.summary;
+  if (format == Format::kJson) {
+    std::string text;
+    json::Writer out(text);
+    out.begin_object().field("lost_cluster_id", restored.lost.hex()).field("cluster_id", cluster.hex());
+    out.field("node", restored.node).field("revision", restored.index.value);
+    out.field("at", rfc3339(restored.wall_ms)).key("state_revision");
+    if (restored.state)
+      out.value(restored.state->value);
+    else
+      out.null();
+    out.field("users", uint64_t{summary.users}).field("sites", uint64_t{summary.sites});
+    out.field("policies", uint64_t{summary.policies}).field("keys", uint64_t{summary.keys}).finish();
+    print_line(text);
+    return;
+  }
+  print_rows({{"cluster", restored.lost.hex() + ", which is lost"},
+              {"database", "of node " + restored.node + ", revision " + std::to_string(restored.index.value) +
+                               ", of " + rfc3339(restored.wall_ms)},
+              {"keys", restored.state ? std::to_string(summary.keys) + ", as of revision " +
+                                            std::to_string(restored.state->value)
+                                      : "none: there is no copy of the state"},
+              {"users", std::to_string(summary.users)},
+              {"sites", std::to_string(summary.sites)},
+              {"policies", std::to_string(summary.policies)}});
+  print_line("start patronusd with PATRONUS_DATA_DIR=" + directory + ": it founds cluster " + cluster.hex() +
+             " alone; start the other nodes with empty data directories, and they join");
+  print_line("nobody is logged in there; users and their passwords are as they were");
+}
+
+// The nodes to ask whether their cluster still runs. Returns the error, or nullopt.
+std::optional<std::string> read_others(const RestoreLostGiven& given, backup::MemberSearch& others) {
+  others.self = given.founder;
+  others.addresses = given.peers;
+  if (given.peer_certificate.empty()) return std::nullopt;
+  std::variant<tls::Credentials, std::string> read =
+      tls::read_credentials({{"--peer-cert", given.peer_certificate},
+                             {"--peer-key", given.peer_key},
+                             {"--peer-ca", given.peer_authority},
+                             given.founder});
+  if (auto* fault = std::get_if<std::string>(&read)) return std::move(*fault);
+  auto context = tls::Context::make(tls::Role::kPeer, std::get<tls::Credentials>(read));
+  if (auto* fault = std::get_if<std::string>(&context)) return std::move(*fault);
+  others.tls = std::move(std::get<std::shared_ptr<const tls::Context>>(context));
+  return std::nullopt;
+}
+
+std::string not_lost(const backup::FoundMember& member) {
+  return "nothing is restored, since cluster " + member.cluster.hex() + " is not lost: node " + member.node +
+         " at " + member.address + " belongs to it";
+}
+
+std::string unclear(const std::string& doubt) {
+  return doubt +
+         ", so its cluster may still run, and nothing is restored. If it is lost, stop it, remove it from "
+         "PATRONUS_PEERS, or use patronusctl backup restore";
+}
+
+// Makes the node begin empty and join that cluster, and no other.
+std::optional<std::string> wait_for_cluster(const std::string& directory, const ClusterId& cluster) {
+  if (auto fault = drop_interrupted_restore(directory)) return fault;
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  return write_rebuild_note(directory, RebuildNote{cluster});
+}
+
+// If nodes of several clusters run, the one that was restored is the right one.
+const backup::FoundMember* living(const std::vector<backup::FoundMember>& members,
+                                  const std::optional<backup::Claim>& claim) {
+  const auto restored = std::find_if(members.begin(), members.end(), [&](const backup::FoundMember& member) {
+    return claim && member.cluster == claim->cluster;
+  });
+  if (restored != members.end()) return &*restored;
+  return members.empty() ? nullptr : &members.front();
+}
+
+// For a restore at a node's start. Nullopt if this node must restore; else the exit code. If the restore was
+// done before, or a cluster still runs, the node joins that cluster instead of bootstrapping a second one. If
+// this node was interrupted before the end, it makes the same cluster as then: `cluster` is set to that.
+std::optional<int> join_instead(const RestoreLostGiven& given, const ClusterId& lost,
+                                backup::Objects& objects, const backup::MemberSearch& others,
+                                const std::string& scratch, ClusterId& cluster) {
+  std::variant<std::optional<backup::Claim>, std::string> read =
+      backup::read_claim(objects, lost, given.at, scratch);
+  if (const auto* fault = std::get_if<std::string>(&read)) return failed(*fault);
+  const auto& claim = std::get<std::optional<backup::Claim>>(read);
+  const backup::FoundMembers found = backup::find_members(others);
+  const backup::FoundMember* member = living(found.members, claim);
+  const bool was_interrupted = claim && was_restoring(given.data_directory, claim->cluster);
+  if (claim && !was_interrupted && (member == nullptr || member->cluster == claim->cluster)) {
+    if (auto fault = wait_for_cluster(given.data_directory, claim->cluster)) return failed(*fault);
+    print_warning("this was restored before, by node " + claim->node + " as cluster " + claim->cluster.hex() +
+                  "; this node begins empty and joins that one. If that cluster is lost too, delete " +
+                  backup::claim_path(lost, given.at) +
+                  " at the target and this data directory, and start the node again");
+    return kOk;
+  }
+  if (was_interrupted) cluster = claim->cluster;
+  if (member == nullptr)
+    return found.doubt.empty() ? std::nullopt : std::optional(failed(unclear(found.doubt)));
+  // The claimed cluster was never bootstrapped. With the claim, a later restore would wait for it.
+  if (was_interrupted) {
+    if (auto fault = backup::remove_claim(objects, lost, given.at)) return failed(*fault);
+  }
+  if (auto fault = wait_for_cluster(given.data_directory, member->cluster)) return failed(*fault);
+  print_warning(
+      not_lost(*member) +
+      "; this node begins empty and joins that cluster. To restore in spite of it, stop all its nodes, "
+      "delete this data directory, and start this node again");
+  return kOk;
+}
+
+int restore_lost(Format format, const RestoreLostGiven& given) {
+  backup::RestoreLost wanted;
+  std::variant<backup::Source, std::string> source = backup::parse_source(given.from);
+  if (const auto* fault = std::get_if<std::string>(&source)) return usage("--from: " + *fault);
+  wanted.source = std::get<backup::Source>(source);
+  if (!given.cluster.empty()) {
+    wanted.source.cluster = backup::parse_cluster_id(given.cluster);
+    if (!wanted.source.cluster)
+      return usage("--cluster " + given.cluster + " is no cluster's id: 32 hexadecimal digits");
+  }
+  if (given.at != "latest") {
+    wanted.at_ms = parse_time(given.at);
+    if (!wanted.at_ms)
+      return usage("--at " + given.at + " is no time; use latest, or RFC 3339 such as 2026-03-01T12:00:00Z");
+  }
+  for (const std::string& node : given.nodes) {
+    if (!is_node_id(node)) return usage("--node " + node + " is no node's id");
+  }
+  if (!given.founder.empty() && !is_node_id(given.founder))
+    return usage("--node-id " + given.founder + " is no node's id");
+  // A node's own restore may be interrupted and repeated; what is left of it must not add up.
+  const Scratch scratch = given.once ? Scratch::beside(given.data_directory, "restore") : Scratch();
+  if (scratch.path().empty()) return failed(scratch.fault());
+  wanted.nodes = given.nodes;
+  wanted.directory = given.data_directory;
+  wanted.founder = given.founder;
+  wanted.scratch = scratch.path();
+  wanted.litestream = given.litestream;
+  // A node repeats its restore at the next start. Nobody would notice that it used an older copy.
+  wanted.needs_all = given.once;
+  wanted.incarnation = Incarnation{random_word()};
+  wanted.cluster = ClusterId{{random_word(), random_word()}};
+  wanted.say = [](const std::string& line) { print_warning(line); };
+  const std::unique_ptr<backup::Objects> objects = backup::open_objects(wanted.source.target);
+  bool has_claimed = false;
+  backup::MemberSearch others;
+  if (given.once) {
+    if (!objects || !wanted.source.cluster)
+      return failed(
+          "a node restores by itself from file, S3 and Azure targets, named with the cluster: "
+          "<target>/<cluster id>; use patronusctl backup restore");
+    if (const auto fault = read_others(given, others)) return failed(*fault);
+    if (const std::optional<int> code =
+            join_instead(given, *wanted.source.cluster, *objects, others, scratch.path(), wanted.cluster))
+      return *code;
+    // Not earlier: what is interrupted before that, which takes longest, is done again at the next start.
+    wanted.before_writing = [&]() -> std::optional<std::string> {
+      // After a power failure, nodes with intact disks may have started meanwhile.
+      const backup::FoundMembers found = backup::find_members(others);
+      if (!found.members.empty())
+        return not_lost(found.members.front()) + "; this node joins it at its next start";
+      if (!found.doubt.empty()) return unclear(found.doubt);
+      has_claimed = true;
+      return backup::write_claim(*objects, *wanted.source.cluster, given.at, {wanted.cluster, given.founder},
+                                 scratch.path());
+    };
+  }
+  const std::variant<backup::RestoredLost, std::string> restored = backup::restore_lost(wanted);
+  if (const auto* fault = std::get_if<std::string>(&restored)) {
+    if (has_claimed) (void)backup::remove_claim(*objects, *wanted.source.cluster, given.at);
+    return failed(*fault);
+  }
+  if (const auto fault = give_with_parent(given.data_directory)) return failed(*fault);
+  print_restored(format, std::get<backup::RestoredLost>(restored), wanted.cluster, given.data_directory);
+  return kOk;
+}
+
+}  // namespace
+
+void add_restore_lost_command(CLI::App* backup, const Format& format, std::function<int()>& run) {
+  auto given = std::make_shared<RestoreLostGiven>();
+  CLI::App* verb = backup->add_subcommand("restore",
+                                          "When all nodes are lost: finds the furthest copy at a target, and "
+                                          "makes an empty data directory the first node of "
+                                          "a new cluster that has what it has. Needs Litestream.");
+  verb->add_option("--from", given->from, "the target, or <target>/<cluster id>")->required();
+  verb->add_option("--cluster", given->cluster,
+                   "the lost cluster's id; needed where several have backups there");
+  verb->add_option("--at", given->at, "as of this time: RFC 3339, such as 2026-03-01T12:00:00Z; or latest")
+      ->capture_default_str();
+  verb->add_option("--node", given->nodes, "only this node's copy; may be repeated. Needed with GCS")
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  add_data_directory_option(verb, *given);
+  verb->add_option("--node-id", given->founder,
+                   "the id of the node whose data directory it is [PATRONUS_NODE_ID]")
+      ->envname("PATRONUS_NODE_ID");
+  add_litestream_option(verb, *given);
+  // patronusd uses this flag for PATRONUS_RESTORE.
+  verb->add_flag("--once", given->once, "not if it was done before: then the node joins what came of it")
+      ->group("");
+  verb->add_option("--peer", given->peers, "with --once: not if the node at this address is in a cluster")
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->group("");
+  verb->add_option("--peer-cert", given->peer_certificate, "as PATRONUS_PEER_CERT")->group("");
+  verb->add_option("--peer-key", given->peer_key, "as PATRONUS_PEER_KEY")->group("");
+  verb->add_option("--peer-ca", given->peer_authority, "as PATRONUS_PEER_CA")->group("");
+  verb->callback([&format, &run, given] { run = [&format, given] { return restore_lost(format, *given); }; });
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,76 @@
+// Manages the directory of a cluster's certificate authority, and issues certificates from it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/output.h"
+
+namespace patronus::ctl {
+
+// The validity of a new certificate.
+struct Lifetime {
+  int64_t days = 0;
+  // RFC 3339. Empty: an hour ago, for clocks that are behind.
+  std::string not_before;
+  std::string not_after;  // RFC 3339; empty: `days` from now
+};
+
+struct InitOptions {
+  std::string directory;
+  std::string name;      // name of the authority; empty: a generated one
+  std::string list_url;  // default for certificates issued later; empty: see list_url.h
+  Lifetime lifetime;
+};
+
+struct IssueOptions {
+  std::string directory;
+  std::string out;   // empty: the authority's directory
+  std::string node;  // set this for a node's certificate: its id, or kAnyReplica
+  std::string host;  // or this for another server, such as a load balancer
+  std::vector<std::string> names;
+  std::string list_url;  // empty: see list_url.h
+  Lifetime lifetime;
+};
+
+struct ProvisionOptions {
+  std::string directory;
+  // For the files that nodes and load balancers need, which are all but the authority's keys. Empty:
+  // `directory`.
+  std::string out;
+  std::vector<std::string> nodes;
+  std::vector<std::string> hosts;
+  std::vector<std::string> names;  // additional names in every certificate
+  std::vector<std::string>
+      replica_names;  // with any, there is a certificate for replicas, which has these too
+};
+
+inline constexpr int64_t kAuthorityDays = 3650;
+inline constexpr int64_t kLeafDays = 365;
+
+// Paths with descriptions.
+using MadeFiles = std::vector<std::pair<std::string, std::string>>;
+struct AuthorityFault {
+  std::string text;
+  int code = 0;  // exit code
+};
+// Creates a new authority. Never overwrites existing files.
+[[nodiscard]] std::variant<MadeFiles, AuthorityFault> make_authority_directory(const InitOptions& options);
+
+// These functions print the result or an error, and return the exit code.
+[[nodiscard]] int init_authority(const InitOptions& options, Format format);
+[[nodiscard]] int issue_certificate(const IssueOptions& options, Format format);
+// Issues a certificate again with a new key. It has the names of the old one and those in `options`.
+[[nodiscard]] int renew_certificate(IssueOptions options, Format format);
+// Creates everything that is missing for a cluster and replaces certificates that expire soon. Does nothing
+// if all is there, so scripts can call it at every start.
+[[nodiscard]] int provision(const ProvisionOptions& options, Format format);
+// Returns kDegraded if a certificate has expired or expires soon.
+[[nodiscard]] int show_certificates(const std::vector<std::string>& paths, Format format);
+
+}  // namespace patronus::ctl

@@ -1,0 +1,142 @@
+// Finds out which endpoints answer and which have a leader.
+#include <algorithm>
+#include <numeric>
+
+#include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/protocols/auth/openssl_crypto.h"
+#include "io/protocols/auth/recovery_token.h"
+
+namespace patronus::ctl {
+namespace {
+
+// The value of a status response. During a network partition some nodes have a leader and others don't; the
+// former are right.
+constexpr int kHasLeader = 8;
+constexpr int kInFull = 4;
+constexpr int kHasCluster = 2;
+constexpr int kAnswers = 1;
+
+int worth(const HttpReply& reply) {
+  if (reply.status != 200) return 0;
+  const picojson::value status = json_of(reply);
+  return kAnswers + (is_true(status, "healthy") ? kHasLeader : 0) + (status.contains("nodes") ? kInFull : 0) +
+         (text_of(status, "cluster_id") != "-" ? kHasCluster : 0);
+}
+
+bool is_public(const HttpReply& reply) { return reply.status == 200 && !json_of(reply).contains("nodes"); }
+
+}  // namespace
+
+Question Cluster::diagnostic(const std::string& path) const {
+  Question question = get(path);
+  question.with_token = false;
+  if (!proof_.empty()) {
+    question.headers.push_back("Authorization: " + proof_);
+  } else if (!token_.empty() && !is_expired()) {
+    question.headers.push_back("Authorization: Bearer " + token_);
+  }
+  return question;
+}
+
+// Asks with the user's token, and again without it where that is refused or can't be checked.
+std::vector<HttpReply> Cluster::ask_for_status(const std::vector<std::string>& endpoints) {
+  Question question = diagnostic("/api/v1/cluster/status");
+  const bool has_credentials = !question.headers.empty();
+  const int enough = kAnswers + kHasLeader + (has_credentials ? kInFull : 0);
+  const auto ask = [&](const std::vector<std::string>& some) {
+    std::vector<HttpRequest> requests;
+    for (const std::string& endpoint : some) requests.push_back(request_to(endpoint, question));
+    return http_->ask_all(requests, [&](const HttpReply& reply) { return worth(reply) >= enough; });
+  };
+  std::vector<HttpReply> replies = ask(endpoints);
+  if (!has_credentials) return replies;
+  std::vector<size_t> refused;
+  std::vector<std::string> again;
+  for (size_t i = 0; i < replies.size(); ++i) {
+    if (replies[i].status == 0 || replies[i].status == 200) continue;
+    is_refused_ = is_refused_ || replies[i].status == 401;
+    refused.push_back(i);
+    again.push_back(endpoints[i]);
+  }
+  question.headers.clear();
+  std::vector<HttpReply> public_replies = ask(again);
+  for (size_t i = 0; i < refused.size(); ++i) replies[refused[i]] = std::move(public_replies[i]);
+  return replies;
+}
+
+Cluster::Outlook Cluster::look_around() {
+  std::vector<std::string> endpoints = endpoints_;
+  std::vector<HttpReply> replies = ask_for_status(endpoints);
+  const auto has_leader = [](const HttpReply& reply) { return worth(reply) >= kHasLeader; };
+  if (std::none_of(replies.begin(), replies.end(), has_leader)) {
+    // The endpoints may be cut off from the others, so ask the other members too.
+    const std::string scheme = endpoints_.front().substr(0, endpoints_.front().find("://") + 3);
+    std::vector<std::string> more;
+    for (const HttpReply& reply : replies) {
+      const picojson::value status = json_of(reply);
+      for (const picojson::value& node : array_of(status, "nodes")) {
+        std::string endpoint = scheme + text_of(node, "address");
+        if (text_of(node, "role") == "replica") continue;
+        if (endpoint_fault(endpoint)) continue;  // for example, plain HTTP would expose the token
+        const auto has = [&](const auto& list) {
+          return std::find(list.begin(), list.end(), endpoint) != list.end();
+        };
+        if (!has(endpoints) && !has(more) && !endpoint.ends_with("-")) more.push_back(endpoint);
+      }
+    }
+    std::vector<HttpReply> others = ask_for_status(more);
+    std::move(others.begin(), others.end(), std::back_inserter(replies));
+    endpoints.insert(endpoints.end(), more.begin(), more.end());
+  }
+  std::vector<size_t> order(endpoints.size());
+  std::iota(order.begin(), order.end(), size_t{0});
+  std::vector<int> worths;
+  for (const HttpReply& reply : replies) worths.push_back(worth(reply));
+  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return worths[a] > worths[b]; });
+  Outlook outlook;
+  for (const size_t i : order) outlook.endpoints.push_back(endpoints[i]);
+  outlook.has_leader = worths[order.front()] >= kHasLeader;
+  outlook.status = replies[order.front()];
+  if (outlook.status.status == 0) {
+    outlook.status.error.clear();
+    for (const size_t i : order) {
+      outlook.status.error +=
+          (outlook.status.error.empty() ? "" : "; ") + endpoints[i] + " does not answer: " + replies[i].error;
+    }
+  }
+  return outlook;
+}
+
+HttpReply Cluster::ask_status() {
+  const auto look_with = [this](std::string proof) {
+    is_refused_ = false;
+    proof_ = std::move(proof);
+    outlook_ = look_around();
+  };
+  const auto session_proof = [this] { return "Session " + session_->refresh_token; };
+  look_with(is_expired() ? session_proof() : "");
+  // The nodes may take a token for expired that this machine doesn't.
+  const bool needs_renewal = !token_is_given_ && session_ && (is_expired() || is_refused_);
+  if (needs_renewal && outlook_->has_leader) {
+    const std::optional<HttpReply> failed = renew_session();
+    is_refused_ = failed && failed->status == 401;
+    if (!failed) look_with("");
+  } else if (needs_renewal && proof_.empty()) {
+    look_with(session_proof());
+  }
+  // A script must notice that its token is refused, unless nobody can get another one.
+  const bool keeps_refusal = token_is_given_ && outlook_->has_leader;
+  if (is_public(outlook_->status) && !cluster_secret_.empty() && !keeps_refusal) {
+    auth::OpensslCrypto crypto(cluster_secret_);
+    look_with("Recovery " + auth::recovery_token(text_of(json_of(outlook_->status), "cluster_id"), crypto));
+  }
+  return outlook_->status;
+}
+
+HttpReply Cluster::ask_diagnostic(const std::string& path) {
+  HttpReply status = ask_status();
+  return status.status == 0 ? std::move(status) : ask_in_turn(diagnostic(path));
+}
+
+}  // namespace patronus::ctl

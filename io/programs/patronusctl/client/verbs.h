@@ -1,0 +1,59 @@
+// Functions that all verbs with cluster requests use.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "io/programs/patronusctl/base/parser_fwd.h"
+#include "io/programs/patronusctl/client/cluster.h"
+
+namespace patronus::ctl {
+
+// Makes the verb run `act` with the cluster of this connection.
+void let_do(CLI::App* verb, const Connection& connection, std::function<int()>& run,
+            std::function<int(Cluster&)> act);
+
+// The same for a verb that must work in an outage: it also takes the cluster secret instead of a login.
+void let_diagnose(CLI::App* verb, const Connection& connection, std::function<int()>& run,
+                  std::function<int(Cluster&)> act);
+// What somebody can do who isn't logged in.
+[[nodiscard]] std::string how_to_see_more(bool has_leader);
+// Like explain(), but it sends nobody to a login that can't work.
+[[nodiscard]] int explain_diagnostic(Cluster& cluster, const HttpReply& reply);
+
+[[nodiscard]] Question get(std::string path);
+
+// Lets the write be repeated on another node after a lost response: it is applied once.
+void apply_once(Question& question);
+
+// Prints who leads, how many nodes take part and how many more may fail. For people, before and after a
+// destructive verb.
+void print_stake(Cluster& cluster, const char* when);
+
+// Asks the person at the terminal to confirm a step that can't be undone, such as "remove node a". Returns
+// true without asking if there is --yes, and with a warning if nobody is there.
+[[nodiscard]] bool may_go_on(const Cluster& cluster, const std::string& step);
+// Asks for "yes" at the terminal.
+[[nodiscard]] bool person_agrees(const std::string& step);
+
+// Prints that a write was done whose response has no content: a sentence, or an object with this field, which
+// is true.
+void print_done(const Cluster& cluster, std::string_view field, std::string_view sentence);
+// Prints what a dry run would do: "would " and the step, or an object with the field `would`.
+void print_plan(const Cluster& cluster, std::string_view step);
+
+// Waits up to ten seconds until the status shows the change, since nodes learn about it a moment later. Call
+// it before you print the status after a destructive verb.
+void await_status(Cluster& cluster, const std::function<bool(const picojson::value&)>& shows_it);
+
+// Prints all items of a paged list as a table, with a row for each. `path` must not have a cursor. Returns an
+// exit code. After kCtlPagesMax pages it prints an error and stops; after `items_max` items it just stops.
+[[nodiscard]] int list_pages(Cluster& cluster, const std::string& path, const std::vector<std::string>& names,
+                             const std::function<std::vector<std::string>(const picojson::value&)>& row_of,
+                             size_t items_max = SIZE_MAX);
+
+}  // namespace patronus::ctl

@@ -1,0 +1,288 @@
+// patronusctl balancer: makes HAProxy on this machine the load balancer of a cluster, and keeps its
+// certificate and what it knows of the cluster up to date.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <cerrno>
+#include <memory>
+#include <sstream>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "io/base/json/writer.h"
+#include "io/base/limits.h"
+#include "io/base/time_text.h"
+#include "io/base/values/duration.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/cluster/join.h"
+#include "io/programs/patronusctl/cluster/surroundings.h"
+#include "io/protocols/auth/join_token.h"
+#include "io/protocols/tls/certificate.h"
+#include "io/protocols/tls/issue.h"
+#include "io/protocols/tls/revocation.h"
+#include "io/protocols/tls/signing_request.h"
+#include "io/services/backups/offsite/child.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr const char* kHaproxy = "/etc/haproxy";
+constexpr const char* kDirectory = "/etc/haproxy/certs";
+constexpr const char* kCertificate = "/etc/haproxy/certs/dashboard.pem";  // with its key
+constexpr const char* kAuthorities = "/etc/haproxy/certs/ca.crt";
+constexpr const char* kRevocations = "/etc/haproxy/certs/ca.crl";
+// Stays until HAProxy has read the files; it ignores this one.
+constexpr const char* kReloadDue = "/etc/haproxy/certs/.reload";
+constexpr const char* kNodes = "/etc/haproxy/patronus.cfg";
+constexpr const char* kDefaults = "/etc/default/haproxy";
+// Debian's service gives up after five failed starts within ten seconds, for example if the address that
+// HAProxy listens on comes late when the machine boots.
+constexpr const char* kUnitDirectory = "/etc/systemd/system/haproxy.service.d";
+constexpr const char* kUnit = "/etc/systemd/system/haproxy.service.d/patronus.conf";
+constexpr const char* kUnitText = "[Unit]\nStartLimitIntervalSec=0\n\n[Service]\nRestartSec=1\n";
+constexpr const char* kSystemd = "/run/systemd/system";            // exists if the machine runs systemd
+constexpr Duration kSystemctlPatience = std::chrono::seconds(90);  // as systemd waits
+constexpr int64_t kBalancerRenewDays = 120;                        // as for nodes
+
+struct BalancerGiven {
+  std::string host;
+  std::vector<std::string> names;
+  std::string token;
+};
+
+struct Content {
+  std::string path;
+  std::string text;
+  mode_t mode = kPublic;
+  std::string about;
+};
+
+std::shared_ptr<const tls::RevocationLists> lists_in(const std::string& pem, const std::string& authorities) {
+  std::variant<std::vector<tls::Crl>, std::string> lists = tls::parse_lists(pem);
+  const std::variant<std::vector<tls::Certificate>, std::string> signers =
+      tls::parse_certificates(authorities);
+  if (lists.index() != 0 || signers.index() != 0) return nullptr;
+  auto made = tls::RevocationLists::make(std::get<0>(std::move(lists)), std::get<0>(signers));
+  return made.index() == 0 ? std::get<0>(made) : nullptr;
+}
+
+// The lists for HAProxy: the present ones, unless those that a node sent are as new. That node may have
+// missed the latest list, and what was revoked must stay so.
+std::string newest_revocations(const picojson::value& answer) {
+  const std::string authorities = text_of(answer, "authorities");
+  std::string received = text_of(answer, "revocations");
+  std::string present = is_there(kRevocations) ? read_small_file(kRevocations).content : "";
+  const auto before = lists_in(present, authorities);
+  const auto after = lists_in(received, authorities);
+  const bool is_older = before != nullptr && (after == nullptr || !after->older_than(*before).empty());
+  return is_older ? present : received;
+}
+
+// What the cluster sent. The certificate comes last, so that an interrupted renewal is repeated.
+std::vector<Content> contents_of(const picojson::value& answer, const std::string& key,
+                                 bool with_certificate) {
+  const NodeAddresses nodes = members_in(answer);
+  std::vector<Content> all{
+      {kAuthorities, text_of(answer, "authorities"), kPublic, "authority of the nodes' certificates"},
+      {kRevocations, newest_revocations(answer), kPublic, "revoked certificates"},
+      {kNodes, haproxy_nodes(nodes), kPublic, std::to_string(nodes.size()) + " nodes"}};
+  if (with_certificate) {
+    all.push_back({kCertificate, text_of(answer, "certificate") + key, kPrivate,
+                   "certificate for clients, until " + text_of(answer, "not_after")});
+  }
+  return all;
+}
+
+// Writes what differs, and adds it to `written`. Returns the error, or nullopt.
+std::optional<std::string> write_changed(const std::vector<Content>& all,
+                                         std::vector<std::pair<std::string, std::string>>& written) {
+  for (const Content& one : all) {
+    if (is_there(one.path) && read_small_file(one.path).content == one.text) continue;
+    if (auto failed = write_file(kReloadDue, "", kPublic, IfThere::kReplace)) return failed;
+    if (auto failed = write_file(one.path, one.text, one.mode, IfThere::kReplace)) return failed;
+    written.emplace_back(one.path, one.about);
+  }
+  return std::nullopt;
+}
+
+// Returns the error, or nullopt.
+std::optional<std::string> systemctl(const backup::Command& arguments) {
+  backup::Command command{"systemctl"};
+  command.insert(command.end(), arguments.begin(), arguments.end());
+  const std::variant<backup::Ended, std::string> ended = backup::run_child(command, kSystemctlPatience);
+  if (const auto* failed = std::get_if<std::string>(&ended)) return *failed;
+  const auto& done = std::get<backup::Ended>(ended);
+  return done.code == 0 ? std::nullopt : std::optional(done.output);
+}
+
+int set_up(const BalancerGiven& given, Duration timeout, Format format) {
+  for (const std::string& name : given.names) {
+    if (!tls::is_alternative_name(name))
+      return fail("--name '" + name + "' is neither a host name nor an IP address", kUsage);
+  }
+  if (!tls::is_alternative_name(given.host))
+    return fail("--host '" + given.host + "' is neither a host name nor an IP address", kUsage);
+  const auto token = auth::parse_join_token(given.token);
+  if (const auto* why = std::get_if<std::string>(&token))
+    return fail("what was given with --join " + *why, kUsage);
+  if (!is_there(kHaproxy)) return fail("HAProxy is not installed here; run apt-get install haproxy");
+  const auto made = tls::make_signing_request();
+  if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no key: " + *why);
+  const auto& own = std::get<tls::KeyAndRequest>(made);
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("balancer", given.host).begin_array("names");
+  for (const std::string& name : given.names) out.value(name);
+  out.end().field("certificate_request", own.request).finish();
+  const auto reply = send_join(std::get<auth::JoinToken>(token), body, timeout);
+  if (const auto* fault = std::get_if<JoinFault>(&reply)) return fail(fault->text, fault->code);
+  const picojson::value answer = json_of(std::get<HttpReply>(reply));
+  if (text_of(answer, "revocations").empty()) {
+    return fail(
+        "the nodes have no list of revoked certificates, which HAProxy needs; make one with patronusctl "
+        "tls crl and name it in PATRONUS_TLS_CRL");
+  }
+  std::vector<Content> all = contents_of(answer, own.key, true);
+  const ReadFile defaults = is_there(kDefaults) ? read_small_file(kDefaults) : ReadFile{};
+  if (!defaults.error.empty()) return fail(defaults.error);
+  all.push_back(
+      {kDefaults, with_our_configuration(defaults.content), kPublic, "settings of HAProxy's service"});
+  if (const auto failed = make_directory(kDirectory)) return fail(*failed);
+  const bool has_systemd = is_there(kSystemd);
+  if (has_systemd) {
+    if (const auto failed = make_directory(kUnitDirectory, 0755)) return fail(*failed);
+    all.push_back({kUnit, kUnitText, kPublic, "makes systemd start HAProxy until it succeeds"});
+  }
+  std::vector<std::pair<std::string, std::string>> written;
+  if (const auto failed = write_changed(all, written)) return fail(*failed);
+  if (has_systemd) {
+    if (const auto failed = systemctl({"daemon-reload"}))
+      return fail("systemd doesn't read '" + std::string(kUnit) + "': " + *failed);
+  }
+  report(written, format);
+  if (format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
+  return kOk;
+}
+
+// Asks the nodes that HAProxy knows, one after the other.
+HttpReply ask_nodes(const std::string& body, Duration timeout) {
+  HttpReply last;
+  last.error = std::string(kNodes) + " names no node; run patronusctl balancer setup";
+  HttpClient client(kAuthorities, timeout);
+  for (const std::string& address : addresses_in(read_small_file(kNodes).content)) {
+    HttpRequest request;
+    request.method = "POST";
+    request.url = "https://" + address + "/api/v1/cluster/join";
+    request.headers = {"Content-Type: application/json"};
+    request.body = body;
+    request.has_body = true;
+    last = client.ask(request);
+    if (last.status == 0) last.error = address + " does not answer: " + last.error;
+    if (last.status != 0 && last.status < 500) return last;
+  }
+  return last;
+}
+
+// HAProxy reads its files again, without losing a request. If that fails, the next renewal tries it again.
+int reload_haproxy() {
+  flush_output();
+  if (const auto failed = systemctl({"reload", "haproxy"})) return fail("HAProxy isn't reloaded: " + *failed);
+  ::unlink(kReloadDue);
+  return kOk;
+}
+
+int renew(bool always, Duration timeout, Format format) {
+  const ReadFile file = read_small_file(kCertificate);
+  if (!file.error.empty()) return fail(file.error + "; run patronusctl balancer setup first");
+  const auto certificates = tls::parse_certificates(file.content);
+  if (const auto* why = std::get_if<std::string>(&certificates))
+    return fail("'" + std::string(kCertificate) + "' " + *why);
+  const X509* present = std::get<std::vector<tls::Certificate>>(certificates).front().get();
+  const auto key = tls::parse_private_key_of(present, file.content);
+  if (const auto* why = std::get_if<std::string>(&key))
+    return fail("'" + std::string(kCertificate) + "' " + *why);
+  // With the same key, since the request's signature proves that this machine has it.
+  const auto made = tls::make_signing_request_for(std::get<tls::PrivateKey>(key).get());
+  if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no request: " + *why);
+  const auto& own = std::get<tls::KeyAndRequest>(made);
+  std::string body;
+  json::Writer out(body);
+  out.begin_object()
+      .field("certificate", tls::to_pem(present))
+      .field("certificate_request", own.request)
+      .finish();
+  const HttpReply reply = ask_nodes(body, timeout);
+  if (reply.status == 401) return fail(text_of(json_of(reply), "detail"), kNotAllowed);
+  if (reply.status != 200) return explain(reply);
+  const bool is_due = always || tls::not_after(present) - ctl::now() <= kBalancerRenewDays * kDay;
+  std::vector<std::pair<std::string, std::string>> written;
+  if (const auto failed = write_changed(contents_of(json_of(reply), own.key, is_due), written))
+    return fail(*failed);
+  if (written.empty() && !is_there(kReloadDue)) {
+    report(
+        {{kCertificate, "lasts until " + rfc3339_seconds(tls::not_after(present)) + "; nothing has changed"}},
+        format);
+    return kOk;
+  }
+  report(written, format);
+  return reload_haproxy();
+}
+
+}  // namespace
+
+std::string with_our_configuration(const std::string& defaults) {
+  std::string text;
+  std::istringstream lines(defaults);
+  for (std::string line; std::getline(lines, line);) {
+    const bool is_ours =
+        line.starts_with("CONFIG=") || line.starts_with("EXTRAOPTS=") || line.starts_with("FRONT_USER=");
+    if (!is_ours) text += line + "\n";
+  }
+  return text +
+         "CONFIG=/etc/haproxy/patronus.cfg\n"
+         "EXTRAOPTS=\"-S /run/haproxy-master.sock -f /usr/share/patronus/haproxy/haproxy.cfg\"\n"
+         "FRONT_USER=haproxy\n";
+}
+
+void add_balancer_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+  CLI::App* balancer =
+      app.add_subcommand("balancer", "HAProxy on this machine as the cluster's load balancer.");
+  balancer->require_subcommand(1);
+  const auto timeout = [&connection] {
+    return parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
+  };
+  auto given = std::make_shared<BalancerGiven>();
+  CLI::App* verb = balancer->add_subcommand("setup",
+                                            "Gets a certificate and the nodes' addresses from the cluster, "
+                                            "and writes HAProxy's configuration. Then "
+                                            "systemctl restart haproxy starts it.");
+  verb->add_option("--join", given->token, "a token that patronusctl node invite printed")->required();
+  verb->add_option("--host", given->host, "the name that clients use, such as dashboard.example.org")
+      ->required();
+  verb->add_option("--name", given->names, "another name or address that clients use; may be repeated")
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  verb->callback([given, timeout, &connection, &run] {
+    run = [given, timeout, &connection] { return set_up(*given, timeout(), connection.format); };
+  });
+
+  auto always = std::make_shared<bool>(false);
+  verb = balancer->add_subcommand("renew",
+                                  "Gets the present nodes and the list of revoked certificates from the "
+                                  "cluster, and another certificate if "
+                                  "this one ends within 120 days. Reloads HAProxy if something has changed. "
+                                  "A timer of the package does it "
+                                  "every day.");
+  verb->add_flag("--now", *always, "another certificate however long the present one lasts");
+  verb->callback([always, timeout, &connection, &run] {
+    run = [always, timeout, &connection] { return renew(*always, timeout(), connection.format); };
+  });
+}
+
+}  // namespace patronus::ctl

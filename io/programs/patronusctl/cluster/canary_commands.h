@@ -1,0 +1,11 @@
+// patronusctl node weight and upgrade check: tries a new program on one node, with few clients.
+#pragma once
+
+#include "io/programs/patronusctl/client/commands.h"
+
+namespace patronus::ctl {
+
+// The verbs `node` and `upgrade` must exist.
+void add_canary_commands(CLI::App& app, const Connection& connection, Run& run);
+
+}  // namespace patronus::ctl

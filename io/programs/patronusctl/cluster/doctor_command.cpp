@@ -1,0 +1,295 @@
+// patronusctl doctor: asks all nodes that it finds, and prints problems and remedies.
+#include "io/programs/patronusctl/certificates/cluster_secret.h"
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdlib>
+#include <ctime>
+#include <filesystem>
+#include <future>
+#include <map>
+#include <set>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "core/base/number_text.h"
+#include "io/base/json/writer.h"
+#include "io/base/percent.h"
+#include "io/contract/findings/findings.h"
+#include "io/contract/findings/quotas.h"
+#include "io/contract/findings/zones.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/client/verbs.h"
+
+namespace patronus::ctl {
+namespace {
+
+using findings::Examined;
+using findings::Finding;
+using findings::Severity;
+
+// The values of a metric in a node's metrics, with any labels.
+std::vector<double> values_of(const std::string& metrics, const std::string& name) {
+  std::vector<double> values;
+  const std::string line = "\n" + name;
+  for (size_t at = metrics.find(line); at != std::string::npos; at = metrics.find(line, at + 1)) {
+    const size_t end = metrics.find('\n', at + 1);
+    const size_t value = metrics.rfind(' ', end);
+    const char after = metrics[at + line.size()];
+    if (end == std::string::npos || (after != ' ' && after != '{')) continue;
+    values.push_back(std::strtod(metrics.c_str() + value, nullptr));
+  }
+  return values;
+}
+
+void add_figures(const std::string& metrics, Examined& one) {
+  const int64_t now = std::time(nullptr);
+  one.certificate_days =
+      findings::days_until_first(values_of(metrics, "patronus_cert_not_after_timestamp_seconds"), now);
+  one.revocations_days =
+      findings::days_until_first(values_of(metrics, "patronus_crl_next_update_timestamp_seconds"), now);
+  const std::vector<double> free = values_of(metrics, "patronus_disk_free_bytes");
+  const std::vector<double> size = values_of(metrics, "patronus_disk_size_bytes");
+  if (!free.empty() && !size.empty()) one.disk = findings::DiskRoom{free.front(), size.front()};
+}
+
+// Asks a single endpoint, with the credentials that `cluster` has found.
+Examined examine(const std::string& endpoint, const Connection& connection, const Cluster& cluster) {
+  Examined one;
+  one.place = endpoint;
+  Cluster there(connection);
+  const std::string address = endpoint.substr(endpoint.find("://") + 3);
+  const auto ask = [&](const std::string& path) { return there.ask_node(address, cluster.diagnostic(path)); };
+  HttpReply status = ask("/api/v1/cluster/status");
+  // If the token is refused or can't be checked, get the public status.
+  if (status.status != 0 && status.status != 200) {
+    Question question = get("/api/v1/cluster/status");
+    question.with_token = false;
+    status = there.ask_node(address, question);
+  }
+  one.node = std::string(status.header("x-patronus-node"));
+  if (status.status == 0 || one.node.empty()) {
+    one.node.clear();
+    one.error = status.status == 0 ? status.error : "what answers there is no node of this kind";
+    // The finding begins in the same way.
+    const std::string begin = endpoint + " does not answer: ";
+    if (one.error.starts_with(begin)) one.error.erase(0, begin.size());
+    one.certificate_expired = status.certificate_expired;
+    return one;
+  }
+  one.status = json_of(status);
+  one.ready = json_of(ask("/health/ready?verbose"));
+  add_figures(ask("/metrics").body, one);
+  const picojson::value own = json_of(ask("/api/v1/cluster/nodes/" + percent_encoded(one.node)));
+  if (own.contains("report") && own.get("report").is<picojson::object>()) {
+    one.report = own.get("report");
+    one.file_system = text_of(own.get("report"), "file_system");
+    one.memory = findings::memory_in(own.get("report"));
+  }
+  const picojson::value backup = json_of(ask("/api/v1/backup/status"));
+  if (backup.contains("reported_at")) one.has_backups = text_of(backup, "reported_at") != "-";
+  if (one.has_backups == true) {
+    for (const char* member : {"warning", "problem"})
+      if (text_of(backup, member) != "-") one.backup_problem = text_of(backup, member);
+  }
+  return one;
+}
+
+// Asks all at once, so that several silent nodes take no longer than one.
+std::vector<Examined> examine_at_once(const std::vector<std::string>& endpoints, const Connection& connection,
+                                      const Cluster& cluster) {
+  std::vector<std::future<Examined>> under_way;
+  for (const std::string& endpoint : endpoints) {
+    Connection alone = connection;
+    alone.endpoints = {endpoint};
+    under_way.push_back(std::async(
+        std::launch::async, [endpoint, alone, &cluster] { return examine(endpoint, alone, cluster); }));
+  }
+  std::vector<Examined> all;
+  for (std::future<Examined>& one : under_way) all.push_back(one.get());
+  return all;
+}
+
+// Asks the configured endpoints, and then the other nodes that these name.
+std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
+  (void)cluster.ask_status();  // finds credentials, and renews the session if necessary
+  Connection connection = given;
+  connection.ca = cluster.ca();
+  connection.token = cluster.token();
+  std::vector<Examined> all;
+  std::set<std::string> seen;
+  for (Examined& one : examine_at_once(cluster.endpoints(), connection, cluster)) {
+    if (one.node.empty() || seen.insert(one.node).second) all.push_back(std::move(one));
+  }
+  const std::string scheme =
+      cluster.endpoints().front().substr(0, cluster.endpoints().front().find("://") + 3);
+  std::map<std::string, std::string> members;  // ids by endpoint
+  for (const Examined& one : all) {
+    for (const picojson::value& node : array_of(one.status, "nodes")) {
+      const std::string address = text_of(node, "address");
+      if (address != "-" && !address.empty()) members.emplace(scheme + address, text_of(node, "id"));
+    }
+  }
+  std::vector<std::string> others;
+  for (const auto& [endpoint, id] : members) {
+    const bool was_asked =
+        std::any_of(all.begin(), all.end(), [&](const Examined& one) { return one.place == endpoint; });
+    if (!was_asked && !seen.contains(id)) others.push_back(endpoint);
+  }
+  for (Examined& one : examine_at_once(others, connection, cluster)) {
+    // Skip silent members here, since the leader's status reports them.
+    if (!one.node.empty() || one.certificate_expired) all.push_back(std::move(one));
+  }
+  for (Examined& one : all) {
+    const auto member = members.find(one.place);
+    if (member != members.end()) one.member = member->second;
+  }
+  return all;
+}
+
+// The first of the usual directories that has this file: the one of --ca, the one that the commands in the
+// documentation create, and those of patronusctl setup.
+std::string directory_with(const char* file, const std::string& ca) {
+  const char* home = std::getenv("HOME");
+  std::error_code ignored;
+  for (const std::filesystem::path& directory :
+       {std::filesystem::path(ca).parent_path(), std::filesystem::path("tls"),
+        std::filesystem::path(home == nullptr ? "/root" : home) / "patronus-authority",
+        std::filesystem::path("/etc/patronus/tls")}) {
+    if (!directory.empty() && std::filesystem::exists(directory / file, ignored))
+      return shell_quoted(directory.string());
+  }
+  return "tls";
+}
+
+std::string secret_option(const Cluster& cluster) {
+  if (!cluster.secret_file().empty()) return " --cluster-secret-file " + shell_quoted(cluster.secret_file());
+  if (has_cluster_secret()) return "";
+  return " --cluster-secret-file " + directory_with("cluster-secret", cluster.ca()) + "/cluster-secret";
+}
+
+// Completes commands in a message so that they can be run as they are: adds the program and the connection
+// options as the user typed them, and the directories with keys and secrets.
+std::string as_typed(const std::string& text, const Connection& connection, const Cluster& cluster) {
+  const std::string ca = cluster.ca();
+  constexpr std::string_view kProgram = "patronusctl ";
+  std::string typed;
+  size_t from = 0;
+  for (size_t at = text.find(kProgram); at != std::string::npos; at = text.find(kProgram, from)) {
+    typed += text.substr(from, at - from);
+    from = at + kProgram.size();
+    const std::string_view rest = std::string_view(text).substr(from);
+    // These need no login. `node renew` asks the node on its own machine.
+    const bool is_local = rest.starts_with("tls ") || rest.starts_with("node renew") ||
+                          rest.starts_with("balancer ") || rest.starts_with("backup run");
+    typed += connection.program + " " + (is_local ? "" : connection.flags);
+    for (const auto& [verb, option] :
+         {std::pair<std::string_view, std::string>{"tls renew", " --dir " + directory_with("ca.key", ca)},
+          {"tls crl", " --dir " + directory_with("ca.key", ca)},
+          {"node recover", secret_option(cluster)}}) {
+      if (!rest.starts_with(verb)) continue;
+      typed += std::string(verb) + option;
+      from += verb.size();
+    }
+  }
+  return typed + text.substr(from);
+}
+
+// The nodes work out the alarms of the network themselves.
+std::vector<Finding> alarms_of(Cluster& cluster) {
+  std::vector<Finding> alarms;
+  const picojson::value all = json_of(cluster.ask_diagnostic("/api/v1/cluster/findings"));
+  for (const picojson::value& one : array_of(all, "findings")) {
+    if (!one.contains("alarm")) continue;
+    alarms.push_back({Severity::kOk, text_of(one, "code"), "", text_of(one, "text"), text_of(one, "remedy"),
+                      "", false, text_of(one, "alarm")});
+  }
+  return alarms;
+}
+
+// Voters that work, but that this machine doesn't reach.
+void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>& found) {
+  std::set<std::string> named;
+  for (const Examined& one : examined) named.insert({one.node, one.member});
+  for (const Examined& one : examined) {
+    for (const picojson::value& node : array_of(one.status, "nodes")) {
+      const std::string id = text_of(node, "id");
+      if (!is_true(node, "healthy") || !is_true(node, "voter") || !named.insert(id).second) continue;
+      found.push_back(
+          {Severity::kOk, "not_examined", id,
+           "node " + id + " doesn't answer at " + text_of(node, "address") +
+               ", so its disk, certificates and backups are not examined",
+           "`patronusctl api GET /api/v1/cluster/findings` shows what it has told the other nodes", ""});
+    }
+  }
+}
+
+int doctor(Cluster& cluster, const Connection& connection) {
+  const std::vector<Examined> examined = examine_all(cluster, connection);
+  const bool in_full = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
+    return one.status.is<picojson::object>() && one.status.contains("nodes");
+  });
+  const std::vector<Finding> alarms = in_full ? alarms_of(cluster) : std::vector<Finding>();
+  std::vector<Finding> found = findings::with_alarms(findings::find(examined), alarms);
+  add_unexamined(examined, found);
+  for (Finding& finding : found) {
+    finding.remedy = as_typed(finding.remedy, connection, cluster);
+    finding.command = as_typed(finding.command, connection, cluster);
+  }
+  Severity worst = Severity::kOk;
+  for (const Finding& finding : found) worst = std::max(worst, finding.severity);
+  const bool answers =
+      std::any_of(examined.begin(), examined.end(), [](const Examined& one) { return !one.node.empty(); });
+  if (cluster.format() == Format::kJson) {
+    std::string text;
+    json::Writer out(text);
+    out.begin_object();
+    findings::write(out, found);
+    out.field("nodes_examined", uint64_t{examined.size()}).field("in_full", in_full).finish();
+    print_line(text);
+  } else {
+    for (const Finding& finding : found) {
+      print_line((finding.severity == Severity::kOk && finding.alarm.empty() ? "- " : "! ") + finding.text);
+      // The command has a line of its own, to copy it.
+      if (finding.command.empty()) {
+        print_line("    " + finding.remedy);
+      } else {
+        print_line("    " + finding.remedy.substr(0, finding.remedy.size() - finding.command.size() - 1));
+        print_line("    " + finding.command);
+      }
+    }
+    // A zone that the cluster can't lose is a finding.
+    const auto safe = std::ranges::find_if(examined, [](const Examined& one) {
+      return text_of(one.status, "leader") == one.node &&
+             exact_number(text_of(one.status, "zone_tolerance")) > 0;
+    });
+    if (safe != examined.end()) print_line(findings::zone_sentence(safe->status));
+    if (!in_full && answers)
+      print_line("not logged in, so the nodes tell little: " + how_to_see_more(worst != Severity::kCritical));
+    else if (worst == Severity::kOk && !alarms.empty())
+      print_line("the cluster is well, but the network has alarms");
+    else if (worst == Severity::kOk)
+      print_line(found.empty() ? "all is well" : "nothing is wrong");
+  }
+  // A script must not take silence for health: once its login has ended, or from nodes of an earlier version.
+  const bool says_if_well = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
+    return one.status.is<picojson::object>() && one.status.contains("degraded");
+  });
+  if (worst == Severity::kOk && !in_full && answers && (!cluster.token().empty() || !says_if_well))
+    return kNotAllowed;
+  return worst == Severity::kCritical ? kNoQuorum : worst == Severity::kWarning ? kDegraded : kOk;
+}
+
+}  // namespace
+
+void add_doctor_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+  let_diagnose(app.add_subcommand(
+                   "doctor",
+                   "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
+                   "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count."),
+               connection, run, [&connection](Cluster& cluster) { return doctor(cluster, connection); });
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,127 @@
+// patronusctl node fork: turns copied data directories into a cluster of their own.
+#include <openssl/rand.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "io/base/json/writer.h"
+#include "io/base/random_word.h"
+#include "io/contract/settings/config.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/protocols/auth/limits.h"
+#include "io/services/backups/offsite/target.h"
+#include "io/storage/fork.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct ForkGiven {
+  std::string directory;
+  std::string secret_file;
+  std::string join;
+};
+
+int fork_failed(const std::string& why, int code = kError) {
+  print_error(why);
+  return code;
+}
+
+std::optional<std::string> write_new_secret(const std::string& file) {
+  std::array<unsigned char, limits::kClusterSecretBytesMin> bytes{};
+  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
+    return "the system gives no random numbers for a cluster secret";
+  return write_file(file, format_cluster_secret(std::string(bytes.begin(), bytes.end())) + "\n", kPrivate,
+                    IfThere::kRefuse);
+}
+
+void print_fork_json(const ForkGiven& given, const ClusterId& cluster) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().field("cluster_id", cluster.hex()).field("data_dir", given.directory);
+  if (given.join.empty()) out.field("secret_file", given.secret_file);
+  out.finish();
+  print_line(text);
+}
+
+int fork_first(Format format, const ForkGiven& given) {
+  RestoreOptions options;
+  options.directory = given.directory;
+  options.incarnation = Incarnation{random_word()};
+  options.cluster = ClusterId{{random_word(), random_word()}};
+  if (const auto failed = write_new_secret(given.secret_file)) return fork_failed(*failed);
+  if (format != Format::kJson) print_line("reading " + given.directory);
+  const std::variant<SnapshotSummary, std::string> forked = fork_directory(options);
+  if (const auto* failed = std::get_if<std::string>(&forked)) {
+    ::unlink(given.secret_file.c_str());
+    return fork_failed(*failed);
+  }
+  if (const auto failed = give_with_parent(given.directory)) return fork_failed(*failed);
+  if (format == Format::kJson) {
+    print_fork_json(given, options.cluster);
+    return kOk;
+  }
+  const auto& summary = std::get<SnapshotSummary>(forked);
+  print_line(given.directory + " is the first node of the new cluster " + options.cluster.hex() + ", with " +
+             std::to_string(summary.keys) + " keys, " + std::to_string(summary.users) + " users and " +
+             std::to_string(summary.sites) + " sites. Sessions and tokens are gone; passwords are the same.");
+  print_line("1. On the machine of each other copy: patronusctl node fork --data-dir DIR --join " +
+             options.cluster.hex());
+  print_line("2. Give all these nodes the secret in " + given.secret_file +
+             " (PATRONUS_CLUSTER_SECRET_FILE), their own addresses (PATRONUS_PEERS), certificates of another "
+             "authority, and their own place for backups.");
+  print_line(
+      "3. Delete their dashboard's database (PATRONUS_DB_PATH), and the original's authority "
+      "(PATRONUS_NODE_CA) where a machine has it. Then start them.");
+  return kOk;
+}
+
+int fork_other(Format format, const ForkGiven& given, const ClusterId& cluster) {
+  if (const auto failed = join_fork(given.directory, cluster)) return fork_failed(*failed);
+  if (const auto failed = give_with_parent(given.directory)) return fork_failed(*failed);
+  if (format == Format::kJson) {
+    print_fork_json(given, cluster);
+  } else {
+    print_line(given.directory + " is empty; its node joins cluster " + cluster.hex() + " and no other");
+  }
+  return kOk;
+}
+
+int fork_copy(const Connection& connection, const ForkGiven& given) {
+  if (given.join.empty() && given.secret_file.empty())
+    return fork_failed("the first copy needs --new-secret-file FILE, the others --join CLUSTER", kUsage);
+  const std::optional<ClusterId> cluster = backup::parse_cluster_id(given.join);
+  if (!given.join.empty() && !cluster)
+    return fork_failed("--join needs the 32 hexadecimal digits that the first copy's fork has printed",
+                       kUsage);
+  const bool must_ask = !connection.yes && ::isatty(STDIN_FILENO) != 0;
+  if (must_ask && !person_agrees("take " + given.directory + " out of its cluster for good")) return kUsage;
+  return cluster ? fork_other(connection.format, given, *cluster) : fork_first(connection.format, given);
+}
+
+}  // namespace
+
+void add_fork_command(CLI::App& app, const Connection& connection, Run& run) {
+  auto given = std::make_shared<ForkGiven>();
+  CLI::App* verb = app.get_subcommand("node")->add_subcommand(
+      "fork",
+      "Turns copies of data directories into a cluster of their own, with a new id and secret, such as for "
+      "staging. Run it on each copy while its node is stopped.");
+  verb->add_option("--data-dir", given->directory, "the copy; it is rewritten")->required();
+  CLI::Option* secret = verb->add_option("--new-secret-file", given->secret_file,
+                                         "for the first copy: where to write the new cluster's secret");
+  verb->add_option("--join", given->join, "for the other copies: the new cluster's id; their data is deleted")
+      ->excludes(secret);
+  verb->callback(
+      [&connection, &run, given] { run = [&connection, given] { return fork_copy(connection, *given); }; });
+}
+
+}  // namespace patronus::ctl

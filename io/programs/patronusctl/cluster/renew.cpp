@@ -1,0 +1,142 @@
+#include "io/programs/patronusctl/cluster/renew.h"
+
+#include <openssl/sha.h>
+#include <openssl/x509.h>
+
+#include <algorithm>
+
+#include "io/base/json/base64.h"
+#include "io/base/json/writer.h"
+#include "io/base/limits.h"
+#include "io/base/time_text.h"
+#include "io/base/values/duration.h"
+#include "io/contract/settings/config.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/uv/own_addresses.h"
+#include "io/protocols/auth/openssl_crypto.h"
+#include "io/protocols/auth/renewal_token.h"
+#include "io/protocols/tls/certificate.h"
+#include "io/protocols/tls/signing_request.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr int64_t kRenewNodeDays = 120;  // renew when fewer days are left, of about 400
+
+std::variant<Config, std::string> read_node(const std::string& path) {
+  Sources sources;
+  std::vector<std::string> errors;
+  read_config_file(path, sources, errors);
+  sources.host_name = uv::host_name();
+  sources.own_addresses = uv::own_addresses();
+  if (!errors.empty()) return errors.front();
+  LoadedConfig loaded = make_config(sources);
+  if (!loaded.errors.empty()) return loaded.errors.front();
+  if (!loaded.config.peer_tls || !loaded.config.listen_https)
+    return "'" + path + "' names no certificate for other nodes, so there is none to renew";
+  return std::move(loaded.config);
+}
+
+std::string body_of(const NodeId& node, const tls::CertificateInfo& before, const std::string& request) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("id", node).begin_array("names");
+  for (const std::string& name : before.names) {
+    if (name != node) out.value(name);
+  }
+  out.end().field("certificate_request", request).finish();
+  return body;
+}
+
+HttpRequest renewal_at(const Config& config, const std::string& url, const std::string& body) {
+  auth::OpensslCrypto crypto(config.cluster_secrets.back());
+  HttpRequest request;
+  request.method = "POST";
+  request.url = url;
+  request.headers = {"Content-Type: application/json",
+                     "Authorization: Renewal " + auth::renewal_token(body, crypto)};
+  request.body = body;
+  request.has_body = true;
+  return request;
+}
+
+// The hash of the certificate's public key, as libcurl takes it.
+std::string pin_of(const X509* certificate) {
+  unsigned char* der = nullptr;
+  const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');
+  if (size > 0) SHA256(der, static_cast<size_t>(size), reinterpret_cast<unsigned char*>(digest.data()));
+  OPENSSL_free(der);
+  return "sha256//" + json::base64_encode(digest);
+}
+
+// If HTTPS uses another certificate than the one for nodes, that must be signed by one of the system's
+// authorities. If the cluster can't answer, the node on this machine signs by itself; it is known by its key,
+// since its certificate may have expired.
+HttpReply ask_node(const Config& config, const std::string& endpoint, const X509* own,
+                   const std::string& body, Duration timeout) {
+  const bool shows_it = config.https_tls->certificate.path == config.peer_tls->certificate.path;
+  HttpClient client(shows_it ? config.peer_tls->authority.path : "", timeout);
+  HttpReply reply = client.ask(renewal_at(config, endpoint + "/api/v1/cluster/join", body));
+  if (!reply.certificate_expired && reply.status != 503) return reply;
+  HttpRequest request =
+      renewal_at(config, "https://" + config.advertised_api + "/api/v1/cluster/renewal", body);
+  request.trusts_anyone = shows_it;
+  if (shows_it) request.pinned_key = pin_of(own);
+  HttpReply alone = client.ask(request);
+  return alone.status == 0 || alone.status == 404 ? reply : alone;
+}
+
+}  // namespace
+
+int renew_node(const RenewOptions& options, const std::string& timeout, Format format) {
+  const auto read = read_node(options.config_file);
+  if (const auto* why = std::get_if<std::string>(&read)) return fail(*why);
+  const Config& config = std::get<Config>(read);
+  const std::string& path = config.peer_tls->certificate.path;
+  const std::string& key_path = config.peer_tls->key.path;
+  const ReadFile file = read_small_file(path);
+  if (!file.error.empty()) return fail(file.error);
+  const auto parsed = tls::parse_certificates(file.content);
+  if (const auto* why = std::get_if<std::string>(&parsed)) return fail("'" + path + "' " + *why);
+  const X509* own = std::get<std::vector<tls::Certificate>>(parsed).front().get();
+  const tls::CertificateInfo before = tls::describe(own);
+  if (!options.always && before.not_after - now() > kRenewNodeDays * kDay) {
+    report({{path, "lasts until " + rfc3339_seconds(before.not_after) + ", and is not renewed yet"}}, format);
+    return kOk;
+  }
+  const auto made = tls::make_signing_request();
+  if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no key: " + *why);
+  const auto& [key, request] = std::get<tls::KeyAndRequest>(made);
+  std::string endpoint =
+      options.endpoints.empty() ? "https://" + config.advertised_api : options.endpoints.front();
+  if (const auto fault = endpoint_fault(endpoint)) return fail(*fault, kUsage);
+  const HttpReply reply = ask_node(config, endpoint, own, body_of(config.node_id, before, request),
+                                   parse_duration(timeout).value_or(limits::kRequestTimeoutDefault));
+  if (reply.certificate_expired && options.endpoints.empty())
+    return fail(
+        "this node's certificate has expired, so it can't sign the next one; name another node with "
+        "--endpoint https://HOST:8443");
+  if (reply.status != 200) return explain(reply);
+  const picojson::value answer = json_of(reply);
+  const ReadFile former = read_small_file(key_path);
+  if (!former.error.empty()) return fail(former.error);
+  // First write both keys, then the certificate, then only the new key. So key and certificate match whenever
+  // the node starts, also after a power failure.
+  for (const auto& [where, content, mode] :
+       {std::tuple(key_path, key + former.content, kPrivate),
+        std::tuple(path, text_of(answer, "certificate"), kPublic), std::tuple(key_path, key, kPrivate)}) {
+    if (const auto failed = write_file(where, content, mode, IfThere::kReplace)) return fail(*failed);
+    if (const auto failed = give_to_service(where)) return fail(*failed);
+  }
+  report({{path, "certificate of node " + config.node_id + ", until " + text_of(answer, "not_after")}},
+         format);
+  return kOk;
+}
+
+}  // namespace patronus::ctl

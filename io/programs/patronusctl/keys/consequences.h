@@ -1,0 +1,33 @@
+// What a change would delete, or open to others, so that a verb can say so first.
+#pragma once
+
+#include <picojson.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "io/programs/patronusctl/client/cluster.h"
+
+namespace patronus::ctl {
+
+using Steps = std::vector<std::string>;  // each as may_go_on() takes it
+
+// Like may_go_on(), with one question for all. True if there are none.
+[[nodiscard]] bool may_take_steps(const Cluster& cluster, const Steps& steps);
+// The items of a list. It prints no error, and is empty if the caller may not read the list.
+[[nodiscard]] picojson::array visible_items(Cluster& cluster, const std::string& path);
+
+// Both are namespaces as the API has them.
+[[nodiscard]] Steps losses_of_namespace(Cluster& cluster, const picojson::value& before,
+                                        const picojson::value& after);
+[[nodiscard]] Steps losses_by_quota(Cluster& cluster, uint64_t quota_bytes);
+
+// They use it by their role, also if it is private.
+[[nodiscard]] picojson::array tokens_that_name(Cluster& cluster, const std::string& ns);
+// For keys that have come from a server with a password. `names` are their namespaces.
+void warn_if_open(Cluster& cluster, const std::vector<std::string>& names);
+// For a group that has got users.
+void tell_grants_of_group(Cluster& cluster, const std::string& group);
+
+}  // namespace patronus::ctl

@@ -1,0 +1,181 @@
+// patronusctl: the operator's command line.
+#include <CLI/CLI.hpp>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <functional>
+#include <iostream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/base/process_state.h"
+#include "io/base/version.h"
+#include "io/programs/patronusctl/backups/backup_local.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/arguments.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/cluster/surroundings.h"
+#include "io/programs/patronusctl/completion.h"
+#include "io/programs/patronusctl/usage.h"
+
+namespace patronus::ctl {
+namespace {
+
+void add_connection_options(CLI::App& app, Connection& connection) {
+  app.add_option(
+         "--endpoint", connection.endpoints,
+         "where a node or the balancer is reached, https://host:port; may be repeated, and the next one is "
+         "tried when one does not answer [a running patronusd --dev, else the session's, else "
+         "https://127.0.0.1:8443]")
+      ->expected(1)
+      ->delimiter(',')
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->envname("PATRONUS_ENDPOINTS");
+  app.add_option(
+         "--ca", connection.ca,
+         "file of the authority that the nodes' certificates come from [the session's, else the system's]")
+      ->envname("PATRONUS_CA");
+  app.add_option(
+         "--crl", connection.crl,
+         "file of the authority's revoked certificates, which no node may show [the ca.crl beside --ca, if "
+         "there is one]")
+      ->envname("PATRONUS_CRL");
+  app.add_option(
+         "--token", connection.token,
+         "a token of patronusctl token add, or an access token, instead of the session of patronusctl login")
+      ->envname("PATRONUS_TOKEN");
+  app.add_option("--timeout", connection.timeout, "how long one request may take: 10, 10s, 500ms")
+      ->capture_default_str();
+  app.add_flag("--yes", connection.yes, "do it without asking, where a verb would ask");
+}
+
+// The connection options as the user typed them, for commands in messages. Without the token, since it is
+// secret.
+std::string typed_flags(const std::vector<std::string>& arguments) {
+  std::string flags;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    for (const std::string name : {"--endpoint", "--ca"}) {
+      if (arguments[i] == name && i + 1 < arguments.size())
+        flags += name + " " + shell_quoted(arguments[i + 1]) + " ";
+      if (arguments[i].starts_with(name + "=")) flags += shell_quoted(arguments[i]) + " ";
+    }
+  }
+  return flags;
+}
+
+// The parser's messages repeat arguments, and the address of a database may contain a password.
+std::string without_passwords(std::string message, const std::vector<std::string>& arguments) {
+  for (const std::string& argument : arguments) {
+    const bool has_login = argument.find('@', argument.find("://")) != std::string::npos;
+    if (!has_login && argument.find("password=") == std::string::npos) continue;
+    for (size_t at = message.find(argument); at != std::string::npos; at = message.find(argument))
+      message.replace(at, argument.size(), "URL");
+  }
+  return message;
+}
+
+// Makes sure that all output was written; a full disk, for example, is an error.
+int finish_output(int code) {
+  std::cout.flush();
+  if (std::cout.good() && std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
+  print_error("the output can't be written: " + std::string(std::strerror(errno)));
+  return code == kOk ? kError : code;
+}
+
+void add_commands(CLI::App& app, Connection& connection, Format& format, std::function<int()>& chosen) {
+  add_cluster_commands(app, connection, chosen);
+  add_doctor_command(app, connection, chosen);
+  add_upgrade_commands(app, connection, chosen);
+  add_recover_command(app, connection, chosen);
+  add_fork_command(app, connection, chosen);
+  add_setup_commands(app, connection, chosen);
+  add_balancer_commands(app, connection, chosen);
+  add_state_commands(app, connection, chosen);
+  add_state_file_commands(app, connection, chosen);
+  add_namespace_commands(app, connection, chosen);
+  add_redis_commands(app, connection, chosen);
+  add_etcd_commands(app, connection, chosen);
+  add_lock_commands(app, connection, chosen);
+  add_snapshot_commands(app, connection, chosen);
+  add_session_commands(app, connection, chosen);
+  add_user_commands(app, connection, chosen);
+  add_recover_user_command(app, connection, chosen);
+  add_sso_commands(app, connection, chosen);
+  add_group_commands(app, connection, chosen);
+  add_token_commands(app, connection, chosen);
+  add_key_commands(app, connection, chosen);
+  add_first_admin_command(app, connection, chosen);
+  add_probe_commands(app, connection, chosen);
+  add_site_commands(app, connection, chosen);
+  add_policy_commands(app, connection, chosen);
+  add_audit_commands(app, connection, chosen);
+  add_api_command(app, connection, chosen);
+  add_backup_commands(app, connection, chosen);
+  add_export_commands(app, connection, chosen);
+  add_render_command(app, chosen);
+  add_render_cluster_commands(app, connection, chosen);
+  add_tls_commands(app, format, chosen);
+  add_config_commands(app, format, chosen);
+  add_cluster_config_commands(app, connection, chosen);
+  add_bench_commands(app, format, chosen);
+  add_completion_command(app, chosen);
+}
+
+int run(int argc, char** argv) {
+  std::vector<std::string> arguments(argv + 1, argv + argc);
+  // "help node drain" is "node drain --help".
+  if (!arguments.empty() && arguments.front() == "help") {
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
+  }
+  // For the test of the documentation: says whether the rest is a valid command, and runs nothing.
+  const bool only_parses = !arguments.empty() && arguments.front() == "__parse";
+  if (only_parses) arguments.erase(arguments.begin());
+  CLI::App app(
+      "patronusctl: operates a Patronus cluster.\n"
+      "Exit codes: 0 ok, 1 error, 2 usage, 3 degraded, 4 no quorum,\n5 not allowed, 6 conflict.",
+      "patronusctl");
+  app.set_version_flag("--version", std::string("patronusctl ") + kProgramVersion);
+  app.require_subcommand(1);
+  app.fallthrough();
+  Format format = Format::kTable;
+  std::string output = "table";
+  app.add_option("-o,--output", output, "table or json")->capture_default_str();
+  std::function<int()> chosen;
+  Connection connection;
+  add_connection_options(app, connection);
+  add_commands(app, connection, format, chosen);
+  if (!arguments.empty() && arguments.front() == kCompleteWord) {
+    print_candidates(app, {arguments.begin() + 1, arguments.end()});
+    return finish_output(kOk);
+  }
+  fit_help(app);
+  add_value_rules(app);
+  connection.program = shell_quoted(argv[0]);
+  connection.flags = typed_flags(arguments);
+  try {
+    app.parse(for_parser(arguments));
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() == 0) return finish_output(app.exit(error));
+    print_error(without_passwords(usage_fault(app, error), arguments));
+    return kUsage;
+  }
+  if (output != "table" && output != "json") {
+    print_error("--output '" + output + "' is no format; use table or json");
+    return kUsage;
+  }
+  if (only_parses) return kOk;
+  format = output == "json" ? Format::kJson : Format::kTable;
+  connection.format = format;
+  return finish_output(chosen ? chosen() : kUsage);
+}
+
+}  // namespace
+}  // namespace patronus::ctl
+
+int main(int argc, char** argv) {
+  patronus::reset_process_state("patronusctl");
+  return patronus::ctl::run(argc, argv);
+}

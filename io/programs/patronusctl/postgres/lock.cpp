@@ -1,0 +1,138 @@
+#include "io/programs/patronusctl/postgres/lock.h"
+
+#include <cstdlib>
+#include <string_view>
+#include <utility>
+
+#include "io/base/export_record.h"
+#include "io/base/json/members.h"
+#include "io/base/json/writer.h"
+#include "io/base/percent.h"
+#include "io/base/values/duration.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/client/http_client.h"
+#include "io/programs/patronusctl/postgres/failure.h"
+#include "io/programs/patronusctl/postgres/limits.h"
+
+namespace patronus::ctl::postgres {
+namespace {
+
+constexpr int kRenewalsPerTtl = 5;
+
+Question repeatable(std::string method, std::string path, std::optional<std::string> body = std::nullopt) {
+  Question question;
+  question.method = std::move(method);
+  question.path = std::move(path);
+  question.body = std::move(body);
+  question.is_safe_to_repeat = true;
+  return question;
+}
+
+Connection for_renewals(Connection connection, Duration ttl) {
+  connection.timeout = format_duration(ttl / kRenewalsPerTtl);
+  return connection;
+}
+
+}  // namespace
+
+ExportLock::ExportLock(const Connection& connection, std::chrono::seconds ttl)
+    : connection_(for_renewals(connection, ttl)),
+      ttl_(ttl),
+      renewer_([this](const std::stop_token& stop) { renew_until(stop); }) {}
+
+std::string ExportLock::lease() {
+  const std::scoped_lock guard(mutex_);
+  return lease_;
+}
+
+void ExportLock::forget_lease() {
+  const std::scoped_lock guard(mutex_);
+  lease_.clear();
+}
+
+std::optional<uint64_t> ExportLock::acquire(Cluster& cluster, const std::string& name, Duration wait) {
+  if (lease().empty()) {
+    const HttpReply reply = cluster.ask(
+        repeatable("POST", "/api/v1/leases", "{\"ttl_seconds\":" + std::to_string(ttl_.count()) + "}"));
+    if (reply.status != 201) throw failure_of(reply);
+    const std::scoped_lock guard(mutex_);
+    lease_ = text_of(json_of(reply), "id");
+  }
+  name_ = name;
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("lease", lease());
+  out.field("wait_seconds", std::chrono::ceil<std::chrono::seconds>(wait).count()).finish();
+  Question question = repeatable(
+      "POST", "/api/v1/locks/" + std::string(kExportNamespace) + "/" + percent_encoded(name), body);
+  question.patience = 2 * wait;
+  const HttpReply reply = cluster.ask(question);
+  const picojson::value response = json_of(reply);
+  if (reply.status == 200) return token_ = integer_of(response, "fencing_token");
+  if (text_of(response, "code") == "lock_held") return std::nullopt;
+  throw failure_of(reply);
+}
+
+Marker ExportLock::write_marker(Cluster& cluster) {
+  const std::string key = std::string(kExportNamespace) + "/" + percent_encoded(name_);
+  const HttpReply reply =
+      cluster.ask(repeatable("PUT",
+                             "/api/v1/state/" + key + "?lease=" + lease() + "&lock=" + key +
+                                 "&fencing_token=" + std::to_string(token_),
+                             "{}"));
+  if (reply.status == 404 || reply.status == 412)
+    throw Failure::passing("the lock " + key + " was lost; nothing was written", kConflict);
+  if (reply.status != 200 && reply.status != 201) throw failure_of(reply);
+  return {std::string(kExportNamespace), name_, integer_of(json_of(reply), "mod_revision")};
+}
+
+// If it fails, the next one is written some seconds later.
+void ExportLock::write_report(Cluster& cluster, const std::string& place, uint64_t revision,
+                              Duration interval) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("place", place).field("revision", revision);
+  out.field("interval_ms", in_ms(interval)).finish();
+  // The lock's name ends with a table's oid, which a restored database changes.
+  const std::string key = std::string(kExportRecordPrefix) + name_.substr(0, name_.find('-'));
+  (void)cluster.ask(repeatable("PUT",
+                               "/api/v1/state/" + std::string(kExportNamespace) + "/" + percent_encoded(key) +
+                                   "?ttl_seconds=" + std::to_string(in_ms(kExportRecordLife) / 1000),
+                               body));
+}
+
+bool ExportLock::end_lease(const std::string& lease) const {
+  if (lease.empty()) return true;
+  // A client of its own, since another thread may call this.
+  Cluster cluster(connection_);
+  cluster.end_by(std::chrono::steady_clock::now() + limits::kExportReleaseTimeout);
+  const HttpReply reply = cluster.ask(repeatable("DELETE", "/api/v1/leases/" + lease));
+  return reply.status == 204 || reply.status == 404;
+}
+
+void ExportLock::release() {
+  if (end_lease(lease())) forget_lease();
+}
+
+void ExportLock::release_and_exit(int code) {
+  // The mutex stays locked, so that no other thread takes the lock again.
+  mutex_.lock();
+  (void)end_lease(lease_);
+  std::_Exit(code);
+}
+
+// A failed renewal needs no handling here: if the lease ends, the next marker is refused.
+void ExportLock::renew_until(const std::stop_token& stop) {
+  Cluster cluster(connection_);
+  const std::stop_callback cancel(stop, [&] { cluster.end_by(std::chrono::steady_clock::now()); });
+  std::unique_lock guard(mutex_);
+  while (!stopped_.wait_for(guard, stop, Duration(ttl_) / kRenewalsPerTtl,
+                            [&] { return stop.stop_requested(); })) {
+    const std::string lease = lease_;
+    guard.unlock();
+    if (!lease.empty()) (void)cluster.ask(repeatable("POST", "/api/v1/leases/" + lease));
+    guard.lock();
+  }
+}
+
+}  // namespace patronus::ctl::postgres

@@ -1,0 +1,41 @@
+// Copies databases from one side to the other, then reads both again and compares them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/programs/patronusctl/redis/side.h"
+
+namespace patronus::ctl::moving {
+
+// Something that the destination doesn't have as the source has it.
+struct Difference {
+  enum class Kind : uint8_t {
+    kNotCopied,  // it can't be read or stored
+    kExists,     // the destination had another value, which stays
+    kChanged,    // at the source, since it was copied
+    kDiffers,    // at the destination, since it was copied
+  };
+
+  Kind kind = Kind::kNotCopied;
+  int64_t database = 0;
+  std::optional<std::string> key;  // nullopt: it is about the database
+  std::string reason;
+};
+
+struct CopyReport {
+  size_t copied = 0;
+  size_t verified = 0;   // equal on both sides, with those that are `unchanged`
+  size_t unchanged = 0;  // the destination had them already
+  size_t expired = 0;    // during the copy
+  size_t shortened = 0;  // their time to live is longer than the destination's limit
+  std::vector<Difference> differences;
+};
+
+// Without `database`, all that have keys. If it throws Stop, the report has what was done.
+void copy_databases(Side& from, Side& to, std::optional<int64_t> database, bool replaces, CopyReport& report);
+
+}  // namespace patronus::ctl::moving

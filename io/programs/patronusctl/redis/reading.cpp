@@ -1,0 +1,216 @@
+#include "io/programs/patronusctl/redis/reading.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdlib>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/state/kv/collection.h"
+#include "core/state/redis/text.h"
+#include "io/programs/patronusctl/redis/limits.h"
+
+namespace patronus::ctl::moving {
+namespace {
+
+// By ValueType, but for streams.
+constexpr std::array<const char*, 5> kSizeCommands{"STRLEN", "HLEN", "SCARD", "LLEN", "ZCARD"};
+
+std::optional<ValueType> type_called(std::string_view name) {
+  for (uint8_t number = 0; number <= static_cast<uint8_t>(kLastValueType); ++number) {
+    if (type_name(ValueType{number}) == name) return ValueType{number};
+  }
+  return std::nullopt;
+}
+
+// Empty after the highest id. Redis before 6.2 has no ranges that leave out their start.
+std::string id_after(const std::string& id) {
+  char* dash = nullptr;
+  const uint64_t ms = std::strtoull(id.c_str(), &dash, 10);
+  const uint64_t sequence = *dash == '-' ? std::strtoull(dash + 1, nullptr, 10) : 0;
+  if (sequence < UINT64_MAX) return std::to_string(ms) + "-" + std::to_string(sequence + 1);
+  return ms < UINT64_MAX ? std::to_string(ms + 1) + "-0" : "";
+}
+
+// Versions of Redis write the same score with different digits.
+std::string usual_score(const std::string& text) {
+  const double score = std::strtod(text.c_str(), nullptr);
+  return redis::real_text(score == 0 ? 0 : score);
+}
+
+}  // namespace
+
+int64_t steady_ms() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> keys) {
+  Commands commands;
+  for (const std::string& key : keys) {
+    commands.push_back({"TYPE", key});
+    commands.push_back({"PTTL", key});
+  }
+  const int64_t asked_ms = steady_ms();
+  Replies replies = side.read(commands);
+  const int64_t answered_ms = steady_ms();
+  std::vector<Reading> all(keys.size());
+  std::vector<Reading*> measured;
+  commands.clear();
+  for (size_t i = 0; i < keys.size(); ++i) {
+    Reading& one = all[i];
+    const Reply& name = replies[2 * i];
+    const Reply& ttl = replies[2 * i + 1];
+    const std::optional<ValueType> known = type_called(name.text);
+    one.key = keys[i];
+    one.exists = name.text != "none" && ttl.number != -2;
+    if (!one.exists) continue;
+    if (name.is_error() || ttl.is_error()) {
+      one.fault = name.is_error() ? name.text : ttl.text;
+    } else if (!known) {
+      one.fault = "its type " + name.text + " belongs to a module";
+    } else {
+      one.type = *known;
+      const int64_t left_ms = std::min(ttl.number, INT64_MAX / 2);
+      if (left_ms >= 0) one.expiry = Expiry{asked_ms + left_ms, answered_ms + left_ms};
+      commands.push_back(one.type == ValueType::kStream
+                             ? Command{"XINFO", "STREAM", one.key}
+                             : Command{kSizeCommands.at(static_cast<size_t>(one.type)), one.key});
+      measured.push_back(&one);
+    }
+  }
+  replies = side.read(commands);
+  for (size_t i = 0; i < measured.size(); ++i) {
+    Reading& one = *measured[i];
+    if (replies[i].is_error()) one.take_error(replies[i].text);
+    const bool is_stream = one.type == ValueType::kStream;
+    one.size = static_cast<size_t>((is_stream ? replies[i].field("length") : replies[i]).number);
+    if (is_stream) one.stream = std::move(replies[i]);
+  }
+  return all;
+}
+
+size_t Reading::group_end(std::span<const Reading> all, size_t first) {
+  size_t bytes = 0;
+  size_t end = first;
+  for (; end < all.size(); ++end) {
+    bytes += all[end].size * (all[end].type == ValueType::kBytes ? 1 : limits::kMoveElementBytes);
+    if (end > first && bytes > limits::kMoveGroupBytes) break;
+  }
+  return end;
+}
+
+bool Reading::read_pieces(Side& side, std::span<Reading> group,
+                          const std::function<void(size_t, std::vector<Element>&&)>& take) {
+  Commands commands;
+  std::vector<size_t> asked;
+  for (size_t i = 0; i < group.size(); ++i) {
+    if (!group[i].has_more()) continue;
+    commands.push_back(group[i].next_command());
+    asked.push_back(i);
+  }
+  Replies replies = side.read(commands);
+  for (size_t i = 0; i < asked.size(); ++i) take(asked[i], group[asked[i]].take_reply(std::move(replies[i])));
+  return !asked.empty();
+}
+
+Command Reading::next_command() const {
+  const size_t count = limits::kMovePieceElements >> halvings_;
+  const std::string first = std::to_string(offset_);
+  const std::string last = std::to_string(offset_ + count - 1);
+  if (type == ValueType::kBytes) return {"GET", key};
+  if (type == ValueType::kList) return {"LRANGE", key, first, last};
+  if (type == ValueType::kSortedSet) return {"ZRANGE", key, first, last, "WITHSCORES"};
+  // Without the entries that were added since its last id was read.
+  if (type == ValueType::kStream) {
+    return {"XRANGE",
+            key,
+            cursor_.empty() ? "-" : cursor_,
+            stream.field("last-generated-id").text,
+            "COUNT",
+            std::to_string(count)};
+  }
+  if (needs_fields_) return fields_.empty() ? Command{"HKEYS", key} : Command{"HGET", key, fields_[offset_]};
+  return {type == ValueType::kHash ? "HSCAN" : "SSCAN", key, cursor_.empty() ? "0" : cursor_, "COUNT",
+          std::to_string(count)};
+}
+
+void Reading::take_error(const std::string& error) {
+  const bool is_too_large = error.starts_with("TOOLARGE");
+  if (error.starts_with("WRONGTYPE") || error == "ERR no such key") {
+    exists = false;  // it was deleted or replaced meanwhile
+  } else if (is_too_large && (limits::kMovePieceElements >> halvings_) > 1) {
+    ++halvings_;
+  } else if (is_too_large && type == ValueType::kHash && !needs_fields_) {
+    needs_fields_ = true;
+  } else {
+    fault = error;
+  }
+}
+
+std::vector<Element> Reading::take_reply(Reply&& reply) {
+  if (reply.is_error()) {
+    take_error(reply.text);
+    return {};
+  }
+  std::vector<Element> piece;
+  for (Element& element : elements_in(std::move(reply))) {
+    if (add_to_digest(element)) piece.push_back(std::move(element));
+  }
+  if (is_complete_) seen_ = std::unordered_set<uint64_t>();
+  return piece;
+}
+
+std::vector<Element> Reading::elements_in(Reply&& reply) {
+  const size_t count = limits::kMovePieceElements >> halvings_;
+  std::vector<Element> found;
+  if (type == ValueType::kBytes) {
+    is_complete_ = true;
+    exists = !reply.is_null();
+    if (exists) found.push_back({std::move(reply.text)});
+  } else if (needs_fields_) {
+    if (fields_.empty()) {
+      for (Reply& field : reply.items) fields_.push_back(std::move(field.text));
+    } else if (const std::string& field = fields_[offset_++]; !reply.is_null()) {
+      found.push_back({field, std::move(reply.text)});
+    }
+    is_complete_ = offset_ == fields_.size();
+  } else if (type == ValueType::kStream) {
+    for (const Reply& entry : reply.items) {
+      found.push_back({entry.at(0).text});
+      for (const Reply& word : entry.at(1).items) found.back().push_back(word.text);
+    }
+    if (!found.empty()) cursor_ = id_after(found.back().front());
+    is_complete_ = found.size() < count || cursor_.empty();
+  } else {
+    const bool is_scan = type == ValueType::kHash || type == ValueType::kSet;
+    const Reply& words = is_scan ? reply.at(1) : reply;
+    const size_t width = type == ValueType::kHash || type == ValueType::kSortedSet ? 2 : 1;
+    for (size_t i = 0; i + width <= words.items.size(); i += width) {
+      const std::string& name = words.items[i].text;
+      found.push_back(width == 1                 ? Element{name}
+                      : type == ValueType::kHash ? Element{name, words.items[i + 1].text}
+                                                 : Element{usual_score(words.items[i + 1].text), name});
+    }
+    if (is_scan) cursor_ = reply.at(0).text;
+    if (!is_scan) offset_ += found.size();
+    is_complete_ = is_scan ? cursor_ == "0" || cursor_.empty() : found.size() < count;
+  }
+  return found;
+}
+
+bool Reading::add_to_digest(const Element& element) {
+  const bool has_order = type != ValueType::kHash && type != ValueType::kSet;
+  uint64_t hash = has_order ? digest_ : 0;
+  for (const std::string& word : element) hash = hash64(word, hash + word.size() + 1);
+  if (!has_order && !seen_.insert(hash).second) return false;
+  digest_ = has_order ? hash : digest_ + hash;
+  return true;
+}
+
+uint64_t Reading::digest() const {
+  return hash64(stream.field("last-generated-id").text, hash64(type_name(type), digest_));
+}
+
+}  // namespace patronus::ctl::moving

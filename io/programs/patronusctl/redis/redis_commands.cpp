@@ -1,0 +1,164 @@
+// patronusctl redis import and export: copies between a running Redis and the cluster.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "core/state/accounts/api_token.h"
+#include "core/state/kv/key_ops.h"
+#include "io/base/json/base64.h"
+#include "io/base/json/utf8.h"
+#include "io/base/json/writer.h"
+#include "io/base/unicode.h"
+#include "io/base/values/duration.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/keys/consequences.h"
+#include "io/programs/patronusctl/redis/cluster_side.h"
+#include "io/programs/patronusctl/redis/copier.h"
+#include "io/programs/patronusctl/redis/server_side.h"
+
+namespace patronus::ctl {
+namespace moving {
+namespace {
+
+struct MoveGiven {
+  std::string url;
+  std::string application = "redis";
+  bool replaces = false;
+  TlsFiles tls;
+};
+
+// By Difference::Kind.
+constexpr std::array<std::string_view, 4> kDifferenceNames{"not_copied", "exists", "changed", "differs"};
+
+std::string_view name_of(Difference::Kind kind) { return kDifferenceNames.at(static_cast<size_t>(kind)); }
+
+std::string report_json(const CopyReport& report, bool is_finished) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().field("finished", is_finished).field("copied", report.copied);
+  out.field("verified", report.verified).field("unchanged", report.unchanged);
+  out.field("expired", report.expired).field("shortened", report.shortened).begin_array("differences");
+  for (const Difference& one : report.differences) {
+    out.begin_object().field("kind", name_of(one.kind)).field("database", one.database);
+    if (one.key && json::is_valid_utf8(*one.key)) out.field("key", *one.key);
+    if (one.key && !json::is_valid_utf8(*one.key)) out.field("key_base64", json::base64_encode(*one.key));
+    out.field("reason", one.reason).end();
+  }
+  out.finish();
+  return text;
+}
+
+// Not a table, since a key may be wider than any terminal.
+void print_report(const CopyReport& report) {
+  for (const Difference& one : report.differences) {
+    const std::string key = !one.key ? ""
+                            : json::is_valid_utf8(*one.key)
+                                ? ", key '" + *one.key + "'"
+                                : ", key (base64) " + json::base64_encode(*one.key);
+    print_line(for_terminal("database " + std::to_string(one.database) + key + ": " + one.reason));
+  }
+  print_line("keys: " + std::to_string(report.copied) + " copied, " + std::to_string(report.unchanged) +
+             " there already, " + std::to_string(report.expired) + " expired meanwhile, " +
+             std::to_string(report.verified) +
+             " verified; differences: " + std::to_string(report.differences.size()));
+}
+
+// Prints what helps, and returns the exit code.
+int judge_report(const CopyReport& report) {
+  const auto has = [&](Difference::Kind kind) {
+    return std::ranges::find(report.differences, kind, &Difference::kind) != report.differences.end();
+  };
+  if (report.shortened > 0)
+    print_warning("keys whose time to live was shortened to ten years: " + std::to_string(report.shortened));
+  if (has(Difference::Kind::kExists)) print_error("existing keys were kept; --replace overwrites them");
+  if (has(Difference::Kind::kChanged))
+    print_error(
+        "the source has changed during the copy; stop its writers, then run this again with --replace");
+  if (has(Difference::Kind::kNotCopied) || has(Difference::Kind::kDiffers)) {
+    print_error("the copy is incomplete");
+    return kError;
+  }
+  return report.differences.empty() ? kOk : kConflict;
+}
+
+int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& given, bool imports) {
+  std::variant<RedisUrl, std::string> parsed = parse_redis_url(given.url);
+  auto* url = std::get_if<RedisUrl>(&parsed);
+  std::optional<std::string> fault =
+      url == nullptr ? std::get<std::string>(parsed) : namespace_fault(given.application);
+  if (!fault && !url->has_tls && !(given.tls.ca + given.tls.certificate).empty())
+    fault = "certificates need a URL that begins with rediss://";
+  if (fault) {
+    print_error(*fault);
+    return kUsage;
+  }
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
+  if (const char* password = std::getenv("REDISCLI_AUTH"); password != nullptr && url->password.empty())
+    url->password = password;
+  CopyReport report;
+  std::optional<Stop> stop;
+  try {
+    // Cluster has checked the timeout.
+    const std::unique_ptr<Side> theirs =
+        server_side(*url, given.tls, parse_duration(connection.timeout).value());
+    const std::unique_ptr<Side> ours = cluster_side(cluster, given.application);
+    copy_databases(imports ? *theirs : *ours, imports ? *ours : *theirs, url->database, given.replaces,
+                   report);
+  } catch (Stop& thrown) {
+    stop = std::move(thrown);
+    if (!stop->message.empty()) print_error(stop->message);
+    if (report.copied == 0 && report.differences.empty()) return stop->code;
+  }
+  cluster.format() == Format::kJson ? print_line(report_json(report, !stop)) : print_report(report);
+  std::vector<std::string> databases;
+  for (int64_t number = 0; imports && !stop && number < limits::kRedisDatabases; ++number)
+    databases.push_back(redis_database(given.application, number));
+  warn_if_open(cluster, databases);
+  if (!stop) return judge_report(report);
+  print_error("the copy is not finished; the same command continues with the rest");
+  return stop->code;
+}
+
+}  // namespace
+}  // namespace moving
+
+void add_redis_commands(CLI::App& app, const Connection& connection, Run& run) {
+  auto given = std::make_shared<moving::MoveGiven>();
+  CLI::App* group = app.add_subcommand("redis", "Moves keys between a running Redis and the cluster.");
+  group->require_subcommand(1);
+  for (const bool imports : {true, false}) {
+    CLI::App* verb = group->add_subcommand(
+        imports ? "import" : "export",
+        std::string(imports ? "Copies the keys of a Redis into the cluster"
+                            : "Copies the cluster's keys to a Redis") +
+            ", with their types and expiry, then compares both sides. Exit code 1 if something can't be "
+            "copied, 6 if keys exist with other values or the source has changed.");
+    verb->add_option("URL", given->url,
+                     "redis://user:password@host:6379, or rediss:// for TLS; with /N only that database. The "
+                     "password may also be in REDISCLI_AUTH")
+        ->required();
+    verb->add_option("--namespace", given->application, "the namespace of database 0; database N is NAME-N")
+        ->capture_default_str();
+    verb->add_flag("--replace", given->replaces, "overwrites keys that exist at the destination");
+    verb->add_option("--redis-ca", given->tls.ca,
+                     "file of the authority of Redis's certificate [the system's]");
+    auto* certificate = verb->add_option("--redis-cert", given->tls.certificate,
+                                         "file of a client certificate, if Redis asks for one");
+    verb->add_option("--redis-key", given->tls.key, "file of its key")->needs(certificate);
+    let_do(verb, connection, run, [given, &connection, imports](Cluster& cluster) {
+      return moving::move_keys(cluster, connection, *given, imports);
+    });
+  }
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,146 @@
+#include "io/programs/patronusctl/redis/writing.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <random>
+#include <utility>
+
+#include "io/programs/patronusctl/redis/limits.h"
+
+namespace patronus::ctl::moving {
+namespace {
+
+// By ValueType.
+constexpr std::array<const char*, 6> kAddCommands{"SET", "HSET", "SADD", "RPUSH", "ZADD", "XADD"};
+
+class GroupCopy {
+ public:
+  GroupCopy(Side& to, std::span<Reading> group, bool replaces)
+      : to_(to), group_(group), replaces_(replaces), results_(group.size()), has_draft_(group.size()) {
+    std::random_device device;
+    prefix_ = "patronusctl-copy:" + std::to_string(device()) + "-" + std::to_string(device()) + ":";
+  }
+
+  void add_piece(size_t at, std::vector<Element>&& piece) {
+    const ValueType type = group_[at].type;
+    if (piece.empty()) return;
+    if (type == ValueType::kBytes) return set_string(at, std::move(piece.front().front()));
+    size_t bytes = 0;  // of the last command
+    for (Element& element : piece) {
+      size_t own = 0;
+      for (const std::string& word : element) own += word.size() + 16;
+      if (bytes == 0 || type == ValueType::kStream || bytes + own > limits::kMoveCommandBytes) {
+        if (!has_draft_[at] && bytes > 0) keep_draft(at);
+        queue(at, {kAddCommands.at(static_cast<size_t>(type)), draft(at)});
+        bytes = 0;
+      }
+      bytes += own;
+      std::ranges::move(element, std::back_inserter(commands_.back()));
+    }
+    keep_draft(at);
+  }
+
+  // Sends what was queued. A key that the destination refuses isn't read any further.
+  void flush() {
+    const Replies replies = to_.write(commands_);
+    for (size_t i = 0; i < replies.size(); ++i) {
+      Written& result = results_[owners_[i]];
+      const std::string& name = commands_[i].front();
+      if (replies[i].is_error()) {
+        // A draft with a short time to live may have expired.
+        if (result.fault.empty() && replies[i].text != "ERR no such key") result.fault = replies[i].text;
+        group_[owners_[i]].fault = result.fault;
+      } else if (name == "SET" || name.starts_with("RENAME")) {
+        result.is_stored = replies[i].text == "OK" || replies[i].number == 1;
+        result.is_taken = !result.is_stored;
+      }
+    }
+    commands_.clear();
+    owners_.clear();
+  }
+
+  std::vector<Written> finish() {
+    for (size_t at = 0; at < group_.size(); ++at) {
+      if (is_good(at) && group_[at].type == ValueType::kStream) end_stream(at);
+    }
+    flush();
+    for (size_t at = 0; at < group_.size(); ++at) {
+      if (!is_good(at) || !has_draft_[at]) continue;
+      queue(at,
+            group_[at].expiry ? Command{"PEXPIRE", draft(at), ttl_of(at)} : Command{"PERSIST", draft(at)});
+      queue(at, {replaces_ ? "RENAME" : "RENAMENX", draft(at), group_[at].key});
+    }
+    flush();
+    for (size_t at = 0; at < group_.size(); ++at) {
+      if (has_draft_[at] && !results_[at].is_stored) queue(at, {"DEL", draft(at)});
+    }
+    flush();
+    for (size_t at = 0; at < group_.size(); ++at) results_[at].fault = group_[at].fault;
+    return std::move(results_);
+  }
+
+ private:
+  [[nodiscard]] bool is_good(size_t at) const { return group_[at].exists && group_[at].fault.empty(); }
+  [[nodiscard]] std::string draft(size_t at) const { return prefix_ + std::to_string(at); }
+  [[nodiscard]] std::string ttl_of(size_t at) const {
+    return std::to_string(
+        std::clamp<int64_t>(group_[at].expiry->latest_ms - steady_ms(), 1, to_.ttl_ms_max()));
+  }
+
+  void queue(size_t at, Command command) {
+    commands_.push_back(std::move(command));
+    owners_.push_back(at);
+  }
+
+  void keep_draft(size_t at) {
+    has_draft_[at] = true;
+    queue(at, {"PEXPIRE", draft(at), std::to_string(limits::kMoveDraftMs)});
+  }
+
+  void set_string(size_t at, std::string value) {
+    Command command{"SET", group_[at].key, std::move(value)};
+    if (!replaces_) command.emplace_back("NX");
+    if (group_[at].expiry) command.insert(command.end(), {"PX", ttl_of(at)});
+    queue(at, std::move(command));
+  }
+
+  // An empty stream is created by an entry that is trimmed at once.
+  void end_stream(size_t at) {
+    const Reply& info = group_[at].stream;
+    if (!has_draft_[at]) {
+      queue(at, {"XADD", draft(at), "MAXLEN", "0", "0-1", "", ""});
+      keep_draft(at);
+    }
+    Command command{"XSETID", draft(at), info.field("last-generated-id").text};
+    if (to_.has_stream_counters() && !info.field("entries-added").is_null()) {
+      command.insert(command.end(), {"ENTRIESADDED", std::to_string(info.field("entries-added").number),
+                                     "MAXDELETEDID", info.field("max-deleted-entry-id").text});
+    }
+    queue(at, std::move(command));
+  }
+
+  Side& to_;
+  std::span<Reading> group_;
+  bool replaces_;
+  std::vector<Written> results_;
+  std::vector<bool> has_draft_;
+  std::string prefix_;
+  Commands commands_;
+  std::vector<size_t> owners_;  // of the commands: positions in the group
+};
+
+}  // namespace
+
+std::vector<Written> copy_group(Side& from, Side& to, std::span<Reading> group, bool replaces,
+                                const std::function<void(size_t)>& on_elements) {
+  GroupCopy copy(to, group, replaces);
+  const auto take = [&](size_t at, std::vector<Element>&& piece) {
+    on_elements(piece.size());
+    copy.add_piece(at, std::move(piece));
+  };
+  while (Reading::read_pieces(from, group, take)) copy.flush();
+  return copy.finish();
+}
+
+}  // namespace patronus::ctl::moving

@@ -1,0 +1,27 @@
+// Copies keys to a side. A collection is built under another name that expires, and then renamed. So nobody
+// sees half of it, and a copy that is interrupted leaves nothing that stays.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "io/programs/patronusctl/redis/reading.h"
+#include "io/programs/patronusctl/redis/side.h"
+
+namespace patronus::ctl::moving {
+
+struct Written {
+  bool is_stored = false;
+  bool is_taken = false;  // the destination has such a key, which stays
+  std::string fault;      // why it can't be stored
+};
+
+// Reads the keys and writes them. One that has neither a result nor a fault has vanished at the source.
+// `on_elements` is told how many were read.
+[[nodiscard]] std::vector<Written> copy_group(Side& from, Side& to, std::span<Reading> group, bool replaces,
+                                              const std::function<void(size_t count)>& on_elements);
+
+}  // namespace patronus::ctl::moving

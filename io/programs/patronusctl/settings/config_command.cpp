@@ -1,0 +1,71 @@
+// patronusctl config: checks the settings of a node before it is started with them.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "io/base/json/writer.h"
+#include "io/contract/settings/understood.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/uv/node_settings.h"
+
+namespace patronus::ctl {
+namespace {
+
+void put_lines(json::Writer& out, const char* name, const std::vector<std::string>& lines) {
+  out.begin_array(name);
+  for (const std::string& line : lines) out.value(line);
+  out.end();
+}
+
+int validate_settings(const std::string& file, Format format) {
+  uv::SettingSources sources;
+  sources.file = file;
+  if (file.empty()) sources.environment = environ;
+  const uv::NodeSettings read = uv::read_node_settings(sources);
+  const bool is_valid = read.errors.empty();
+  Rows values = is_valid ? understood_settings(read.config) : Rows();
+  std::erase_if(values, [](const auto& one) { return one.second.empty(); });
+  if (format == Format::kJson) {
+    std::string text;
+    json::Writer out(text);
+    out.begin_object().field("valid", is_valid);
+    put_lines(out, "errors", read.errors);
+    put_lines(out, "warnings", read.warnings);
+    out.begin_object("settings");
+    for (const auto& [variable, value] : values) out.field(variable, value);
+    out.finish();
+    print_line(text);
+    return is_valid ? kOk : kError;
+  }
+  for (const std::string& error : read.errors) print_error(error);
+  for (const std::string& warning : read.warnings) print_warning(warning);
+  print_rows(values);
+  if (is_valid) print_line("the settings of node " + read.config.node_id + " are valid");
+  return is_valid ? kOk : kError;
+}
+
+}  // namespace
+
+void add_config_commands(CLI::App& app, const Format& format, std::function<int()>& run) {
+  CLI::App* config = app.add_subcommand("config", "The settings of the cluster, and of a node.");
+  config->require_subcommand(1);
+  auto file = std::make_shared<std::string>();
+  CLI::App* verb = config->add_subcommand(
+      "validate",
+      "Checks a node's settings as patronusd does when it starts, with the certificates and secrets that "
+      "they name. "
+      "Prints them as they are understood, and starts nothing. Run it as the node's user, who must be able "
+      "to read those files. "
+      "Exit code 1 if a node would not start.");
+  verb->add_option("FILE", *file,
+                   "of lines PATRONUS_X=value, such as /etc/patronus/patronusd.conf [the environment]");
+  verb->callback(
+      [file, &format, &run] { run = [file, &format] { return validate_settings(*file, format); }; });
+}
+
+}  // namespace patronus::ctl

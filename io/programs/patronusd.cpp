@@ -1,0 +1,234 @@
+// The node's program.
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <iostream>
+#include <vector>
+
+#include "core/base/assert.h"
+#include "io/base/exit_codes.h"
+#include "io/base/process_state.h"
+#include "io/base/random_word.h"
+#include "io/base/version.h"
+#include "io/contract/findings/file_system.h"
+#include "io/contract/settings/config.h"
+#include "io/programs/dev/dev_node.h"
+#include "io/programs/uv/log.h"
+#include "io/programs/uv/node_settings.h"
+#include "io/programs/uv/process.h"
+#include "io/programs/uv/script_child.h"
+#include "io/programs/uv/server.h"
+#include "io/programs/uv/service_notifier.h"
+#include "io/services/backups/offsite/restore_at_start.h"
+#include "io/storage/address_space.h"
+#include "io/storage/data_directory.h"
+#include "io/storage/limits.h"
+#include "io/storage/skip_revisions.h"
+
+namespace patronus {
+namespace {
+
+void on_broken_assertion(const char* expression, const char* reason, const char* file, int line) {
+  log_plain("patronusd: " + std::string(file) + ":" + std::to_string(line) + ": broken assertion: " + reason +
+            " (" + expression + "); the node stops rather than go on wrong");
+  flush_log();
+  std::abort();
+}
+
+// Logs progress every two seconds while a large checkpoint store is read.
+class LoadingLine {
+ public:
+  explicit LoadingLine(uv::ServiceNotifier& service) : service_(&service) {}
+
+  void operator()(uint64_t read, uint64_t all) {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - told_ < std::chrono::seconds(2)) return;
+    told_ = now;
+    const std::string line =
+        "read " + std::to_string(read) + (all > 0 ? " of " + std::to_string(all) : "") + " rows";
+    log_line(LogLevel::kInfo, "recovery", line);
+    service_->status("starting: " + line);
+  }
+
+ private:
+  uv::ServiceNotifier* service_;
+  std::chrono::steady_clock::time_point told_ = std::chrono::steady_clock::now();
+};
+
+void add_flags(CLI::App& app, std::map<std::string, std::string>& values) {
+  for (const Setting& setting : settings()) {
+    std::string help = std::string(setting.help) + " [" + setting.variable();
+    if (!setting.default_text.empty()) help += ", default " + std::string(setting.default_text);
+    app.add_option(setting.flag(), values[std::string(setting.name)], help + "]");
+  }
+}
+
+int fail(const std::string& why) {
+  log_plain("patronusd: " + why);
+  return kExitError;
+}
+
+// Ends the process without the server's destructor, which may wait for a disk. The kernel closes its files
+// and releases its locks.
+[[noreturn]] void leave(int exit_code) {
+  flush_log();
+  std::_Exit(exit_code);
+}
+
+// Before anything is opened there, since that may be what ends the process.
+void warn_of_file_system(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::path nearest = std::filesystem::absolute(directory, error);
+  while (nearest.has_relative_path() && !std::filesystem::exists(nearest, error))
+    nearest = nearest.parent_path();
+  if (const auto risk = findings::risk_of_file_system(uv::file_system_of(nearest.string())))
+    log_line(LogLevel::kWarn, "configuration",
+             "the data directory " + directory + " " + risk->text + "; " + risk->remedy);
+}
+
+// A replica begins empty, unless this process has started its program again to use a state that it has
+// received.
+constexpr const char* kContinuedProcess = "_PATRONUS_CONTINUED_PROCESS";
+bool continues_replica() {
+  const char* process = std::getenv(kContinuedProcess);
+  return process != nullptr && process == std::to_string(getpid());
+}
+
+// Opens the data and runs the node. `argv` is for starting the program again.
+int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) {
+  set_up_log(loaded.config.node_id, loaded.config.live.values.log_level);
+  for (const std::string& warning : loaded.warnings) log_line(LogLevel::kWarn, "configuration", warning);
+  warn_of_file_system(loaded.config.data_dir);
+  uv::ServiceNotifier service;
+  service.status("starting");
+  const std::optional<std::string> unrestored =
+      backup::restore_at_start(loaded.config, [&service](const std::string& line) {
+        log_line(LogLevel::kWarn, "restore", line);
+        service.status("starting: " + line);
+      });
+  if (unrestored) return fail(*unrestored);
+  if (const std::optional<std::string> fault = address_space_fault(checkpoint_map_bytes()))
+    return fail(*fault);
+  if (loaded.config.is_replica && !continues_replica()) {
+    if (const std::optional<std::string> failed = empty_directory(loaded.config.data_dir))
+      return fail(*failed);
+  }
+  OpenData how;
+  how.path = loaded.config.data_dir;
+  how.map_bytes = checkpoint_map_bytes();
+  // A node that never bootstraps a cluster always has peers, even if the settings name none.
+  how.has_peers =
+      !loaded.config.peers.empty() || loaded.config.peers_name || loaded.config.founding_nodes == 0;
+  how.incarnation = [] { return Incarnation{random_word()}; };
+  how.progress = LoadingLine(service);
+  // open_data() forks, so the log's thread must be idle.
+  how.say = [](const std::string& line) {
+    log_line(LogLevel::kWarn, "recovery", line);
+    flush_log();
+  };
+  flush_log();
+  std::variant<OpenedData, std::string> opened = open_data(how);
+  if (const auto* error = std::get_if<std::string>(&opened)) return fail(*error);
+  auto& data = std::get<OpenedData>(opened);
+  if (const std::optional<std::string> failed = skip_revisions(data)) return fail(*failed);
+  std::optional<DatabaseLock> database;
+  if (!loaded.config.database_path.empty()) {
+    std::variant<DatabaseLock, std::string> taken = DatabaseLock::take(loaded.config.database_path);
+    if (const auto* error = std::get_if<std::string>(&taken)) return fail(*error);
+    database.emplace(std::move(std::get<DatabaseLock>(taken)));
+  }
+  log_line(LogLevel::kInfo, "recovery",
+           std::to_string(data.directory.recovered.entries.size()) + " entries, term " +
+               std::to_string(data.directory.recovered.hard.term.value) +
+               ", the checkpoint holds all up to entry " + std::to_string(data.state.store.applied().value));
+  uv::Server server(loaded.config, std::move(loaded.certificates), std::move(data), std::move(database),
+                    random_word(), kProgramVersion);
+  server.watch_settings(std::move(sources));
+  const int exit_code = server.run();
+  if (!server.begins_again()) return exit_code;
+  if (server.quarantines()) {
+    const QuarantineResult aside = quarantine(loaded.config.data_dir, *server.quarantines());
+    if (!aside.failure.empty())
+      leave(fail(loaded.config.data_dir + " must be set aside, but " + aside.failure));
+    log_line(LogLevel::kWarn, "rebuild", "set aside as " + aside.name + "; begins with nothing");
+  }
+  if (server.is_told_to_stop()) leave(exit_code);
+  // Start the program again in the same process: the supervisor sees no exit, and all state is fresh.
+  flush_log();
+  std::string marker = std::string(kContinuedProcess) + "=" + std::to_string(getpid());
+  std::vector<char*> environment{marker.data()};
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (*variable != marker) environment.push_back(*variable);
+  }
+  environment.push_back(nullptr);
+  execve("/proc/self/exe", argv, environment.data());
+  leave(fail(std::string("can't start itself again: ") + std::strerror(errno)));
+}
+
+int run(int argc, char** argv) {
+  CLI::App app(
+      "patronusd: one node of a highly available dashboard.\n"
+      "Settings come from flags, then the environment (also PATRONUS_X_FILE), then --config, then defaults.",
+      "patronusd");
+  app.set_version_flag("--version", std::string("patronusd ") + kProgramVersion);
+  std::string config_file;
+  CLI::Option* config = app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
+  bool is_dev = false;
+  app.add_flag(
+         "--dev", is_dev,
+         "one node for this machine alone, with an administrator and a token; needs no setting and is not "
+         "for production. Its data is temporary unless --data-dir is given")
+      ->excludes(config);
+  std::map<std::string, std::string> flags;
+  add_flags(app, flags);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() == 0) {
+      const int code = app.exit(error);
+      if (std::cout.flush().good()) return code;
+      std::fputs("patronusd: the output can't be written\n", stderr);
+      return EXIT_FAILURE;
+    }
+    std::fprintf(stderr, "patronusd: %s; see patronusd --help\n", error.what());
+    return kExitUsage;
+  }
+
+  uv::SettingSources sources;
+  for (const Setting& setting : settings()) {
+    const std::string name(setting.name);
+    if (app.count(setting.flag()) > 0) sources.flags.emplace(name, flags[name]);
+  }
+  if (is_dev) return dev::run_dev_node(std::move(sources.flags));
+  sources.environment = environ;
+  sources.file = config_file;
+  uv::NodeSettings loaded = uv::read_node_settings(sources);
+  for (const std::string& error : loaded.errors) std::fprintf(stderr, "patronusd: %s\n", error.c_str());
+  // systemd starts the node again unless it has wrong settings.
+  if (!loaded.errors.empty()) return loaded.settings_are_valid ? kExitError : kExitUsage;
+  return serve(std::move(loaded), std::move(sources), argv);
+}
+
+}  // namespace
+}  // namespace patronus
+
+int main(int argc, char** argv) {
+  if (argc == 2 && argv[1] == patronus::uv::kScriptChildArgument) patronus::uv::run_script_child();
+  patronus::reset_process_state("patronusd");
+  patronus::let_writes_fail();
+  // A reload before the server runs has nothing to do. The server installs its own handlers.
+  std::signal(SIGHUP, SIG_IGN);
+  patronus::ignore_stray_signals();
+  patronus::set_assertion_handler(patronus::on_broken_assertion);
+  const int exit_code = patronus::run(argc, argv);
+  patronus::flush_log();
+  return exit_code;
+}

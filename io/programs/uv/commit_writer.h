@@ -1,0 +1,37 @@
+// Keeps the commit note (io/storage/commit_note.h) up to date, on a thread of libuv's pool: the event loop
+// must not wait for a disk.
+#pragma once
+
+#include <uv.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/types.h"
+#include "core/raft/entry.h"
+#include "io/programs/uv/loop.h"
+
+namespace patronus::uv {
+
+class CommitWriter {
+ public:
+  // The loop must run until a write is complete, which its destructor does.
+  CommitWriter(uv_loop_t* loop, std::string directory, Incarnation incarnation);
+
+  // Writes at once after a pause, and then at most every limits::kCommitNoteInterval.
+  void note(const EntryId& entry);
+
+ private:
+  struct Job;
+
+  void write();
+
+  uv_loop_t* loop_;
+  std::shared_ptr<Job> job_;
+  std::optional<EntryId> next_;
+  Handle<uv_timer_t> pause_;
+  bool pauses_ = false;
+};
+
+}  // namespace patronus::uv

@@ -1,0 +1,46 @@
+#include "io/programs/uv/memory_limit.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+#include <variant>
+
+#include "core/base/limits.h"
+#include "core/base/number_text.h"
+#include "io/base/small_file.h"
+#include "io/base/text.h"
+
+namespace patronus::uv {
+namespace {
+
+// Empty if the file can't be read.
+std::string kernel_file(const std::string& path) {
+  std::variant<std::string, int> read = read_small_file(path, 16 * limits::kKiB);
+  auto* content = std::get_if<std::string>(&read);
+  return content == nullptr ? std::string() : std::move(*content);
+}
+
+}  // namespace
+
+std::optional<uint64_t> control_group_memory(const std::string& root) {
+  std::optional<uint64_t> lowest;
+  std::istringstream lines(kernel_file(root + "/proc/self/cgroup"));
+  // Each line is "NUMBER:CONTROLLERS:PATH". Version 2 names no controllers.
+  for (std::string line; std::getline(lines, line);) {
+    const bool is_unified = line.starts_with("0::");
+    if (!is_unified && line.find(":memory:") == std::string::npos) continue;
+    const std::string mount = root + (is_unified ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory");
+    const char* file = is_unified ? "/memory.max" : "/memory.limit_in_bytes";
+    std::string group = line.substr(std::min(line.find('/'), line.size()));
+    while (true) {
+      // A group without a limit has "max".
+      const int64_t bytes = exact_number(trimmed(kernel_file(mount + group + file))).value_or(0);
+      if (bytes > 0) lowest = std::min(lowest.value_or(UINT64_MAX), static_cast<uint64_t>(bytes));
+      if (group.empty()) break;
+      group.erase(group.rfind('/'));
+    }
+  }
+  return lowest;
+}
+
+}  // namespace patronus::uv

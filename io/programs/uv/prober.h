@@ -1,0 +1,60 @@
+// Connects the SD-WAN engine to sockets, a timer, the system's resolver and the driver.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "io/node/driver/driver.h"
+#include "io/node/probes/engine.h"
+#include "io/node/probes/limits.h"
+#include "io/programs/uv/loop.h"
+#include "io/programs/uv/name_look_up.h"
+#include "io/programs/uv/udp.h"
+
+namespace patronus::uv {
+
+class Prober final : private sdwan::World {
+ public:
+  // `clock` is the driver's clock. `on_work` is called when the driver has new work and must be flushed. The
+  // driver must outlive this object.
+  Prober(uv_loop_t* loop, Duration interval, std::function<Now()> clock, Driver& driver,
+         std::function<void()> on_work);
+  ~Prober() override = default;
+
+  // Call this after the driver has started.
+  void start();
+  void set_interval(Duration interval);
+  // The node has other secrets.
+  void derive_keys_again() { engine_->derive_keys_again(); }
+
+ private:
+  // The cluster's time, since the dashboard shows these times and a single wrong clock doesn't change it.
+  Now now() override {
+    const Now now = clock_();
+    return {now.mono, WallTime{driver_.node().cluster_stamp(now).wall_ms}};
+  }
+  sdwan::Sent send(const sdwan::UdpAddress& to, std::string_view datagram) override;
+  void look_up(size_t slot, const Address& name) override { names_[slot]->ask(name); }
+  void wake_at(Instant at) override;
+  const Tables& tables() const override { return driver_.node().store().tables(); }
+  bool may_propose() const override { return driver_.node().knows_as_leader(); }
+  void propose(VerdictsOp&& verdicts) override;
+  void turned(const std::string& remark) override;
+
+  sdwan::EngineOptions open_sockets(Duration interval);
+
+  uv_loop_t* loop_;
+  std::function<Now()> clock_;
+  Driver& driver_;
+  std::function<void()> on_work_;
+  std::unique_ptr<UdpSocket> v4_;  // null if the machine doesn't support this address family
+  std::unique_ptr<UdpSocket> v6_;
+  std::array<std::unique_ptr<NameLookUp>, limits::kProbeLookUpsMax> names_;
+  std::unique_ptr<Handle<uv_timer_t>> timer_;
+  std::unique_ptr<sdwan::Engine> engine_;
+};
+
+}  // namespace patronus::uv

@@ -1,0 +1,162 @@
+#include "io/programs/uv/script_child.h"
+
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdint>
+#include <cstdio>
+#include <fstream>
+#include <new>
+#include <optional>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "io/base/exit_codes.h"
+#include "io/node/scripts/digest.h"
+#include "io/node/scripts/engine.h"
+#include "io/node/scripts/limits.h"
+
+// It exists only in a build with a sanitizer.
+// NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming): the sanitizer's name
+extern "C" [[gnu::weak]] void __sanitizer_set_report_path(const char* path);
+
+namespace patronus::uv {
+namespace {
+
+class ParentChannel final : public scripts::Channel {
+ public:
+  void say(std::string&& message) override {
+    std::string frame;
+    append_script_frame(frame, message);
+    for (std::string_view rest = frame; !rest.empty();) {
+      const ssize_t sent = ::write(STDIN_FILENO, rest.data(), rest.size());
+      if (sent < 0 && errno != EINTR) ::_exit(kExitError);
+      rest.remove_prefix(static_cast<size_t>(std::max<ssize_t>(sent, 0)));
+    }
+  }
+
+  std::optional<std::string> hear() override {
+    if (!fill(kScriptHeaderBytes)) return std::nullopt;
+    const size_t size = script_message_size(input_);
+    if (size > scripts::kMessageBytesMax || !fill(kScriptHeaderBytes + size)) return std::nullopt;
+    std::string message = std::move(input_);
+    input_ = message.substr(kScriptHeaderBytes + size);
+    message.resize(kScriptHeaderBytes + size);
+    message.erase(0, kScriptHeaderBytes);
+    return message;
+  }
+
+ private:
+  bool fill(size_t bytes) {
+    input_.reserve(bytes);
+    while (input_.size() < bytes) {
+      const ssize_t got = ::read(STDIN_FILENO, buffer_.data(), buffer_.size());
+      if (got == 0 || (got < 0 && errno != EINTR)) return false;
+      input_.append(buffer_.data(), static_cast<size_t>(std::max<ssize_t>(got, 0)));
+    }
+    return true;
+  }
+
+  std::string input_;
+  std::array<char, 64 * limits::kKiB> buffer_{};
+};
+
+// False if no node has started this process, or if that has died already.
+bool bind_to_parent() {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  ucred peer{};
+  socklen_t size = sizeof(peer);
+  return ::getsockopt(STDIN_FILENO, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == ::getppid();
+}
+
+// Beyond what is mapped already, which is terabytes with a sanitizer.
+void limit_address_space() {
+  rlim_t pages = 0;
+  rlimit limit{};
+  if (!(std::ifstream("/proc/self/statm") >> pages) || ::getrlimit(RLIMIT_AS, &limit) != 0) return;
+  const rlim_t wanted = pages * static_cast<rlim_t>(::sysconf(_SC_PAGESIZE)) + limits::kLuaProcessBytesMax;
+  limit.rlim_cur = limit.rlim_max = std::min(limit.rlim_cur, wanted);
+  ::setrlimit(RLIMIT_AS, &limit);
+}
+
+// Ends the process if that fails. Leaves the socket, memory and the exit. Allocators also read the clock, and
+// exceptions take a lock.
+void forbid_system_calls() {
+#if defined(__x86_64__) || defined(__aarch64__)
+#ifdef __x86_64__
+  constexpr uint32_t kArchitecture = AUDIT_ARCH_X86_64;
+#else
+  constexpr uint32_t kArchitecture = AUDIT_ARCH_AARCH64;
+#endif
+  std::vector<uint32_t> allowed{
+      SYS_read,       SYS_write,         SYS_mmap,         SYS_munmap,          SYS_mremap,
+      SYS_brk,        SYS_madvise,       SYS_mprotect,     SYS_futex,           SYS_exit,
+      SYS_exit_group, SYS_clock_gettime, SYS_rt_sigreturn, SYS_restart_syscall, SYS_sigaltstack};
+  // A sanitizer tests whether memory is readable by writing it to a pipe.
+  if (__sanitizer_set_report_path != nullptr)
+    allowed.insert(allowed.end(), {SYS_pipe2, SYS_fcntl, SYS_close});
+  constexpr sock_filter kRefuse{BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | EPERM};
+  std::vector<sock_filter> filter{{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, arch)},
+                                  {BPF_JMP | BPF_JEQ | BPF_K, 1, 0, kArchitecture},
+                                  kRefuse,
+                                  {BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)}};
+  for (const uint32_t number : allowed) {
+    filter.push_back({BPF_JMP | BPF_JEQ | BPF_K, 0, 1, number});
+    filter.push_back({BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW});
+  }
+  filter.push_back(kRefuse);
+  const sock_fprog program{static_cast<uint16_t>(filter.size()), filter.data()};
+  if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+      ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0)
+    ::_exit(kExitError);
+#endif
+}
+
+}  // namespace
+
+void append_script_frame(std::string& out, std::string_view message) {
+  Writer(out).u32(static_cast<uint32_t>(message.size()));
+  out += message;
+}
+
+size_t script_message_size(std::string_view bytes) { return Reader(bytes).u32(); }
+
+bool can_confine_scripts() {
+#if defined(__x86_64__) || defined(__aarch64__)
+  // A kernel that would install the filter tries to read it.
+  static const bool kCan = ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) != 0 && errno == EFAULT;
+  return kCan;
+#else
+  return false;
+#endif
+}
+
+void run_script_child() {
+  if (!bind_to_parent()) {
+    std::fputs("patronusd: this argument is only for a node's own use\n", stderr);
+    ::_exit(kExitUsage);
+  }
+  ::prctl(PR_SET_NAME, "patronus-lua");
+  // If memory runs out, the kernel ends this process rather than the node.
+  std::ofstream("/proc/self/oom_score_adj") << 1000;
+  ::prctl(PR_SET_DUMPABLE, 0);
+  std::set_new_handler([] { ::_exit(kExitError); });
+  (void)scripts::digest_of("");
+  limit_address_space();
+  if (can_confine_scripts()) forbid_system_calls();
+  ParentChannel channel;
+  scripts::Engine(channel).serve();
+  ::_exit(0);
+}
+
+}  // namespace patronus::uv

@@ -1,0 +1,214 @@
+#include "io/programs/uv/script_processes.h"
+
+#include <poll.h>
+#include <spawn.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <system_error>
+#include <utility>
+
+#include "core/node/scripts/messages.h"
+#include "io/programs/uv/script_child.h"
+
+namespace patronus::uv {
+namespace {
+
+constexpr size_t kScriptReadBytes = 256 * limits::kKiB;
+// A script that has got an answer mostly asks again at once. To wait for that is cheaper than a turn of the
+// loop.
+constexpr timespec kNextQuestionWait{0, 100'000};
+constexpr uint64_t kScriptTurnNs = 1'000'000;
+constexpr uint64_t kReapEveryMs = 5;
+
+// None of the node's settings. The allocator needs no thread, which the filter of system calls wouldn't
+// cover.
+std::vector<std::string> script_environment() {
+  std::vector<std::string> all{"MALLOC_CONF=background_thread:false,narenas:1,dirty_decay_ms:1000"};
+  for (const char* name : {"LD_LIBRARY_PATH", "ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
+    if (const char* value = std::getenv(name)) all.push_back(std::string(name) + '=' + value);
+  }
+  return all;
+}
+
+// Returns an error number, or 0. The socket is the only descriptor of the process.
+int spawn_script_child(int socket, pid_t& pid) {
+  std::vector<std::string> variables = script_environment();
+  std::vector<char*> environment;
+  environment.reserve(variables.size() + 1);
+  for (std::string& variable : variables) environment.push_back(variable.data());
+  environment.push_back(nullptr);
+  std::string name = "patronus-lua";
+  std::string argument(kScriptChildArgument);
+  const std::array<char*, 3> arguments{name.data(), argument.data(), nullptr};
+  // These reach all processes of a terminal or a service, while the node still needs this one.
+  sigset_t blocked;
+  sigemptyset(&blocked);
+  for (const int number : {SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2}) sigaddset(&blocked, number);
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  posix_spawnattr_setsigmask(&attributes, &blocked);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  int error = posix_spawn_file_actions_adddup2(&actions, socket, STDIN_FILENO);
+  if (error == 0) error = posix_spawn_file_actions_addclosefrom_np(&actions, STDOUT_FILENO);
+  if (error == 0)
+    error = posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, arguments.data(), environment.data());
+  posix_spawn_file_actions_destroy(&actions);
+  posix_spawnattr_destroy(&attributes);
+  return error;
+}
+
+// It leaves the process to be reaped.
+std::string how_script_child_ended(pid_t pid) {
+  siginfo_t info{};
+  if (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0)
+    return "it has ended";
+  return (info.si_code == CLD_EXITED ? "it has exited with code " : "it has got signal ") +
+         std::to_string(info.si_status);
+}
+
+}  // namespace
+
+ScriptProcesses::ScriptProcesses(uv_loop_t* loop, Listener said, Listener ended)
+    : loop_(loop), said_(std::move(said)), ended_(std::move(ended)), buffer_(kScriptReadBytes) {
+  uv_timer_init(loop_, timer_.get());
+  timer_.on([this] { tidy(); });
+}
+
+ScriptProcesses::~ScriptProcesses() {
+  while (!children_.empty()) end(children_.begin()->first);
+  for (const pid_t pid : killed_) {
+    while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
+    }
+  }
+}
+
+void ScriptProcesses::tell(uint64_t process, std::string_view message) {
+  const auto [at, is_new] = children_.try_emplace(process);
+  Child& child = at->second;
+  if (is_new) start(process, child);
+  if (!child.failure.empty()) return tidy_soon();
+  child.is_answered = message.starts_with(static_cast<char>(scripts::Answer::kTag));
+  append_script_frame(child.output, message);
+  send(child);
+}
+
+void ScriptProcesses::end(uint64_t process) {
+  const auto at = children_.find(process);
+  if (at == children_.end()) return;
+  Child& child = at->second;
+  child.poll.reset();
+  if (child.socket >= 0) ::close(child.socket);
+  if (child.pid > 0) {
+    ::kill(child.pid, SIGKILL);
+    killed_.push_back(child.pid);
+    tidy_soon();
+  }
+  children_.erase(at);
+}
+
+void ScriptProcesses::start(uint64_t process, Child& child) {
+  std::array<int, 2> ends{};
+  int error = ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0 ? 0 : errno;
+  if (error == 0) {
+    child.socket = ends[0];
+    error = spawn_script_child(ends[1], child.pid);
+    ::close(ends[1]);
+  }
+  if (error != 0) {
+    child.pid = 0;
+    child.failure = std::string("it can't start: ") + std::generic_category().message(error);
+    return;
+  }
+  child.poll = std::make_unique<Handle<uv_poll_t>>();
+  uv_poll_init(loop_, child.poll->get(), child.socket);
+  child.poll->on([this, process] { on_ready(process); });
+}
+
+// If the process has gone, reading tells.
+void ScriptProcesses::send(Child& child) {
+  if (!child.output.empty()) {
+    const ssize_t sent = ::send(child.socket, child.output.data() + child.sent,
+                                child.output.size() - child.sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+    child.sent += static_cast<size_t>(std::max<ssize_t>(sent, 0));
+    if (child.sent == child.output.size()) {
+      child.sent = 0;
+      child.output.clear();
+      if (child.output.capacity() > kScriptReadBytes) child.output.shrink_to_fit();
+    }
+  }
+  const int events = child.output.empty() ? UV_READABLE : UV_READABLE | UV_WRITABLE;
+  // libuv stops the handle when the socket has an error.
+  if (std::exchange(child.polled, events) == events &&
+      uv_is_active(reinterpret_cast<uv_handle_t*>(child.poll->get())) != 0)
+    return;
+  uv_poll_start(child.poll->get(), events,
+                [](uv_poll_t* handle, int, int) { Handle<uv_poll_t>::call(handle); });
+}
+
+void ScriptProcesses::on_ready(uint64_t process) {
+  send(children_.at(process));
+  const uint64_t until = uv_hrtime() + kScriptTurnNs;
+  while (receive(process) && uv_hrtime() < until) {
+    const Child& child = children_.at(process);
+    pollfd wanted{child.socket, POLLIN, 0};
+    if (!child.is_answered || ::ppoll(&wanted, 1, &kNextQuestionWait, nullptr) <= 0) return;
+  }
+}
+
+bool ScriptProcesses::receive(uint64_t process) {
+  Child& child = children_.at(process);
+  const ssize_t got = ::recv(child.socket, buffer_.data(), buffer_.size(), MSG_DONTWAIT);
+  if (got <= 0) {
+    if (got == 0 || (errno != EAGAIN && errno != EINTR)) lose(process, how_script_child_ended(child.pid));
+    return false;
+  }
+  child.is_answered = false;
+  child.input.append(buffer_.data(), static_cast<size_t>(got));
+  std::string_view rest = child.input;
+  while (rest.size() >= kScriptHeaderBytes) {
+    const size_t size = script_message_size(rest);
+    if (size > scripts::kMessageBytesMax) {
+      lose(process, "it has sent too long a message");
+      return false;
+    }
+    if (rest.size() < kScriptHeaderBytes + size) break;
+    said_(process, std::string(rest.substr(kScriptHeaderBytes, size)));
+    if (!children_.contains(process)) return false;
+    rest.remove_prefix(kScriptHeaderBytes + size);
+  }
+  child.input.erase(0, child.input.size() - rest.size());
+  if (child.input.empty() && child.input.capacity() > kScriptReadBytes) child.input.shrink_to_fit();
+  return true;
+}
+
+void ScriptProcesses::lose(uint64_t process, std::string why) {
+  end(process);
+  ended_(process, std::move(why));
+}
+
+void ScriptProcesses::tidy() {
+  std::erase_if(killed_, [](pid_t pid) { return ::waitpid(pid, nullptr, WNOHANG) != 0; });
+  const auto has_failed = [](const auto& one) { return !one.second.failure.empty(); };
+  if (const auto at = std::ranges::find_if(children_, has_failed); at != children_.end())
+    lose(at->first, at->second.failure);
+  if (!killed_.empty() || std::ranges::any_of(children_, has_failed)) tidy_soon();
+}
+
+void ScriptProcesses::tidy_soon() {
+  if (uv_is_active(reinterpret_cast<uv_handle_t*>(timer_.get())) != 0) return;
+  uv_timer_start(timer_.get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, kReapEveryMs, 0);
+}
+
+}  // namespace patronus::uv

@@ -1,0 +1,157 @@
+#include "io/programs/uv/tls_node_issuer.h"
+
+#include <openssl/crypto.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "io/contract/limits.h"
+#include "io/protocols/auth/limits.h"
+#include "io/protocols/tls/credentials.h"
+#include "io/protocols/tls/issue.h"
+#include "io/protocols/tls/revocation.h"
+#include "io/protocols/tls/signing_request.h"
+
+namespace patronus::uv {
+namespace {
+
+constexpr int64_t kDay = 24 * 60 * 60;
+constexpr const char* kRemedy = "; use the node-ca.pem that patronusctl tls init makes";
+
+std::string fingerprint(const X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  if (X509_digest(certificate, EVP_sha256(), digest.data(), &size) != 1) return "";
+  return {reinterpret_cast<const char*>(digest.data()), size};
+}
+
+// The root that signed the authority; null if none did.
+const X509* signer_of(const X509* authority, const std::vector<tls::Certificate>& roots) {
+  const auto found = std::find_if(roots.begin(), roots.end(), [&](const tls::Certificate& root) {
+    return X509_check_issued(root.get(), const_cast<X509*>(authority)) == X509_V_OK &&
+           X509_verify(const_cast<X509*>(authority), X509_get0_pubkey(root.get())) == 1;
+  });
+  return found == roots.end() ? nullptr : found->get();
+}
+
+std::optional<api::NodeAuthority> load_authority(const Config& config, std::vector<std::string>& errors) {
+  const tls::NamedFile file{config.node_authority->variable, config.node_authority->path};
+  const tls::NamedFile trusted{config.peer_tls->authority.variable, config.peer_tls->authority.path};
+  std::string pem;
+  if (std::string error = tls::read_file(file, kRemedy, pem); !error.empty()) {
+    errors.push_back(std::move(error));
+    return std::nullopt;
+  }
+  const auto parsed = tls::parse_authority(pem, pem);
+  if (const auto* why = std::get_if<std::string>(&parsed)) {
+    errors.push_back(file.text() + " can't be used: " + *why + kRemedy);
+    return std::nullopt;
+  }
+  const auto& authority = std::get<tls::Authority>(parsed);
+  auto roots = tls::read_authorities(trusted);
+  if (auto* why = std::get_if<std::string>(&roots)) {
+    errors.push_back(std::move(*why));
+    return std::nullopt;
+  }
+  const X509* root = signer_of(authority.certificate.get(), std::get<std::vector<tls::Certificate>>(roots));
+  if (root == nullptr) {
+    errors.push_back(file.text() + " was not signed by the authority in " + trusted.text() + kRemedy);
+    return std::nullopt;
+  }
+  api::NodeAuthority loaded;
+  loaded.certificate = tls::to_pem(authority.certificate.get());
+  loaded.key = tls::key_pem(authority.key.get());
+  for (const tls::Certificate& one : std::get<std::vector<tls::Certificate>>(roots))
+    loaded.roots += tls::to_pem(one.get());
+  loaded.pin = fingerprint(root);
+  loaded.not_after = tls::not_after(authority.certificate.get());
+  OPENSSL_cleanse(pem.data(), pem.size());
+  if (loaded.key.size() > limits::kWrappedPlainBytesMax ||
+      loaded.certificate.size() + loaded.roots.size() > limits::kJoinRecordBytesMax) {
+    errors.push_back(file.text() + " or " + trusted.text() +
+                     " is too large for the cluster to keep: the key takes " +
+                     std::to_string(limits::kWrappedPlainBytesMax) + " bytes at most, all certificates " +
+                     std::to_string(limits::kJoinRecordBytesMax) + kRemedy);
+    return std::nullopt;
+  }
+  return loaded;
+}
+
+bool is_revoked(const X509* authority, X509* certificate, const std::string& lists) {
+  if (lists.empty()) return false;
+  const auto parsed = tls::parse_lists(lists);
+  const auto* all = std::get_if<std::vector<tls::Crl>>(&parsed);
+  if (all == nullptr) return true;  // it can't be known
+  return std::any_of(all->begin(), all->end(), [&](const tls::Crl& list) {
+    X509_REVOKED* entry = nullptr;
+    return tls::is_list_of(authority, list.get()) &&
+           X509_CRL_get0_by_cert(list.get(), &entry, certificate) == 1;
+  });
+}
+
+}  // namespace
+
+std::variant<auth::NodeIssuer::Issued, std::string> TlsNodeIssuer::issue(const Asked& asked) {
+  const auto authority = tls::parse_authority(asked.key, asked.authority);
+  if (const auto* why = std::get_if<std::string>(&authority))
+    return "the cluster's authority can't be used: " + *why;
+  const auto key = tls::parse_signing_request(asked.request);
+  if (const auto* why = std::get_if<std::string>(&key)) return "certificate_request " + *why;
+  for (const std::string& name : asked.names) {
+    if (!tls::is_alternative_name(name))
+      return "names has '" + name + "', which is neither a host name nor an address";
+  }
+  const auto& signer = std::get<tls::Authority>(authority);
+  if (asked.node.empty() && asked.names.empty()) return std::string("names has no name");
+  tls::Request request;
+  request.common_name = asked.node.empty() ? asked.names.front() : asked.node;
+  request.node = asked.node;
+  request.names = asked.names;
+  request.validity.not_before = asked.now - tls::kBackdatedSeconds;
+  request.validity.not_after =
+      std::min(asked.now + kNodeCertificateDays * kDay, tls::not_after(signer.certificate.get()));
+  if (request.validity.not_after <= asked.now)
+    return std::string("the cluster's authority for nodes has expired");
+  const auto certificate = tls::issue_for(signer, request, std::get<tls::PrivateKey>(key).get());
+  if (const auto* why = std::get_if<std::string>(&certificate)) return "OpenSSL made no certificate: " + *why;
+  return Issued{tls::to_pem(std::get<tls::Certificate>(certificate).get()), request.validity.not_after};
+}
+
+std::variant<std::vector<std::string>, std::string> TlsNodeIssuer::check(const Renewal& renewal) {
+  const auto authorities = tls::parse_certificates(renewal.authority);
+  if (const auto* why = std::get_if<std::string>(&authorities)) return "the cluster's authority " + *why;
+  const auto parsed = tls::parse_certificates(renewal.certificate);
+  if (const auto* why = std::get_if<std::string>(&parsed)) return "certificate " + *why;
+  X509* authority = std::get<std::vector<tls::Certificate>>(authorities).front().get();
+  X509* certificate = std::get<std::vector<tls::Certificate>>(parsed).front().get();
+  const bool is_ours = X509_verify(certificate, X509_get0_pubkey(authority)) == 1;
+  ERR_clear_error();
+  if (!is_ours) return std::string("certificate was not issued by this cluster's authority for nodes");
+  const auto key = tls::parse_signing_request(renewal.request, X509_get0_pubkey(certificate));
+  if (const auto* why = std::get_if<std::string>(&key)) return "certificate_request " + *why;
+  tls::CertificateInfo info = tls::describe(certificate);
+  if (!info.node.empty() || info.names.empty()) return std::string("certificate is not a load balancer's");
+  if (info.not_after <= renewal.now) return std::string("certificate has expired");
+  if (is_revoked(authority, certificate, renewal.revocations)) return std::string("certificate is revoked");
+  return std::move(info.names);
+}
+
+bool lacks_node_authority(const Config& config) {
+  std::error_code error;
+  return config.node_authority && !std::filesystem::exists(config.node_authority->path, error) && !error;
+}
+
+api::JoinSettings load_join_settings(const Config& config, std::vector<std::string>& errors) {
+  api::JoinSettings settings;
+  settings.issuer = std::make_shared<TlsNodeIssuer>();
+  if (config.node_authority && config.peer_tls && errors.empty() && !lacks_node_authority(config))
+    settings.authority = load_authority(config, errors);
+  return settings;
+}
+
+}  // namespace patronus::uv

@@ -1,0 +1,32 @@
+// Signs certificates for joining nodes and load balancers with OpenSSL, and reads the authority for that from
+// its file.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/contract/settings/config.h"
+#include "io/protocols/auth/node_issuer.h"
+#include "io/services/cluster/join_settings.h"
+
+namespace patronus::uv {
+
+// Validity of these certificates in days. Browsers refuse longer ones.
+inline constexpr int64_t kNodeCertificateDays = 397;
+
+class TlsNodeIssuer final : public auth::NodeIssuer {
+ public:
+  [[nodiscard]] std::variant<Issued, std::string> issue(const Asked& asked) override;
+  [[nodiscard]] std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) override;
+};
+
+// True if PATRONUS_NODE_CA names a missing file. That is no error once the cluster has the authority. It is
+// worth a log line, since before that nobody can join with a token.
+[[nodiscard]] bool lacks_node_authority(const Config& config);
+
+// Reads what this node contributes to joining with a token: PATRONUS_NODE_CA, checked against
+// PATRONUS_PEER_CA. An error is one line with the variable, the path and a remedy.
+[[nodiscard]] api::JoinSettings load_join_settings(const Config& config, std::vector<std::string>& errors);
+
+}  // namespace patronus::uv

@@ -1,0 +1,108 @@
+#include "io/protocols/grpc/protobuf.h"
+
+#include <protozero/exception.hpp>
+#include <protozero/pbf_reader.hpp>
+#include <protozero/pbf_writer.hpp>
+#include <protozero/varint.hpp>
+#include <ranges>
+
+namespace patronus::grpc {
+namespace {
+
+constexpr size_t kUsualFields = 6;
+
+uint64_t tag_of_bytes(uint32_t number) {
+  return uint64_t{number} << 3U | static_cast<uint64_t>(protozero::pbf_wire_type::length_delimited);
+}
+
+}  // namespace
+
+std::optional<Fields> Fields::parse(std::string_view message, size_t count_max) {
+  Fields fields;
+  if (!message.empty()) fields.all_.reserve(kUsualFields);
+  try {
+    for (protozero::pbf_reader in(message.data(), message.size()); in.next();) {
+      if (fields.all_.size() == count_max) return std::nullopt;
+      if (in.wire_type() == protozero::pbf_wire_type::varint) {
+        fields.all_.push_back({in.tag(), Kind::kInteger, in.get_uint64()});
+      } else if (in.wire_type() == protozero::pbf_wire_type::length_delimited) {
+        const uint32_t number = in.tag();
+        const protozero::data_view view = in.get_view();
+        fields.all_.push_back({number, Kind::kBytes, 0, {view.data(), view.size()}});
+      } else {
+        fields.all_.push_back({in.tag()});
+        in.skip();
+      }
+    }
+  } catch (const protozero::exception&) {
+    return std::nullopt;
+  }
+  return fields;
+}
+
+std::optional<std::vector<uint64_t>> Fields::unpack(std::string_view bytes, size_t count_max) {
+  std::vector<uint64_t> numbers;
+  const char* const end = bytes.data() + bytes.size();
+  try {
+    for (const char* at = bytes.data(); at != end;) {
+      if (numbers.size() == count_max) return std::nullopt;
+      numbers.push_back(protozero::decode_varint(&at, end));
+    }
+  } catch (const protozero::exception&) {
+    return std::nullopt;
+  }
+  return numbers;
+}
+
+const Fields::One* Fields::find(uint32_t number) const {
+  for (const One& one : all_ | std::views::reverse) {
+    if (one.number == number) return &one;
+  }
+  return nullptr;
+}
+
+uint64_t Fields::integer(uint32_t number) const {
+  const One* one = find(number);
+  return one == nullptr ? 0 : one->integer;
+}
+
+std::string_view Fields::bytes(uint32_t number) const {
+  const One* one = find(number);
+  return one == nullptr ? std::string_view() : one->bytes;
+}
+
+void append_integer(std::string& out, uint32_t number, uint64_t value) {
+  protozero::pbf_writer(out).add_uint64(number, value);
+}
+
+void append_bytes(std::string& out, uint32_t number, std::string_view value) {
+  protozero::pbf_writer(out).add_bytes(number, value.data(), value.size());
+}
+
+// protozero's own nested writers leave out a message that is empty, but its presence has a meaning.
+void wrap_field(std::string& out, size_t begin, uint32_t number) {
+  std::string head;
+  protozero::add_varint_to_buffer(&head, tag_of_bytes(number));
+  protozero::add_varint_to_buffer(&head, out.size() - begin);
+  out.insert(begin, head);
+}
+
+size_t field_size(uint32_t number, size_t bytes) {
+  return static_cast<size_t>(protozero::length_of_varint(tag_of_bytes(number)) +
+                             protozero::length_of_varint(bytes)) +
+         bytes;
+}
+
+std::string frame_head(size_t size) {
+  std::string head(kFrameHeadBytes, '\0');
+  for (size_t at = kFrameHeadBytes - 1; at > 0; --at, size >>= 8U) head[at] = static_cast<char>(size & 0xffU);
+  return head;
+}
+
+size_t frame_size(std::string_view bytes) {
+  size_t size = 0;
+  for (size_t at = 1; at < kFrameHeadBytes; ++at) size = size << 8U | static_cast<unsigned char>(bytes[at]);
+  return size;
+}
+
+}  // namespace patronus::grpc

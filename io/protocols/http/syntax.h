@@ -1,0 +1,61 @@
+// Small grammars of RFC 9110 section 5, used in several checks.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "io/protocols/http/refusal.h"
+
+namespace patronus::http {
+
+// For each byte, whether it is an ASCII letter, a digit, or in `extra`.
+constexpr std::array<bool, 256> alphanumerics_and(std::string_view extra) {
+  std::array<bool, 256> table{};
+  for (int c = '0'; c <= '9'; ++c) table[static_cast<size_t>(c)] = true;
+  for (int c = 'a'; c <= 'z'; ++c) table[static_cast<size_t>(c)] = true;
+  for (int c = 'A'; c <= 'Z'; ++c) table[static_cast<size_t>(c)] = true;
+  for (const char c : extra) table[static_cast<uint8_t>(c)] = true;
+  return table;
+}
+
+// RFC 9110 section 5.6.2: the characters of a token.
+[[nodiscard]] bool is_token_char(char c);
+[[nodiscard]] bool is_token(std::string_view text);
+[[nodiscard]] bool is_digit(char c);
+[[nodiscard]] bool is_alphanumeric(char c);
+// A number of digits only; nullopt for any other text, and for numbers above 64 bits.
+[[nodiscard]] std::optional<uint64_t> parse_number(std::string_view text);
+// ASCII only, so that no locale can change what a header means.
+[[nodiscard]] char to_lower(char c);
+[[nodiscard]] bool equals_ignoring_case(std::string_view text, std::string_view lower);
+// Removes spaces and tabs from both ends.
+[[nodiscard]] std::string_view trim(std::string_view text);
+
+// Removes a token from the front of `text` and returns it; empty if there is none.
+[[nodiscard]] std::string_view take_token(std::string_view& text);
+// Removes a token or a quoted string (RFC 9110 section 5.6.4) from the front of `text`, and returns it
+// without quotes and escapes. nullopt if there is neither.
+[[nodiscard]] std::optional<std::string> take_token_or_string(std::string_view& text);
+// Calls `use` for each element of a comma-separated list of tokens. Elements may be empty.
+template <typename Use>
+void for_each_element(std::string_view list, const Use& use) {
+  while (true) {
+    const size_t comma = list.find(',');
+    use(trim(list.substr(0, comma)));
+    if (comma == std::string_view::npos) return;
+    list.remove_prefix(comma + 1);
+  }
+}
+
+// Checks a header or trailer line without its line end (RFC 9112 section 5): a token, directly followed by a
+// colon, and a value without control characters. Folded lines are refused; `is_first`, for the first header
+// line, only changes that message.
+[[nodiscard]] std::optional<Refusal> check_field_line(std::string_view line, bool is_first);
+
+// Whether `text` may follow the size of a chunk (RFC 9112 section 7.1.1).
+[[nodiscard]] bool is_chunk_extension(std::string_view text);
+
+}  // namespace patronus::http

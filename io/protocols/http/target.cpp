@@ -1,0 +1,105 @@
+#include "io/protocols/http/target.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "io/base/json/utf8.h"
+#include "io/base/percent.h"
+#include "io/protocols/http/authority.h"
+#include "io/protocols/http/syntax.h"
+
+namespace patronus::http {
+namespace {
+
+enum class Part : uint8_t { kPath, kQuery };
+
+// In a query a plus means a space, as in HTML forms (WHATWG URL section 5.1).
+std::optional<Refusal> decode(std::string_view text, Part part, std::string& out) {
+  const char space = part == Part::kQuery ? '+' : ' ';  // a path has no space
+  if (text.find('%') == std::string_view::npos && text.find(space) == std::string_view::npos) {
+    out.assign(text);
+    return std::nullopt;
+  }
+  std::string spaced(text);
+  if (part == Part::kQuery) std::replace(spaced.begin(), spaced.end(), '+', ' ');
+  std::optional<std::string> decoded = percent_decoded(spaced);
+  if (!decoded) return bad_target("a malformed percent escape in the request target");
+  if (decoded->find('\0') != std::string::npos) return bad_target("a NUL in the request target");
+  out = std::move(*decoded);
+  if (!json::is_valid_utf8(out)) return bad_target("the request target is not UTF-8 once decoded");
+  return std::nullopt;
+}
+
+std::optional<Refusal> parse_path(std::string_view path, std::vector<std::string>& segments) {
+  segments.reserve(static_cast<size_t>(std::count(path.begin(), path.end(), '/')));
+  size_t begin = 1;
+  while (begin < path.size()) {
+    const size_t end = std::min(path.find('/', begin), path.size());
+    if (end == begin) return bad_target("an empty segment in the path");
+    std::string& segment = segments.emplace_back();
+    if (auto refusal = decode(path.substr(begin, end - begin), Part::kPath, segment)) return refusal;
+    // Check this after decoding, or "%2e%2e" would work where ".." is refused.
+    if (segment == "." || segment == "..") return bad_target("a dot segment in the path");
+    begin = end + 1;
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> parse_query(std::string_view query, std::vector<QueryParam>& params) {
+  size_t begin = 0;
+  while (begin < query.size()) {
+    const size_t end = std::min(query.find('&', begin), query.size());
+    const std::string_view piece = query.substr(begin, end - begin);
+    begin = end + 1;
+    if (piece.empty()) continue;
+    const size_t equals = piece.find('=');
+    QueryParam& param = params.emplace_back();
+    if (auto refusal = decode(piece.substr(0, equals), Part::kQuery, param.name)) return refusal;
+    if (equals == std::string_view::npos) continue;
+    if (auto refusal = decode(piece.substr(equals + 1), Part::kQuery, param.value)) return refusal;
+  }
+  return std::nullopt;
+}
+
+// Removes scheme and host from a target in absolute form. Any host is accepted, as in the Host header.
+std::optional<Refusal> reduce_to_origin_form(std::string& target) {
+  const std::string_view whole = target;
+  const size_t colon = whole.find("://");
+  if (colon == std::string_view::npos) return bad_target("the request target does not begin with a slash");
+  const std::string_view scheme = whole.substr(0, colon);
+  if (!equals_ignoring_case(scheme, "http") && !equals_ignoring_case(scheme, "https")) {
+    return bad_target("the request target is of another scheme than http and https");
+  }
+  const std::string_view rest = whole.substr(colon + 3);
+  const size_t end = std::min(rest.find_first_of("/?#"), rest.size());
+  const std::optional<Authority> authority = parse_authority(rest.substr(0, end));
+  if (!authority || authority->host.empty()) return bad_target("the request target names no valid host");
+  const std::string_view path = rest.substr(end);
+  target = (path.starts_with('/') ? "" : "/") + std::string(path);
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Refusal> parse_target(Request& request) {
+  if (request.target == "*" && request.method == Method::kOptions) return std::nullopt;
+  if (!std::all_of(request.target.begin(), request.target.end(),
+                   [](char c) { return c > 0x20 && c < 0x7F; })) {
+    return bad_target("a control or non-ASCII character in the request target");
+  }
+  if (!request.target.starts_with('/')) {
+    if (auto refusal = reduce_to_origin_form(request.target)) return refusal;
+  }
+  const std::string_view target = request.target;
+  if (target.find('#') != std::string_view::npos) return bad_target("a fragment in the request target");
+  const size_t question = target.find('?');
+  const std::string_view path = target.substr(0, question);
+  if (auto refusal = parse_path(path, request.segments)) return refusal;
+  request.ends_with_slash = path.size() > 1 && path.ends_with('/');
+  if (question == std::string_view::npos) return std::nullopt;
+  return parse_query(target.substr(question + 1), request.query);
+}
+
+}  // namespace patronus::http

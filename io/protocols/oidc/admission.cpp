@@ -1,0 +1,137 @@
+#include "io/protocols/oidc/admission.h"
+
+#include <algorithm>
+
+#include "core/base/limits.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+
+namespace patronus::oidc {
+namespace {
+
+// Keycloak nests claims, as in realm_access.roles. Other names are URLs with dots.
+const Claims& groups_in(const Claims& claims, const std::string& name) {
+  const size_t dot = name.find('.');
+  if (dot == std::string::npos || !claim(claims, name).is<picojson::null>()) return claim(claims, name);
+  return groups_in(claim(claims, name.substr(0, dot)), name.substr(dot + 1));
+}
+
+// Zitadel sends roles as the keys of an object.
+Texts group_names(const Claims& groups) {
+  if (!groups.is<picojson::object>()) return texts_in(groups);
+  Texts names;
+  for (const auto& [name, value] : groups.get<picojson::object>()) {
+    if (value.evaluate_as_boolean()) names.push_back(name);
+  }
+  return names;
+}
+
+std::string address_in(const Settings& settings, const Claims& claims) {
+  const bool falls_back = settings.email_claim == "email" && text_claim(claims, "email").empty();
+  return provider_address(text_claim(claims, falls_back ? "preferred_username" : settings.email_claim));
+}
+
+// Entra leaves out the groups of a user who has more than 200.
+bool has_too_many_groups(const Settings& settings, const Claims& claims) {
+  return settings.uses_groups() &&
+         !claim(claim(claims, "_claim_names"), settings.groups_claim).is<picojson::null>();
+}
+
+// Entra sends no email_verified, and xms_edov if it is asked to.
+std::optional<bool> is_verified(const Claims& claims) {
+  const std::optional<bool> verified = flag_claim(claims, "email_verified");
+  return verified ? verified : flag_claim(claims, "xms_edov");
+}
+
+// Anybody can keep a private account of Google with a verified address at a former employer.
+std::string verified_domain(const Provider& provider, const Claims& claims) {
+  if (provider.issuer == kGoogle || !text_claim(claims, "hd").empty())
+    return provider_address(text_claim(claims, "hd"));
+  const std::string email = provider_address(text_claim(claims, "email"));
+  return is_verified(claims).value_or(false) ? email.substr(email.rfind('@') + 1) : "";
+}
+
+bool is_address(const std::string& email) {
+  return std::ranges::count(email, '@') == 1 && !email.starts_with('@') && !email.ends_with('@') &&
+         email.size() <= limits::kEmailBytesMax && email.find(' ') == std::string::npos &&
+         for_terminal(email) == email;
+}
+
+std::string why_not(const Settings& settings, const Person& person, const std::string& domain) {
+  std::string groups;
+  for (const std::string& one : person.groups) groups += (groups.empty() ? "" : ", ") + one;
+  std::string text = person.email + " may not use this site";
+  if (settings.has_role_groups()) {
+    text += groups.empty() ? "; the provider names no groups in the claim " + settings.groups_claim
+                           : "; none of the groups " + cited(groups) + " gives a role";
+  }
+  if (!settings.domains.empty()) {
+    text += domain.empty() ? "; the provider vouches for no domain of this account"
+                           : "; the domain " + cited(domain) + " is not admitted";
+  }
+  return text;
+}
+
+}  // namespace
+
+bool needs_userinfo(const Settings& settings, const Provider& provider, const Claims& claims) {
+  if (provider.userinfo_endpoint.empty() || has_too_many_groups(settings, claims)) return false;
+  return text_claim(claims, settings.email_claim).empty() || !is_verified(claims) ||
+         !is_complete(settings, claims);
+}
+
+bool is_complete(const Settings& settings, const Claims& claims) {
+  return is_address(address_in(settings, claims)) &&
+         !(settings.uses_groups() && groups_in(claims, settings.groups_claim).is<picojson::null>());
+}
+
+bool add_userinfo(Claims& claims, const Claims& userinfo) {
+  if (text_claim(claims, "sub").empty() || text_claim(userinfo, "sub") != text_claim(claims, "sub"))
+    return false;
+  picojson::object more = userinfo.get<picojson::object>();
+  const std::string own_address = text_claim(claims, "email");
+  const std::string its_address = text_claim(userinfo, "email");
+  const bool is_same = provider_address(own_address) == provider_address(its_address);
+  const bool objects = !is_verified(userinfo).value_or(true);
+  // Each vouches only for the address that it names, and an objection wins.
+  const bool decides = own_address.empty() ? !its_address.empty() || objects
+                       : objects           ? is_same || its_address.empty()
+                                           : is_same && !is_verified(claims);
+  picojson::object& all = claims.get<picojson::object>();
+  const bool own_objects = !is_verified(claims).value_or(true);
+  std::erase_if(decides && !own_objects ? all : more,
+                [](const auto& one) { return one.first == "email_verified" || one.first == "xms_edov"; });
+  std::erase_if(all, [](const auto& one) { return one.second == Claims() || one.second == Claims(""); });
+  all.merge(more);
+  return true;
+}
+
+std::variant<Person, std::string> admit(const Settings& settings, const Provider& provider,
+                                        const Claims& claims) {
+  if (has_too_many_groups(settings, claims)) {
+    return "the account has too many groups for the provider to name them; in Entra, emit only the groups "
+           "that "
+           "are assigned to the application, or use app roles with the claim roles";
+  }
+  Person person{address_in(settings, claims), std::string(trimmed(text_claim(claims, "name"))),
+                group_names(groups_in(claims, settings.groups_claim)), std::nullopt};
+  if (!is_address(person.email))
+    return "the provider names no email address for this account in the claim " + settings.email_claim;
+  // Applications get the address, and may take it for the user.
+  const bool is_meant =
+      settings.email_claim == "email" || provider_address(text_claim(claims, "email")) == person.email;
+  if (is_meant && !is_verified(claims).value_or(true) && !settings.accept_unverified_email)
+    return "the provider has not verified the address " + person.email;
+  if (person.name.empty() || person.name.size() > limits::kUserNameBytesMax ||
+      for_terminal(person.name) != person.name)
+    person.name = person.email;
+  for (const RoleGroups& one : kRoleGroups) {
+    const auto is_in = [&](const std::string& group) { return has_text(person.groups, group); };
+    if (!person.role && std::ranges::any_of(settings.*one.groups, is_in)) person.role = one.role;
+  }
+  const std::string domain = verified_domain(provider, claims);
+  if (person.role || settings.admit_all || has_text(settings.domains, domain)) return person;
+  return why_not(settings, person, domain);
+}
+
+}  // namespace patronus::oidc

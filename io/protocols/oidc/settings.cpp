@@ -1,0 +1,159 @@
+#include "io/protocols/oidc/settings.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+
+namespace patronus::oidc {
+namespace {
+
+struct TextSetting {
+  std::string_view field;
+  std::string Settings::* text;
+  size_t bytes_max = limits::kProviderTextBytesMax;
+};
+constexpr TextSetting kTextSettings[] = {{"issuer", &Settings::issuer, limits::kIssuerBytesMax},
+                                         {"client_id", &Settings::client_id},
+                                         {"name", &Settings::name},
+                                         {"scopes", &Settings::scopes},
+                                         {"email_claim", &Settings::email_claim},
+                                         {"groups_claim", &Settings::groups_claim},
+                                         {"ca", &Settings::ca, limits::kProviderAuthoritiesBytesMax},
+                                         {"proxy", &Settings::proxy}};
+constexpr std::pair<std::string_view, bool Settings::*> kSwitchSettings[] = {
+    {"admit_all", &Settings::admit_all},
+    {"accept_unverified_email", &Settings::accept_unverified_email},
+    {"secret_in_body", &Settings::secret_in_body}};
+
+void for_each_list(auto& settings, const auto& visit) {
+  for (const RoleGroups& one : kRoleGroups) visit(one.field, settings.*one.groups);
+  visit("copied_groups", settings.copied_groups);
+  visit("domains", settings.domains);
+}
+
+// With its port.
+std::string_view host_in(std::string_view url) {
+  url.remove_prefix(std::min(url.find("://"), url.size()));
+  url.remove_prefix(std::min<size_t>(3, url.size()));
+  return url.substr(0, url.find_first_of("/?"));
+}
+
+void read_values(json::Fields& in, Settings& settings) {
+  const Settings standard;
+  for (const auto& [field, text, bytes_max] : kTextSettings) {
+    if (!in.has(field)) continue;
+    settings.*text = without_stray_spaces(in.optional_string(field, {.bytes_max = bytes_max}).value_or(""));
+    if ((settings.*text).empty()) settings.*text = standard.*text;
+    if (for_terminal(settings.*text, field == "ca" ? "\r\n\t" : "") != settings.*text)
+      in.error(field, "has a control character");
+  }
+  for (const auto& [field, on] : kSwitchSettings) {
+    if (in.has(field)) settings.*on = in.optional_bool(field).value_or(false);
+  }
+  for_each_list(settings, [&](std::string_view field, Texts& list) {
+    if (!in.has(field)) return;
+    list = in.optional_strings(field, limits::kProviderListMax, {.bytes_max = limits::kProviderTextBytesMax})
+               .value_or(Texts());
+    for (std::string& one : list) one = without_stray_spaces(one);
+    std::erase(list, "");
+  });
+  if (in.has("max_age_seconds")) {
+    settings.max_age_seconds = in.optional_int("max_age_seconds", limits::kProviderSessionSecondsMin,
+                                               limits::kProviderSessionSecondsMax)
+                                   .value_or(standard.max_age_seconds);
+  }
+  if (!in.has("default_role")) return;
+  const std::string role = ascii_lower(in.optional_string("default_role").value_or("member"));
+  const auto* found =
+      std::ranges::find(kRoleGroups, role, [](const auto& one) { return role_text(one.role); });
+  if (found == kRoleGroups.end()) return in.error("default_role", "is member, viewer, operator or admin");
+  settings.default_role = found->role;
+}
+
+void check_addresses(json::Fields& in, Settings& settings) {
+  // People paste the address of the metadata.
+  constexpr std::string_view kMetadata = "/.well-known/openid-configuration";
+  if (settings.issuer.ends_with(kMetadata)) settings.issuer.resize(settings.issuer.size() - kMetadata.size());
+  if (!is_safe_url(settings.issuer) || settings.issuer.find('?') != std::string::npos)
+    in.error("issuer", "is not the provider's URL; use for example https://accounts.google.com");
+  if (!settings.ca.empty() && settings.ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos)
+    in.error("ca", "has no certificate in PEM form");
+  if (settings.ca.find("PRIVATE KEY-----") != std::string::npos)
+    in.error("ca", "has a private key; give only the authority's certificate");
+  if (settings.proxy.find('@') != std::string::npos)
+    in.error("proxy", "can't have a password; put such a proxy into https_proxy in each node's environment");
+}
+
+}  // namespace
+
+bool Settings::has_role_groups() const {
+  return std::ranges::any_of(kRoleGroups,
+                             [&](const RoleGroups& one) { return !(this->*one.groups).empty(); });
+}
+
+std::string Settings::shown_name() const { return name.empty() ? std::string(host_in(issuer)) : name; }
+
+CopiedGroup copied_group(std::string_view setting) {
+  const size_t equals = setting.rfind('=');
+  if (equals == std::string_view::npos) return {std::string(setting), std::string(setting)};
+  return {std::string(trimmed(setting.substr(0, equals))), std::string(trimmed(setting.substr(equals + 1)))};
+}
+
+void read_settings(json::Fields& in, Settings& settings) {
+  read_values(in, settings);
+  check_addresses(in, settings);
+  if (settings.client_id.empty())
+    in.error("client_id", "is missing; the provider shows it for the application");
+  for (std::string& domain : settings.domains) {
+    domain = provider_address(domain.starts_with('@') ? domain.substr(1) : domain);
+    if (domain.empty() || domain.find_first_of("@/*, ") != std::string::npos)
+      in.error("domains", "has '" + domain + "'; each is one whole domain, such as example.org");
+  }
+  if (!settings.has_role_groups() && settings.domains.empty() && !settings.admit_all)
+    in.error("admit_all", "is off, and neither a group nor a domain is named, so nobody could log in");
+  if (settings.default_role == UserRole::kAdmin && settings.admit_all)
+    in.error("default_role", "can't be admin while admit_all is on");
+}
+
+void write_settings(json::Writer& out, const Settings& settings) {
+  for (const TextSetting& one : kTextSettings) out.field(one.field, settings.*one.text);
+  for_each_list(settings, [&](std::string_view field, const Texts& list) {
+    out.begin_array(field);
+    for (const std::string& one : list) out.value(one);
+    out.end();
+  });
+  for (const auto& [field, on] : kSwitchSettings) out.field(field, settings.*on);
+  out.field("default_role", role_text(settings.default_role))
+      .field("max_age_seconds", settings.max_age_seconds);
+}
+
+std::string provider_address(std::string_view text) {
+  constexpr std::string_view kKelvinSign = "\u212A";
+  constexpr std::string_view kDottedI = "\u0130";
+  if (without_stray_spaces(text) != trimmed(text) || text.find(kKelvinSign) != std::string_view::npos ||
+      text.size() > 2 * limits::kEmailBytesMax)
+    return {};
+  std::string address = composed(text);
+  // Its lower case keeps the dot, as in domain names (UTS #46).
+  for (size_t at = address.find(kDottedI); at != std::string::npos; at = address.find(kDottedI, at))
+    address.replace(at, kDottedI.size(), "i\u0307");
+  return normal_email(address);
+}
+
+bool is_safe_url(std::string_view url) {
+  const std::string_view host = host_in(url);
+  const bool is_plain =
+      std::ranges::all_of(url, [](char c) { return c > ' ' && c < 0x7f && c != '#' && c != '\\'; });
+  if (!is_plain || host.empty() || host.find('@') != std::string_view::npos ||
+      url.size() > limits::kProviderUrlBytesMax)
+    return false;
+  const std::string_view name = host.substr(0, host.find(':'));
+  return url.starts_with("https://") ||
+         (url.starts_with("http://") && (name == "127.0.0.1" || name == "localhost"));
+}
+
+}  // namespace patronus::oidc

@@ -1,0 +1,35 @@
+// Checks the tokens that a provider signs: ID tokens (OpenID Connect Core 1.0 section 3.1.3.7) and logout
+// tokens (Back-Channel Logout 1.0 section 2.6).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "io/protocols/oidc/claims.h"
+#include "io/protocols/oidc/provider.h"
+
+namespace patronus::oidc {
+
+struct TokenFault {
+  std::string reason;
+  bool lacks_key = false;  // the provider may have a new one
+};
+using CheckedToken = std::variant<Claims, TokenFault>;
+
+struct Recipient {
+  const Provider& provider;
+  std::string_view client_id;
+  int64_t wall_ms = 0;
+};
+
+// The claims have `sub`.
+[[nodiscard]] CheckedToken check_id_token(std::string_view token, const Recipient& to,
+                                          std::string_view nonce);
+// JSON, or a signed JWT (section 5.3.2). The claims are null if it is neither.
+[[nodiscard]] CheckedToken check_userinfo(std::string_view body, const Recipient& to);
+// The claims have `sub`, `sid` or both.
+[[nodiscard]] CheckedToken check_logout_token(std::string_view token, const Recipient& to);
+
+}  // namespace patronus::oidc

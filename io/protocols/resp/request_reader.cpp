@@ -1,0 +1,136 @@
+#include "io/protocols/resp/request_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/number_text.h"
+#include "io/protocols/resp/words.h"
+
+namespace patronus::redis {
+namespace {
+
+// The limits of Redis.
+constexpr size_t kLineBytesMax = 64 * 1024;
+constexpr int64_t kWordsMax = INT32_MAX;
+constexpr int64_t kWordBytesMax = 512LL * 1024 * 1024;
+constexpr int64_t kUntrustedWordsMax = 10;
+constexpr int64_t kUntrustedWordBytesMax = 16'384;
+
+constexpr uint64_t kLineEndBytes = 2;  // "\r\n"
+
+}  // namespace
+
+void RequestReader::feed(std::string_view bytes) {
+  if (!fault_.empty()) return;
+  if (at_ > input_.size() / 4) input_.erase(0, std::exchange(at_, 0));
+  input_.append(bytes);
+}
+
+bool RequestReader::fail(std::string why) {
+  fault_ = "ERR Protocol error: " + std::move(why);
+  input_ = {};
+  request_ = {};
+  at_ = held_ = 0;
+  return false;
+}
+
+std::optional<std::string_view> RequestReader::take_line(std::string_view what) {
+  // Only so far, so that the result doesn't depend on how much has arrived.
+  const std::string_view rest = std::string_view(input_).substr(at_, kLineBytesMax);
+  const size_t end = rest.find('\n');
+  if (end == std::string_view::npos) {
+    if (rest.size() == kLineBytesMax) (void)fail("too big " + std::string(what));
+    return std::nullopt;
+  }
+  at_ += end + 1;
+  const std::string_view line = rest.substr(0, end);
+  return line.ends_with('\r') ? line.substr(0, line.size() - 1) : line;
+}
+
+bool RequestReader::read_line_command() {
+  const std::optional<std::string_view> line = take_line("inline request");
+  if (!line) return false;
+  std::optional<std::vector<std::string>> words = split_words(*line);
+  if (!words) return fail("unbalanced quotes in request");
+  request_.words = std::move(*words);
+  return true;
+}
+
+bool RequestReader::begin_array() {
+  const std::optional<std::string_view> line = take_line("mbulk count string");
+  if (!line) return false;
+  const std::optional<int64_t> count = exact_number(line->substr(1));
+  if (!count || *count > kWordsMax) return fail("invalid multibulk length");
+  if (*count > kUntrustedWordsMax && !is_trusted_) return fail("unauthenticated multibulk length");
+  words_left_ = static_cast<uint64_t>(std::max<int64_t>(*count, 0));
+  return true;
+}
+
+bool RequestReader::read_word() {
+  if (!word_bytes_) {
+    if (at_ == input_.size()) return false;
+    if (input_[at_] != '$') return fail("expected '$', got '" + std::string(1, input_[at_]) + "'");
+    const std::optional<std::string_view> line = take_line("bulk count string");
+    if (!line) return false;
+    const std::optional<int64_t> size = exact_number(line->substr(1));
+    if (!size || *size < 0 || *size > kWordBytesMax) return fail("invalid bulk length");
+    if (*size > kUntrustedWordBytesMax && !is_trusted_) return fail("unauthenticated bulk length");
+    word_bytes_ = static_cast<uint64_t>(*size);
+    if (held_ + *word_bytes_ > limits_.bytes_max || request_.words.size() >= limits_.words_max)
+      request_.is_too_large = true;
+    if (request_.is_too_large) skipped_ = *word_bytes_ + kLineEndBytes;
+  }
+  if (request_.is_too_large) return skip_word();
+  if (input_.size() - at_ < *word_bytes_ + kLineEndBytes) return false;
+  add(input_.substr(at_, *word_bytes_));
+  at_ += *word_bytes_ + kLineEndBytes;
+  word_bytes_.reset();
+  --words_left_;
+  return true;
+}
+
+// The client gets an error for this command, and its connection continues. So the rest is read, but not kept.
+bool RequestReader::skip_word() {
+  if (request_.words.size() > 1) {
+    request_.words.resize(1);
+    request_.words.shrink_to_fit();
+    held_ = request_.words[0].size();
+  }
+  const uint64_t there = std::min<uint64_t>(skipped_, input_.size() - at_);
+  skipped_ -= there;
+  at_ += there;
+  if (skipped_ > 0) return false;
+  word_bytes_.reset();
+  --words_left_;
+  return true;
+}
+
+void RequestReader::add(std::string&& word) {
+  held_ += word.size();
+  request_.words.push_back(std::move(word));
+}
+
+void RequestReader::free_input() {
+  if (at_ < input_.size()) return;
+  if (input_.capacity() > kLineBytesMax) std::string().swap(input_);
+  input_.clear();
+  at_ = 0;
+}
+
+std::optional<Request> RequestReader::next() {
+  while (fault_.empty() && (words_left_ > 0 || at_ < input_.size())) {
+    const bool is_read = words_left_ > 0      ? read_word()
+                         : input_[at_] == '*' ? begin_array()
+                                              : read_line_command();
+    free_input();
+    if (!is_read) return std::nullopt;
+    // Empty lines and arrays are no commands.
+    if (words_left_ > 0 || (request_.words.empty() && !request_.is_too_large)) continue;
+    held_ = 0;
+    if (request_.words.empty()) request_.words.emplace_back();
+    return std::exchange(request_, {});
+  }
+  return std::nullopt;
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,78 @@
+// Finds out how a file is encoded.
+#include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+
+#include "io/base/json/utf8.h"
+#include "io/base/text.h"
+#include "io/protocols/sheets/sheet.h"
+
+namespace patronus::sheets {
+namespace {
+
+using namespace std::string_view_literals;
+
+// The bytes 0x80 to 0x9F of Windows-1252; 0: unused. All others are their own code points.
+constexpr std::array<char32_t, 32> kWindows1252{
+    0x20AC, 0,      0x201A, 0x0192, 0x201E, 0x2026, 0x2020, 0x2021, 0x02C6, 0x2030, 0x0160,
+    0x2039, 0x0152, 0,      0x017D, 0,      0,      0x2018, 0x2019, 0x201C, 0x201D, 0x2022,
+    0x2013, 0x2014, 0x02DC, 0x2122, 0x0161, 0x203A, 0x0153, 0,      0x017E, 0x0178};
+
+Fault wrong_encoding(std::string_view text, size_t at, const std::string& what) {
+  const auto line = std::ranges::count(text.substr(0, at), '\n') + 1;
+  return {0, "", "line " + std::to_string(line) + " " + what + "; save the file as \"CSV UTF-8\""};
+}
+
+// Some programs write UTF-16 without a byte order mark. A header is ASCII, so every second byte is zero.
+std::string with_mark(std::string_view bytes) {
+  const bool is_little =
+      bytes.size() >= 4 && bytes[0] != 0 && bytes[1] == 0 && bytes[2] != 0 && bytes[3] == 0;
+  const bool is_big = bytes.size() >= 4 && bytes[0] == 0 && bytes[1] != 0 && bytes[2] == 0 && bytes[3] != 0;
+  return std::string(is_little ? "\xFF\xFE" : is_big ? "\xFE\xFF" : "").append(bytes);
+}
+
+// Other encodings with one byte for each character would be read as nonsense. In Western text no four
+// accented letters follow each other, and the bytes of the Mac's and DOS's ä, é, ö and ü don't stand within a
+// word.
+bool is_implausible(std::string_view text, size_t at) {
+  const auto is_high = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
+  const auto is_small = [&](size_t place) {
+    return place < text.size() && text[place] >= 'a' && text[place] <= 'z';
+  };
+  const bool is_in_word = at > 0 && is_small(at - 1);
+  return text[at] == '\x9F' ||
+         (is_in_word && "\x82\x84\x8A\x8E"sv.find(text[at]) != std::string_view::npos) ||
+         (text[at] == '\x94' && is_small(at + 1)) ||
+         (at + 4 <= text.size() && std::ranges::all_of(text.substr(at, 4), is_high));
+}
+
+std::variant<FileText, Fault> from_windows_1252(std::string_view text) {
+  FileText file{{}, true};
+  for (size_t at = 0; at < text.size(); ++at) {
+    const auto byte = static_cast<unsigned char>(text[at]);
+    const char32_t point = byte >= 0x80 && byte < 0xA0 ? kWindows1252.at(byte - 0x80U) : byte;
+    if (byte >= 0x80 && json::utf8_sequence(text, at) > 1)
+      return wrong_encoding(text, at, "is UTF-8, but other parts of the file are not");
+    if (byte >= 0x80 && (point == 0 || is_implausible(text, at)))
+      return wrong_encoding(text, at, "is neither UTF-8, UTF-16 nor Windows-1252");
+    json::append_utf8(file.text, point);
+  }
+  return file;
+}
+
+}  // namespace
+
+std::variant<FileText, Fault> text_of_file(std::string_view bytes) {
+  if (bytes.starts_with("PK\x03\x04") || bytes.starts_with("\xD0\xCF\x11\xE0"))
+    return Fault{0, "", "is a workbook or an archive; save the sheet as \"CSV UTF-8\""};
+  if (bytes.starts_with("\x1F\x8B")) return Fault{0, "", "is compressed; unpack it first"};
+  std::string text = plain_text(with_mark(bytes));
+  if (const size_t zero = text.find('\0'); zero != std::string::npos)
+    return wrong_encoding(text, zero, "has a zero byte, so it is no text in UTF-8 or UTF-16");
+  if (text.ends_with('\x1A')) text.pop_back();  // DOS's end of file
+  if (json::is_valid_utf8(text)) return FileText{std::move(text)};
+  return from_windows_1252(text);
+}
+
+}  // namespace patronus::sheets

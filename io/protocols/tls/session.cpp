@@ -1,0 +1,216 @@
+#include "io/protocols/tls/session.h"
+
+#include <openssl/err.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "io/base/limits.h"
+#include "io/protocols/tls/failure.h"
+
+namespace patronus::tls {
+namespace {
+
+constexpr size_t kRecordBytes = size_t{16} * 1024;  // most plaintext in a record (RFC 8446 section 5.1)
+
+}  // namespace
+
+// A BIO that reads directly from receive()'s input and writes to output_. OpenSSL's memory BIO would copy the
+// data and keep its largest buffer.
+struct Session::Access {
+  static int read(BIO* bio, char* into, int size) {
+    auto* self = static_cast<Session*>(BIO_get_data(bio));
+    BIO_clear_retry_flags(bio);
+    const size_t n = std::min(self->input_.size(), static_cast<size_t>(std::max(size, 0)));
+    if (n == 0) {
+      BIO_set_retry_read(bio);
+      return -1;
+    }
+    std::memcpy(into, self->input_.data(), n);
+    self->input_.remove_prefix(n);
+    return static_cast<int>(n);
+  }
+
+  static int write(BIO* bio, const char* from, int size) {
+    BIO_clear_retry_flags(bio);
+    if (size <= 0) return 0;
+    static_cast<Session*>(BIO_get_data(bio))->output_.append(from, static_cast<size_t>(size));
+    return size;
+  }
+
+  static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
+
+  static const BIO_METHOD* method() {
+    static BIO_METHOD* const kMethod = [] {
+      BIO_METHOD* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "session");
+      PATRONUS_ASSERT(made != nullptr, "there is memory for a table of functions");
+      BIO_meth_set_read(made, read);
+      BIO_meth_set_write(made, write);
+      BIO_meth_set_ctrl(made, control);
+      return made;
+    }();
+    return kMethod;
+  }
+
+  // Called for each certificate in the chain, from the authority to the other end's own certificate.
+  static int verify(int accepted, X509_STORE_CTX* store) {
+    const auto* ssl =
+        static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    auto* self = static_cast<Session*>(SSL_get_app_data(ssl));
+    const X509* certificate = X509_STORE_CTX_get_current_cert(store);
+    // The authority has signed it already, so this machine's clock is behind. One wrong clock must not cut a
+    // node off. Only a certificate for the time after this node's own is really early.
+    if (X509_STORE_CTX_get_error(store) == X509_V_ERR_CERT_NOT_YET_VALID &&
+        not_before(certificate) < not_after(SSL_get_certificate(ssl))) {
+      X509_STORE_CTX_set_error(store, X509_V_OK);
+      accepted = 1;
+    }
+    if (accepted == 1 && X509_STORE_CTX_get_error_depth(store) == 0) {
+      self->peer_node_ = node_of(certificate);
+      self->peer_key_ = key_name(certificate);
+      if (!self->peer_node_) {
+        X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+        accepted = 0;
+      }
+    }
+    const std::optional<int64_t> revoked_at =
+        accepted == 1 && self->revoked_ ? self->revoked_->revoked_at(certificate) : std::nullopt;
+    if (revoked_at) {
+      X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REVOKED);
+      self->refusal_ = explain_revocation(certificate, *revoked_at);
+      return 0;
+    }
+    if (accepted != 1) self->refusal_ = explain_refusal(X509_STORE_CTX_get_error(store), certificate);
+    return accepted;
+  }
+};
+
+Session::Session(const Context& context, Side side, std::shared_ptr<const RevocationLists> revoked)
+    : ssl_(context.new_connection()),
+      keeps_memory_(context.role() == Role::kPeer),
+      revoked_(std::move(revoked)) {
+  BIO* bio = ssl_ ? BIO_new(Access::method()) : nullptr;
+  if (bio == nullptr) {
+    failure_ = "can't be served: there is no memory left for TLS";
+    return;
+  }
+  BIO_set_data(bio, this);
+  BIO_set_init(bio, 1);
+  SSL_set_bio(ssl_.get(), bio, bio);
+  SSL_set_app_data(ssl_.get(), this);
+  if (context.role() == Role::kPeer) {
+    SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, Access::verify);
+  }
+  if (side == Side::kGrpcAcceptor) {
+    SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, [](int, X509_STORE_CTX*) { return 1; });
+    // A session of HTTPS, which has asked for no certificate, must not be resumed here.
+    constexpr std::array<unsigned char, 4> kPurpose{'g', 'r', 'p', 'c'};
+    SSL_set_session_id_context(ssl_.get(), kPurpose.data(), kPurpose.size());
+  }
+  if (side != Side::kDialler) {
+    SSL_set_accept_state(ssl_.get());
+  } else {
+    SSL_set_connect_state(ssl_.get());
+    shake_hands();
+  }
+}
+
+void Session::refuse_revoked(std::shared_ptr<const RevocationLists> revoked) {
+  revoked_ = std::move(revoked);
+  if (!revoked_ || !established() || !peer_node_) return;
+  const STACK_OF(X509)* chain = SSL_get0_verified_chain(ssl_.get());
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    const X509* certificate = sk_X509_value(chain, i);
+    const std::optional<int64_t> at = revoked_->revoked_at(certificate);
+    if (!at) continue;
+    failure_ = explain_revocation(certificate, *at);
+    return;
+  }
+}
+
+void Session::receive(std::string_view ciphertext) {
+  if (!failure_.empty() || input_closed_) return;
+  input_ = ciphertext;
+  if (!established_) shake_hands();
+  if (established()) read_all();
+  input_ = {};
+}
+
+void Session::shake_hands() {
+  ERR_clear_error();
+  const int result = SSL_do_handshake(ssl_.get());
+  if (result == 1) {
+    established_ = true;
+    if (const X509* shown = SSL_get0_peer_certificate(ssl_.get()); shown != nullptr && !peer_node_)
+      peer_key_ = key_name(shown);
+    // The list may have been replaced during the handshake.
+    refuse_revoked(revoked_);
+  } else if (SSL_get_error(ssl_.get(), result) != SSL_ERROR_WANT_READ) {
+    fail();
+  }
+}
+
+void Session::read_all() {
+  char piece[kRecordBytes];  // not filled with zeros, which would take longer than most reads
+  while (true) {
+    ERR_clear_error();
+    size_t n = 0;
+    const int result = SSL_read_ex(ssl_.get(), piece, sizeof piece, &n);
+    if (result == 1) {
+      plaintext_.append(piece, n);
+      // Most pieces of ciphertext are one record, so this saves the call that would find nothing.
+      if (input_.empty() && SSL_has_pending(ssl_.get()) == 0) return;
+      continue;
+    }
+    const int error = SSL_get_error(ssl_.get(), result);
+    if (error == SSL_ERROR_WANT_READ) return;
+    if (error == SSL_ERROR_ZERO_RETURN) {
+      input_closed_ = true;
+    } else {
+      fail();
+    }
+    return;
+  }
+}
+
+void Session::send(std::string_view plaintext) {
+  PATRONUS_ASSERT(established_, "plaintext is sent after the handshake");
+  if (plaintext.empty() || !failure_.empty() || output_closed_) return;
+  ERR_clear_error();
+  size_t written = 0;
+  // The output accepts everything, so there are no partial writes.
+  if (SSL_write_ex(ssl_.get(), plaintext.data(), plaintext.size(), &written) != 1) fail();
+}
+
+void Session::close() {
+  // OpenSSL forbids SSL_shutdown after a failure.
+  if (!established() || output_closed_) return;
+  output_closed_ = true;
+  ERR_clear_error();
+  SSL_shutdown(ssl_.get());
+  ERR_clear_error();
+}
+
+void Session::fail() {
+  failure_ = refusal_.empty() ? explain_error(ERR_peek_error()) : refusal_;
+  ERR_clear_error();
+}
+
+std::string Session::client_name() const {
+  const X509* shown = SSL_get0_peer_certificate(ssl_.get());
+  return shown == nullptr ? std::string() : common_name(shown);
+}
+
+std::string Session::take_plaintext() { return std::exchange(plaintext_, {}); }
+std::string Session::take_output() { return std::exchange(output_, {}); }
+
+void Session::reuse(std::string&& used, std::string& next) const {
+  if (!keeps_memory_ || !next.empty() || used.capacity() > limits::kPeerBufferKept) return;
+  used.clear();
+  next = std::move(used);
+}
+
+}  // namespace patronus::tls

@@ -1,0 +1,276 @@
+#include "io/services/accounts/accounts.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/limits.h"
+#include "io/base/text.h"
+#include "io/base/time_text.h"
+#include "io/base/unicode.h"
+#include "io/node/gateway/identifier.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/auth/invitation.h"
+
+namespace patronus::api {
+namespace {
+
+// When the session expires, in wall time. This differs from the time set at login only if wall time was
+// corrected since, or the cluster had no leader for a while.
+int64_t expires_wall_ms(const Session& session, const Stamp& now) {
+  if (session.expires_lease_ms == 0) return session.expires_wall_ms;
+  const int64_t by_lease_ms =
+      std::min(now.wall_ms + session.expires_lease_ms - now.lease_ms, limits::kStampMax);
+  const bool has_moved = std::abs(by_lease_ms - session.expires_wall_ms) > limits::kWallCorrectionMinMs;
+  return has_moved ? by_lease_ms : session.expires_wall_ms;
+}
+
+// The error if no thread could work on a password.
+std::optional<Problem> hashing_problem(const auth::PasswordDone& done) {
+  if (done.outcome == auth::PasswordOutcome::kBusy)
+    return Problem::unavailable("busy", "too many passwords are being checked; try again");
+  if (done.outcome == auth::PasswordOutcome::kFailed)
+    return Problem::unavailable("busy", "there was no memory to check a password");
+  return std::nullopt;
+}
+
+}  // namespace
+
+void put_user(json::Writer& out, const User& user, const Registry& registry) {
+  out.begin_object()
+      .field("id", user.id)
+      .field("email", user.email)
+      .field("name", user.name)
+      .field("role", role_text(user.role))
+      .begin_array("groups");
+  for (const std::string_view group : registry.groups_of(user.id)) out.value(group);
+  out.end().field("disabled", user.disabled);
+  time_or_null(out, "invited_until", auth::invitation_end(user.password).value_or(0));
+  json::text_or_null(out, "provider", user.login.provider ? user.login.provider->issuer : "");
+  out.begin_array("factors");
+  if (user.login.factors.totp) out.value("totp");
+  if (!user.login.factors.passkeys.empty()) out.value("passkey");
+  out.end().field("lacks_factor", lacks_factor(user, registry));
+  out.field("created_at", rfc3339(user.created_wall_ms)).field("mod_revision", user.mod_revision.value).end();
+}
+
+// Times are limited to `now`, in case a clock was ahead when they were written.
+void put_session(json::Writer& out, const Session& session, std::string_view own, const Stamp& now) {
+  out.begin_object()
+      .field("id", session.id)
+      .field("current", session.id == own)
+      .field("created_at", rfc3339(std::min(session.created_wall_ms, now.wall_ms)))
+      .field("last_seen", rfc3339(std::min(session.seen_wall_ms, now.wall_ms)))
+      .field("expires_at", rfc3339(expires_wall_ms(session, now)))
+      .field("idle_seconds", session.idle_ms / 1000)
+      .field("address", session.address)
+      .field("user_agent", session.agent)
+      .end();
+}
+
+http::Response user_response(int status, const User& user, const Registry& registry) {
+  std::string body;
+  json::Writer out(body);
+  put_user(out, user, registry);
+  http::Response response = json_response(status, std::move(body));
+  response.headers.push_back({"ETag", etag(user.mod_revision)});
+  return response;
+}
+
+http::Response users_response(const std::vector<const User*>& users, bool more, const Registry& registry) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().begin_array("items");
+  for (const User* user : users) put_user(out, *user, registry);
+  json::text_or_null(out.end(), "cursor", more ? std::string_view(users.back()->id) : std::string_view());
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+http::Response sessions_response(const std::vector<Session>& sessions, std::string_view own,
+                                 const Stamp& now) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().begin_array("items");
+  for (const Session& session : sessions) put_session(out, session, own, now);
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+http::Response ended_response(uint64_t ended) {
+  std::string body;
+  json::Writer(body).begin_object().field("sessions_ended", ended).finish();
+  return json_response(200, std::move(body));
+}
+
+Step user_result(const Services& node, int status, const WriteResult& result) {
+  if (result.outcome != Outcome::kOk) return account_problem(result);
+  const User* user = node.node.store().accounts().user(result.id);
+  return user == nullptr ? no_content() : user_response(status, *user, node.node.store().registry());
+}
+
+Problem no_such_user() { return Problem::not_found("not_found", "there is no such user"); }
+
+Problem account_problem(const WriteResult& result) {
+  switch (result.outcome) {
+    case Outcome::kEmailTaken:
+      return Problem::conflict("email_taken", "another user has this email address");
+    case Outcome::kLastAdmin:
+      return Problem::conflict("last_admin",
+                               "nobody would be left to administer; make another user admin first");
+    case Outcome::kInitDone:
+      return Problem::conflict("already_initialised", "there is an administrator already; log in");
+    case Outcome::kLimitReached:
+      return Problem::insufficient_storage("limit_reached", "there are as many of these as there may be");
+    case Outcome::kNotFound:
+      return Problem::not_found("not_found", "there is no such user or session");
+    case Outcome::kSuperseded:
+      return Problem::conflict("refresh_superseded",
+                               "another refresh of this session was faster; use the cookie it brought")
+          .with_retry();
+    case Outcome::kPreconditionFailed:
+      return Problem::precondition_failed("precondition_failed", "it was changed meanwhile; read it again");
+    default:
+      return write_problem(result);
+  }
+}
+
+const User* user_with_email(const Accounts& accounts, std::string_view typed) {
+  if (const User* exact = accounts.user_by_email(ascii_lower(trimmed(typed)))) return exact;
+  if (is_ascii(typed)) return nullptr;
+  const std::string normal = normal_email(typed);
+  if (const User* same = accounts.user_by_email(normal)) return same;
+  for (const User* user : accounts.users_after("", accounts.user_count())) {
+    if (!is_ascii(user->email) && normal_email(user->email) == normal) return user;
+  }
+  return nullptr;
+}
+
+std::string email_to_store(const Accounts& accounts, std::string_view typed) {
+  const User* user = user_with_email(accounts, typed);
+  return user == nullptr ? normal_email(typed) : user->email;
+}
+
+void check_email(json::Fields& in, const std::string& email) {
+  const size_t at = email.find('@');
+  const bool printable = std::none_of(
+      email.begin(), email.end(), [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; });
+  if (at == std::string::npos || at == 0 || at + 1 == email.size() ||
+      email.find('@', at + 1) != std::string::npos || !printable ||
+      without_stray_spaces(email).find("\u00A0") != std::string::npos ||
+      email.size() > limits::kEmailBytesMax) {
+    in.error("email", "is not an email address; use for example admin@example.org");
+  }
+}
+
+std::string required_email(json::Fields& in, const Accounts& accounts) {
+  const std::string typed =
+      in.required_string("email", {.bytes_min = 1, .bytes_max = limits::kEmailBytesMax});
+  std::string email = email_to_store(accounts, typed);
+  if (!typed.empty()) check_email(in, email);
+  return email;
+}
+
+std::string required_name(json::Fields& in) {
+  return in.required_string("name", {.bytes_min = 1, .bytes_max = limits::kUserNameBytesMax});
+}
+
+UserRole role_in(json::Fields& in, const std::string& text) {
+  const std::optional<UserRole> role = role_of(text);
+  if (!role && !text.empty()) in.error("role", "is member, viewer, operator or admin");
+  return role.value_or(UserRole::kViewer);
+}
+
+std::string new_password(json::Fields& in, std::string_view field, const auth::PasswordOwner& owner) {
+  std::string password = in.required_string(field, {.bytes_max = limits::kAccountBodyBytesMax});
+  if (in.has(field)) {
+    if (const auto fault = auth::password_fault(composed(password), owner)) in.error(field, *fault);
+  }
+  return password;
+}
+
+std::optional<Problem> refuse_provider_user(const User& user) {
+  if (!user.login.provider) return std::nullopt;
+  return Problem::conflict(
+      "provider_account", user.email + " logs in at the provider, which has the password and second factors");
+}
+
+bool has_password(const User& user) { return !user.login.provider && !auth::invitation_end(user.password); }
+
+std::optional<Problem> refuse_last_admin(const Accounts& accounts, const User& user) {
+  const auto administers = [](const User* one) {
+    return one->role == UserRole::kAdmin && !one->disabled && has_password(*one);
+  };
+  if (!administers(&user) ||
+      std::ranges::count_if(accounts.users_after("", accounts.user_count()), administers) > 1)
+    return std::nullopt;
+  return Problem::conflict(
+      "last_admin", "nobody with a password would be left to administer; make another such user admin first");
+}
+
+std::optional<Problem> refuse_password(const std::string& password, const User& user) {
+  const std::optional<std::string> fault = auth::password_fault(composed(password), {user.email, user.name});
+  if (!fault) return std::nullopt;
+  return Problem::invalid("invalid_fields", "the body has fields that won't do")
+      .with_errors({{"password", *fault, json::FieldFault::kInvalid}});
+}
+
+Write AccountWriter::write(AccountOp&& op, UserRole role,
+                           std::function<Step(const WriteResult&, Now)>&& then) const {
+  ClientWrite write;
+  write.op = std::move(op);
+  write.idempotency = idempotency;
+  // The log has no other value for "any user" (Authority::role).
+  if (caller) write.authority = caller->authority(role == UserRole::kMember ? UserRole::kViewer : role);
+  return {std::move(write), std::move(then)};
+}
+
+// The body's hash detects another request with the same key, and it is written to the log. These bodies hold
+// passwords, so use a MAC: without the cluster secret it doesn't help to guess them.
+std::variant<AccountWriter, Problem> account_writer(const Services& node, const Call& call) {
+  AccountWriter writer{call.caller};
+  Problem problem;
+  const http::Request& request = call.request;
+  if (!idempotency(request, call.caller->user, writer.idempotency, problem)) return problem;
+  if (!writer.idempotency) return writer;
+  std::string told = request.method_name + ' ' + request.target + '\n';
+  for (const std::string_view name : {"if-match", "if-none-match"}) {
+    const std::string* value = request.header(name);
+    told += value == nullptr ? "\n" : *value + '\n';
+  }
+  const std::string mac = node.crypto.mac("idempotency", told + request.body);
+  writer.idempotency->body_hash = Reader(mac).u64();
+  return writer;
+}
+
+Step hash_password(std::string&& password, const std::string& client,
+                   std::function<Step(std::string&& stored, Now)>&& then) {
+  return HashPassword{{0, auth::PasswordTask::kHash, std::move(password), {}, client},
+                      [then = std::move(then)](auth::PasswordDone&& done, Now now) -> Step {
+                        if (auto problem = hashing_problem(done)) return std::move(*problem);
+                        return then(std::move(done.hash), now);
+                      }};
+}
+
+// A user who is logged in from the same address doesn't queue behind others who guess the password.
+Step verify_password(Services& node, std::string&& password, const User* user, const Guess& guess,
+                     const auth::Client& client, std::function<Step(bool matches, Now)>&& then) {
+  const std::vector<Session> sessions =
+      user == nullptr ? std::vector<Session>() : node.node.store().accounts().sessions_of(user->id);
+  const bool is_known = std::any_of(sessions.begin(), sessions.end(), [&](const Session& session) {
+    return session.address == client.address;
+  });
+  return HashPassword{
+      {0, auth::PasswordTask::kVerify, std::move(password), user == nullptr ? std::string() : user->password,
+       client.limit_key, is_known ? std::string() : guess.email},
+      [&node, guess, then = std::move(then)](auth::PasswordDone&& done, Now now) -> Step {
+        if (auto problem = hashing_problem(done)) {
+          node.logins.cancel_guess(guess);
+          return std::move(*problem);
+        }
+        return then(done.outcome == auth::PasswordOutcome::kDone, now);
+      }};
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,271 @@
+// Segment 3 of a path is the group's name.
+#include "io/services/accounts/groups.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/archive.h"
+#include "core/base/limits.h"
+#include "core/base/types.h"
+#include "core/state/rights/namespace_settings.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/node/operations/tables.h"
+
+namespace patronus::api {
+
+std::optional<std::string> group_name_fault(std::string_view name) {
+  const bool fits = !name.empty() && name.size() <= limits::kGroupNameBytesMax;
+  if (fits && is_alphanumeric(name, "-_.") && is_alphanumeric(name.substr(0, 1), "")) return std::nullopt;
+  return "a group's name has 1 to " + std::to_string(limits::kGroupNameBytesMax) +
+         " letters, digits, '-', '_' and '.', and begins with a letter or digit";
+}
+
+namespace {
+
+const Object kGroup{"Group",
+                    {{"name", kText}, {"users", list_of(kText), "Their ids."}, {"mod_revision", kInteger}}};
+const Object kGroups{"", {{"items", list_of(kGroup)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
+const Object kNewGroup{"",
+                       {{"name", text(limits::kGroupNameBytesMax)},
+                        {"users", optional(list_of(kText, limits::kUsersMax)), "Their ids."}}};
+const Object kGroupChange{"",
+                          {{"users", list_of(kText, limits::kUsersMax), "The ids of all its users."},
+                           {"name", optional(kText), "Ignored."},
+                           {"mod_revision", optional(kInteger), "Ignored; use If-Match."}}};
+
+void put_group(json::Writer& out, const StateView& store, std::string_view name, const Group& group,
+               Index revision) {
+  out.begin_object().field("name", name).begin_array("users");
+  for (const std::string& id : group.users) {
+    if (store.accounts().user(id) != nullptr) out.value(id);
+  }
+  out.end().field("mod_revision", revision.value).end();
+}
+
+http::Response group_response(int status, const StateView& store, const std::string& name, const Group& group,
+                              Index revision) {
+  std::string body;
+  json::Writer out(body);
+  put_group(out, store, name, group, revision);
+  http::Response response = object_response(status, std::move(body), revision);
+  if (status == 201) response.headers.push_back({"Location", "/api/v1/groups/" + name});
+  return response;
+}
+
+Problem no_such_group(const std::string& name) {
+  return Problem::not_found("not_found", "there is no group '" + name + "'");
+}
+
+Step respond_with_groups(Services& node, const http::Request& request, const ReadResult& read, Now) {
+  const StateView& store = node.gateway.store();
+  const auto& groups = store.registry().groups();
+  PageWanted wanted = page_in(request);
+  const auto first = groups.upper_bound(wanted.after);
+  // Large groups make a page shorter.
+  size_t fitting = 0;
+  size_t users = 0;
+  for (auto at = first; at != groups.end() && users < limits::kUsersMax; ++at, ++fitting)
+    users += at->second.users.size();
+  wanted.limit = std::min(wanted.limit, fitting);
+  Page page(wanted, read);
+  for (auto at = first; at != groups.end(); ++at) {
+    const auto put = [&](json::Writer& out) {
+      put_group(out, store, at->first, at->second, revision_of_key(store, kGroupNamespace, at->first));
+    };
+    if (!page.add(at->first, put)) break;
+  }
+  return std::move(page).finish();
+}
+
+Step list_groups(Services& node, Call& call, Now) {
+  Problem problem;
+  if (!page_wanted(call.request, problem)) return problem;
+  return read_state(node, call, Consistency::kLinearizable, respond_with_groups);
+}
+
+Step respond_with_group(Services& node, const http::Request& request, const ReadResult&, Now) {
+  const StateView& store = node.gateway.store();
+  const std::string& name = request.segments[3];
+  const Group* group = store.registry().group(name);
+  if (group == nullptr) return no_such_group(name);
+  return group_response(200, store, name, *group, revision_of_key(store, kGroupNamespace, name));
+}
+
+Step get_group(Services& node, Call& call, Now) {
+  return read_state(node, call, Consistency::kLinearizable, respond_with_group);
+}
+
+// Checks the ids, and sorts them. A deleted user whom the group still has is left out.
+Group group_of(json::Fields& in, const StateView& store, const std::string& name,
+               const std::vector<std::string>& ids) {
+  const Registry& registry = store.registry();
+  store.meter().add(ids.size() * (registry.groups().size() + 3) * limits::kRedisFindWork);
+  std::set<std::string> users;
+  for (const std::string& id : ids) {
+    const User* user = store.accounts().user(id);
+    const bool is_new = !registry.is_in_group(id, name);
+    std::string fault;
+    if (user == nullptr) {
+      if (is_new) fault = "has '" + id + "', which is no user's id";
+    } else if (!users.insert(id).second) {
+      fault = "has '" + id + "' twice";
+    } else if (is_new && registry.groups_of(id).size() >= limits::kGroupsOfUserMax) {
+      fault = "has " + user->email + ", who is in " + std::to_string(limits::kGroupsOfUserMax) +
+              " other groups; a user can't be in more";
+    }
+    if (fault.empty()) continue;
+    in.error("users", std::move(fault));
+    break;
+  }
+  return {{users.begin(), users.end()}};
+}
+
+struct NamedGroup {
+  std::string name;
+  Group group;
+};
+
+// `name_in_path` is null for a body that has the name.
+std::variant<NamedGroup, Problem> read_group(const http::Request& request, const StateView& store,
+                                             const std::string* name_in_path) {
+  if (std::optional<Problem> refusal = refuse_version_one(store)) return std::move(*refusal);
+  const auto read = [&](json::Fields& in, NamedGroup& body) {
+    constexpr json::StringLimits kId{.bytes_min = 1, .bytes_max = limits::kAccountIdBytesMax};
+    std::vector<std::string> ids;
+    if (name_in_path == nullptr) {
+      body.name = in.required_string("name");
+      const std::optional<std::string> fault = group_name_fault(body.name);
+      if (fault && in.errors().empty()) in.error("name", "is not valid: " + *fault);
+      ids = in.optional_strings("users", limits::kUsersMax, kId).value_or(ids);
+    } else {
+      body.name = *name_in_path;
+      (void)in.optional_string("name");
+      (void)in.optional_int("mod_revision");
+      ids = in.required_strings("users", limits::kUsersMax, kId);
+    }
+    if (in.errors().empty()) body.group = group_of(in, store, body.name, ids);
+  };
+  std::variant<NamedGroup, Problem> body =
+      read_body<NamedGroup>(request, limits::kHttpBodyBytesMax, read, limits::kUsersMax + 64);
+  const auto* wanted = std::get_if<NamedGroup>(&body);
+  const Registry& registry = store.registry();
+  if (wanted == nullptr || registry.group(wanted->name) != nullptr ||
+      registry.groups().size() < limits::kGroupsMax)
+    return body;
+  return Problem::conflict("too_many_groups", "there are " + std::to_string(limits::kGroupsMax) +
+                                                  " groups; delete those that nobody uses");
+}
+
+Step create_group(Services& node, Call& call, Now) {
+  const StateView& store = node.gateway.store();
+  std::variant<NamedGroup, Problem> body = read_group(call.request, store, nullptr);
+  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
+  const auto& wanted = std::get<NamedGroup>(body);
+  return write_for(call, settings_batch(kGroupNamespace, wanted.name, serialized(wanted.group), Index{0}),
+                   [&store, wanted](const WriteResult& result, Now) -> Step {
+                     if (result.outcome == Outcome::kCompareFailed)
+                       return Problem::conflict("group_exists",
+                                                "there is a group '" + wanted.name + "' already");
+                     if (result.outcome != Outcome::kOk) return write_problem(result);
+                     return group_response(201, store, wanted.name, wanted.group, result.revision);
+                   });
+}
+
+Step replace_group(Services& node, Call& call, Now) {
+  const StateView& store = node.gateway.store();
+  const std::string& name = call.request.segments[3];
+  if (const auto fault = group_name_fault(name)) return Problem::invalid("invalid_group", *fault);
+  std::variant<NamedGroup, Problem> body = read_group(call.request, store, &name);
+  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
+  const auto& wanted = std::get<NamedGroup>(body);
+  return write_settings_key(store, call, kGroupNamespace, name, serialized(wanted.group),
+                            [&store, wanted](const Record& stored) {
+                              return group_response(stored.version == 1 ? 201 : 200, store, wanted.name,
+                                                    wanted.group, stored.mod_revision);
+                            });
+}
+
+Step delete_group(Services& node, Call& call, Now) {
+  const std::string& name = call.request.segments[3];
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  if (group_name_fault(name)) return no_such_group(name);
+  Problem problem;
+  Expected expected;
+  if (!settings_conditions(call.request, expected, problem)) return problem;
+  BatchOp op = settings_batch(kGroupNamespace, name, std::nullopt, expected);
+  op.compare.insert(op.compare.begin(), {name, CompareTarget::kExists, CompareRelation::kEqual, 1, Blob()});
+  return write_for(call, std::move(op),
+                   [&store = node.gateway.store(), name](const WriteResult& result, Now) -> Step {
+                     if (result.outcome == Outcome::kOk) return no_content();
+                     if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
+                     if (result.failed_compare == 0) return no_such_group(name);
+                     return settings_changed(revision_of_key(store, kGroupNamespace, name));
+                   });
+}
+
+const Operation kGroupOperations[] = {
+    {.path = "/api/v1/groups",
+     .id = "groups",
+     .summary = "All groups, in order",
+     .need = Need::kAdmin,
+     .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
+     .results = {{200, "A page.", object(kGroups), "application/json", {kStaleness}}},
+     .handler = list_groups},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/groups",
+     .id = "createGroup",
+     .summary = "Creates a group",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .body = {.schema = object(kNewGroup), .is_large = true},
+     .results = {{201, "Created.", object(kGroup), "application/json", {kEtag, {"Location"}}}},
+     .errors = {409},
+     .handler = create_group},
+    {.path = "/api/v1/groups/{name}",
+     .id = "group",
+     .summary = "A group",
+     .need = Need::kAdmin,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The group.", object(kGroup), "application/json", {kEtag, kStaleness}}},
+     .errors = {404},
+     .handler = get_group},
+    {.method = http::Method::kPut,
+     .path = "/api/v1/groups/{name}",
+     .id = "putGroup",
+     .summary = "Replaces the users of a group, and creates it if necessary",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
+     .body = {.schema = object(kGroupChange), .is_large = true},
+     .results = {{200, "Replaced.", object(kGroup), "application/json", {kEtag}},
+                 {201, "Created.", object(kGroup), "application/json", {kEtag, {"Location"}}}},
+     .errors = {409},
+     .handler = replace_group},
+    {.method = http::Method::kDelete,
+     .path = "/api/v1/groups/{name}",
+     .id = "deleteGroup",
+     .summary = "Deletes a group; grants that name it stay",
+     .need = Need::kAdmin,
+     .writes = true,
+     .headers = {kIfMatch, kIdempotencyKey},
+     .results = {{204, "Deleted."}},
+     .errors = {404, 409},
+     .handler = delete_group},
+};
+
+}  // namespace
+
+std::span<const Operation> group_operations() { return kGroupOperations; }
+
+}  // namespace patronus::api

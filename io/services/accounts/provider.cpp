@@ -1,0 +1,125 @@
+#include "io/services/accounts/provider.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "io/base/json/fields.h"
+#include "io/node/operations/services.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/protocols/oidc/limits.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr std::string_view kClientSecretPlace = "sso-client-secret";
+
+struct Discovery {
+  ProviderCall call;
+  std::function<Step(const ProviderCall&, Now)> then;
+  std::function<Step(const std::string&)> failed;
+};
+
+Step keys_read(Services& node, Discovery work, oidc::Provider provider, const WebAnswer& answer, Now now) {
+  if (answer.status != 200) return work.failed(provider.jwks_uri + " " + oidc::failure_of(answer));
+  provider.keys = oidc::read_keys(answer.body);
+  if (provider.keys.empty())
+    return work.failed(provider.jwks_uri + " has no key for ECDSA, Ed25519, or RSA with at least 2,048 bits");
+  node.provider = work.call.known = std::make_shared<const KnownProvider>(
+      KnownProvider{work.call.setup.revision, now.mono, std::move(provider)});
+  return work.then(work.call, now);
+}
+
+Step metadata_read(Services& node, const Discovery& work, const WebAnswer& answer, Now now) {
+  const oidc::Settings& settings = work.call.setup.settings;
+  if (answer.status != 200)
+    return work.failed(oidc::metadata_request(settings).url + " " + oidc::failure_of(answer));
+  const std::variant<oidc::Provider, std::string> read = oidc::read_metadata(settings, answer.body);
+  if (const auto* fault = std::get_if<std::string>(&read)) return work.failed(*fault);
+  const auto& provider = std::get<oidc::Provider>(read);
+  return ask_provider(work.call, {provider.jwks_uri}, now,
+                      [&node, work, provider](const WebAnswer& keys, Now then) {
+                        return keys_read(node, work, provider, keys, then);
+                      });
+}
+
+}  // namespace
+
+std::optional<ProviderSetup> provider_setup(const StateView& store) {
+  const std::optional<KeyView> stored = store.get(kConfigNamespace, kProviderKey);
+  const std::optional<ProviderRecord> record =
+      stored ? deserialized<ProviderRecord>(stored->value) : std::nullopt;
+  if (!record) return std::nullopt;
+  ProviderSetup setup{{}, record->wrapped_secret, stored->mod_revision};
+  const oidc::Claims fields = oidc::object_in(record->settings);
+  // They were checked when they were written.
+  json::Fields in(fields);
+  oidc::read_settings(in, setup.settings);
+  return setup;
+}
+
+BatchOp provider_batch(const ProviderSetup& setup, std::string change) {
+  ProviderRecord record{setup.settings.issuer, std::move(change), setup.wrapped_secret, ""};
+  json::Writer out(record.settings);
+  oidc::write_settings(out.begin_object(), setup.settings);
+  out.finish();
+  return settings_batch(kConfigNamespace, std::string(kProviderKey), serialized(record), setup.revision);
+}
+
+std::string wrap_client_secret(std::string_view secret, auth::Crypto& crypto) {
+  return secret.empty() ? std::string() : crypto.wrap(secret, kClientSecretPlace);
+}
+
+std::optional<std::string> client_secret(const ProviderSetup& setup, auth::Crypto& crypto) {
+  return setup.wrapped_secret.empty() ? std::string()
+                                      : crypto.unwrap(setup.wrapped_secret, kClientSecretPlace);
+}
+
+std::optional<BatchOp> rewrapped_client_secret(const StateView& store, auth::ClusterSecrets& secrets) {
+  std::optional<ProviderSetup> setup = provider_setup(store);
+  if (!setup || client_secret(*setup, secrets.active())) return std::nullopt;
+  const std::optional<std::string> secret = client_secret(*setup, secrets);
+  if (!secret) return std::nullopt;
+  setup->wrapped_secret = wrap_client_secret(*secret, secrets);
+  return provider_batch(*setup, "encrypted with the new cluster secret");
+}
+
+std::variant<ProviderCall, Problem> begin_provider_call(const Services& node, Now now) {
+  std::optional<ProviderSetup> setup = provider_setup(node.node.store());
+  if (!setup) return Problem::conflict("no_provider", "no provider is set; see patronusctl sso set --help");
+  const std::string& site = node.logins.settings().public_url;
+  if (site.empty()) {
+    return Problem::conflict("no_public_url",
+                             "the provider must know where to send users back; name the dashboard with "
+                             "patronusctl sso set --public-url https://HOST");
+  }
+  return ProviderCall{std::move(*setup), site + std::string(kCallbackPath),
+                      now.mono + limits::kProviderPatience};
+}
+
+Step ask_provider(const ProviderCall& call, WebRequest request, Now now,
+                  std::function<Step(const WebAnswer&, Now)> then) {
+  request.authorities = call.setup.settings.ca;
+  request.proxy = call.setup.settings.proxy;
+  request.patience = call.deadline - now.mono;
+  return Fetch{std::move(request), std::move(then)};
+}
+
+Step know_provider(Services& node, ProviderCall call, bool must_read, Now now,
+                   std::function<Step(const ProviderCall&, Now)> then,
+                   std::function<Step(const std::string&)> failed) {
+  call.known = node.provider;
+  if (!must_read && call.known && call.known->revision == call.setup.revision &&
+      now.mono - call.known->read_at < limits::kProviderKnownFor)
+    return then(call, now);
+  const Discovery work{std::move(call), std::move(then), std::move(failed)};
+  return ask_provider(
+      work.call, oidc::metadata_request(work.call.setup.settings), now,
+      [&node, work](const WebAnswer& answer, Now later) { return metadata_read(node, work, answer, later); });
+}
+
+Problem provider_failed(const std::string& reason) {
+  return Problem::conflict("provider_failed", "the provider can't be used: " + reason).with_retry();
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,168 @@
+// Tries the provider as far as that is possible without a user, and says what is wrong.
+#include <algorithm>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "io/base/values/duration.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/services.h"
+#include "io/protocols/auth/refresh_token.h"
+#include "io/services/accounts/provider.h"
+
+namespace patronus::api {
+namespace {
+
+const Object kProviderCheck{"",
+                            {{"name", kText}, {"result", one_of("ok warning failed")}, {"detail", kText}}};
+const Object kProviderChecks{
+    "", {{"node", kText}, {"ok", kBoolean, "No check has failed."}, {"checks", list_of(kProviderCheck)}}};
+
+struct ProviderCheck {
+  std::string_view name;
+  std::string_view result;
+  std::string detail;
+};
+using ProviderChecks = std::vector<ProviderCheck>;
+
+http::Response checks_response(const Services& node, const ProviderChecks& checks) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("node", node.self);
+  out.field("ok", std::ranges::count(checks, "failed", &ProviderCheck::result) == 0).begin_array("checks");
+  for (const ProviderCheck& one : checks)
+    out.begin_object().field("name", one.name).field("result", one.result).field("detail", one.detail).end();
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+ProviderCheck discovery_failed(const std::string& reason) {
+  const auto says = [&](std::string_view words) { return reason.find(words) != std::string::npos; };
+  const char* const remedy =
+      says("SSL certificate problem")     ? "; name its authority with sso set --provider-ca FILE"
+      : says("configuration answered")    ? "; the issuer is the address before /.well-known"
+      : says(" failed: ") && !says("SSL") ? "; if the nodes need a proxy, name it with sso set --proxy URL"
+                                          : "";
+  return {"provider", "failed", reason + remedy};
+}
+
+ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provider& provider) {
+  ProviderChecks checks{
+      {"provider", "ok", provider.issuer + " answers; usable keys: " + std::to_string(provider.keys.size())}};
+  // Entra has PKCE, but no list of its methods.
+  const auto lacks = [&](const std::string& list, std::string_view value) {
+    const oidc::Texts all = oidc::texts_in(oidc::claim(provider.metadata, list));
+    return !all.empty() && !oidc::has_text(all, value);
+  };
+  if (lacks("response_types_supported", "code") || lacks("code_challenge_methods_supported", "S256"))
+    checks.push_back({"flow", "failed", "it doesn't offer the authorization code flow with PKCE by S256"});
+  const oidc::Texts algorithms =
+      oidc::texts_in(oidc::claim(provider.metadata, "id_token_signing_alg_values_supported"));
+  if (!algorithms.empty() &&
+      std::ranges::none_of(algorithms, [](const auto& one) { return oidc::algorithm_named(one) != nullptr; }))
+    checks.push_back(
+        {"algorithm", "failed", "it signs with no algorithm that has a public key, such as RS256"});
+  if (provider.issuer == oidc::kGoogle && settings.uses_groups())
+    checks.push_back(
+        {"groups", settings.domains.empty() && !settings.admit_all ? "failed" : "warning",
+         "Google names no groups; admit your domain with --domain, and give roles with user role"});
+  if (provider.issuer.starts_with(oidc::kEntra))
+    checks.push_back(
+        {"addresses", "warning",
+         "Entra verifies no address and no --domain, unless the ID token has the optional claims email "
+         "and xms_edov"});
+  if (settings.admit_all)
+    checks.push_back({"admission", "warning", "everybody who has an account at this provider can log in"});
+  const std::string age = spell_duration(std::chrono::seconds(settings.max_age_seconds));
+  const bool tells = oidc::flag_claim(provider.metadata, "backchannel_logout_supported").value_or(false);
+  checks.push_back({"leavers", "ok",
+                    "a session lasts at most " + age +
+                        (tells ? ", and ends with that at the provider if this has the logout URI"
+                               : "; this provider has no back-channel logout")});
+  return checks;
+}
+
+// The code is made up. Some providers refuse it before they look at the secret.
+ProviderCheck check_client(const ProviderCall& call, const WebAnswer& answer) {
+  const std::string error = oidc::text_claim(oidc::object_in(answer.body), "error");
+  if (oidc::refuses_code(answer))
+    return {"client", "ok", "the provider has no objection to the id and secret"};
+  const std::string said = call.provider().token_endpoint + " " + oidc::failure_of(answer);
+  if (error == "invalid_client" || error == "unauthorized_client" || answer.status == 401)
+    return {"client", "failed", said + "; check the client's id and secret, or try --secret-in-body"};
+  return {"client", answer.status == 0 ? "failed" : "warning", said};
+}
+
+// With prompt=none, a provider that accepts the request sends a browser without a login straight back.
+ProviderCheck check_redirect(const ProviderCall& call, const WebAnswer& answer) {
+  const std::string hint = "the client must have the redirect URI " + call.redirect_uri;
+  if (!answer.location.starts_with(call.redirect_uri + "?")) {
+    return {"redirect", answer.status == 400 ? "failed" : "warning",
+            "the login page " + oidc::failure_of(answer) + "; " + hint};
+  }
+  const auto says = [&](std::string_view words) { return answer.location.find(words) != std::string::npos; };
+  if (says("_required")) return {"redirect", "ok", "the provider accepts " + call.redirect_uri};
+  const std::string scopes = oidc::scopes_for(call.setup.settings, call.provider());
+  return {"redirect", "failed",
+          says("error=invalid_scope")
+              ? "the provider refuses one of the scopes " + scopes + "; name others with --scopes"
+              : "the provider refuses the request: " +
+                    oidc::cited(answer.location.substr(call.redirect_uri.size() + 1))};
+}
+
+Step try_client(Services& node, const ProviderCall& call, Now now) {
+  const oidc::Settings& settings = call.setup.settings;
+  const auto checks = std::make_shared<ProviderChecks>(check_metadata(settings, call.provider()));
+  const std::optional<std::string> secret = client_secret(call.setup, node.crypto);
+  if (!secret) {
+    checks->push_back(
+        {"client", "failed", "its secret was encrypted with another cluster secret; set it again"});
+    return checks_response(node, *checks);
+  }
+  const oidc::Attempt attempt("test", auth::new_id(node.crypto), call.redirect_uri);
+  const WebRequest page{oidc::authorization_url(settings, call.provider(), attempt) + "&prompt=none"};
+  const auto finish = [&node, call, checks](const WebAnswer& answer, Now) -> Step {
+    checks->push_back(check_redirect(call, answer));
+    return checks_response(node, *checks);
+  };
+  return ask_provider(call, oidc::token_request(settings, call.provider(), attempt, attempt.nonce, *secret),
+                      now, [call, checks, page, finish](const WebAnswer& answer, Now then) {
+                        checks->push_back(check_client(call, answer));
+                        return ask_provider(call, page, then, finish);
+                      });
+}
+
+Step test_provider(Services& node, Call& request, Now now) {
+  if (auto problem = no_body(request.request)) return std::move(*problem);
+  std::variant<ProviderCall, Problem> call = begin_provider_call(node, now);
+  if (auto* problem = std::get_if<Problem>(&call))
+    return checks_response(node, {{"settings", "failed", std::move(problem->detail)}});
+  return know_provider(
+      node, std::get<ProviderCall>(std::move(call)), true, now,
+      [&node](const ProviderCall& known, Now then) { return try_client(node, known, then); },
+      [&node](const std::string& reason) -> Step {
+        return checks_response(node, {discovery_failed(reason)});
+      });
+}
+
+const Operation kProviderCheckOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/api/v1/auth/sso/test",
+     .id = "testSso",
+     .summary = "Tries the provider from one node, as far as that is possible without a user",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .query = {kAboutNode},
+     .results = {{200, "What works and what doesn't.", object(kProviderChecks)}},
+     .handler = test_provider},
+};
+
+}  // namespace
+
+std::span<const Operation> provider_check_operations() { return kProviderCheckOperations; }
+
+}  // namespace patronus::api

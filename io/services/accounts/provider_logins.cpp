@@ -1,0 +1,281 @@
+// A login at the OpenID Connect provider. Each of its steps may go to another node:
+//
+// 1. The login page asks for the provider's address. The browser gets a random cookie, to which state, nonce
+// and
+//    the verifier of PKCE are bound.
+// 2. The provider sends the browser to the callback, which only passes code and state on to the login page.
+// 3. The page sends them. The node redeems the code, and the entry that opens the session uses up the state.
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "io/base/percent.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/auth/challenge.h"
+#include "io/protocols/auth/cookies.h"
+#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/oidc/admission.h"
+#include "io/protocols/oidc/tokens.h"
+#include "io/services/accounts/provider_users.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr std::string_view kProviderCookie = "__Host-patronus_sso";
+
+// Empty if there is none.
+std::string provider_cookie_of(const http::Request& request) {
+  for (const std::string_view header : request.all("cookie")) {
+    for (const std::string_view value : auth::cookie_values(header, kProviderCookie)) {
+      if (auth::is_id(value)) return std::string(value);
+    }
+  }
+  return {};
+}
+
+std::string purpose_of_state(const ProviderCall& call, const std::string& cookie) {
+  return "sso " + cookie + " " + call.setup.settings.issuer;
+}
+
+const Object kProviderLocation{"", {{"location", kText}}};
+
+Step begin_provider_login(Services& node, Call& request, Now now) {
+  if (auto problem = no_body(request.request)) return std::move(*problem);
+  if (auto problem = refuse_other_pages(request.request)) return std::move(*problem);
+  std::variant<ProviderCall, Problem> begun = begin_provider_call(node, now);
+  if (auto* problem = std::get_if<Problem>(&begun)) return std::move(*problem);
+  Problem wrong;
+  const std::optional<bool> chooses = flag(request.request, "choose_account", wrong);
+  if (!chooses) return wrong;
+  // Tabs share the cookie, so that each can finish.
+  std::string cookie = provider_cookie_of(request.request);
+  if (cookie.empty()) cookie = auth::new_id(node.crypto);
+  const auto respond = [&node, cookie, prompts = *chooses](const ProviderCall& call, Now then) -> Step {
+    const Challenge challenge = auth::new_challenge(
+        node.node.cluster_stamp(then).lease_ms + in_ms(limits::kProviderLoginLife), node.crypto);
+    const oidc::Attempt attempt(auth::challenge_text(challenge, purpose_of_state(call, cookie), node.crypto),
+                                cookie, call.redirect_uri);
+    std::string body;
+    json::Writer(body)
+        .begin_object()
+        .field("location",
+               oidc::authorization_url(call.setup.settings, call.provider(), attempt) +
+                   (prompts ? "&prompt=" + oidc::prompt_for_another_account(call.provider()) : ""))
+        .finish();
+    http::Response response = json_response(200, std::move(body));
+    const auto life = std::chrono::duration_cast<std::chrono::seconds>(limits::kProviderLoginLife);
+    response.headers.push_back(
+        {"Set-Cookie", auth::set_cookie({std::string(kProviderCookie), cookie, "/", life})});
+    return response;
+  };
+  return know_provider(node, std::get<ProviderCall>(std::move(begun)), false, now, respond, provider_failed);
+}
+
+const Object kProviderAnswer{"",
+                             {{"state", kText, "All as the provider has sent them to the callback."},
+                              {"code", optional(kText)},
+                              {"iss", optional(kText)},
+                              {"error", optional(kText)},
+                              {"error_description", optional(kText)}}};
+
+Step pass_answer_on(Services&, Call& call, Now) {
+  std::string location = "../../../../#/sso?";
+  for (const Field& field : kProviderAnswer.fields) {
+    if (const std::string* value = call.request.param(field.name))
+      location += std::string(field.name) + "=" + percent_encoded(*value) + "&";
+  }
+  location.pop_back();
+  http::Response response;
+  response.status = 303;
+  response.headers.push_back({"Location", std::move(location)});
+  response.headers.push_back({"Referrer-Policy", "no-referrer"});
+  return response;
+}
+
+struct ProviderAnswer {
+  std::string state;
+  std::string code;
+  std::string issuer;
+  std::string error;
+};
+
+void read_provider_answer(json::Fields& in, ProviderAnswer& answer) {
+  answer = {in.required_string("state"), in.optional_string("code").value_or(""),
+            in.optional_string("iss").value_or(""), in.optional_string("error").value_or("")};
+  if (const auto more = in.optional_string("error_description")) answer.error += ": " + *more;
+}
+
+// Step 3, from its request to the provider's last answer.
+class Redemption : public std::enable_shared_from_this<Redemption> {
+ public:
+  Redemption(Services& node, Visitor visitor, oidc::Attempt attempt, Challenge challenge,
+             ProviderAnswer answer)
+      : node_(node),
+        visitor_(std::move(visitor)),
+        attempt_(std::move(attempt)),
+        challenge_(std::move(challenge)),
+        answer_(std::move(answer)) {}
+
+  Step redeem(const ProviderCall& call, Now now) {
+    // RFC 9207.
+    const bool must_name =
+        oidc::flag_claim(call.provider().metadata, "authorization_response_iss_parameter_supported")
+            .value_or(false);
+    if (must_name && answer_.issuer.empty())
+      return refuse("the answer lacks iss, which this provider always sends");
+    if (!answer_.issuer.empty() && answer_.issuer != call.provider().issuer)
+      return refuse("the answer is of another issuer, " + oidc::cited(answer_.issuer));
+    const std::optional<std::string> secret = client_secret(call.setup, node_.crypto);
+    if (!secret) return provider_failed("the client's secret was encrypted with another cluster secret");
+    // Anybody can begin a login and bring a made-up code, so refused ones count for the address.
+    if (auto problem = node_.logins.begin_guess(guess(), now)) return std::move(*problem);
+    return ask_provider(
+        call, oidc::token_request(call.setup.settings, call.provider(), attempt_, answer_.code, *secret), now,
+        [self = shared_from_this(), call](const WebAnswer& answer, Now then) {
+          return self->redeemed(call, answer, then);
+        });
+  }
+
+ private:
+  [[nodiscard]] Guess guess() const { return {attempt_.nonce, visitor_.client.limit_key}; }
+  Step refuse(const std::string& why) { return login_failed(node_, visitor_, nullptr, why, why); }
+
+  Step redeemed(const ProviderCall& call, const WebAnswer& answer, Now now) {
+    tokens_ = oidc::object_in(answer.body);
+    const bool is_refused = oidc::refuses_code(answer);
+    if (auto problem = node_.logins.end_guess(node_.control, guess(), !is_refused, now))
+      return std::move(*problem);
+    if (is_refused) return refuse("the provider's code was used before, or has expired; log in again");
+    if (answer.status != 200)
+      return provider_failed(call.provider().token_endpoint + " " + oidc::failure_of(answer));
+    return check(call, true, now);
+  }
+
+  Step check(const ProviderCall& call, bool may_read_keys, Now now) {
+    oidc::CheckedToken checked = oidc::check_id_token(
+        oidc::text_claim(tokens_, "id_token"),
+        {call.provider(), call.setup.settings.client_id, node_.node.cluster_stamp(now).wall_ms},
+        attempt_.nonce);
+    if (const auto* fault = std::get_if<oidc::TokenFault>(&checked)) {
+      if (!fault->lacks_key || !may_read_keys) return refuse("the provider's ID token " + fault->reason);
+      return know_provider(
+          node_, call, true, now,
+          [self = shared_from_this()](const ProviderCall& again, Now then) {
+            return self->check(again, false, then);
+          },
+          provider_failed);
+    }
+    claims_ = std::get<oidc::Claims>(std::move(checked));
+    std::optional<WebRequest> more =
+        oidc::userinfo_request(call.provider(), oidc::text_claim(tokens_, "access_token"));
+    if (!more || !oidc::needs_userinfo(call.setup.settings, call.provider(), claims_)) return enter(call);
+    return ask_provider(call, std::move(*more), now,
+                        [self = shared_from_this(), call](const WebAnswer& answer, Now) {
+                          return self->told_more(call, answer);
+                        });
+  }
+
+  // Without these claims the user could lose a role, so there is no login either.
+  Step told_more(const ProviderCall& call, const WebAnswer& answer) {
+    // AD FS and Entra refuse access tokens that were issued for another resource.
+    const bool is_refused = answer.status == 401 || answer.status == 403;
+    if (is_refused && oidc::is_complete(call.setup.settings, claims_)) return enter(call);
+    if (answer.status != 200) {
+      // They also leave out the claim of a user who has lost the last group.
+      const User* user = node_.node.store().accounts().user_of_provider(call.provider().issuer,
+                                                                        oidc::text_claim(claims_, "sub"));
+      return turn_away(node_, is_refused ? user : nullptr,
+                       provider_failed(call.provider().userinfo_endpoint + " " + oidc::failure_of(answer)));
+    }
+    const oidc::CheckedToken more =
+        oidc::check_userinfo(answer.body, {call.provider(), call.setup.settings.client_id});
+    if (const auto* fault = std::get_if<oidc::TokenFault>(&more))
+      return refuse("the provider's userinfo " + fault->reason);
+    if (!oidc::add_userinfo(claims_, std::get<oidc::Claims>(more)))
+      return refuse("the provider's userinfo is no JSON about this user");
+    return enter(call);
+  }
+
+  Step enter(const ProviderCall& call) {
+    const std::optional<ProviderSetup> setup = provider_setup(node_.node.store());
+    if (!setup || setup->revision != call.setup.revision)
+      return refuse("the settings for the provider have just changed; log in again");
+    return enter_by_provider(node_, visitor_, call, claims_, challenge_);
+  }
+
+  Services& node_;
+  Visitor visitor_;
+  oidc::Attempt attempt_;
+  Challenge challenge_;
+  ProviderAnswer answer_;
+  oidc::Claims tokens_;
+  oidc::Claims claims_;
+};
+
+Step finish_provider_login(Services& node, Call& request, Now now) {
+  if (auto problem = refuse_login(node, request.request)) return std::move(*problem);
+  std::variant<ProviderAnswer, Problem> read =
+      read_body<ProviderAnswer>(request.request, limits::kAccountBodyBytesMax, read_provider_answer);
+  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
+  const auto& answer = std::get<ProviderAnswer>(read);
+  std::variant<ProviderCall, Problem> begun = begin_provider_call(node, now);
+  if (auto* problem = std::get_if<Problem>(&begun)) return std::move(*problem);
+  auto& call = std::get<ProviderCall>(begun);
+  const std::string cookie = provider_cookie_of(request.request);
+  const std::optional<Challenge> challenge = auth::read_challenge(
+      answer.state, purpose_of_state(call, cookie), node.node.cluster_stamp(now).lease_ms, node.crypto);
+  if (!challenge)
+    return Problem::unauthenticated("login_failed", "this login has expired, or began in another browser");
+  if (!answer.error.empty() || answer.code.empty())
+    return Problem::unauthenticated("login_failed",
+                                    "the provider has refused the login: " + oidc::cited(answer.error));
+  const auto work = std::make_shared<Redemption>(node, visitor_of(node, request),
+                                                 oidc::Attempt(answer.state, cookie, call.redirect_uri),
+                                                 *challenge, answer);
+  return know_provider(
+      node, std::move(call), false, now,
+      [work](const ProviderCall& known, Now then) { return work->redeem(known, then); }, provider_failed);
+}
+
+const Operation kProviderLoginOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/api/v1/auth/sso/begin",
+     .id = "beginSsoLogin",
+     .summary = "Begins a login at the provider",
+     .freshness = Freshness::kCaughtUp,
+     .query = {{"choose_account", kFlag,
+                "The provider asks who the user is, although somebody is logged in there."}},
+     .results =
+         {{200, "Where the browser goes.", object(kProviderLocation), "application/json", {{"Set-Cookie"}}}},
+     .errors = {403, 409},
+     .handler = begin_provider_login},
+    {.path = kCallbackPath,
+     .id = "ssoCallback",
+     .summary = "Takes the provider's answer to the login page",
+     .freshness = Freshness::kOwn,
+     .ignores_query = true,
+     .results = {{303, "To #/sso, with the answer.", {}, {}, {{"Location"}}}},
+     .handler = pass_answer_on},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/auth/sso/login",
+     .id = "ssoLogin",
+     .summary = "Logs in with the provider's answer, once, in the browser that began",
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .body = {object(kProviderAnswer)},
+     .results = {{200, "As at login.", object(kTokens), "application/json", {{"Set-Cookie"}}}},
+     .errors = {401, 403, 404, 409},
+     .handler = finish_provider_login},
+};
+
+}  // namespace
+
+std::span<const Operation> provider_login_operations() { return kProviderLoginOperations; }
+
+}  // namespace patronus::api

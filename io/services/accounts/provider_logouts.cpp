@@ -1,0 +1,119 @@
+// The provider tells that a user has logged out there, or was removed (Back-Channel Logout 1.0).
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "io/base/percent.h"
+#include "io/base/text.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/oidc/tokens.h"
+#include "io/services/accounts/new_sessions.h"
+#include "io/services/accounts/provider.h"
+
+namespace patronus::api {
+namespace {
+
+// Empty if the form has none.
+std::string logout_token_in(const std::string& form) {
+  constexpr std::string_view kName = "&logout_token=";
+  const std::string fields = "&" + std::string(trimmed(form)) + "&";
+  const size_t name = fields.find(kName);
+  if (name == std::string::npos) return {};
+  const size_t value = name + kName.size();
+  return percent_decoded(fields.substr(value, fields.find('&', value) - value)).value_or("");
+}
+
+std::optional<EndSessionsOp> next_to_end(const Accounts& accounts, const std::string& issuer,
+                                         const oidc::Claims& claims) {
+  const std::string subject = oidc::text_claim(claims, "sub");
+  const std::string sid = oidc::text_claim(claims, "sid");
+  const std::string mark = mark_of_provider_session(sid);
+  // A provider may name its session only in the logout.
+  const std::string unmarked = subject.empty() ? mark : mark_of_provider_session("");
+  for (const User* user : subject.empty() ? accounts.users_after("", accounts.user_count())
+                                          : std::vector{accounts.user_of_provider(issuer, subject)}) {
+    if (user == nullptr || !user->login.provider || user->login.provider->issuer != issuer) continue;
+    if (sid.empty()) return EndSessionsOp{user->id, "", ""};
+    for (const Session& session : accounts.sessions_of(user->id)) {
+      if (mark_in(session.id) == mark || mark_in(session.id) == unmarked)
+        return EndSessionsOp{user->id, session.id, ""};
+    }
+  }
+  return std::nullopt;
+}
+
+// Looks again after each entry, since one of the sessions may have confirmed another meanwhile.
+Step end_provider_sessions(Services& node, const std::string& issuer, const oidc::Claims& claims) {
+  std::optional<EndSessionsOp> end = next_to_end(node.node.store().accounts(), issuer, claims);
+  if (!end) return json_response(200, "{}");
+  const bool ends_all = end->id.empty();
+  return AccountWriter{}.write(std::move(*end), UserRole::kViewer,
+                               [&node, issuer, claims, ends_all](const WriteResult& result, Now) -> Step {
+                                 if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNotFound)
+                                   return account_problem(result);
+                                 if (ends_all) return json_response(200, "{}");
+                                 return end_provider_sessions(node, issuer, claims);
+                               });
+}
+
+Step take_logout(Services& node, const ProviderCall& call, const Visitor& from, const std::string& token,
+                 bool may_read_keys, Now now) {
+  const oidc::CheckedToken checked = oidc::check_logout_token(
+      token, {call.provider(), call.setup.settings.client_id, node.node.cluster_stamp(now).wall_ms});
+  const auto* fault = std::get_if<oidc::TokenFault>(&checked);
+  if (fault == nullptr)
+    return end_provider_sessions(node, call.provider().issuer, std::get<oidc::Claims>(checked));
+  // Anybody can send a token that makes this node ask the provider and write to its log.
+  const Guess guess{"logout", from.client.limit_key};
+  if (may_read_keys) {
+    if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
+    if (auto problem = node.logins.end_guess(node.control, guess, false, now)) return std::move(*problem);
+  }
+  if (fault->lacks_key && may_read_keys) {
+    return know_provider(
+        node, call, true, now,
+        [&node, from, token](const ProviderCall& again, Now then) {
+          return take_logout(node, again, from, token, false, then);
+        },
+        provider_failed);
+  }
+  const std::string why = "the logout token " + fault->reason;
+  node.ports.log(
+      {NoticeKind::kLoginFailed, "logout from " + from.client.address + " failed: " + why, from.request_id});
+  return Problem::bad_request("invalid_logout", why);
+}
+
+Step log_out_by_provider(Services& node, Call& request, Now now) {
+  std::variant<ProviderCall, Problem> call = begin_provider_call(node, now);
+  if (auto* problem = std::get_if<Problem>(&call)) return std::move(*problem);
+  return know_provider(
+      node, std::get<ProviderCall>(std::move(call)), false, now,
+      [&node, from = visitor_of(node, request), token = logout_token_in(request.request.body)](
+          const ProviderCall& known, Now then) { return take_logout(node, known, from, token, true, then); },
+      provider_failed);
+}
+
+const Object kLogoutForm{"", {{"logout_token", kText}}};
+const Object kLoggedOut{"", {}};
+
+const Operation kProviderLogoutOperations[] = {
+    {.method = http::Method::kPost,
+     .path = kLogoutPath,
+     .id = "ssoLogout",
+     .summary = "Ends the sessions that the provider's logout token names",
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .body = {object(kLogoutForm), "application/x-www-form-urlencoded"},
+     .results = {{200, "They have ended.", object(kLoggedOut)}},
+     .errors = {400, 409},
+     .handler = log_out_by_provider},
+};
+
+}  // namespace
+
+std::span<const Operation> provider_logout_operations() { return kProviderLogoutOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,208 @@
+// The settings for single sign-on, for administrators.
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "io/base/text.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/services.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/node/operations/tables.h"
+#include "io/protocols/oidc/limits.h"
+#include "io/services/accounts/groups.h"
+#include "io/services/accounts/provider.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr Schema kProviderText = optional(or_null(kText));
+constexpr Schema kProviderList = optional(or_null(list_of(kText, limits::kProviderListMax)));
+constexpr Schema kProviderSwitch = optional(or_null(kBoolean));
+const Object kProviderFields{
+    "",
+    {{"issuer", kProviderText},
+     {"client_id", kProviderText},
+     {"name", kProviderText, "On the login page."},
+     {"scopes", kProviderText, "Empty: openid, email, profile, and groups if that is used and offered."},
+     {"email_claim", kProviderText, "The claim with the user's address, such as upn."},
+     {"groups_claim", kProviderText},
+     {"admin_groups", kProviderList, "Groups of the provider that give this role. The highest role counts."},
+     {"operator_groups", kProviderList},
+     {"viewer_groups", kProviderList},
+     {"member_groups", kProviderList},
+     {"copied_groups", kProviderList,
+      "GROUP or GROUP=NAME: a login puts its user into that group here, or out."},
+     {"domains", kProviderList, "Admits accounts that the provider has verified for one of these."},
+     {"admit_all", kProviderSwitch},
+     {"default_role", optional(or_null(kRole)), "The first role of a user whom no group gives one."},
+     {"accept_unverified_email", kProviderSwitch},
+     {"secret_in_body", kProviderSwitch, "Use client_secret_post, even if client_secret_basic is offered."},
+     {"max_age_seconds",
+      optional(or_null(integer(limits::kProviderSessionSecondsMin, limits::kProviderSessionSecondsMax))),
+      "Of a session."},
+     {"ca", kProviderText, "The only authorities to trust for the provider, in PEM."},
+     {"proxy", kProviderText}}};
+const Object kProviderSettings{
+    "SsoSettings",
+    {{"has_client_secret", kBoolean},
+     {"redirect_uri", or_null(kText), "To register at the provider, like the next."},
+     {"logout_uri", or_null(kText)},
+     {"mod_revision", kInteger}},
+    &kProviderFields};
+const Object kProviderChange{
+    "", {{"client_secret", kProviderText, "Empty: the client has none."}}, &kProviderFields};
+
+Step present_provider(const Services& node) {
+  const std::optional<ProviderSetup> setup = provider_setup(node.node.store());
+  if (!setup) return Problem::not_found("no_provider", "no provider is set; see patronusctl sso set --help");
+  const std::string& site = node.logins.settings().public_url;
+  std::string body;
+  json::Writer out(body);
+  oidc::write_settings(out.begin_object(), setup->settings);
+  out.field("has_client_secret", !setup->wrapped_secret.empty());
+  json::text_or_null(out, "redirect_uri", site.empty() ? "" : site + std::string(kCallbackPath));
+  json::text_or_null(out, "logout_uri", site.empty() ? "" : site + std::string(kLogoutPath));
+  out.field("mod_revision", setup->revision.value).finish();
+  return object_response(200, std::move(body), setup->revision);
+}
+
+struct ProviderChange {
+  ProviderSetup setup;
+  std::string names;  // of the fields that were given
+};
+
+void read_provider_change(Services& node, json::Fields& in, ProviderChange& change) {
+  ProviderSetup& setup = change.setup = provider_setup(node.node.store()).value_or(ProviderSetup{});
+  const std::string issuer = setup.settings.issuer;
+  oidc::read_settings(in, setup.settings);
+  for (const std::string& one : setup.settings.copied_groups) {
+    if (const auto fault = group_name_fault(oidc::copied_group(one).here))
+      in.error("copied_groups", "has '" + one + "', but " + *fault + "; write GROUP=NAME for another name");
+  }
+  for (const Object* fields : {&kProviderFields, &kProviderChange}) {
+    for (const Field& field : fields->fields) {
+      if (in.has(field.name)) change.names += (change.names.empty() ? "" : ", ") + std::string(field.name);
+    }
+  }
+  const auto secret = in.optional_string("client_secret", {.bytes_max = limits::kClientSecretBytesMax});
+  if (in.has("client_secret")) {
+    setup.wrapped_secret = wrap_client_secret(trimmed(secret.value_or("")), node.crypto);
+  } else if (issuer != setup.settings.issuer && !setup.wrapped_secret.empty()) {
+    in.error("client_secret", "is missing: the stored one is never sent to another issuer");
+  }
+}
+
+// The groups here that logins fill by the present settings, but not by those that are wanted.
+std::set<std::string> groups_given_up(const StateView& store, const oidc::Settings& wanted) {
+  std::set<std::string> names;
+  const ProviderSetup present = provider_setup(store).value_or(ProviderSetup{});
+  for (const std::string& rule : present.settings.copied_groups) names.insert(oidc::copied_group(rule).here);
+  for (const std::string& rule : wanted.copied_groups) names.erase(oidc::copied_group(rule).here);
+  return names;
+}
+
+// Takes the provider's users out of these groups, since no login will.
+Step leave_groups(Services& node, const Caller& caller, const std::set<std::string>& names,
+                  const std::function<Step()>& then) {
+  const StateView& store = node.node.store();
+  for (const std::string& name : names) {
+    const Group* present = store.registry().group(name);
+    Group group = present == nullptr ? Group{} : *present;
+    store.meter().add(group.users.size() * limits::kRedisFindWork);
+    const auto is_providers = [&](const std::string& id) {
+      const User* user = store.accounts().user(id);
+      return user != nullptr && user->login.provider;
+    };
+    if (std::erase_if(group.users, is_providers) == 0) continue;
+    return Write{write_by(caller, settings_batch(kGroupNamespace, name, serialized(group),
+                                                 revision_of_key(store, kGroupNamespace, name))),
+                 [&node, caller, names, then](const WriteResult& result, Now) -> Step {
+                   if (result.outcome != Outcome::kOk && result.outcome != Outcome::kCompareFailed)
+                     return write_problem(result);
+                   return leave_groups(node, caller, names, then);
+                 }};
+  }
+  return then();
+}
+
+// The groups come first, so that a request that fails can be repeated, and again for logins in between. There
+// is no Idempotency-Key, since the log would get a hash of the secret.
+Step write_provider(Services& node, const Caller& caller, const oidc::Settings& wanted, const BatchOp& op,
+                    const std::function<Step()>& respond) {
+  const std::set<std::string> groups = groups_given_up(node.node.store(), wanted);
+  const auto written = [&node, caller, groups, respond](const WriteResult& result, Now) -> Step {
+    if (result.outcome == Outcome::kCompareFailed)
+      return Problem::conflict("changed_meanwhile", "somebody else changed them at the same moment");
+    if (result.outcome != Outcome::kOk) return write_problem(result);
+    return leave_groups(node, caller, groups, respond);
+  };
+  return leave_groups(node, caller, groups,
+                      [caller, op, written] { return Write{write_by(caller, op), written}; });
+}
+
+Step change_provider(Services& node, Call& call, Now) {
+  if (auto refusal = refuse_version_one(node.node.store())) return std::move(*refusal);
+  if (node.crypto.lacks_active())
+    return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
+  std::variant<ProviderChange, Problem> read = read_body<ProviderChange>(
+      call.request, limits::kProviderSettingsBytesMax / 2,
+      [&](json::Fields& in, ProviderChange& change) { read_provider_change(node, in, change); },
+      8 * limits::kProviderListMax);
+  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
+  auto& [setup, names] = std::get<ProviderChange>(read);
+  if (setup.settings.email_claim != "email" && node.node.store().version() < protocol::kEmailClaims)
+    return write_problem(refused(Outcome::kTooOld));
+  const BatchOp op = provider_batch(setup, std::move(names));
+  if (op.then.front().value.size() > limits::kProviderSettingsBytesMax)
+    return Problem::too_large("body_too_large", "the settings would be too large; name fewer groups");
+  return write_provider(node, *call.caller, setup.settings, op, [&node] { return present_provider(node); });
+}
+
+Step remove_provider(Services& node, Call& call, Now) {
+  if (!provider_setup(node.node.store())) return no_content();
+  return write_provider(node, *call.caller, {},
+                        settings_batch(kConfigNamespace, std::string(kProviderKey), {}, {}), no_content);
+}
+
+const Operation kProviderSettingsOperations[] = {
+    {.path = "/api/v1/auth/sso",
+     .id = "ssoSettings",
+     .summary = "The settings for logins at an OpenID Connect provider",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "The settings.", object(kProviderSettings), "application/json", {kEtag}}},
+     .errors = {404},
+     .handler = [](Services& node, Call&, Now) { return present_provider(node); }},
+    {.method = http::Method::kPatch,
+     .path = "/api/v1/auth/sso",
+     .id = "changeSsoSettings",
+     .summary = "Sets or changes them; missing fields stay as they are, and null gives the default",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .body = {.schema = object(kProviderChange), .is_large = true},
+     .results = {{200, "The settings.", object(kProviderSettings), "application/json", {kEtag}}},
+     .errors = {409},
+     .handler = change_provider},
+    {.method = http::Method::kDelete,
+     .path = "/api/v1/auth/sso",
+     .id = "removeSsoSettings",
+     .summary = "Removes them; the provider's users and their sessions stay",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .results = {{204, "Removed."}},
+     .handler = remove_provider},
+};
+
+}  // namespace
+
+std::span<const Operation> provider_settings_operations() { return kProviderSettingsOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,139 @@
+#include "io/services/accounts/provider_users.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "core/base/archive.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/oidc/admission.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr int kGroupConflictsMax = 50;
+
+struct Arrival {
+  Visitor visitor;
+  Challenge challenge;
+  std::string mark;
+  int64_t life_ms = 0;
+  std::map<std::string, bool> groups = {};  // here, and whether the user belongs in each
+  std::string user_id = {};
+  int conflicts = 0;
+};
+
+Problem not_admitted(Services& node, const Visitor& visitor, const User* user, const std::string& why) {
+  return Problem::forbidden("not_admitted", login_failed(node, visitor, user, why, why).detail);
+}
+
+// The next change of a group; nullopt if all are right. Limits only keep a user out of a group.
+std::optional<BatchOp> next_group_change(const StateView& store, const Arrival& arrival) {
+  const Registry& registry = store.registry();
+  for (const auto& [name, belongs] : arrival.groups) {
+    if (registry.is_in_group(arrival.user_id, name) == belongs) continue;
+    const Group* present = registry.group(name);
+    if (belongs && (registry.groups_of(arrival.user_id).size() >= limits::kGroupsOfUserMax ||
+                    (present == nullptr && registry.groups().size() >= limits::kGroupsMax)))
+      continue;
+    Group group = present == nullptr ? Group{} : *present;
+    std::erase_if(group.users, [&](const std::string& id) {
+      return id == arrival.user_id || store.accounts().user(id) == nullptr;
+    });
+    if (belongs) group.users.insert(std::ranges::upper_bound(group.users, arrival.user_id), arrival.user_id);
+    return settings_batch(kGroupNamespace, name, serialized(group),
+                          revision_of_key(store, kGroupNamespace, name));
+  }
+  return std::nullopt;
+}
+
+Step join_groups(Services& node, Arrival arrival) {
+  const User* user = node.node.store().accounts().user(arrival.user_id);
+  if (user == nullptr) return no_such_user();
+  if (std::optional<BatchOp> change = next_group_change(node.node.store(), arrival)) {
+    ClientWrite write;
+    write.op = std::move(*change);
+    return Write{std::move(write), [&node, arrival](const WriteResult& result, Now) mutable -> Step {
+                   // Others log in at the same moment.
+                   const bool is_conflict = result.outcome == Outcome::kCompareFailed;
+                   if (is_conflict && ++arrival.conflicts == kGroupConflictsMax)
+                     return Problem::conflict("changed_meanwhile",
+                                              "too many users join a group at once; log in again");
+                   if (!is_conflict && result.outcome != Outcome::kOk) return write_problem(result);
+                   return join_groups(node, std::move(arrival));
+                 }};
+  }
+  OpenSessionOp op =
+      session_for(node, arrival.visitor, *user, {LoginProof::Kind::kProvider, "", 0, arrival.challenge});
+  op.life_ms = std::min(op.life_ms, arrival.life_ms);
+  set_mark(op.id, arrival.mark);
+  return open_session(node, arrival.visitor, std::move(op), "this login was finished before, or has expired");
+}
+
+// A role that an administrator has given stays, unless a group gives one.
+std::optional<UserRole> role_to_set(const oidc::Settings& settings, const oidc::Person& person,
+                                    const User* user) {
+  if (person.role) return person.role;
+  if (user == nullptr || user->login.provider->has_role_by_group) return settings.default_role;
+  return std::nullopt;
+}
+
+}  // namespace
+
+Step turn_away(const Services& node, const User* user, Problem refusal) {
+  if (user == nullptr || node.node.store().accounts().sessions_of(user->id).empty()) return refusal;
+  return AccountWriter{}.write(EndSessionsOp{user->id, "", ""}, UserRole::kViewer,
+                               [refusal](const WriteResult&, Now) { return Step(refusal); });
+}
+
+Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCall& call,
+                       const oidc::Claims& claims, const Challenge& challenge) {
+  const oidc::Settings& settings = call.setup.settings;
+  const Accounts& accounts = node.node.store().accounts();
+  const std::string subject = oidc::text_claim(claims, "sub");
+  const User* user = accounts.user_of_provider(call.provider().issuer, subject);
+  const std::variant<oidc::Person, std::string> admitted = oidc::admit(settings, call.provider(), claims);
+  if (const auto* why = std::get_if<std::string>(&admitted))
+    return turn_away(node, user, not_admitted(node, visitor, user, *why));
+  if (user != nullptr && user->disabled) return not_admitted(node, visitor, user, "the user is disabled");
+  const auto& person = std::get<oidc::Person>(admitted);
+  Arrival arrival{visitor, challenge, mark_of_provider_session(oidc::text_claim(claims, "sid")),
+                  settings.max_age_seconds * 1000};
+  for (const std::string& one : settings.copied_groups) {
+    const oidc::CopiedGroup group = oidc::copied_group(one);
+    arrival.groups[group.here] |= oidc::has_text(person.groups, group.of_provider);
+  }
+  PutProviderUserOp op{auth::new_id(node.crypto),
+                       {call.provider().issuer, subject, person.role.has_value()},
+                       email_to_store(accounts, person.email),
+                       person.name,
+                       role_to_set(settings, person, user)};
+  if (user != nullptr) arrival.user_id = user->id;
+  if (user != nullptr && user->login.provider == op.account && user->email == op.email &&
+      user->name == op.name && op.role.value_or(user->role) == user->role) {
+    return join_groups(node, std::move(arrival));
+  }
+  const auto stored = [&node, arrival, email = op.email](const WriteResult& result, Now) -> Step {
+    const User* unchanged = node.node.store().accounts().user(arrival.user_id);
+    if (result.outcome == Outcome::kEmailTaken)
+      return turn_away(node, unchanged,
+                       not_admitted(node, arrival.visitor, unchanged,
+                                    "another user has the address " + email +
+                                        "; an administrator can change or remove that user"));
+    if (result.outcome == Outcome::kQuotaExceeded || result.outcome == Outcome::kLastAdmin)
+      return turn_away(node, unchanged, account_problem(result));
+    if (result.outcome != Outcome::kOk) return account_problem(result);
+    Arrival known = arrival;
+    known.user_id = result.id;
+    return join_groups(node, std::move(known));
+  };
+  return AccountWriter{}.write(std::move(op), UserRole::kAdmin, stored);
+}
+
+}  // namespace patronus::api

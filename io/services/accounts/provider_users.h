@@ -1,0 +1,17 @@
+// The end of a login at the provider: brings the user and the user's groups up to date, and opens a session.
+#pragma once
+
+#include "io/protocols/oidc/claims.h"
+#include "io/services/accounts/new_sessions.h"
+#include "io/services/accounts/provider.h"
+
+namespace patronus::api {
+
+// The provider's latest word also counts for the user's other sessions. `user` may be null.
+[[nodiscard]] Step turn_away(const Services& node, const User* user, Problem refusal);
+
+// `claims` are checked, and answer `challenge`.
+[[nodiscard]] Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCall& call,
+                                     const oidc::Claims& claims, const Challenge& challenge);
+
+}  // namespace patronus::api

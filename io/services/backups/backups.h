@@ -1,0 +1,37 @@
+// /api/v1/backup: the state of this node's off-site copies, as reported by the process that makes them, and
+// requests to that process.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "io/node/metrics/metrics.h"
+#include "io/node/operations/problem.h"
+#include "io/services/backups/offsite/mailbox.h"
+
+namespace patronus::api {
+
+// What this node knows about its backup.
+struct BackupView {
+  bool has_database = false;             // without one there is nothing to copy
+  std::optional<backup::Report> report;  // the latest; nullopt if none has arrived
+};
+
+// Why there are no copies, or what is wrong with them; empty if all is well.
+[[nodiscard]] std::string backup_problem(const BackupView& view, int64_t now_ms);
+
+[[nodiscard]] BackupFigures backup_figures(const BackupView& view, int64_t now_ms);
+
+// Always 200, even if the backup has problems.
+[[nodiscard]] http::Response backup_status_response(const BackupView& view, const std::string& node,
+                                                    int64_t now_ms);
+
+enum class BackupTask : uint8_t { kCopy, kVerify };
+// Returns `last` with the task's number increased; or an error if no backup process is running. `applied`:
+// the last entry that this node has applied, which the copy must include.
+[[nodiscard]] std::variant<backup::Requests, Problem> ask_backup(BackupTask task, const BackupView& view,
+                                                                 const backup::Requests& last, Index applied,
+                                                                 int64_t now_ms);
+
+}  // namespace patronus::api

@@ -1,0 +1,85 @@
+// HTTP requests for objects with libcurl: the common part of S3 and Azure. Each signs its requests itself.
+#pragma once
+
+#include <openssl/types.h>
+
+#include <cstdint>
+#include <cstdio>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "io/services/backups/offsite/objects.h"
+#include "io/services/backups/offsite/xml.h"
+
+namespace patronus::backup {
+
+struct CloseFile {
+  void operator()(std::FILE* file) const { std::fclose(file); }
+};
+using FilePointer = std::unique_ptr<std::FILE, CloseFile>;
+
+// The value of the first environment variable that isn't empty.
+[[nodiscard]] std::string from_environment(const char* first, const char* second);
+
+// An open file to upload, and the digest of its content. The digest is part of the signed request, so the
+// target stores exactly this content or nothing.
+struct Upload {
+  FilePointer file;
+  uint64_t bytes = 0;
+  std::string digest;
+};
+[[nodiscard]] std::variant<Upload, std::string> open_upload(const std::string& path, const EVP_MD* kind);
+
+struct ObjectRequest {
+  std::string method = "GET";
+  std::string url;
+  std::vector<std::string> headers;  // "name: value"
+  std::string aws_signature;  // libcurl signs with this and aws_user; empty if the request is signed already
+  std::string aws_user;
+  const Upload* upload = nullptr;
+  std::string form;         // the body of a POST
+  std::string authorities;  // a file with the only ones to trust; empty: those of the system
+  bool is_nearby = false;   // on this machine or its link: no proxy, a short timeout, one attempt
+};
+
+class ObjectRequests {
+ public:
+  ObjectRequests();
+
+  // Both repeat a request if the target is overloaded or can't be reached for a moment.
+  // DELETE succeeds if the object doesn't exist.
+  [[nodiscard]] Fault perform(const ObjectRequest& request, std::string& answer);
+  // Writes the response to this file. Deletes the file after an error.
+  [[nodiscard]] Fault download(const ObjectRequest& request, const std::string& to_file);
+  // The bucket's region, if the last response has named it.
+  [[nodiscard]] const std::string& region_hint() const { return region_hint_; }
+
+ private:
+  struct CloseCurl {
+    void operator()(void* curl) const;
+  };
+  struct Sink;
+  [[nodiscard]] Fault run(const ObjectRequest& request, Sink& sink);
+  [[nodiscard]] Fault try_again(const std::function<Fault()>& request);
+
+  std::string region_hint_;
+  bool may_pass_ = false;                  // the last fault may soon be over
+  std::unique_ptr<void, CloseCurl> curl_;  // a CURL easy handle; it keeps connections open between requests
+};
+
+// Lists what is directly in the folder, from all pages. `page` reads one page: names with this prefix, from
+// this continuation token on.
+using ReadPage =
+    std::function<std::variant<ListPage, std::string>(const std::string& prefix, const std::string& from)>;
+[[nodiscard]] std::variant<Listing, std::string> list_pages(const Target& target, const std::string& folder,
+                                                            const ReadPage& page);
+
+// The element's text as a number; nullopt if it isn't one.
+[[nodiscard]] std::optional<uint64_t> number_of(const XmlElement* element);
+
+}  // namespace patronus::backup

@@ -1,0 +1,83 @@
+#include "io/services/backups/offsite/restore_at_start.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <sstream>
+#include <system_error>
+
+#include "io/services/backups/offsite/child.h"
+#include "io/services/backups/offsite/limits.h"
+#include "io/services/backups/offsite/target.h"
+#include "io/storage/bootstrap_note.h"
+
+namespace patronus::backup {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The copies of all nodes, perhaps several of each.
+constexpr auto kPatience = 24 * limits::kBackupRestorePatience;
+
+std::string patronusctl() {
+  std::error_code error;
+  const fs::path beside = fs::read_symlink("/proc/self/exe", error).parent_path() / "patronusctl";
+  return !error && ::access(beside.c_str(), X_OK) == 0 ? beside.string() : "patronusctl";
+}
+
+// patronusctl gets the peers too: it asks them whether their cluster still runs, also just before it writes.
+Command restore_command(const Config& config) {
+  const RestoreSetting& wanted = *config.restore;
+  Command command{patronusctl(), "backup",  "restore",    "--once",        "--from",    wanted.from,
+                  "--at",        wanted.at, "--data-dir", config.data_dir, "--node-id", config.node_id};
+  for (const PeerAddress& peer : config.peers) command.insert(command.end(), {"--peer", peer.address});
+  if (config.peers_name) command.insert(command.end(), {"--peer", config.peers_name->text()});
+  if (config.peer_tls)
+    command.insert(command.end(), {"--peer-cert", config.peer_tls->certificate.path, "--peer-key",
+                                   config.peer_tls->key.path, "--peer-ca", config.peer_tls->authority.path});
+  return command;
+}
+
+}  // namespace
+
+std::optional<std::string> restore_at_start(const Config& config,
+                                            const std::function<void(const std::string&)>& say) {
+  const bool was_interrupted = has_restore_note(config.data_dir);
+  if (was_interrupted && (!config.restore || config.restore->node != config.node_id))
+    return "a restore into " + config.data_dir +
+           " was interrupted; repeat it, or delete what is in the directory to begin empty";
+  if (!config.restore) return std::nullopt;
+  const RestoreSetting& wanted = *config.restore;
+  const std::variant<Source, std::string> source = parse_source(wanted.from);
+  if (const auto* fault = std::get_if<std::string>(&source)) return "PATRONUS_RESTORE_FROM: " + *fault;
+  if (!std::get<Source>(source).cluster)
+    return "PATRONUS_RESTORE_FROM='" + wanted.from +
+           "' names no cluster; use <target>/<cluster id>, and list the target "
+           "to see which there are";
+  if (const std::string found = data_in(config.data_dir); !found.empty() && !was_interrupted) {
+    say("PATRONUS_RESTORE does nothing: " + config.data_dir + " is not empty (" + found + ")");
+    return std::nullopt;
+  }
+  if (wanted.node != config.node_id) {
+    say("node " + wanted.node + " restores what PATRONUS_RESTORE says; this one begins empty and joins it");
+    return std::nullopt;
+  }
+  say("restores " + wanted.from + " as of " + wanted.at + " into " + config.data_dir);
+  std::variant<Ended, std::string> ended = run_child(restore_command(config), kPatience);
+  if (auto* failed = std::get_if<std::string>(&ended))
+    return "PATRONUS_RESTORE='" + wanted.at + "': " + *failed;
+  const auto& done = std::get<Ended>(ended);
+  std::istringstream lines(done.output);
+  std::string last;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.empty()) continue;
+    if (!last.empty()) say(last);
+    last = line;
+  }
+  if (done.code != 0)
+    return "PATRONUS_RESTORE='" + wanted.at + "': " + (last.empty() ? "patronusctl failed" : last);
+  if (!last.empty()) say(last);
+  return std::nullopt;
+}
+
+}  // namespace patronus::backup

@@ -1,0 +1,175 @@
+#include "io/services/backups/offsite/s3_credentials.h"
+
+#include <map>
+#include <sstream>
+#include <utility>
+
+#include "io/base/json/json.h"
+#include "io/base/json/members.h"
+#include "io/base/percent.h"
+#include "io/base/small_file.h"
+#include "io/base/text.h"
+#include "io/services/backups/offsite/limits.h"
+
+namespace patronus::backup {
+namespace {
+
+using FoundKeys = std::variant<S3Credentials, std::string>;
+using Profile = std::map<std::string, std::string>;
+
+std::string variable(const char* name, const std::string& otherwise = "") {
+  const std::string value(trimmed(from_environment(name, name)));
+  return value.empty() ? otherwise : value;
+}
+
+std::string file_text(const std::string& path) {
+  const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
+  return std::holds_alternative<std::string>(text) ? std::string(trimmed(std::get<std::string>(text))) : "";
+}
+
+void read_section(const std::string& path, const std::string& section, Profile& profile) {
+  std::istringstream lines(file_text(path));
+  bool is_inside = false;
+  for (std::string whole; std::getline(lines, whole);) {
+    const std::string_view line = trimmed(whole);
+    if (line.starts_with('[')) is_inside = trimmed(line.substr(1, line.find(']') - 1)) == section;
+    const size_t equals = line.find('=');
+    if (!is_inside || equals == std::string_view::npos) continue;
+    std::string_view value = trimmed(line.substr(equals + 1));
+    if (value.size() > 1 && value.starts_with('"') && value.ends_with('"'))
+      value = value.substr(1, value.size() - 2);
+    profile[ascii_lower(trimmed(line.substr(0, equals)))] = value;
+  }
+}
+
+Profile read_profile(const std::string& name) {
+  const std::string home = variable("HOME") + "/.aws/";
+  Profile profile;
+  if (const std::string loads = ascii_lower(variable("AWS_SDK_LOAD_CONFIG"));
+      loads == "1" || loads == "true") {
+    for (const std::string& section : {name, "profile " + name})
+      read_section(variable("AWS_CONFIG_FILE", home + "config"), section, profile);
+  }
+  read_section(variable("AWS_SHARED_CREDENTIALS_FILE", home + "credentials"), name, profile);
+  return profile;
+}
+
+S3Credentials keys_of(Profile profile) {
+  return {profile["aws_access_key_id"], profile["aws_secret_access_key"], profile["aws_session_token"]};
+}
+
+bool are_complete(const S3Credentials& keys) { return !keys.key.empty() && !keys.secret.empty(); }
+
+// Asks STS for the keys of a role. The SDK looks for it at the target's endpoint, if that has one.
+FoundKeys assume_role(const Target& target, const std::string& action, const std::string& role,
+                      const std::string& more, const S3Credentials* signer) {
+  ObjectRequest request;
+  request.method = "POST";
+  request.url = (target.endpoint.empty() ? "https://sts.amazonaws.com" : target.endpoint) + "/";
+  request.headers = {"Content-Type: application/x-www-form-urlencoded"};
+  request.form = "Action=" + action + "&Version=2011-06-15&RoleArn=" + percent_encoded(role) +
+                 "&RoleSessionName=" + percent_encoded(variable("AWS_ROLE_SESSION_NAME", "patronus")) + more;
+  request.authorities = variable("AWS_CA_BUNDLE");
+  if (signer != nullptr) signer->sign(request, "us-east-1", "sts");
+  std::string answer;
+  if (Fault failed = ObjectRequests().perform(request, answer))
+    return "the role " + role + " is refused: " + *failed;
+  const std::optional<XmlElement> root = parse_xml(answer);
+  const XmlElement* result = root ? root->child(action + "Result") : nullptr;
+  const XmlElement* keys = result != nullptr ? result->child("Credentials") : nullptr;
+  const auto text = [&](std::string_view name) {
+    return keys != nullptr && keys->child(name) != nullptr ? keys->child(name)->text : "";
+  };
+  const S3Credentials found{text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken")};
+  return are_complete(found) ? FoundKeys(found) : "the answer for the role " + role + " has no keys";
+}
+
+Fault ask_nearby(const char* method, const std::string& url, std::vector<std::string> headers,
+                 std::string& answer) {
+  ObjectRequest request;
+  request.method = method;
+  request.url = url;
+  request.headers = std::move(headers);
+  request.headers.emplace_back("User-Agent: patronusctl");
+  request.is_nearby = true;
+  return ObjectRequests().perform(request, answer);
+}
+
+FoundKeys keys_at(const std::string& url, std::vector<std::string> headers) {
+  std::string answer;
+  if (Fault failed = ask_nearby("GET", url, std::move(headers), answer)) return std::move(*failed);
+  const std::variant<picojson::value, json::Error> parsed = json::parse(answer);
+  const auto* keys = std::get_if<picojson::value>(&parsed);
+  if (keys == nullptr || !keys->is<picojson::object>() || !keys->contains("SecretAccessKey"))
+    return url + " has no keys";
+  return S3Credentials{json::text_of(*keys, "AccessKeyId"), json::text_of(*keys, "SecretAccessKey"),
+                       keys->contains("Token") ? json::text_of(*keys, "Token") : ""};
+}
+
+FoundKeys role_of_machine() {
+  const std::string relative = variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  const std::string container = variable("AWS_CONTAINER_CREDENTIALS_FULL_URI",
+                                         relative.empty() ? "" : "http://169.254.170.2" + relative);
+  if (!container.empty()) {
+    const std::string token = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN",
+                                       file_text(variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")));
+    return keys_at(container, {"Authorization: " + token});  // libcurl leaves out an empty header
+  }
+  if (ascii_lower(variable("AWS_EC2_METADATA_DISABLED")) == "true") return "AWS_EC2_METADATA_DISABLED is set";
+  std::string service = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://169.254.169.254");
+  if (service.ends_with('/')) service.pop_back();
+  // The first version of the service needs no token.
+  std::string token;
+  if (ask_nearby("PUT", service + "/latest/api/token",
+                 {"Content-Length: 0", "X-aws-ec2-metadata-token-ttl-seconds: 60"}, token))
+    token.clear();
+  const std::string header = "X-aws-ec2-metadata-token: " + std::string(trimmed(token));
+  const std::string roles = service + "/latest/meta-data/iam/security-credentials/";
+  std::string names;
+  if (Fault failed = ask_nearby("GET", roles, {header}, names)) return std::move(*failed);
+  return keys_at(roles + std::string(trimmed(names.substr(0, names.find('\n')))), {header});
+}
+
+}  // namespace
+
+void S3Credentials::sign(ObjectRequest& request, const std::string& region,
+                         const std::string& service) const {
+  if (!token.empty()) request.headers.push_back("x-amz-security-token: " + token);
+  request.aws_signature = "aws:amz:" + region + ":" + service;
+  request.aws_user = key + ":" + secret;
+}
+
+std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target) {
+  S3Credentials given{
+      variable("AWS_ACCESS_KEY_ID", variable("LITESTREAM_ACCESS_KEY_ID", variable("AWS_ACCESS_KEY"))),
+      variable("AWS_SECRET_ACCESS_KEY", variable("LITESTREAM_SECRET_ACCESS_KEY", variable("AWS_SECRET_KEY"))),
+      variable("AWS_SESSION_TOKEN")};
+  if (are_complete(given)) return given;
+  if (const std::string file = variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty()) {
+    const std::string token = file_text(file);
+    if (token.empty()) return "AWS_WEB_IDENTITY_TOKEN_FILE " + file + " is empty or can't be read";
+    return assume_role(target, "AssumeRoleWithWebIdentity", variable("AWS_ROLE_ARN"),
+                       "&WebIdentityToken=" + percent_encoded(token), nullptr);
+  }
+  const std::string name = variable("AWS_PROFILE", "default");
+  Profile profile = read_profile(name);
+  if (const S3Credentials source = keys_of(read_profile(profile["source_profile"]));
+      profile.contains("role_arn") && are_complete(source)) {
+    const std::string external = profile["external_id"];
+    return assume_role(target, "AssumeRole", profile["role_arn"],
+                       external.empty() ? "" : "&ExternalId=" + percent_encoded(external), &source);
+  }
+  if (are_complete(keys_of(profile))) return keys_of(profile);
+  for (const char* way : {"role_arn", "credential_process", "sso_start_url", "sso_session"}) {
+    if (profile.contains(way))
+      return "the profile " + name + " has " + way + ", but neither keys nor a source_profile with keys";
+  }
+  FoundKeys role = role_of_machine();
+  if (const auto* failed = std::get_if<std::string>(&role)) {
+    return "it needs LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY, or keys in the profile " +
+           name + ", or a role of this machine (" + *failed + ")";
+  }
+  return role;
+}
+
+}  // namespace patronus::backup

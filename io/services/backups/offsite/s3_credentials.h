@@ -1,0 +1,27 @@
+// Finds the keys for S3 where Litestream does, in the order of the AWS SDK for Go, version 1 (aws/session):
+//
+//   1. AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; each that isn't set from LITESTREAM_…
+//   2. a role for the token in AWS_WEB_IDENTITY_TOKEN_FILE, as in Kubernetes
+//   3. the profile AWS_PROFILE in ~/.aws/credentials: keys, or a role and a source_profile with keys
+//   4. the role of the container, or else of the machine
+#pragma once
+
+#include <string>
+#include <variant>
+
+#include "io/services/backups/offsite/object_requests.h"
+
+namespace patronus::backup {
+
+struct S3Credentials {
+  std::string key;
+  std::string secret;
+  std::string token;  // of temporary ones
+
+  void sign(ObjectRequest& request, const std::string& region, const std::string& service) const;
+};
+
+// The error is one line that says where it has looked.
+[[nodiscard]] std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target);
+
+}  // namespace patronus::backup

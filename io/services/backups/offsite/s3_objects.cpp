@@ -1,0 +1,163 @@
+// Objects in S3 and compatible services. libcurl signs the requests (CURLOPT_AWS_SIGV4, AWS signature version
+// 4).
+#include <openssl/evp.h>
+
+#include <chrono>
+
+#include "io/base/percent.h"
+#include "io/services/backups/offsite/file_objects.h"
+#include "io/services/backups/offsite/object_requests.h"
+#include "io/services/backups/offsite/s3_credentials.h"
+
+namespace patronus::backup {
+namespace {
+
+// SHA-256 of an empty body.
+constexpr const char* kEmptySha256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+// Those of a role are replaced five minutes before they expire, at the latest.
+constexpr std::chrono::minutes kKeysKept{4};
+
+std::string hex_of(std::string_view bytes) {
+  static constexpr std::string_view kHex = "0123456789abcdef";
+  std::string text;
+  for (const char c : bytes) {
+    const auto byte = static_cast<unsigned char>(c);
+    text += {kHex[byte >> 4U], kHex[byte & 15U]};
+  }
+  return text;
+}
+
+class S3Objects : public Objects {
+ public:
+  // Litestream doesn't use AWS_REGION; it asks Amazon where the bucket is. Here that is only the first guess.
+  explicit S3Objects(const Target& target) : target_(target), region_(target.region) {
+    if (region_.empty() && target.endpoint.empty())
+      region_ = from_environment("AWS_REGION", "AWS_DEFAULT_REGION");
+    if (region_.empty()) region_ = "us-east-1";
+  }
+
+  std::variant<Listing, std::string> list(const std::string& folder) override {
+    return list_pages(target_, folder,
+                      [&](const std::string& prefix, const std::string& from) { return page(prefix, from); });
+  }
+
+  std::optional<std::string> put(const std::string& name, const std::string& from_file) override {
+    std::variant<Upload, std::string> opened = open_upload(from_file, EVP_sha256());
+    if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+    std::string answer;
+    return send("PUT", path_of(name), &std::get<Upload>(opened),
+                [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
+  }
+
+  std::optional<std::string> get(const std::string& name, const std::string& to_file) override {
+    return send("GET", path_of(name), nullptr,
+                [&](const ObjectRequest& request) { return requests_.download(request, to_file); });
+  }
+
+  std::optional<std::string> remove(const std::string& name) override {
+    std::string answer;
+    return send("DELETE", path_of(name), nullptr,
+                [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
+  }
+
+ private:
+  std::string path_of(const std::string& name) const {
+    return percent_encoded(path_below(target_, name), "/");
+  }
+
+  // As Litestream does. A certificate doesn't cover a bucket with dots.
+  std::string bucket_url() const {
+    std::string endpoint = target_.endpoint;
+    if (endpoint.empty())
+      endpoint = "https://s3." + region_ + ".amazonaws.com" + (region_.starts_with("cn-") ? ".cn" : "");
+    const bool fits_host = !endpoint.starts_with("https://") || target_.bucket.find('.') == std::string::npos;
+    if (target_.force_path_style.value_or(!target_.endpoint.empty()) || !fits_host)
+      return endpoint + "/" + target_.bucket;
+    return endpoint.insert(endpoint.find("://") + 3, target_.bucket + ".");
+  }
+
+  std::variant<ListPage, std::string> page(const std::string& prefix, const std::string& from) {
+    // The signature requires the parameters in the order of their names.
+    std::string query = "?";
+    if (!from.empty()) query += "continuation-token=" + percent_encoded(from) + "&";
+    query += "delimiter=%2F&list-type=2&prefix=" + percent_encoded(prefix);
+    std::string answer;
+    if (Fault failed = send("GET", query, nullptr,
+                            [&](const ObjectRequest& request) { return requests_.perform(request, answer); }))
+      return std::move(*failed);
+    std::variant<ListPage, std::string> read = parse_s3_page(answer);
+    if (const auto* failed = std::get_if<std::string>(&read)) return target_.url() + ": " + *failed;
+    return read;
+  }
+
+  Fault refresh_keys() {
+    if (keys_ && std::chrono::steady_clock::now() - keys_found_ < kKeysKept) return std::nullopt;
+    std::variant<S3Credentials, std::string> found = find_s3_credentials(target_);
+    if (const auto* failed = std::get_if<std::string>(&found)) return target_.url() + ": " + *failed;
+    keys_ = std::get<S3Credentials>(std::move(found));
+    keys_found_ = std::chrono::steady_clock::now();
+    return std::nullopt;
+  }
+
+  // Repeats the request if the service says that the bucket is in another region than was guessed.
+  Fault send(const char* method, const std::string& below, const Upload* upload,
+             const std::function<Fault(const ObjectRequest&)>& perform) {
+    if (Fault failed = refresh_keys()) return failed;
+    const auto attempt = [&] {
+      ObjectRequest request;
+      request.method = method;
+      request.url = bucket_url() + "/" + below;
+      request.headers.push_back("x-amz-content-sha256: " +
+                                (upload == nullptr ? kEmptySha256 : hex_of(upload->digest)));
+      request.upload = upload;
+      request.authorities = from_environment("AWS_CA_BUNDLE", "AWS_CA_BUNDLE");
+      keys_->sign(request, region_, "s3");
+      return perform(request);
+    };
+    Fault failed = attempt();
+    const std::string hint = requests_.region_hint();
+    const bool is_region =
+        !hint.empty() && hint.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+    if (!failed || !is_region || hint == region_ || !target_.region.empty()) return failed;
+    region_ = hint;
+    return attempt();
+  }
+
+  Target target_;
+  ObjectRequests requests_;
+  std::string region_;
+  std::optional<S3Credentials> keys_;
+  std::chrono::steady_clock::time_point keys_found_;
+};
+
+}  // namespace
+
+std::variant<ListPage, std::string> parse_s3_page(std::string_view xml) {
+  const std::optional<XmlElement> root = parse_xml(xml);
+  if (!root || root->name != "ListBucketResult") return "the answer is no list of objects";
+  ListPage page;
+  for (const XmlElement& one : root->children) {
+    if (one.name == "Contents") {
+      const XmlElement* key = one.child("Key");
+      const std::optional<uint64_t> bytes = number_of(one.child("Size"));
+      if (key == nullptr || !bytes) return "the list of objects is damaged";
+      page.listing.objects.push_back({key->text, *bytes});
+    } else if (one.name == "CommonPrefixes") {
+      const XmlElement* prefix = one.child("Prefix");
+      if (prefix == nullptr) return "the list of objects is damaged";
+      page.listing.folders.push_back(prefix->text);
+    }
+  }
+  const XmlElement* truncated = root->child("IsTruncated");
+  if (truncated != nullptr && truncated->text == "true") {
+    const XmlElement* token = root->child("NextContinuationToken");
+    if (token == nullptr || token->text.empty()) return "the list of objects is cut short";
+    page.continuation = token->text;
+  }
+  return page;
+}
+
+std::unique_ptr<Objects> open_s3_objects(const Target& target) { return std::make_unique<S3Objects>(target); }
+
+}  // namespace patronus::backup

@@ -1,0 +1,168 @@
+#include "io/services/backups/offsite/verify.h"
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <thread>
+
+#include "io/base/time_text.h"
+#include "io/services/backups/offsite/best_copy.h"
+#include "io/services/backups/offsite/database_view.h"
+#include "io/services/backups/offsite/limits.h"
+#include "io/services/backups/offsite/litestream.h"
+
+namespace patronus::backup {
+namespace {
+
+using Counts = std::map<std::string, uint64_t>;
+using Clock = std::chrono::steady_clock;
+
+constexpr auto kSampleInterval = std::chrono::milliseconds(20);
+constexpr int kVerifyTries = 5;
+
+struct Look {
+  DatabaseMeta meta;
+  Counts counts;
+};
+
+std::variant<Look, std::string> look_at(DatabaseView& database) {
+  if (auto failed = database.begin()) return std::move(*failed);
+  std::variant<DatabaseMeta, std::string> meta = database.meta();
+  std::variant<Counts, std::string> counts = database.counts();
+  database.end();
+  if (auto* failed = std::get_if<std::string>(&meta)) return std::move(*failed);
+  if (auto* failed = std::get_if<std::string>(&counts)) return std::move(*failed);
+  return Look{std::get<DatabaseMeta>(meta), std::move(std::get<Counts>(counts))};
+}
+
+std::variant<Look, std::string> look_at(const std::string& path, bool is_scratch) {
+  std::variant<DatabaseView, std::string> opened = DatabaseView::open(path, is_scratch);
+  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+  return look_at(std::get<DatabaseView>(opened));
+}
+
+uint64_t sum_of(const Counts& counts) {
+  uint64_t sum = 0;
+  for (const auto& [table, rows] : counts) sum += rows;
+  return sum;
+}
+
+// The live database changes while the copy is fetched, so its row counts are recorded for each index.
+class LiveCounts {
+ public:
+  explicit LiveCounts(std::string path) : path_(std::move(path)) {}
+
+  void note() {
+    const auto now = Clock::now();
+    if (now < next_) return;
+    std::variant<Look, std::string> seen = look_at(path_, false);
+    // Counting large tables takes time; spend at most a tenth of the time on it.
+    next_ = now + std::max<Clock::duration>(kSampleInterval, 10 * (Clock::now() - now));
+    if (auto* failed = std::get_if<std::string>(&seen)) {
+      fault_ = std::move(*failed);
+      return;
+    }
+    auto& look = std::get<Look>(seen);
+    meta_ = look.meta;
+    if (seen_.size() == limits::kBackupSamplesMax) seen_.erase(seen_.begin());
+    seen_.insert_or_assign(look.meta.applied.value, std::move(look.counts));
+  }
+  void note_now() {
+    next_ = {};
+    note();
+  }
+  const Counts* at(Index index) const {
+    const auto found = seen_.find(index.value);
+    return found == seen_.end() ? nullptr : &found->second;
+  }
+  // From the last successful read; empty before that.
+  const std::optional<DatabaseMeta>& meta() const { return meta_; }
+  const std::string& fault() const { return fault_; }
+
+ private:
+  std::string path_;
+  Clock::time_point next_{};
+  std::map<uint64_t, Counts> seen_;
+  std::optional<DatabaseMeta> meta_;
+  std::string fault_;
+};
+
+// Describes the first table that differs; nullopt if all are equal.
+std::optional<std::string> difference(const Counts& live, const Counts& copy) {
+  for (const auto& [table, rows] : live) {
+    const auto at = copy.find(table);
+    if (at == copy.end()) return "the copy has no table " + table;
+    if (at->second != rows)
+      return "table " + table + " has " + std::to_string(rows) + " rows, and " + std::to_string(at->second) +
+             " in the copy";
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+VerifyReport verify(const Verify& what, const Target& target) {
+  VerifyReport report;
+  report.target = target.name;
+  LiveCounts live(what.database);
+  for (int tries = 0; tries < kVerifyTries; ++tries) {
+    live.note_now();
+    if (!live.meta()) {
+      report.detail = live.fault();
+      break;
+    }
+    // A restore can take long, and has nothing newer.
+    const int64_t begun_ms = live.meta()->stamp.wall_ms;
+    Shipped shipped;
+    shipped.program = what.litestream;
+    shipped.target = target;
+    shipped.path = node_path(live.meta()->cluster, live.meta()->node);
+    shipped.scratch = what.scratch;
+    shipped.meanwhile = [&] { live.note(); };
+    // The one that Litestream writes to.
+    const BestCopy copy = restore_best(shipped, {std::nullopt, generation_of(what.database)});
+    if (!copy.unread.empty() || !copy.damaged.empty() || copy.path.empty()) {
+      report.detail = !copy.unread.empty()    ? copy.unread.front()
+                      : !copy.damaged.empty() ? "the copy is damaged: " + copy.damaged.front()
+                                              : "there is no copy at " + target.url();
+      break;
+    }
+    const std::variant<Look, std::string> read = look_at(copy.path, true);
+    if (const auto* failed = std::get_if<std::string>(&read)) {
+      report.detail = "the copy is damaged: " + *failed;
+      break;
+    }
+    const auto& found = std::get<Look>(read);
+    report.revision = found.meta.applied.value;
+    report.rows = sum_of(found.counts);
+    live.note_now();
+    if (found.meta.cluster != live.meta()->cluster || found.meta.applied > live.meta()->applied) {
+      report.detail = "the copy is not of this database: it holds entry " + std::to_string(report.revision) +
+                      " of cluster " + found.meta.cluster.hex();
+      break;
+    }
+    const Counts* then = live.at(found.meta.applied);
+    if (then == nullptr) {
+      // No row counts were recorded at the copy's index. Try again.
+      const int64_t behind_ms = begun_ms - found.meta.stamp.wall_ms;
+      report.ok = behind_ms <= in_ms(limits::kBackupLagMax);
+      report.detail =
+          "the copy is sound, as of entry " + std::to_string(report.revision) +
+          (report.ok ? "; its row counts were not compared, since the database moved on too fast"
+                     : ", but ends " + std::to_string(behind_ms / 1000) + " s before the database");
+      if (!report.ok) std::this_thread::sleep_for(std::chrono::seconds(1));  // it may be on its way
+      continue;
+    }
+    const std::optional<std::string> differs = difference(*then, found.counts);
+    report.ok = !differs;
+    report.detail = differs
+                        ? *differs
+                        : std::to_string(found.counts.size()) + " tables have the same row counts at entry " +
+                              std::to_string(report.revision);
+    break;
+  }
+  report.at_ms = wall_now_ms();
+  return report;
+}
+
+}  // namespace patronus::backup

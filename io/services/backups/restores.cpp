@@ -1,0 +1,440 @@
+#include "io/services/backups/restores.h"
+
+#include <algorithm>
+
+#include "io/base/json/writer.h"
+#include "io/base/time_text.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/services.h"
+#include "io/protocols/auth/refresh_token.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr Duration kQueryRetry = std::chrono::milliseconds(50);
+
+struct RestoreBody {
+  std::string id;
+  bool keep_sessions = false;
+  bool dry_run = false;
+  bool other_cluster = false;
+};
+
+std::string_view text_of(RestoreRun::Stage stage) {
+  switch (stage) {
+    case RestoreRun::Stage::kBeginning:
+      return "beginning";
+    case RestoreRun::Stage::kStaging:
+      return "staging";
+    case RestoreRun::Stage::kFinishing:
+      return "finishing";
+    case RestoreRun::Stage::kDiscarding:
+      return "discarding";
+    case RestoreRun::Stage::kDone:
+      return "done";
+    case RestoreRun::Stage::kFailed:
+      return "failed";
+  }
+  return "failed";
+}
+
+std::string_view text_of(RestoreStage stage) {
+  switch (stage) {
+    case RestoreStage::kStaging:
+      return "staging";
+    case RestoreStage::kDone:
+      return "done";
+    case RestoreStage::kAbandoned:
+      return "failed";
+  }
+  return "failed";
+}
+
+std::string name_of(const BeginRestoreOp& begun) { return snapshot_id({begun.snapshot, begun.hash, 0}); }
+
+void put_left_out(json::Writer& out, const KeysLeftOut& left_out) {
+  out.field("keys_left_out", left_out.all()).begin_array("left_out");
+  for (const auto& [ns, keys] : left_out.namespaces)
+    out.begin_object().field("namespace", ns).field("keys", keys).end();
+  out.end();
+  if (left_out.all() > 0) out.field("left_out_text", left_out.text());
+}
+
+}  // namespace
+
+std::optional<http::Response> RestoreHandler::begin(RequestId request, const http::Request& body,
+                                                    const Caller& caller, const Origin& origin, Now now) {
+  std::variant<RestoreBody, Problem> read =
+      read_body<RestoreBody>(body, limits::kOperatorBodyBytesMax, [](json::Fields& in, RestoreBody& into) {
+        into.id = in.required_string("id", {.bytes_max = limits::kOperatorBodyBytesMax});
+        into.keep_sessions = in.optional_bool("keep_sessions").value_or(false);
+        into.dry_run = in.optional_bool("dry_run").value_or(false);
+        into.other_cluster = in.optional_bool("other_cluster").value_or(false);
+      });
+  if (const auto* wrong = std::get_if<Problem>(&read)) return problem_response(*wrong, origin);
+  const auto& wish = std::get<RestoreBody>(read);
+  if (!is_snapshot_id(wish.id))
+    return problem_response(Problem::invalid("bad_snapshot", "id is not the name of a snapshot"), origin);
+  if (const auto wrong = obstacle(now)) return problem_response(*wrong, origin);
+  asked_ = Asked{request, origin, caller, wish.id, wish.keep_sessions, wish.dry_run, wish.other_cluster};
+  target_ = {node_.store().version(),
+             std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
+             node_.store().quota()};
+  check_begun_ = false;
+  next_query_ = now.mono;
+  return std::nullopt;
+}
+
+std::optional<Problem> RestoreHandler::obstacle(Now now) const {
+  if (asked_) {
+    return Problem::conflict("restore_under_way", "this node already restores snapshot " + asked_->snapshot +
+                                                      " for user " + asked_->caller.user +
+                                                      "; see GET /api/v1/snapshots/restore");
+  }
+  const Staging& staging = node_.store().staging();
+  const std::optional<Restoration>& last = staging.last();
+  if (!last || last->stage != RestoreStage::kStaging || staging.is_idle(node_.raft().lease_ms(now)))
+    return std::nullopt;
+  return Problem::conflict("restore_under_way",
+                           "another restore, of snapshot " + name_of(last->begun) + ", is under way since " +
+                               rfc3339(last->began_wall_ms) +
+                               (last->by.empty() ? "" : ", started by user " + last->by));
+}
+
+std::optional<SnapshotQuery> RestoreHandler::next_query(uint64_t ticket, Now now) {
+  if (!asked_ || ticket_ || now.mono < next_query_) return std::nullopt;
+  SnapshotQuery query;
+  query.ticket = ticket;
+  query.id = asked_->snapshot;
+  query.target = target_;
+  if (!run_) {
+    query.task = SnapshotTask::kCheck;
+    query.from_start = !check_begun_;
+  } else {
+    if (!run_->wants_piece()) return std::nullopt;
+    query.task = SnapshotTask::kRows;
+    query.from_start = !reading_begun_;
+    run_->asked_for_piece();
+  }
+  ticket_ = ticket;
+  return query;
+}
+
+void RestoreHandler::refused_query(Now now) {
+  ticket_.reset();
+  next_query_ = now.mono + kQueryRetry;
+  if (run_) run_->forget_question();
+}
+
+bool RestoreHandler::snapshot_answered(SnapshotAnswer& answer, Now now) {
+  if (!ticket_ || answer.ticket != *ticket_) return false;
+  ticket_.reset();
+  next_query_ = now.mono;
+  if (!run_) {
+    checked(answer, now);
+    return true;
+  }
+  reading_begun_ = true;
+  if (!answer.failure.empty() || !answer.damage.empty()) {
+    run_->source_failed(answer.failure.empty() ? "the snapshot is damaged: " + answer.damage : answer.failure,
+                        now.mono);
+  } else if (answer.found.empty()) {
+    run_->source_failed("the snapshot is gone from this node", now.mono);
+  } else {
+    run_->piece(Blob(std::move(answer.bytes)), answer.rows, answer.at_end, now.mono);
+  }
+  tell(now);
+  return true;
+}
+
+void RestoreHandler::checked(const SnapshotAnswer& looked, Now now) {
+  check_begun_ = true;
+  const Origin& origin = asked_->origin;
+  if (!looked.failure.empty())
+    return answer(problem_response(Problem::unavailable("snapshot_failed", looked.failure), origin));
+  if (!looked.damage.empty()) {
+    return answer(
+        problem_response(Problem::invalid("damaged_snapshot",
+                                          "snapshot " + asked_->snapshot + " is not sound: " + looked.damage),
+                         origin));
+  }
+  if (looked.found.empty()) {
+    return answer(problem_response(
+        Problem::not_found("no_such_snapshot",
+                           "this node keeps no snapshot " + asked_->snapshot +
+                               "; GET /api/v1/snapshots lists what it keeps, and PUT brings one here"),
+        origin));
+  }
+  if (!looked.at_end || !looked.content) return;
+  if (const auto problem = misfit(*looked.content)) return answer(problem_response(*problem, origin));
+  if (asked_->dry_run) return answer(dry_run(*looked.content, now));
+  start(*looked.content, now);
+}
+
+// A snapshot of another cluster is easily chosen by mistake, and its keys may mean something else here. So it
+// needs "other_cluster".
+std::optional<Problem> RestoreHandler::misfit(const SnapshotContent& content) const {
+  if (is_own(content.cluster) || asked_->other_cluster) return std::nullopt;
+  return Problem::conflict("other_cluster", "the snapshot is of cluster " + content.cluster.hex() +
+                                                " and this is cluster " +
+                                                node_.raft().hard_state().cluster_id.hex() +
+                                                "; if that is meant, say \"other_cluster\": true");
+}
+
+bool RestoreHandler::is_own(const ClusterId& cluster) const {
+  const std::deque<ClusterId>& former = node_.store().members().former();
+  return cluster == node_.raft().hard_state().cluster_id ||
+         std::find(former.begin(), former.end(), cluster) != former.end();
+}
+
+http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) const {
+  const size_t sessions = node_.store().accounts().session_count();
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("id", asked_->snapshot).field("dry_run", true);
+  out.field("cluster_id", content.cluster.hex()).field("same_cluster", is_own(content.cluster));
+  out.field("revision", content.snapshot.index.value).field("keys", content.keys);
+  out.field("sites", content.sites).field("policies", content.policies);
+  put_left_out(out, content.left_out);
+  out.field("taken_at", rfc3339(content.wall_ms));
+  out.field("age_ms", std::max<int64_t>(0, node_.cluster_stamp(now).wall_ms - content.wall_ms));
+  out.field("keys_now", uint64_t{node_.store().keys()});
+  out.field("sites_now", uint64_t{node_.store().tables().sites().size()});
+  out.field("policies_now", uint64_t{node_.store().tables().policies().size()});
+  out.field("replaces_tables", true)
+      .field("restores_settings", target_.version >= protocol::kRestoredSettings);
+  // The caller's own session is kept.
+  out.field("sessions_end", uint64_t{asked_->keep_sessions || sessions == 0 ? 0 : sessions - 1}).finish();
+  return json_response(200, std::move(body));
+}
+
+void RestoreHandler::start(const SnapshotContent& content, Now now) {
+  const std::string id = auth::new_id(crypto_);
+  const BeginRestoreOp begun{id, content.snapshot.index, content.snapshot.hash, content.cluster,
+                             content.rows};
+  const FinishRestoreOp finish{id, content.rows, content.rows_hash, !asked_->keep_sessions};
+  run_.emplace(begun, finish, now.mono);
+  reading_begun_ = false;
+  notice_ = "restores snapshot " + asked_->snapshot + " into the cluster, " + std::to_string(content.keys) +
+            " keys, " + std::to_string(content.sites) + " sites and " + std::to_string(content.policies) +
+            " policies, as user " + asked_->caller.user + " wishes";
+  told_ = Told{id, asked_->snapshot, asked_->caller.user, "", 0, content.rows, "", {}, content.left_out};
+  if (content.left_out.all() > 0) *notice_ += "; " + content.left_out.text();
+  tell(now);
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("id", asked_->snapshot).field("state", told_->state);
+  out.field("rows_done", uint64_t{0}).field("rows_total", content.rows).finish();
+  answer_ = {asked_->request, json_response(202, std::move(body))};
+}
+
+// Answers the request without starting a restore.
+void RestoreHandler::answer(http::Response&& response) {
+  answer_ = {asked_->request, std::move(response)};
+  asked_.reset();
+}
+
+std::optional<ClientWrite> RestoreHandler::next_write(RequestId request, Now now) {
+  if (!run_) return std::nullopt;
+  std::optional<RestoreRun::Write> wanted = run_->next_write(now.mono);
+  if (!wanted) {
+    tell(now);
+    return std::nullopt;
+  }
+  ClientWrite write;
+  write.request = request;
+  write.op = std::move(wanted->op);
+  write.deadline = now.mono + limits::kRestoreWriteTimeout;
+  if (wanted->for_user) write.authority = asked_->caller.authority(role_for(write.op));
+  writes_.emplace(request.value, wanted->ticket);
+  return write;
+}
+
+bool RestoreHandler::answered(RequestId request, const WriteResult& result, Now now) {
+  const auto at = writes_.find(request.value);
+  if (at == writes_.end()) return false;
+  const uint64_t ticket = at->second;
+  writes_.erase(at);
+  if (run_) run_->answered(ticket, result, now.mono);
+  tell(now);
+  return true;
+}
+
+// Updates what GET reports; if the run is over, makes room for the next one.
+void RestoreHandler::tell(Now) {
+  if (!run_) return;
+  told_->state = text_of(run_->stage());
+  told_->rows_done = run_->rows_staged();
+  told_->as_of = node_.store().applied();
+  if (run_->failure()) told_->error = run_->failure()->reason;
+  if (!run_->is_over()) return;
+  // On success every node logs that itself, when it applies the last entry.
+  if (run_->failure()) notice_ = "snapshot " + told_->snapshot + " is not restored: " + told_->error;
+  run_.reset();
+  asked_.reset();
+}
+
+std::optional<std::pair<RequestId, http::Response>> RestoreHandler::take_answer() {
+  return std::exchange(answer_, std::nullopt);
+}
+
+Instant RestoreHandler::deadline() const {
+  if (!asked_) return Instant::never();
+  const bool asks = !ticket_ && (!run_ || run_->wants_piece());
+  return std::min(run_ ? run_->deadline() : Instant::never(), asks ? next_query_ : Instant::never());
+}
+
+http::Response RestoreHandler::show() const {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object();
+  if (asked_ && !run_) {
+    out.field("state", "checking").field("id", asked_->snapshot).field("by", asked_->caller.user);
+    out.field("driven_here", true).finish();
+    return json_response(200, std::move(body));
+  }
+  const std::optional<Restoration>& last = node_.store().staging().last();
+  // Report this node's own run, unless the log shows a later one by another node.
+  const bool is_told_here =
+      told_ && (!last || last->begun.id == told_->id || run_ || last->since <= told_->as_of);
+  const bool is_same = last && told_ && last->begun.id == told_->id;
+  const Restoration* of_log = last && (!is_told_here || is_same) ? &*last : nullptr;
+  if (!is_told_here && of_log == nullptr) {
+    out.field("state", "none").finish();
+    return json_response(200, std::move(body));
+  }
+  const bool is_done = of_log != nullptr && of_log->stage == RestoreStage::kDone;
+  const std::string_view state = is_done        ? "done"
+                                 : is_told_here ? std::string_view(told_->state)
+                                                : text_of(of_log->stage);
+  out.field("state", state);
+  out.field("id", is_told_here ? told_->snapshot : name_of(of_log->begun));
+  out.field("by", is_told_here ? told_->by : of_log->by).field("driven_here", is_told_here);
+  out.field("rows_done", of_log != nullptr ? of_log->rows : told_->rows_done);
+  out.field("rows_total", of_log != nullptr ? of_log->begun.rows : told_->rows_total);
+  if (is_told_here) put_left_out(out, told_->left_out);
+  if (of_log != nullptr) out.field("began_at", rfc3339(of_log->began_wall_ms));
+  if (is_done) {
+    out.field("ended_at", rfc3339(of_log->ended_wall_ms)).field("revision", of_log->revision.value);
+    out.field("keys_put", of_log->counts.put).field("keys_deleted", of_log->counts.deleted);
+    out.field("keys_unchanged", of_log->counts.unchanged)
+        .field("sessions_ended", of_log->counts.sessions_ended);
+  }
+  const bool is_abandoned = !is_told_here && of_log->stage == RestoreStage::kAbandoned;
+  const std::string error = is_done        ? ""
+                            : is_abandoned ? "it was given up; the node that it was asked of says why"
+                            : is_told_here ? told_->error
+                                           : "";
+  if (!error.empty()) out.field("error", error);
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+namespace {
+
+const Object kLeftOut{"LeftOut", {{"namespace", kText}, {"keys", kInteger}}};
+constexpr std::string_view kAboutLeftOut =
+    "Keys of the snapshot that are not restored: those whose lease has ended. A cluster at version 1 leaves "
+    "out all with a time to live or a lease.";
+const Object kRestore{"Restore",
+                      {{"state", one_of("none checking beginning staging finishing discarding done failed")},
+                       {"id", optional(kText), "The snapshot."},
+                       {"by", optional(kText), "The id of the user who requested it."},
+                       {"driven_here", optional(kBoolean), "By the node that answers."},
+                       {"rows_done", optional(kInteger)},
+                       {"rows_total", optional(kInteger)},
+                       {"began_at", optional(kTime)},
+                       {"ended_at", optional(kTime)},
+                       {"revision", optional(kInteger)},
+                       {"keys_put", optional(kInteger), "Keys, sites and policies, as in the next two."},
+                       {"keys_deleted", optional(kInteger)},
+                       {"keys_unchanged", optional(kInteger)},
+                       {"keys_left_out", optional(kInteger), kAboutLeftOut},
+                       {"left_out", optional(list_of(kLeftOut)), "Their first 32 namespaces."},
+                       {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
+                       {"sessions_ended", optional(kInteger)},
+                       {"error", optional(kText)}}};
+const Object kRestoreRequest{"",
+                             {{"id", kText},
+                              {"keep_sessions", optional(kBoolean)},
+                              {"dry_run", optional(kBoolean)},
+                              {"other_cluster", optional(kBoolean)}}};
+const Object kRestorePlan{
+    "",
+    {{"id", kText},
+     {"dry_run", kBoolean},
+     {"cluster_id", kText},
+     {"same_cluster", kBoolean},
+     {"revision", kInteger},
+     {"keys", kInteger},
+     {"sites", kInteger},
+     {"policies", kInteger},
+     {"keys_left_out", kInteger, kAboutLeftOut},
+     {"left_out", list_of(kLeftOut), "Their first 32 namespaces."},
+     {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
+     {"taken_at", kTime},
+     {"age_ms", kInteger},
+     {"keys_now", kInteger},
+     {"sites_now", kInteger},
+     {"policies_now", kInteger},
+     {"replaces_tables", kBoolean, "Always true; for programs of the first release."},
+     {"restores_settings", kBoolean, "Of namespaces that have none. False until an upgrade is finished."},
+     {"sessions_end", kInteger}}};
+
+Step get_restore(Services& node, Call&, Now) { return node.restore.show(); }
+
+Step begin_restore(Services& node, Call& call, Now now) {
+  if (auto refused = node.restore.begin(call.id, call.request, *call.caller, call.origin, now))
+    return std::move(*refused);
+  return Later{};
+}
+
+const Operation kRestoreOperations[] = {
+    {.path = "/api/v1/snapshots/restore",
+     .id = "restoreStatus",
+     .summary = "The current restore into the running cluster, or the last one",
+     .description = "Any node answers. The one that received the request knows most, such as why it failed.",
+     .need = Need::kAdmin,
+     .query = {kAboutNode},
+     .results = {{200, "Its progress or result.", object(kRestore)}},
+     .handler = get_restore},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/snapshots/restore",
+     .id = "restore",
+     .summary = "Restores keys, sites and policies of the running cluster from a snapshot of this node",
+     .description =
+         "First the whole snapshot is read and checked. Then its keys, sites and policies are staged in the "
+         "log "
+         "without any effect, and one entry replaces the state by them: at once on every node, or not at "
+         "all. "
+         "What is equal keeps its revisions, the rest gets that entry's. Users, passwords, roles, signing "
+         "keys, "
+         "kept responses, members and the audit log stay as they are, and so do probe keys that were "
+         "replaced "
+         "since, and results of probes. All sessions end except the caller's, unless keep_sessions is given. "
+         "With dry_run the snapshot is only checked. A snapshot of another cluster needs other_cluster. 409: "
+         "another restore is in progress, or the "
+         "snapshot is "
+         "another cluster's.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .query = {kAboutNode},
+     .body = {object(kRestoreRequest)},
+     .results = {{200, "The snapshot is intact; this is what a restore would do (dry_run).",
+                  object(kRestorePlan)},
+                 {202, "The snapshot is intact, and the restore has begun; GET shows its progress.",
+                  object(kRestore)}},
+     .errors = {404, 409},
+     .handler = begin_restore},
+};
+
+}  // namespace
+
+std::span<const Operation> restore_operations() { return kRestoreOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,97 @@
+// Restores a snapshot that this node keeps into the running cluster: takes the request, checks the file, runs
+// the restore (io/services/backups/restore_run.h) and reports its progress and result.
+//
+// One restore at a time. After each call and at deadline(), the owner asks for the next query and the next
+// write.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/node/node.h"
+#include "io/node/operations/access.h"
+#include "io/node/operations/problem.h"
+#include "io/protocols/auth/crypto.h"
+#include "io/protocols/http/message.h"
+#include "io/services/backups/restore_run.h"
+#include "io/storage/snapshot/snapshot_file.h"
+
+namespace patronus::api {
+
+class RestoreHandler {
+ public:
+  RestoreHandler(const Node& node, auth::Crypto& crypto) : node_(node), crypto_(crypto) {}
+
+  // POST /snapshots/restore, by an administrator. Returns an answer at once, or nullopt while the snapshot is
+  // checked; take_answer() then has the answer.
+  [[nodiscard]] std::optional<http::Response> begin(RequestId request, const http::Request& body,
+                                                    const Caller& caller, const Origin& origin, Now now);
+  // GET: the progress of the current restore, or the result of the last one, on any node.
+  [[nodiscard]] http::Response show() const;
+
+  // The next query about the snapshot's file, with this ticket. snapshot_answered() must follow, or
+  // refused_query() if too many queries are waiting.
+  [[nodiscard]] std::optional<SnapshotQuery> next_query(uint64_t ticket, Now now);
+  void refused_query(Now now);
+  // Returns false if the ticket is not from this handler.
+  bool snapshot_answered(SnapshotAnswer& answer, Now now);
+  // The next write for the core, with this request id. answered() must follow.
+  [[nodiscard]] std::optional<ClientWrite> next_write(RequestId request, Now now);
+  bool answered(RequestId request, const WriteResult& result, Now now);
+
+  [[nodiscard]] std::optional<std::pair<RequestId, http::Response>> take_answer();
+  // A log line for the operator when a restore has started or ended.
+  [[nodiscard]] std::optional<std::string> take_notice() { return std::exchange(notice_, std::nullopt); }
+  Instant deadline() const;
+
+ private:
+  struct Asked {
+    RequestId request;
+    Origin origin;
+    Caller caller;
+    std::string snapshot;
+    bool keep_sessions = false;
+    bool dry_run = false;
+    bool other_cluster = false;
+  };
+  // The last restore that this node ran, for later GET requests.
+  struct Told {
+    std::string id;
+    std::string snapshot;
+    std::string by;
+    std::string state;
+    uint64_t rows_done = 0;
+    uint64_t rows_total = 0;
+    std::string error;
+    Index as_of;  // what this node had applied when this was last updated
+    KeysLeftOut left_out;
+  };
+
+  std::optional<Problem> obstacle(Now now) const;
+  void checked(const SnapshotAnswer& answer, Now now);
+  std::optional<Problem> misfit(const SnapshotContent& content) const;
+  bool is_own(const ClusterId& cluster) const;
+  void start(const SnapshotContent& content, Now now);
+  void answer(http::Response&& response);
+  void tell(Now now);
+  http::Response dry_run(const SnapshotContent& content, Now now) const;
+
+  const Node& node_;
+  auth::Crypto& crypto_;
+  std::optional<Asked> asked_;  // set while its snapshot is checked and restored
+  RestoreTarget target_;        // as it was when the restore was asked for
+  std::optional<RestoreRun> run_;
+  bool check_begun_ = false;
+  bool reading_begun_ = false;
+  std::optional<uint64_t> ticket_;  // of the pending query
+  Instant next_query_;
+  std::map<uint64_t, uint64_t> writes_;  // the run's tickets, by request
+  std::optional<std::pair<RequestId, http::Response>> answer_;
+  std::optional<std::string> notice_;
+  std::optional<Told> told_;
+};
+
+}  // namespace patronus::api

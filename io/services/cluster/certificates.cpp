@@ -1,0 +1,52 @@
+// What clients need to trust the nodes' certificates.
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/services.h"
+#include "io/services/cluster/join_records.h"
+
+namespace patronus::api {
+namespace {
+
+http::Response public_file(std::string media_type, const std::string& bytes) {
+  http::Response response;
+  response.headers.push_back({"Content-Type", std::move(media_type)});
+  // The file is public, and a cached copy may be a few minutes old.
+  response.headers.push_back({"Cache-Control", "public, max-age=300"});
+  response.body = bytes;
+  return response;
+}
+
+// For clients whose certificate refers to this URL (RFC 5280 section 4.2.1.13, RFC 2585 section 4.2).
+Step get_revocations(Services& node, Call&, Now) {
+  if (!node.revocations.empty()) return public_file("application/pkix-crl", node.revocations);
+  return Problem::not_found(
+      "no_revocation_list",
+      "this node has no list of revoked certificates; PATRONUS_TLS_CRL would name its file");
+}
+
+Step get_roots(Services& node, Call&, Now) {
+  const std::optional<StoredAuthority> authority = stored_authority(node.node.store());
+  if (authority) return public_file("application/x-pem-file", authority->roots);
+  return Problem::not_found("no_node_authority", no_node_authority().detail);
+}
+
+const Operation kCertificateOperations[] = {
+    {.path = "/pki/ca.crl",
+     .id = "revokedCertificates",
+     .summary = "The certificates that the cluster's authority has revoked (RFC 5280)",
+     .results = {{200, "The list, in DER.", kBytes, "application/pkix-crl"}},
+     .errors = {404},
+     .handler = get_revocations},
+    {.path = "/pki/ca.crt",
+     .id = "authorities",
+     .summary = "The certificates that clients and nodes trust",
+     .results = {{200, "The certificates, in PEM.", kText, "application/x-pem-file"}},
+     .errors = {404},
+     .handler = get_roots},
+};
+
+}  // namespace
+
+std::span<const Operation> certificate_operations() { return kCertificateOperations; }
+
+}  // namespace patronus::api

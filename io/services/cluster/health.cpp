@@ -1,0 +1,167 @@
+// Health checks and metrics. Load balancers and monitoring use them, with or without a leader.
+#include <algorithm>
+#include <vector>
+
+#include "io/base/limits.h"
+#include "io/node/metrics/metrics.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/openapi.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/services.h"
+#include "io/services/cluster/node_reports.h"
+#include "io/services/keys/namespace_survey.h"
+#include "io/services/sdwan/alarms.h"
+
+namespace patronus::api {
+namespace {
+
+const Object kHealth{"",
+                     {{"status", one_of("ok degraded draining")},
+                      {"node", kText},
+                      {"role", kText},
+                      {"leader", or_null(kText)},
+                      {"term", kInteger},
+                      {"version", kText},
+                      {"health", optional(one_of("true false")),
+                       "On the port for gRPC, as in etcd. There, false has the status 503."}}};
+
+Step get_health(Services& node, Call& call, Now) {
+  const Status status = node.control.node_status();
+  std::string body;
+  json::Writer out(body);
+  const char* const word = status.draining ? "draining" : status.ready ? "ok" : "degraded";
+  out.begin_object().field("status", word).field("node", status.id).field("role", status.role);
+  json::text_or_null(out, "leader", status.leader);
+  if (call.remote.is_at_etcd_port) out.field("health", status.ready ? "true" : "false");
+  out.field("term", status.term.value).field("version", node.version).finish();
+  return json_response(call.remote.is_at_etcd_port && !status.ready ? 503 : 200, std::move(body));
+}
+
+const Object kLive{"", {{"status", one_of("live")}, {"node", kText}}};
+
+Step get_live(Services& node, Call&, Now) {
+  std::string body;
+  json::Writer(body).begin_object().field("status", "live").field("node", node.self).finish();
+  return json_response(200, std::move(body));
+}
+
+const Object kReady{
+    "", {{"status", one_of("ready unready draining")}, {"node", kText}, {"components", list_of(kComponent)}}};
+
+Step get_ready(Services& node, Call& call, Now) {
+  const Status status = node.control.node_status();
+  const std::string* exclude = call.request.param("exclude");
+  const auto excluded = [&](const ComponentView& component) {
+    return exclude != nullptr && component.name == *exclude;
+  };
+  const bool known =
+      exclude == nullptr || std::any_of(status.components.begin(), status.components.end(), excluded);
+  if (!known)
+    return Problem::bad_request("bad_parameter", "there is no component '" + *exclude + "' to exclude");
+  const bool is_ready = std::all_of(
+      status.components.begin(), status.components.end(),
+      [&](const ComponentView& component) { return component.allows_ready() || excluded(component); });
+  std::string body;
+  json::Writer out(body);
+  const char* const word = status.draining ? "draining" : is_ready ? "ready" : "unready";
+  out.begin_object().field("status", word).field("node", status.id);
+  std::vector<ComponentView> shown = status.components;
+  if (call.request.param("verbose") == nullptr)
+    std::erase_if(shown, [](const ComponentView& component) { return component.ok; });
+  for (ComponentView& one : shown) one.reason = one.reason.substr(0, one.reason.find(kBeforeClientName));
+  write_components(out, shown, exclude == nullptr ? "" : *exclude);
+  out.finish();
+  // 404 means draining. HAProxy's option disable-on-404 then sends no new clients, but lets those that stick
+  // to this node finish.
+  if (status.draining) return json_response(404, std::move(body));
+  return json_response(is_ready ? 200 : 503, std::move(body));
+}
+
+const Object kLeader{"", {{"is_leader", kBoolean}, {"leader", or_null(kText)}}};
+
+Step get_leader(Services& node, Call&, Now) {
+  const Status status = node.control.node_status();
+  const bool leads = status.role == "leader";
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("is_leader", leads);
+  json::text_or_null(out, "leader", status.leader);
+  out.finish();
+  return json_response(leads ? 200 : 503, std::move(body));
+}
+
+Step get_metrics(Services& node, Call&, Now now) {
+  std::erase_if(node.metrics.balancer_certificates,
+                [&](const auto& one) { return now.mono - one.second.said_at > limits::kBalancerKept; });
+  http::Response response;
+  response.headers.push_back({"Content-Type", "text/plain; version=0.0.4; charset=utf-8"});
+  response.body = render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(),
+                                 node.version, backup_figures(node.backup, now.wall.unix_ms),
+                                 measured_namespaces(node.gateway.store())) +
+                  network_metrics(node, now);
+  return response;
+}
+
+const Object kOpenApi{"", {{"openapi", kText}}, nullptr, true};
+
+Step get_openapi(Services& node, Call&, Now) {
+  if (node.openapi.empty()) node.openapi = openapi_document(node.version);
+  http::Response response = json_response(200, node.openapi);
+  response.headers.push_back({"Cache-Control", "public, max-age=60"});
+  return response;
+}
+
+const Operation kHealthOperations[] = {
+    {.path = "/health",
+     .id = "health",
+     .summary = "How this node is; always 200 while the process responds",
+     .query = {kAboutNode},
+     .results = {{200, "The node responds.", object(kHealth)}},
+     .handler = get_health},
+    {.path = "/health/live",
+     .id = "live",
+     .summary = "Whether the process works; independent of other nodes",
+     .results = {{200, "It works.", object(kLive)}},
+     .handler = get_live},
+    {.path = "/health/ready",
+     .id = "ready",
+     .summary = "Whether load balancers should send clients to this node",
+     .query = {{"verbose", kText, "Also lists the components that are well."},
+               {"exclude", kText, "The name of a component that doesn't count."},
+               kAboutNode},
+     .results = {{200, "They should.", object(kReady)},
+                 {404, "The node drains: no new clients, but those that stick to it may finish.",
+                  object(kReady)},
+                 {503, "A component fails.", object(kReady)}},
+     .handler = get_ready},
+    {.path = "/health/leader",
+     .id = "leader",
+     .summary = "Whether this node is the leader",
+     .query = {kAboutNode},
+     .results = {{200, "It is.", object(kLeader)}, {503, "It isn't.", object(kLeader)}},
+     .handler = get_leader},
+    // Load balancers refuse /metrics to the public by comparing the path, and some don't decode it first. So
+    // other spellings, such as /%6detrics, must not lead here.
+    {.path = "/metrics",
+     .id = "metrics",
+     .summary = "Metrics for Prometheus",
+     .is_exact = true,
+     .ignores_query = true,
+     .query = {kAboutNode},
+     .results = {{200, "Text exposition format 0.0.4.", kText, "text/plain"}},
+     .handler = get_metrics},
+    {.path = "/api/v1/openapi.json",
+     .id = "openapi",
+     .summary = "This document",
+     .ignores_query = true,
+     .results = {{200, "OpenAPI 3.1.", object(kOpenApi)}},
+     .handler = get_openapi},
+};
+
+}  // namespace
+
+std::span<const Operation> health_operations() { return kHealthOperations; }
+
+}  // namespace patronus::api

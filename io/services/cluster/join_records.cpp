@@ -1,0 +1,73 @@
+#include "io/services/cluster/join_records.h"
+
+#include "core/base/bytes.h"
+#include "io/contract/limits.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr uint8_t kVersion = 1;
+
+std::optional<StoredToken> decode_token(std::string_view bytes) {
+  Reader in(bytes);
+  const bool known = in.u8() == kVersion;
+  StoredToken token;
+  token.expires_ms = in.i64();
+  token.used_by = in.text(limits::kJoinRecordBytesMax);
+  return known && in.done() ? std::optional(token) : std::nullopt;
+}
+
+}  // namespace
+
+std::string encode(const StoredAuthority& authority) {
+  std::string bytes;
+  Writer out(bytes);
+  out.u8(kVersion);
+  out.bytes(authority.certificate);
+  out.bytes(authority.wrapped_key);
+  out.bytes(authority.roots);
+  out.bytes(authority.pin);
+  out.i64(authority.not_after);
+  return bytes;
+}
+
+std::optional<StoredAuthority> stored_authority(const StateView& store) {
+  const std::optional<KeyView> record = store.get(kJoinNamespace, kAuthorityKey);
+  if (!record) return std::nullopt;
+  Reader in(record->value);
+  const bool known = in.u8() == kVersion;
+  StoredAuthority authority;
+  authority.certificate = in.text(limits::kJoinRecordBytesMax);
+  authority.wrapped_key = in.text(limits::kJoinRecordBytesMax);
+  authority.roots = in.text(limits::kJoinRecordBytesMax);
+  authority.pin = in.text(limits::kJoinRecordBytesMax);
+  authority.not_after = in.i64();
+  return known && in.done() ? std::optional(authority) : std::nullopt;
+}
+
+std::string encode(const StoredToken& token) {
+  std::string bytes;
+  Writer out(bytes);
+  out.u8(kVersion);
+  out.i64(token.expires_ms);
+  out.bytes(token.used_by);
+  return bytes;
+}
+
+std::optional<StoredToken> stored_token(const StateView& store, const std::string& id) {
+  const std::optional<KeyView> record = store.get(kJoinNamespace, std::string(kTokenPrefix) + id);
+  return !record ? std::nullopt : decode_token(record->value);
+}
+
+std::vector<std::pair<std::string, StoredToken>> stored_tokens(const StateView& store) {
+  std::vector<std::pair<std::string, StoredToken>> tokens;
+  const ListQuery all{std::string(kJoinNamespace), std::string(kTokenPrefix), "", limits::kJoinTokensMax + 1,
+                      false};
+  for (const auto& item : store.list(all).items) {
+    if (const std::optional<StoredToken> token = decode_token(item.record.value.view()))
+      tokens.emplace_back(item.key, *token);
+  }
+  return tokens;
+}
+
+}  // namespace patronus::api

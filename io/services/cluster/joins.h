@@ -1,0 +1,28 @@
+// Lets machines join the cluster with a token. Administrators create tokens; a machine that sends one
+// receives a certificate and everything else that its node, or its load balancer, needs. The authority that
+// signs these certificates can't sign other authorities. It is kept in the replicated state, with its key
+// encrypted under the cluster secret, so any node can answer. The root's key is not needed.
+#pragma once
+
+#include <optional>
+
+#include "core/node/node.h"
+#include "io/node/operations/problem.h"
+#include "io/protocols/auth/cluster_secrets.h"
+#include "io/services/cluster/join_settings.h"
+
+namespace patronus::api {
+
+// The authority from this node's files, if it must be written to the state: the state has none, or one that
+// expires earlier. Once the state has it, this node forgets the files' content.
+[[nodiscard]] std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView& store,
+                                                       auth::Crypto& crypto);
+
+// The authority with its key encrypted by the active secret, if the state has it under another one.
+[[nodiscard]] std::optional<BatchOp> rewrapped_authority(const StateView& store,
+                                                         auth::ClusterSecrets& secrets);
+
+// The error if the state has no authority.
+[[nodiscard]] Problem no_node_authority();
+
+}  // namespace patronus::api

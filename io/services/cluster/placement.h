@@ -1,0 +1,44 @@
+// What the state says about each member besides its membership: its zone, its address for gRPC, and its share
+// of the clients. And what follows for leadership, and for the loss of a zone.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/node/context.h"
+#include "core/state/state_view.h"
+#include "io/contract/cluster/status.h"
+
+namespace patronus::api {
+
+// Each member keeps its zone here under its id, so that it is known while the member is down.
+inline constexpr std::string_view kZoneNamespace = "_zones";
+// The same for the address of its listener for etcd's clients.
+inline constexpr std::string_view kEtcdAddressNamespace = "_etcd_addresses";
+// A setting of the cluster. No node can override it, or nodes would pass leadership back and forth.
+inline constexpr std::string_view kLeaderZoneSetting = "leader_zone";
+
+// Empty if it has none.
+[[nodiscard]] std::string zone_of(const StateView& store, const NodeId& id);
+[[nodiscard]] std::string etcd_address_of(const StateView& store, const NodeId& id);
+// A write that records this text of the member in one of the two namespaces; nullopt if it is recorded.
+[[nodiscard]] std::optional<BatchOp> missing_record(const StateView& store, std::string_view ns,
+                                                    const NodeId& id, const std::string& text);
+// A write that deletes a record or the weight of a node that was removed; nullopt if there is none.
+[[nodiscard]] std::optional<BatchOp> outdated_placement(const StateView& store);
+
+[[nodiscard]] uint8_t weight_of(const StateView& store, const NodeId& id);
+
+// While an upgrade is held, a voter with a reduced weight or another program than most is a canary, and
+// leaves leadership to the others. Unless those are no majority.
+[[nodiscard]] bool is_canary(const NodeContext& node, const NodeId& id);
+
+// Sets Status::zones and zone_tolerance. `status.nodes` begins with the members, in their order. `can_write`:
+// whether a member would take an entry now.
+void fill_zones(const Configuration& configuration, const std::function<bool(const Member&)>& can_write,
+                Status& status);
+
+}  // namespace patronus::api

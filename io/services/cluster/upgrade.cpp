@@ -1,0 +1,155 @@
+// The cluster's version: how far an upgrade is, and the hold that lets an operator undo it.
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/node/upgrade.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/services.h"
+
+namespace patronus::api {
+namespace {
+
+const Object kUpgradeNode{
+    "",
+    {{"id", kText},
+     {"program", or_null(kText), "Its patronusd. null: the answering node doesn't reach it."},
+     {"speaks", or_null(kInteger), "The highest cluster version that it can work by."}}};
+const Object kUpgrade{"Upgrade",
+                      {{"cluster_version", kInteger, "Every program that speaks it can still take part."},
+                       {"held", kBoolean, "The version doesn't rise by itself."},
+                       {"state", one_of("done mixed held rising"),
+                        "done: no node speaks more. mixed: some do, but not all. held: all do. rising: the "
+                        "same without a hold."},
+                       {"nodes", list_of(kUpgradeNode)}}};
+
+struct Speaker {
+  NodeId id;
+  std::string program;
+  protocol::Version speaks = 0;  // 0: unknown
+};
+
+std::vector<Speaker> speakers_of(const NodeContext& node) {
+  std::vector<Speaker> all;
+  for (const auto& [id, wanted] : node.store.members().wanted()) {
+    if (id == node.boot.id) {
+      all.push_back({id, node.version, node.boot.protocol});
+    } else if (node.reaches(id, wanted.incarnation)) {
+      all.push_back({id, node.links.at(id).version, node.links.at(id).protocol});
+    } else if (wanted.incarnation) {
+      all.push_back({id, "", 0});
+    }
+  }
+  return all;
+}
+
+// A node that PATRONUS_PROTOCOL_MAX holds back still knows that there is more.
+protocol::Version highest_of(const std::vector<Speaker>& all) {
+  protocol::Version highest = protocol::kNewest;
+  for (const Speaker& one : all) highest = std::max(highest, one.speaks);
+  return highest;
+}
+
+Step upgrade_response(const NodeContext& node) {
+  const std::vector<Speaker> all = speakers_of(node);
+  const protocol::Version version = node.store.version();
+  const bool is_held = node.store.is_version_held();
+  const char* const all_speak_more = is_held ? "held" : "rising";
+  const char* const some_speak_more = spoken_by_all(node) > version ? all_speak_more : "mixed";
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("cluster_version", uint64_t{version}).field("held", is_held);
+  out.field("state", highest_of(all) > version ? some_speak_more : "done").begin_array("nodes");
+  for (const Speaker& one : all) {
+    json::text_or_null(out.begin_object().field("id", one.id), "program", one.program);
+    out.key("speaks");
+    if (one.speaks == 0) {
+      out.null();
+    } else {
+      out.value(uint64_t{one.speaks});
+    }
+    out.end();
+  }
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+Step set_hold(Services& node, const Call& call, bool holds) {
+  return write_for(call, hold_version(holds), [&node](const WriteResult& result, Now) -> Step {
+    if (result.outcome == Outcome::kQuotaExceeded)
+      return Problem::insufficient_storage("quota_exceeded",
+                                           "the state's quota has no room for the hold; delete a key, or "
+                                           "start a node with PATRONUS_PROTOCOL_MAX=" +
+                                               std::to_string(node.node.store().version()));
+    if (result.outcome != Outcome::kOk) return write_problem(result);
+    return upgrade_response(node.node.context());
+  });
+}
+
+Step get_upgrade(Services& node, Call&, Now) { return upgrade_response(node.node.context()); }
+
+Step hold_upgrade(Services& node, Call& call, Now) {
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  return set_hold(node, call, true);
+}
+
+// The hold stays if the version can't rise now. Otherwise it would rise later, when nobody expects it.
+Step finish_upgrade(Services& node, Call& call, Now) {
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  const std::vector<Speaker> all = speakers_of(node.node.context());
+  const protocol::Version version = node.node.store().version();
+  std::string lacking;
+  for (const Speaker& one : all) {
+    if (one.speaks > version) continue;
+    lacking += (lacking.empty() ? "node " : ", node ") + one.id +
+               (one.speaks == 0 ? " can't be reached" : " speaks only version " + std::to_string(one.speaks));
+  }
+  if (lacking.empty() || highest_of(all) <= version) return set_hold(node, call, false);
+  return Problem::conflict("upgrade_pending", "the upgrade can't be finished yet: " + lacking +
+                                                  "; run the new patronusd on every node, without "
+                                                  "PATRONUS_PROTOCOL_MAX");
+}
+
+const Operation kUpgradeOperations[] = {
+    {.path = "/api/v1/cluster/upgrade",
+     .id = "upgrade",
+     .summary = "The cluster's version, and what each node speaks",
+     .need = Need::kViewer,
+     .freshness = Freshness::kOwn,
+     .is_diagnostic = true,
+     .results = {{200, "As this node sees it.", object(kUpgrade)}},
+     .handler = get_upgrade},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/cluster/upgrade/hold",
+     .id = "holdUpgrade",
+     .summary = "Keeps the cluster at its version, so that every node can be downgraded",
+     .need = Need::kAdmin,
+     .writes = true,
+     .results = {{200, "Held, at the version in the answer.", object(kUpgrade)}},
+     .handler = hold_upgrade},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/cluster/upgrade/finish",
+     .id = "finishUpgrade",
+     .summary = "Ends the hold, so that the version rises; that can't be undone",
+     .description = "409 if a node runs an earlier program or can't be reached; the hold then stays.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .results = {{200, "The hold has ended. The version rises a moment later.", object(kUpgrade)}},
+     .errors = {409},
+     .handler = finish_upgrade},
+};
+
+}  // namespace
+
+std::span<const Operation> upgrade_operations() { return kUpgradeOperations; }
+
+}  // namespace patronus::api

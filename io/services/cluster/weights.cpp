@@ -1,0 +1,97 @@
+// A member's share of the clients. Load balancers ask the nodes for it.
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "io/contract/limits.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/services/cluster/placement.h"
+
+namespace patronus::api {
+namespace {
+
+const Object kWeightChange{"", {{"weight", integer(0, kFullWeight)}}};
+const Object kNodeWeight{
+    "NodeWeight", {{"node", kText}, {"weight", kInteger, "Relative to the other nodes', which have 100."}}};
+
+http::Response weight_response(const NodeId& id, uint64_t weight) {
+  std::string body;
+  json::Writer(body).begin_object().field("node", id).field("weight", weight).finish();
+  return json_response(200, std::move(body));
+}
+
+Step get_weight(Services& node, Call& call, Now) {
+  const std::string* named = call.request.param("of");
+  const NodeId& id = named != nullptr ? *named : node.self;
+  if (!is_node_id(id)) return Problem::bad_request("bad_parameter", "of is the id of a node");
+  const uint8_t weight = weight_of(node.gateway.store(), id);
+  Problem problem;
+  const std::optional<bool> for_agent = flag(call.request, "agent", problem);
+  if (!for_agent) return problem;
+  if (!*for_agent) return weight_response(id, weight);
+  // With the weight 0 alone, HAProxy would still send the clients that stick to the node.
+  http::Response line;
+  line.body = weight == 0 ? "down #its weight is 0\n" : "up " + std::to_string(weight) + "%\n";
+  line.close = true;
+  line.is_bare = true;
+  return line;
+}
+
+Step set_weight(Services& node, Call& call, Now) {
+  const StateView& store = node.gateway.store();
+  if (const auto refusal = refuse_version_one(store)) return *refusal;
+  std::variant<int64_t, Problem> body = read_body<int64_t>(
+      call.request, limits::kOperatorBodyBytesMax,
+      [](json::Fields& in, int64_t& weight) { weight = in.required_int("weight", 0, kFullWeight); });
+  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
+  const auto weight = static_cast<uint64_t>(std::get<int64_t>(body));
+  const NodeId& id = call.request.segments[4];
+  const auto& wanted = store.members().wanted();
+  if (!wanted.contains(id))
+    return Problem::not_found("unknown_node", "the cluster has no voter '" + id + "'");
+  const bool others_serve = std::ranges::any_of(
+      store.members().configuration().members,
+      [&](const Member& other) { return other.id != id && weight_of(store, other.id) > 0; });
+  if (weight == 0 && !others_serve)
+    return Problem::conflict("last_weight",
+                             "no node would get clients any more; give another one a weight first");
+  return write_settings_key(store, call, kConfigNamespace, std::string(kWeightKeyPrefix) + id,
+                            weight == kFullWeight ? std::nullopt : std::optional(std::to_string(weight)),
+                            [id, weight](const Record&) { return weight_response(id, weight); });
+}
+
+const Operation kWeightOperations[] = {
+    {.path = "/health/weight",
+     .id = "weight",
+     .summary = "A node's share of the clients, for load balancers",
+     .query = {{"of", kText, "The id of a node. Without it: the node that responds."},
+               {"agent", kFlag,
+                "1: instead of an HTTP response, only the line that HAProxy's agent-check reads."}},
+     .results = {{200, "As this node knows it.", object(kNodeWeight)}},
+     .handler = get_weight},
+    {.method = http::Method::kPut,
+     .path = "/api/v1/cluster/nodes/{id}/weight",
+     .id = "setNodeWeight",
+     .summary = "Sets a voter's share of the clients",
+     .description = "With 0, load balancers also take away the clients that stick to it. It still votes.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .body = {object(kWeightChange)},
+     .results = {{200, "Set.", object(kNodeWeight)}},
+     .errors = {404, 409},
+     .handler = set_weight},
+};
+
+}  // namespace
+
+std::span<const Operation> weight_operations() { return kWeightOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,83 @@
+#include "io/services/etcd/call.h"
+
+#include <cstdint>
+#include <optional>
+
+#include "io/protocols/grpc/protobuf.h"
+#include "io/services/etcd/txn.h"
+#include "io/services/keys/leases.h"
+
+namespace patronus::etcd {
+namespace {
+
+constexpr size_t kUsualResponseBytes = 256;
+
+}  // namespace
+
+Client::Client(api::Services& services, const api::Call& call)
+    : node(&services),
+      encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson),
+      caller(call.caller.value_or(Caller{})),
+      ns(services.gateway.etcd_namespace(caller)) {}
+
+Header Client::header(Index revision) const {
+  return {node->gateway.cluster_id().words[0], number_of(node->self), revision, node->gateway.term()};
+}
+
+void Client::append(std::string& text, Call call, Index revision, const PutFields& put) const {
+  const bool is_line = encoding == Encoding::kJson && call == Call::kStream;
+  const size_t begin = text.size();
+  if (is_line) text += R"({"result":)";
+  if (encoding == Encoding::kProtobuf) text.append(grpc::kFrameHeadBytes, '\0');
+  Out out(encoding, text);
+  put_header(out, header(revision));
+  put(out);
+  out.finish();
+  if (is_line) text += "}\n";
+  if (encoding == Encoding::kProtobuf)
+    text.replace(begin, grpc::kFrameHeadBytes, grpc::frame_head(text.size() - begin - grpc::kFrameHeadBytes));
+}
+
+http::Response Client::response(std::string&& messages) const {
+  if (encoding == Encoding::kJson) return api::json_response(200, std::move(messages));
+  return {.headers = {}, .body = std::move(messages)};
+}
+
+http::Response Client::respond(Index revision, const PutFields& put) const {
+  std::string body;
+  body.reserve(kUsualResponseBytes);
+  append(body, Call::kSingle, revision, put);
+  return response(std::move(body));
+}
+
+ClientWrite Client::write(BatchOp&& batch) const {
+  batch.ns = ns;
+  return write_by(caller, std::move(batch));
+}
+
+api::Step Client::run(BatchOp&& batch, PutResult&& put) const {
+  return api::Write{write(std::move(batch)),
+                    [client = *this, put = std::move(put)](const WriteResult& result, Now) -> api::Step {
+                      if (result.outcome != Outcome::kOk) return failure_of(result);
+                      return client.respond(result.revision, [&](Out& out) { put(out, result); });
+                    }};
+}
+
+api::Step failure_of(const WriteResult& result) {
+  if (const std::optional<Error> error = error_of(result)) return error_response(*error);
+  return api::write_problem(result);
+}
+
+api::Step read_then(Consistency consistency, std::function<api::Step(Now)>&& answer) {
+  ClientRead read;
+  read.query = ReachedQuery{};
+  read.consistency = consistency;
+  return api::Read{std::move(read),
+                   [answer = std::move(answer)](const ReadResult&, Now now) { return answer(now); }};
+}
+
+LeaseId new_lease(api::Services& node) {
+  return LeaseId{api::new_lease(node.crypto).value & uint64_t{INT64_MAX}};
+}
+
+}  // namespace patronus::etcd

@@ -1,0 +1,99 @@
+// What the handlers of etcd's operations share.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/state/state_view.h"
+#include "io/contract/schema.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/services.h"
+#include "io/services/etcd/errors.h"
+#include "io/services/etcd/message.h"
+#include "io/services/etcd/responses.h"
+
+namespace patronus::etcd {
+
+// Requests and responses are those of etcd's rpc.proto.
+inline const api::Object kMessage{"EtcdMessage", {}, nullptr, true};
+
+// Reads a message, which is a value of JSON or the bytes of protobuf, with `read`. That takes a Message and
+// returns a result, or a variant of that and an Error.
+template <typename Result>
+[[nodiscard]] std::variant<Result, Error> understand_one(const auto& message, const auto& read) {
+  std::string fault;
+  std::variant<Result, Error> result = read(Message(message, fault));
+  if (!fault.empty()) return Error{Code::kInvalidArgument, fault};
+  return result;
+}
+
+// The same for each message of a request.
+template <typename Result>
+[[nodiscard]] std::variant<std::vector<Result>, Error> understand_all(const api::Call& request, Call call,
+                                                                      const auto& read) {
+  std::vector<Result> results;
+  if (request.rpc) {
+    std::variant<Result, Error> result = understand_one<Result>(std::string_view(request.body()), read);
+    if (const auto* error = std::get_if<Error>(&result)) return *error;
+    results.push_back(std::get<Result>(std::move(result)));
+    return results;
+  }
+  const std::variant<std::vector<picojson::value>, Error> parsed = parse_messages(request.body(), call);
+  if (const auto* error = std::get_if<Error>(&parsed)) return *error;
+  for (const picojson::value& message : std::get<std::vector<picojson::value>>(parsed)) {
+    std::variant<Result, Error> result = understand_one<Result>(message, read);
+    if (const auto* error = std::get_if<Error>(&result)) return *error;
+    results.push_back(std::get<Result>(std::move(result)));
+  }
+  return results;
+}
+
+// The same for a call that has one message.
+template <typename Result>
+[[nodiscard]] std::variant<Result, Error> understand(const api::Call& request, const auto& read) {
+  std::variant<std::vector<Result>, Error> all = understand_all<Result>(request, Call::kSingle, read);
+  if (const auto* error = std::get_if<Error>(&all)) return *error;
+  return std::move(std::get<std::vector<Result>>(all).front());
+}
+
+// Adds a response's fields, besides the header.
+using PutFields = std::function<void(Out& out)>;
+using PutResult = std::function<void(Out& out, const WriteResult& result)>;
+
+// Who asks, and how they are answered.
+struct Client {
+  Client(api::Services& services, const api::Call& call);
+
+  [[nodiscard]] const StateView& store() const { return node->gateway.store(); }
+  [[nodiscard]] bool may(Action action) const {
+    return node->gateway.authorize(caller, action, ns) == Permission::kGiven;
+  }
+  [[nodiscard]] Header header(Index revision) const;
+  // Appends a whole message. In a stream of JSON, each is a `result` on a line.
+  void append(std::string& text, Call call, Index revision, const PutFields& put) const;
+  [[nodiscard]] http::Response response(std::string&& messages) const;
+  [[nodiscard]] http::Response respond(Index revision, const PutFields& put) const;
+  [[nodiscard]] http::Response respond(const PutFields& put) const { return respond(store().applied(), put); }
+  // Writes the batch to the client's namespace.
+  [[nodiscard]] ClientWrite write(BatchOp&& batch) const;
+  [[nodiscard]] api::Step run(BatchOp&& batch, PutResult&& put) const;
+
+  api::Services* node;
+  Encoding encoding;
+  Caller caller;  // empty if the operation needs none
+  std::string ns;
+};
+
+// The response for a write that was not done.
+[[nodiscard]] api::Step failure_of(const WriteResult& result);
+// Waits until this node's state is recent enough, then answers from it.
+[[nodiscard]] api::Step read_then(Consistency consistency, std::function<api::Step(Now)>&& answer);
+// etcd's clients expect a positive number.
+[[nodiscard]] LeaseId new_lease(api::Services& node);
+
+}  // namespace patronus::etcd

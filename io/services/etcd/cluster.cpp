@@ -1,0 +1,171 @@
+// What etcd's clients ask of a cluster: versions, nodes, and tokens.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/base/text.h"
+#include "io/node/gateway/credentials.h"
+#include "io/node/operations/operations.h"
+#include "io/services/cluster/placement.h"
+#include "io/services/etcd/call.h"
+
+namespace patronus::etcd {
+namespace {
+
+// Clients choose paths and features by it. kubeadm 1.34 wants this one, and Kubernetes relies on its requests
+// for progress.
+constexpr std::string_view kVersion = "3.5.24";
+
+api::Step version(api::Services&, api::Call&, Now) {
+  std::string body;
+  json::Writer(body).begin_object().field("etcdserver", kVersion).field("etcdcluster", kVersion).finish();
+  return api::json_response(200, std::move(body));
+}
+
+// The password is the secret of a program's token, and so is the token that this returns.
+api::Step authenticate(api::Services& node, api::Call& call, Now now) {
+  using Credentials = std::pair<std::string, std::string>;
+  const std::variant<Credentials, Error> read = understand<Credentials>(call, [](const Message& in) {
+    return Credentials{in.text({1, "name"}), std::string(trimmed(in.text({2, "password"})))};
+  });
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& [name, secret] = std::get<Credentials>(read);
+  if (!std::holds_alternative<Caller>(node.gateway.identify(shown::Password{name, secret}, now, true))) {
+    return error_response(
+        error(Code::kInvalidArgument, "authentication failed, invalid user ID or password"));
+  }
+  return Client(node, call).respond([&](Out& out) {
+    out.text({2, "token"}, std::get<Credentials>(read).second);
+  });
+}
+
+// Those of the listener that the client has used. A node may have none for gRPC.
+std::vector<std::string> urls_of(const api::Services& node, const api::Call& call, const NodeView& member) {
+  if (!call.rpc) return {node.redirect_scheme + member.address};
+  const std::string address = api::etcd_address_of(node.gateway.store(), member.id);
+  if (address.empty()) return {};
+  return {(call.remote.secure ? "https://" : "http://") + address};
+}
+
+api::Step list_members(api::Services& node, api::Call& call, Now) {
+  std::vector<NodeView> members = node.control.node_status().nodes;
+  std::erase_if(members, [](const NodeView& member) { return member.address.empty(); });
+  return Client(node, call).respond([&](Out& out) {
+    out.messages({2, "members"}, members, [&](const NodeView& member) {
+      out.number({1, "ID"}, number_of(member.id));
+      out.text({2, "name"}, member.id);
+      out.list_of_texts({4, "clientURLs"}, urls_of(node, call, member));
+      out.flag({5, "isLearner"}, !member.voter);
+    });
+  });
+}
+
+api::Step status(api::Services& node, api::Call& call, Now) {
+  const StateView& store = node.gateway.store();
+  return Client(node, call).respond([&](Out& out) {
+    out.text({2, "version"}, kVersion);
+    out.number({3, "dbSize"}, store.bytes());
+    out.number({4, "leader"}, number_of(node.gateway.leader()));
+    out.number({5, "raftIndex"}, node.gateway.commit().value);
+    out.number({6, "raftTerm"}, node.gateway.term().value);
+    out.number({7, "raftAppliedIndex"}, store.applied().value);
+    out.number({9, "dbSizeInUse"}, store.bytes());
+  });
+}
+
+// The only alarm is that of a full quota. It ends by itself.
+api::Step alarm(api::Services& node, api::Call& call, Now) {
+  enum Action : uint8_t { kGet, kActivate };
+  const std::variant<size_t, Error> action = understand<size_t>(
+      call, [](const Message& in) { return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"}); });
+  if (const auto* error = std::get_if<Error>(&action)) return error_response(*error);
+  if (std::get<size_t>(action) == kActivate)
+    return error_response(error(Code::kInvalidArgument, "only a full quota raises an alarm"));
+  std::vector<uint64_t> alarmed;
+  if (std::get<size_t>(action) == kGet && node.gateway.store().rooms().ordinary < limits::kKiB)
+    alarmed = {number_of(node.self)};
+  return Client(node, call).respond([&](Out& out) {
+    out.messages({2, "alarms"}, alarmed, [&](uint64_t member) {
+      out.number({1, "memberID"}, member);
+      out.choice({2, "alarm"}, 1, "NOSPACE");
+    });
+  });
+}
+
+api::Step defragment(api::Services& node, api::Call& call, Now) {
+  return Client(node, call).respond([](Out&) {});
+}
+
+const api::Object kVersions{"", {{"etcdserver", api::kText}, {"etcdcluster", api::kText}}};
+
+const api::Operation kClusterOperations[] = {
+    {.path = "/version",
+     .id = "etcdVersion",
+     .summary = "The version of etcd whose API this is",
+     .ignores_query = true,
+     .results = {{200, "The version.", object(kVersions)}},
+     .handler = version,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/auth/authenticate",
+     .id = "etcdAuthenticate",
+     .summary = "A token for the name and secret of a program's token, like etcd v3",
+     .freshness = api::Freshness::kCaughtUp,  // the token may be new
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "An AuthenticateResponse.", object(kMessage)}},
+     .errors = {400},
+     .handler = authenticate,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/cluster/member/list",
+     .id = "etcdMembers",
+     .summary = "The nodes and their addresses, like etcd v3",
+     .description = "Clients ask for it before they authenticate.",
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A MemberListResponse.", object(kMessage)}},
+     .handler = list_members,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/maintenance/status",
+     .id = "etcdStatus",
+     .summary = "The status of this node, like etcd v3",
+     .need = api::Need::kViewer,
+     .programs = api::Programs::kAll,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A StatusResponse.", object(kMessage)}},
+     .handler = status,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/maintenance/alarm",
+     .id = "etcdAlarm",
+     .summary = "Whether the quota is full, like etcd v3",
+     .need = api::Need::kViewer,
+     .programs = api::Programs::kAll,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "An AlarmResponse.", object(kMessage)}},
+     .errors = {400},
+     .handler = alarm,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/maintenance/defragment",
+     .id = "etcdDefragment",
+     .summary = "Has no effect: the nodes use free space again by themselves",
+     .need = api::Need::kViewer,
+     .programs = api::Programs::kAll,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A DefragmentResponse.", object(kMessage)}},
+     .handler = defragment,
+     .translate = translate_problem},
+};
+
+}  // namespace
+}  // namespace patronus::etcd
+
+namespace patronus::api {
+std::span<const Operation> etcd_cluster_operations() { return etcd::kClusterOperations; }
+}  // namespace patronus::api

@@ -1,0 +1,442 @@
+// etcd's services for locks and elections. They use keys as its client libraries do, so both kinds of clients
+// exclude each other: a candidate has the key NAME/LEASE, and the oldest key wins.
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "io/base/limits.h"
+#include "io/node/operations/operations.h"
+#include "io/node/streams/watches.h"
+#include "io/services/etcd/call.h"
+#include "io/services/etcd/limits.h"
+#include "io/services/etcd/txn.h"
+#include "io/services/keys/watch.h"
+
+namespace patronus::etcd {
+namespace {
+
+constexpr Field kElectionName{1, "name"};
+
+// The keys of all candidates.
+struct Queue {
+  explicit Queue(const std::string& name) : prefix(name + "/"), end(end_of_prefix(prefix)) {}
+
+  [[nodiscard]] KeyRange range() const { return {prefix, end}; }
+
+  std::string prefix;
+  std::string end;
+};
+
+// The request for a key that is a candidate's, or that names one.
+struct Place {
+  std::string name;
+  std::string key = {};
+  Index created = {};
+  LeaseId lease = {};
+  std::string value = {};
+
+  [[nodiscard]] BatchStep put() const {
+    return {.kind = StepKind::kPut,
+            .key = key,
+            .value = Blob(value),
+            .content_type = std::string(kValueType),
+            .lease = lease};
+  }
+  [[nodiscard]] BatchStep deletion() const { return {StepKind::kDelete, key, Blob(), ""}; }
+  // The steps are done if the key has this revision.
+  [[nodiscard]] BatchOp only_if(CompareTarget target, Index revision, std::vector<BatchStep> steps) const {
+    return {{},
+            {{key, target, CompareRelation::kEqual, revision.value, Blob()}},
+            std::move(steps),
+            std::vector<BatchStep>()};
+  }
+};
+
+LeaseId read_lease(const Message& in, uint32_t number) {
+  return LeaseId{static_cast<uint64_t>(in.integer({number, "lease"}))};
+}
+
+Error too_many_candidates() { return error(Code::kResourceExhausted, "too many keys begin with this name"); }
+
+// A client's request for a lock or for leadership, until it is answered.
+class Candidate : public std::enable_shared_from_this<Candidate> {
+ public:
+  Candidate(Client client, Place place, bool is_lock)
+      : client_(std::move(client)), place_(std::move(place)), queue_(place_.name), is_lock_(is_lock) {}
+
+  api::Step begin() {
+    if (place_.lease) return enter();
+    place_.lease = new_lease(*client_.node);
+    owns_lease_ = true;
+    return api::Write{
+        write_by(client_.caller, LeaseOp{GrantLeaseOp{place_.lease, limits::kEtcdOwnLeaseSeconds * 1000}}),
+        [self = shared_from_this()](const WriteResult& result, Now) {
+          return result.outcome == Outcome::kOk ? self->enter() : failure_of(result);
+        }};
+  }
+
+ private:
+  // A repeated request writes the key again, and so keeps the earlier one from deleting it.
+  api::Step enter() {
+    std::array<char, 20> digits{};
+    const auto written =
+        std::to_chars(digits.begin(), digits.end(), static_cast<int64_t>(place_.lease.value), 16);
+    place_.key = queue_.prefix + std::string(digits.data(), written.ptr);
+    BatchStep put = place_.put();
+    if (const std::optional<Error> fault = put_fault(put)) return error_response(*fault);
+    return api::Write{client_.write({{}, {}, {std::move(put)}, std::nullopt}),
+                      [self = shared_from_this()](const WriteResult& result, Now now) {
+                        if (result.outcome != Outcome::kOk) return failure_of(result);
+                        self->place_.created = result.steps.front().record.value_or(Record{}).create_revision;
+                        self->written_ = result.revision;
+                        return self->look(now);
+                      }};
+  }
+
+  [[nodiscard]] bool exists(const std::string& key, Index created) const {
+    const std::optional<KeyView> found = client_.store().get(client_.ns, key);
+    return found && found->create_revision == created;
+  }
+  [[nodiscard]] bool is_last_writer() const {
+    const std::optional<KeyView> found = client_.store().get(client_.ns, place_.key);
+    return found && found->mod_revision == written_;
+  }
+  [[nodiscard]] bool must_wait() const {
+    return exists(ahead_.key, ahead_.created) && exists(place_.key, place_.created);
+  }
+
+  api::Step look(Now now) {
+    if (!exists(place_.key, place_.created)) return lost();
+    const bool has_waited = !std::exchange(ahead_, {}).key.empty();
+    const bool is_complete = client_.store().kv().for_each(
+        client_.ns, queue_.range(), limits::kEtcdKeysMax, [&](const KeyView& one) {
+          if (one.create_revision < place_.created && one.create_revision > ahead_.created)
+            ahead_ = {{}, std::string(one.key), one.create_revision};
+          return true;
+        });
+    if (!is_complete) return api::Reply{error_response(too_many_candidates()), withdrawal()};
+    if (ahead_.created) return pause(now);
+    if (!is_last_writer()) return take_over();
+    if (!has_waited) return won(written_, written_ == place_.created);
+    // This node may lag, and the lease have ended.
+    return api::Write{client_.write(place_.only_if(CompareTarget::kModRevision, written_, {})),
+                      [self = shared_from_this()](const WriteResult& result, Now) {
+                        if (result.outcome != Outcome::kOk) return failure_of(result);
+                        return result.succeeded ? self->won(result.revision, true) : self->take_over();
+                      }};
+  }
+
+  // Another request with this lease has written the key. It must not withdraw what this one wins.
+  api::Step take_over() {
+    return api::Write{
+        client_.write(place_.only_if(CompareTarget::kCreateRevision, place_.created, {place_.put()})),
+        [self = shared_from_this()](const WriteResult& result, Now) {
+          if (result.outcome != Outcome::kOk) return failure_of(result);
+          return result.succeeded ? self->won(result.revision, false) : self->lost();
+        }};
+  }
+
+  api::Step pause(Now now) {
+    return api::Pause{now.mono + limits::kEtcdWaitCheck,
+                      [self = shared_from_this()](api::Pause::Reason reason, Now later) {
+                        return self->resume(reason, later);
+                      },
+                      [self = shared_from_this()] { return !self->must_wait(); }};
+  }
+
+  // A client that is sent to another node keeps its place, if it can name it by its lease.
+  api::Step resume(api::Pause::Reason reason, Now now) {
+    api::Problem busy = api::Problem::unavailable("busy", "this node drains, or too many clients wait");
+    if (reason == api::Pause::Reason::kClientLeft) return api::Reply{busy, withdrawal()};
+    if (reason == api::Pause::Reason::kEnding) {
+      if (client_.node->gateway.is_draining() && !owns_lease_) return busy;
+      return api::Reply{busy, withdrawal()};
+    }
+    if (!client_.node->gateway.vouches(now)) return api::cannot_vouch();
+    if (!client_.may(Action::kWrite)) return api::Reply{error_response(permission_denied()), withdrawal()};
+    return must_wait() ? pause(now) : look(now);
+  }
+
+  [[nodiscard]] WriteOp withdrawal() const {
+    BatchOp batch = MUTANT(kWithdrawRepeated)
+                        ? place_.only_if(CompareTarget::kCreateRevision, place_.created, {place_.deletion()})
+                        : place_.only_if(CompareTarget::kModRevision, written_, {place_.deletion()});
+    batch.ns = client_.ns;
+    return batch;
+  }
+
+  // `is_news`: without this response, the client can't know that it has won.
+  [[nodiscard]] api::Step won(Index revision, bool is_news) const {
+    http::Response response = client_.respond(revision, [&](Out& out) {
+      if (is_lock_) return out.bytes({2, "key"}, place_.key);
+      out.message({2, "leader"}, [&] {
+        out.bytes(kElectionName, place_.name);
+        out.bytes({2, "key"}, place_.key);
+        out.number({3, "rev"}, place_.created.value);
+        out.signed_number({4, "lease"}, static_cast<int64_t>(place_.lease.value));
+      });
+    });
+    if (!is_news) return response;
+    return api::Reply{std::move(response), withdrawal(), true};
+  }
+
+  [[nodiscard]] api::Step lost() const {
+    return error_response(
+        {Code::kUnknown, is_lock_ ? "mutex: session is expired" : "election: session is expired"});
+  }
+
+  Client client_;
+  Place place_;
+  Queue queue_;
+  bool is_lock_;
+  bool owns_lease_ = false;  // the client has named none
+  Index written_;            // by this request
+  Place ahead_;              // the youngest of the older keys
+};
+
+template <bool kIsLock>
+api::Step compete(api::Services& node, api::Call& call, Now) {
+  std::variant<Place, Error> place = understand<Place>(call, [](const Message& in) {
+    return Place{.name = in.bytes(kElectionName),
+                 .lease = read_lease(in, 2),
+                 .value = kIsLock ? "" : in.bytes({3, "value"})};
+  });
+  if (const auto* error = std::get_if<Error>(&place)) return error_response(*error);
+  return std::make_shared<Candidate>(Client(node, call), std::get<Place>(std::move(place)), kIsLock)->begin();
+}
+
+api::Step unlock(api::Services& node, api::Call& call, Now) {
+  const std::variant<Place, Error> read =
+      understand<Place>(call, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; });
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& place = std::get<Place>(read);
+  if (const std::optional<Error> fault = put_fault(place.put())) return error_response(*fault);
+  return Client(node, call).run({{}, {}, {place.deletion()}, std::nullopt}, [](Out&, const WriteResult&) {});
+}
+
+std::variant<Place, Error> read_leader(const Message& in) {
+  const std::optional<Message> leader = in.message({1, "leader"});
+  if (!leader) return Error{Code::kUnknown, "\"leader\" field must be provided"};
+  Place place{{},
+              leader->bytes({2, "key"}),
+              Index{static_cast<uint64_t>(leader->integer({3, "rev"}))},
+              read_lease(*leader, 4),
+              in.bytes({2, "value"})};
+  if (std::optional<Error> fault = put_fault(place.put())) return std::move(*fault);
+  return place;
+}
+
+api::Step proclaim(api::Services& node, api::Call& call, Now) {
+  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& place = std::get<Place>(read);
+  const Client client(node, call);
+  return api::Write{client.write(place.only_if(CompareTarget::kCreateRevision, place.created, {place.put()})),
+                    [client](const WriteResult& result, Now) -> api::Step {
+                      if (result.outcome != Outcome::kOk) return failure_of(result);
+                      if (!result.succeeded) return error_response({Code::kUnknown, "election: not leader"});
+                      return client.respond(result.revision, [](Out&) {});
+                    }};
+}
+
+api::Step resign(api::Services& node, api::Call& call, Now) {
+  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& place = std::get<Place>(read);
+  return Client(node, call)
+      .run(place.only_if(CompareTarget::kCreateRevision, place.created, {place.deletion()}),
+           [](Out&, const WriteResult&) {});
+}
+
+struct Winner {
+  std::optional<KeyView> key;
+  size_t looked = 0;  // above limits::kEtcdKeysMax, the key means nothing
+};
+
+Winner winner_of(const KeysAt& keys) {
+  Winner winner;
+  keys.scan([&](const KeyView& one, bool exists) {
+    if (exists && (!winner.key || one.create_revision < winner.key->create_revision)) winner.key = one;
+    return ++winner.looked <= limits::kEtcdKeysMax;
+  });
+  return winner;
+}
+
+PutFields leader_fields(const KeyView& key) {
+  return [&key](Out& out) { out.message({2, "kv"}, [&] { put_key(out, key); }); };
+}
+
+// A message for each revision that has given the election another leader or value.
+class LeaderMessages final : public WatchFormat {
+ public:
+  // `told` is the revision of the key that the client knows.
+  LeaderMessages(Client client, Queue queue, Index told)
+      : client_(std::move(client)), queue_(std::move(queue)), told_(told) {}
+
+  std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override {
+    const ChangeList changes = log.of(client_.ns);
+    std::string text;
+    size_t compared = 0;
+    auto at = changes.after(watched.seen);
+    while (at != changes.end() && text.size() < bytes_max && compared < limits::kWatchComparesPerTurn) {
+      watched.seen = at->revision;
+      bool concerns = false;
+      for (; at != changes.end() && at->revision == watched.seen; ++at, ++compared)
+        concerns = concerns || at->key().starts_with(queue_.prefix);
+      if (concerns) compared += static_cast<size_t>(changes.end() - at) + tell(watched.seen, text);
+    }
+    if (at == changes.end()) watched.seen = std::max(watched.seen, applied);
+    return text;
+  }
+  [[nodiscard]] std::string progress(const WatchList&, bool) override { return {}; }
+  [[nodiscard]] std::string compacted(Index) const override { return {}; }
+
+ private:
+  // Returns how many keys it has looked at.
+  size_t tell(Index revision, std::string& text) {
+    const std::optional<KeysAt> keys = client_.store().keys_at(client_.ns, queue_.range(), revision);
+    const Winner winner = keys ? winner_of(*keys) : Winner();
+    if (winner.key && winner.looked <= limits::kEtcdKeysMax &&
+        std::exchange(told_, winner.key->mod_revision) != winner.key->mod_revision)
+      client_.append(text, Call::kStream, revision, leader_fields(*winner.key));
+    return winner.looked;
+  }
+
+  Client client_;
+  Queue queue_;
+  Index told_;
+};
+
+api::Step observe_from(const Client& client, ConnId conn, const Queue& queue,
+                       const std::optional<KeyView>& leader, Now now) {
+  Gateway& gateway = client.node->gateway;
+  if (!gateway.watches().has_room(client.caller.user, 1)) return api::too_many_watches();
+  const Index applied = client.store().applied();
+  std::string first;
+  if (leader) client.append(first, Call::kStream, applied, leader_fields(*leader));
+  auto messages = std::make_unique<LeaderMessages>(client, queue, leader ? leader->mod_revision : Index{});
+  return api::BeginStream{
+      client.response(std::move(first)),
+      std::make_unique<WatchStream>(conn, WatchList{{{client.ns, queue.prefix, applied.next()}}, applied},
+                                    client.caller, gateway, now, std::move(messages))};
+}
+
+template <bool kObserves>
+api::Step leader(api::Services& node, api::Call& call, Now) {
+  const std::variant<std::string, Error> name =
+      understand<std::string>(call, [](const Message& in) { return in.bytes(kElectionName); });
+  if (const auto* error = std::get_if<Error>(&name)) return error_response(*error);
+  return read_then(Consistency::kLinearizable,
+                   [client = Client(node, call), conn = call.conn,
+                    queue = Queue(std::get<std::string>(name))](Now now) -> api::Step {
+                     const Winner winner = winner_of(KeysAt(client.store().kv(), client.ns, queue.range()));
+                     if (winner.looked > limits::kEtcdKeysMax) return error_response(too_many_candidates());
+                     if (kObserves) return observe_from(client, conn, queue, winner.key, now);
+                     if (!winner.key) return error_response({Code::kUnknown, "election: no leader"});
+                     return client.respond(leader_fields(*winner.key));
+                   });
+}
+
+const api::Operation kElectionOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/v3/lock/lock",
+     .id = "etcdLock",
+     .summary = "Waits for a lock, like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LockResponse.", object(kMessage)}},
+     .errors = {400, 404, 409},
+     .handler = compete<true>,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/lock/unlock",
+     .id = "etcdUnlock",
+     .summary = "Releases a lock, like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "An UnlockResponse.", object(kMessage)}},
+     .errors = {400},
+     .handler = unlock,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/election/campaign",
+     .id = "etcdCampaign",
+     .summary = "Waits until the caller leads an election, like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true, .is_large = true},
+     .results = {{200, "A CampaignResponse.", object(kMessage)}},
+     .errors = {400, 404, 409},
+     .handler = compete<false>,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/election/proclaim",
+     .id = "etcdProclaim",
+     .summary = "Changes the value of an election's leader, like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true, .is_large = true},
+     .results = {{200, "A ProclaimResponse.", object(kMessage)}},
+     .errors = {400, 404, 409},
+     .handler = proclaim,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/election/resign",
+     .id = "etcdResign",
+     .summary = "Leaves an election, like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A ResignResponse.", object(kMessage)}},
+     .errors = {400, 409},
+     .handler = resign,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/election/leader",
+     .id = "etcdLeader",
+     .summary = "The leader of an election, like etcd v3",
+     .need = api::Need::kViewer,
+     .in_etcd_namespace = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaderResponse.", object(kMessage)}},
+     .errors = {400, 409, 429},
+     .handler = leader<false>,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/election/observe",
+     .id = "etcdObserve",
+     .summary = "A stream of an election's leaders, like etcd v3",
+     .need = api::Need::kViewer,
+     .in_etcd_namespace = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A line of JSON for each LeaderResponse."}},
+     .errors = {400, 429},
+     .handler = leader<true>,
+     .translate = translate_problem},
+};
+
+}  // namespace
+}  // namespace patronus::etcd
+
+namespace patronus::api {
+std::span<const Operation> etcd_election_operations() { return etcd::kElectionOperations; }
+}  // namespace patronus::api

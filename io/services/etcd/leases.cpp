@@ -1,0 +1,245 @@
+// Leases of etcd's clients. They are the same as those of the native API.
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/state/kv/lease_ops.h"
+#include "io/node/operations/operations.h"
+#include "io/services/etcd/call.h"
+#include "io/services/etcd/limits.h"
+
+namespace patronus::etcd {
+namespace {
+
+constexpr int64_t kTtlSecondsOfEtcdMax = 9'000'000'000;
+
+// Of a lease, in most responses.
+void put_id(Out& out, LeaseId id, uint32_t number = 2) {
+  out.signed_number({number, "ID"}, static_cast<int64_t>(id.value));
+}
+void put_ttl(Out& out, int64_t seconds) { out.signed_number({3, "TTL"}, seconds); }
+
+struct LeaseRequest {
+  LeaseId id{};
+  int64_t ttl = 0;
+  bool wants_keys = false;
+};
+
+LeaseId read_id(const Message& in, uint32_t number) {
+  return LeaseId{static_cast<uint64_t>(in.integer({number, "ID"}))};
+}
+
+api::Step grant(api::Services& node, api::Call& call, Now) {
+  const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
+      call, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& request = std::get<LeaseRequest>(read);
+  if (request.ttl > kTtlSecondsOfEtcdMax)
+    return error_response(error(Code::kOutOfRange, "too large lease TTL"));
+  // The server chooses, and the response says what.
+  const int64_t seconds = std::clamp<int64_t>(request.ttl, 1, limits::kKeyTtlSecondsMax);
+  const LeaseId lease = request.id ? request.id : new_lease(node);
+  return api::Write{
+      write_by(*call.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),
+      [client = Client(node, call), lease, seconds](const WriteResult& result, Now) -> api::Step {
+        if (result.outcome == Outcome::kExists)
+          return error_response(error(Code::kFailedPrecondition, "lease already exists"));
+        if (result.outcome != Outcome::kOk) return api::write_problem(result);
+        return client.respond(result.revision, [&](Out& out) {
+          put_id(out, lease);
+          put_ttl(out, seconds);
+        });
+      }};
+}
+
+api::Step revoke(api::Services& node, api::Call& call, Now) {
+  const std::variant<LeaseId, Error> read =
+      understand<LeaseId>(call, [](const Message& in) { return read_id(in, 1); });
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  return api::Write{write_by(*call.caller, LeaseOp{EndLeaseOp{std::get<LeaseId>(read)}}),
+                    [client = Client(node, call)](const WriteResult& result, Now) -> api::Step {
+                      if (result.outcome != Outcome::kOk) return failure_of(result);
+                      return client.respond(result.revision, [](Out&) {});
+                    }};
+}
+
+// In etcd this is a stream. Renews the first lease that has no response yet. Without a TTL the lease has
+// ended.
+api::Step renew_next(const Client& client, std::deque<LeaseId> leases, std::string responses) {
+  if (leases.empty()) return client.response(std::move(responses));
+  const LeaseId id = leases.front();
+  leases.pop_front();
+  return api::Write{write_by(client.caller, LeaseOp{RenewLeaseOp{id}}),
+                    [client, id, leases = std::move(leases), responses = std::move(responses)](
+                        const WriteResult& result, Now) mutable -> api::Step {
+                      if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNoSuchLease)
+                        return api::write_problem(result);
+                      const std::optional<LeaseView> lease = client.store().leases().lease(id);
+                      client.append(responses, Call::kStream, result.revision, [&](Out& out) {
+                        put_id(out, id);
+                        if (lease) put_ttl(out, lease->ttl_ms / 1000);
+                      });
+                      return renew_next(client, std::move(leases), std::move(responses));
+                    }};
+}
+
+api::Step keep_alive(api::Services& node, api::Call& call, Now) {
+  const std::variant<std::vector<LeaseId>, Error> read =
+      understand_all<LeaseId>(call, Call::kStream, [](const Message& in) { return read_id(in, 1); });
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& leases = std::get<std::vector<LeaseId>>(read);
+  return renew_next(Client(node, call), {leases.begin(), leases.end()}, "");
+}
+
+api::Step time_to_live(api::Services& node, api::Call& call, Now) {
+  const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
+      call, [](const Message& in) { return LeaseRequest{read_id(in, 1), 0, in.boolean({2, "keys"})}; });
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  return read_then(
+      Consistency::kLinearizable,
+      [client = Client(node, call), request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
+        const StateView& store = client.store();
+        const std::optional<LeaseView> lease = store.leases().lease(request.id);
+        return client.respond([&](Out& out) {
+          put_id(out, request.id);
+          if (!lease) return put_ttl(out, -1);
+          const int64_t left_ms = lease->expires_lease_ms - client.node->gateway.cluster_stamp(now).lease_ms;
+          put_ttl(out, std::max<int64_t>(left_ms, 0) / 1000);
+          out.signed_number({4, "grantedTTL"}, lease->ttl_ms / 1000);
+          if (request.wants_keys)
+            out.list_of_bytes({5, "keys"},
+                              store.leases().keys_of(request.id, client.ns, limits::kEtcdKeysMax));
+        });
+      });
+}
+
+api::Step list(api::Services& node, api::Call& call, Now) {
+  return read_then(Consistency::kLinearizable, [client = Client(node, call)](Now) -> api::Step {
+    std::vector<LeaseId> leases;
+    const bool is_complete = client.store().kv().for_each(
+        kLeaseNamespace, {"", kNoEnd}, limits::kEtcdKeysMax, [&](const KeyView& one) {
+          leases.push_back(lease_id(one.key).value_or(LeaseId{}));
+          return true;
+        });
+    if (!is_complete)
+      return error_response(error(Code::kResourceExhausted, "there are too many leases to list"));
+    return client.respond(
+        [&](Out& out) { out.messages({2, "leases"}, leases, [&](LeaseId id) { put_id(out, id, 1); }); });
+  });
+}
+
+constexpr std::string_view kSameAs = "The same as the path without /kv. Some clients use this one.";
+
+// Leases can have keys in all namespaces. So only tokens for all of them may list the leases.
+const api::Operation kLeaseOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/v3/lease/grant",
+     .id = "etcdGrantLease",
+     .summary = "Creates a lease like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseGrantResponse.", object(kMessage)}},
+     .errors = {400, 412},
+     .handler = grant,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/lease/keepalive",
+     .id = "etcdKeepLease",
+     .summary = "Renews a lease like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseKeepAliveResponse as `result`. Without a TTL, the lease has ended.",
+                  object(kMessage)}},
+     .errors = {400},
+     .handler = keep_alive,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/lease/revoke",
+     .id = "etcdEndLease",
+     .summary = "Ends a lease like etcd v3",
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseRevokeResponse.", object(kMessage)}},
+     .errors = {400, 404},
+     .handler = revoke,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/kv/lease/revoke",
+     .id = "etcdEndLeaseOfKeys",
+     .summary = "Ends a lease like etcd v3",
+     .description = kSameAs,
+     .need = api::Need::kOperator,
+     .in_etcd_namespace = true,
+     .writes = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseRevokeResponse.", object(kMessage)}},
+     .errors = {400, 404},
+     .handler = revoke,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/lease/timetolive",
+     .id = "etcdLease",
+     .summary = "A lease, like etcd v3",
+     .need = api::Need::kViewer,
+     .in_etcd_namespace = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseTimeToLiveResponse.", object(kMessage)}},
+     .errors = {400},
+     .handler = time_to_live,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/kv/lease/timetolive",
+     .id = "etcdLeaseOfKeys",
+     .summary = "A lease, like etcd v3",
+     .description = kSameAs,
+     .need = api::Need::kViewer,
+     .in_etcd_namespace = true,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseTimeToLiveResponse.", object(kMessage)}},
+     .errors = {400},
+     .handler = time_to_live,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/lease/leases",
+     .id = "etcdLeases",
+     .summary = "All leases, like etcd v3",
+     .need = api::Need::kOperator,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseLeasesResponse.", object(kMessage)}},
+     .errors = {429},
+     .handler = list,
+     .translate = translate_problem},
+    {.method = http::Method::kPost,
+     .path = "/v3/kv/lease/leases",
+     .id = "etcdLeasesOfKeys",
+     .summary = "All leases, like etcd v3",
+     .description = kSameAs,
+     .need = api::Need::kOperator,
+     .ignores_query = true,
+     .body = {.schema = object(kMessage), .is_optional = true},
+     .results = {{200, "A LeaseLeasesResponse.", object(kMessage)}},
+     .errors = {429},
+     .handler = list,
+     .translate = translate_problem},
+};
+
+}  // namespace
+}  // namespace patronus::etcd
+
+namespace patronus::api {
+std::span<const Operation> etcd_lease_operations() { return etcd::kLeaseOperations; }
+}  // namespace patronus::api

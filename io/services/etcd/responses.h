@@ -1,0 +1,76 @@
+// Writes etcd's responses in either encoding. Fields that have their default are left out. In JSON, 64-bit
+// numbers are texts, and bytes are in base64.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/types.h"
+#include "core/state/kv/item.h"
+#include "io/base/json/writer.h"
+#include "io/services/etcd/message.h"
+
+namespace patronus::etcd {
+
+// Appends the fields of one message.
+class Out {
+ public:
+  // `text` must outlive it.
+  Out(Encoding encoding, std::string& text);
+  void finish() { json_.finish(); }
+
+  void number(Field field, uint64_t value);
+  void signed_number(Field field, int64_t value);
+  void flag(Field field, bool value);
+  void choice(Field field, uint64_t value, std::string_view name);
+  void text(Field field, std::string_view value);
+  void bytes(Field field, std::string_view value);
+  void list_of_texts(Field field, const std::vector<std::string>& all);
+  void list_of_bytes(Field field, std::vector<std::string> all);
+
+  // `put` adds its fields.
+  void message(Field field, const auto& put) {
+    if (is_json_) json_.key(field.name);
+    item(field, put);
+  }
+  // `put` adds the fields for each of `all`.
+  void messages(Field field, const auto& all, const auto& put) {
+    if (all.empty()) return;
+    if (is_json_) json_.begin_array(field.name);
+    for (const auto& one : all) item(field, [&] { put(one); });
+    if (is_json_) json_.end();
+  }
+
+ private:
+  void item(Field field, const auto& put) {
+    const size_t begin = text_.size();
+    if (is_json_) json_.begin_object();
+    put();
+    end_item(field, begin);
+  }
+  void end_item(Field field, size_t begin);
+
+  bool is_json_;
+  std::string& text_;
+  json::Writer json_;
+};
+
+// A response within a transaction says only the revision.
+struct Header {
+  uint64_t cluster = 0;
+  uint64_t member = 0;  // the node that answers
+  Index revision = {};
+  Term term = {};
+};
+// etcd's numbers for the cluster and its nodes are hashes of what they are called here.
+[[nodiscard]] uint64_t number_of(const NodeId& node);
+void put_header(Out& out, const Header& header);
+
+inline constexpr Field kKeyValue{5, "value"};
+// Adds the fields of a KeyValue.
+void put_key(Out& out, const KeyView& one, bool with_value = true);
+
+}  // namespace patronus::etcd

@@ -1,0 +1,38 @@
+// The methods of gRPC, and the operations that serve them.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "io/node/operations/operations.h"
+#include "io/protocols/grpc/status.h"
+
+namespace patronus::etcd {
+
+struct Method {
+  enum class Kind : uint8_t {
+    kSingle,    // one request, one response
+    kFollowed,  // one request, whose response goes on
+    kRepeated,  // each message is a request
+    kDialogue,  // the operation begins at once, and its stream gets the messages
+  };
+  std::string_view name;
+  std::string_view path;  // of the operation
+  Kind kind = Kind::kSingle;
+
+  // The operation's status is the response.
+  [[nodiscard]] bool is_health_check() const { return path.starts_with("/health"); }
+  [[nodiscard]] bool watches_health() const { return is_health_check() && kind != Kind::kSingle; }
+};
+
+[[nodiscard]] std::span<const Method> methods();
+// Null if there is none.
+[[nodiscard]] const Method* find_method(std::string_view name);
+// The method's operation.
+[[nodiscard]] const api::Target& target_of(const Method& method);
+// Says what to use instead.
+[[nodiscard]] grpc::Status unimplemented(std::string_view name);
+
+}  // namespace patronus::etcd

@@ -1,0 +1,365 @@
+#include "io/services/etcd/txn.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/limits.h"
+
+namespace patronus::etcd {
+namespace {
+
+// Comparisons and steps of a transaction together, so that any fits an entry.
+constexpr size_t kPartsMax = 3 * limits::kBatchOpsMax;
+
+Error too_many_operations() { return error(Code::kInvalidArgument, "too many operations in txn request"); }
+
+Error too_much() {
+  return error(Code::kInvalidArgument,
+               "the transaction concerns more keys or values than one may: " +
+                   std::to_string(limits::kDeletePrefixKeysMax) + " keys in ranges, and " +
+                   std::to_string(limits::kBatchResultBytesMax / limits::kMiB) + " MiB in its response");
+}
+
+// Reads requests and keeps the first error.
+class TxnReader {
+ public:
+  std::optional<Error> fault;
+  BatchOp batch{{}, {}, {}, std::vector<BatchStep>(), {}};
+  std::vector<RangeRequest> past_reads;
+
+  Txn read(const Message& in, std::vector<Compare>& compare, std::vector<BatchStep>& then,
+           std::vector<BatchStep>& otherwise) {
+    for (const Message& one : listed(in, {1, "compare"})) read_compare(one, compare);
+    // Some comparisons became two.
+    if (compare.size() > limits::kBatchOpsMax && !fault) fault = too_many_operations();
+    Txn txn;
+    txn.success = read_steps(in, {2, "success"}, then);
+    txn.failure = read_steps(in, {3, "failure"}, otherwise);
+    return txn;
+  }
+
+  BatchStep read_put(const Message& in) {
+    BatchStep step;
+    step.kind = StepKind::kPut;
+    step.key = in.bytes({1, "key"});
+    step.value = Blob(in.bytes({2, "value"}));
+    step.content_type = kValueType;
+    step.lease = LeaseId{static_cast<uint64_t>(in.integer({3, "lease"}))};
+    step.returns_old = in.boolean({4, "prev_kv"});
+    step.keeps_value = in.boolean({5, "ignore_value"});
+    step.keeps_life = in.boolean({6, "ignore_lease"});
+    if (!fault) fault = put_fault(step);
+    return step;
+  }
+
+  BatchStep read_deletion(const Message& in) {
+    BatchStep step;
+    step.kind = StepKind::kDelete;
+    step.key = in.bytes({1, "key"});
+    step.end = in.bytes({2, "range_end"});
+    step.returns_old = in.boolean({3, "prev_kv"});
+    check_range(step.key, step.end);
+    return step;
+  }
+
+ private:
+  void refuse(const std::string& text) {
+    if (!fault) fault = error(Code::kInvalidArgument, text);
+  }
+  void check_key(const std::string& key) {
+    if (key.empty() && !fault) fault = no_key();
+  }
+  void check_range(const std::string& key, const std::string& end) {
+    check_key(key);
+    if (key.size() > limits::kWideKeyBytesMax || end.size() > limits::kWideKeyBytesMax)
+      refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
+    if (const auto wrong = key_fault(key); end.empty() && wrong) refuse("there can't be this key: " + *wrong);
+  }
+
+  std::vector<Message> listed(const Message& in, Field field) {
+    std::vector<Message> all = in.messages(field);
+    parts_ += all.size();
+    if (all.size() <= limits::kBatchOpsMax && parts_ <= kPartsMax) return all;
+    if (!fault) fault = too_many_operations();
+    return {};
+  }
+
+  void read_compare(const Message& in, std::vector<Compare>& all) {
+    static constexpr CompareRelation kRelations[] = {CompareRelation::kEqual, CompareRelation::kGreater,
+                                                     CompareRelation::kLess, CompareRelation::kNotEqual};
+    static constexpr std::pair<CompareTarget, Field> kTargets[] = {
+        {CompareTarget::kVersion, {4, "version"}},
+        {CompareTarget::kCreateRevision, {5, "create_revision"}},
+        {CompareTarget::kModRevision, {6, "mod_revision"}},
+        {CompareTarget::kValue, {7, "value"}},
+        {CompareTarget::kLease, {8, "lease"}}};
+    Compare compare;
+    compare.key = in.bytes({3, "key"});
+    compare.end = in.bytes({64, "range_end"});
+    check_key(compare.key);
+    if (compare.key.size() > limits::kWideKeyBytesMax || compare.end.size() > limits::kWideKeyBytesMax)
+      refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
+    compare.relation = kRelations[in.choice({1, "result"}, {"EQUAL", "GREATER", "LESS", "NOT_EQUAL"})];
+    const auto& [target, operand] =
+        kTargets[in.choice({2, "target"}, {"VERSION", "CREATE", "MOD", "VALUE", "LEASE"})];
+    compare.target = target;
+    if (target == CompareTarget::kValue) {
+      compare.value = Blob(in.bytes(operand));
+      if (compare.value.size() > limits::kWideValueBytesMax) refuse("request is too large");
+    } else {
+      const int64_t number = in.integer(operand);
+      compare.number = static_cast<uint64_t>(number);
+      // Go's Mutex compares with -1 while it isn't held. All revisions and versions are greater.
+      if (number < 0 && target != CompareTarget::kLease) {
+        const bool holds =
+            compare.relation == CompareRelation::kGreater || compare.relation == CompareRelation::kNotEqual;
+        compare.relation = CompareRelation::kLess;
+        compare.number = holds ? INT64_MAX : 0;
+      }
+    }
+    // For etcd, a key that doesn't exist never has another value either.
+    if (target == CompareTarget::kValue && compare.relation == CompareRelation::kNotEqual) {
+      all.push_back({compare.key, CompareTarget::kExists, CompareRelation::kEqual, 1, Blob(), compare.end});
+    }
+    all.push_back(std::move(compare));
+  }
+
+  std::vector<Txn::Op> read_steps(const Message& in, Field field, std::vector<BatchStep>& steps) {
+    std::vector<Txn::Op> ops;
+    for (const Message& one : listed(in, field)) {
+      Txn::Op& op = ops.emplace_back();
+      if (const auto put = one.message({2, "request_put"})) {
+        steps.push_back(read_put(*put));
+      } else if (const auto deletion = one.message({3, "request_delete_range"})) {
+        steps.push_back(read_deletion(*deletion));
+      } else if (const auto range = one.message({1, "request_range"})) {
+        op.range = etcd::read_range(*range);
+        check_range(op.range.key, op.range.end);
+        if (op.range.revision > 0) {
+          op.past = past_reads.size();
+          past_reads.push_back(op.range);
+        } else {
+          steps.push_back(read_step(op.range));
+        }
+      } else if (const auto txn = one.message({4, "request_txn"})) {
+        op.txn = read_branch(*txn, steps);
+      } else {
+        refuse("key not found");  // etcd's error for an empty request
+      }
+    }
+    return ops;
+  }
+
+  static BatchStep read_step(const RangeRequest& range) {
+    BatchStep step;
+    step.kind = StepKind::kGet;
+    step.key = range.key;
+    step.end = range.end;
+    // One more than the limit shows that there are more.
+    if (range.limit < limits::kDeletePrefixKeysMax && range.limit != 0 && !range.needs_all())
+      step.number = static_cast<uint32_t>(range.limit + 1);
+    if (range.count_only) step.number = 1;
+    return step;
+  }
+
+  std::shared_ptr<const Txn> read_branch(const Message& in, std::vector<BatchStep>& steps) {
+    BatchStep step;
+    step.kind = StepKind::kBranch;
+    step.number = static_cast<uint32_t>(batch.branches.size());
+    steps.push_back(step);
+    // Its own branches come after it.
+    batch.branches.emplace_back();
+    BatchBranch branch;
+    auto txn = std::make_shared<const Txn>(read(in, branch.compare, branch.then, branch.otherwise));
+    batch.branches[step.number] = std::move(branch);
+    if (batch.branches.size() > limits::kBatchOpsMax && !fault) fault = too_many_operations();
+    return txn;
+  }
+
+  size_t parts_ = 0;
+};
+
+// What a list of steps may write, with all its branches.
+struct Written {
+  std::set<std::string_view> puts;
+  std::vector<KeyRange> deletions;
+
+  [[nodiscard]] bool has(std::string_view key) const {
+    return puts.contains(key) || std::any_of(deletions.begin(), deletions.end(),
+                                             [&](const KeyRange& range) { return range.contains(key); });
+  }
+};
+
+// nullopt if a key may be written twice, which etcd refuses. Of a branch, only one side is executed.
+std::optional<Written> written_by(const BatchOp& op, const std::vector<BatchStep>& steps) {
+  Written all;
+  for (const BatchStep& step : steps) {
+    if (step.kind == StepKind::kDelete) all.deletions.push_back({step.key, step.end});
+  }
+  for (const BatchStep& step : steps) {
+    if (step.kind != StepKind::kBranch) continue;
+    std::optional<Written> then = written_by(op, op.branches[step.number].then);
+    std::optional<Written> otherwise = written_by(op, op.branches[step.number].otherwise);
+    if (!then || !otherwise) return std::nullopt;
+    then->puts.merge(otherwise->puts);
+    if (std::any_of(then->puts.begin(), then->puts.end(), [&](std::string_view key) { return all.has(key); }))
+      return std::nullopt;
+    all.puts.merge(then->puts);
+    for (const Written* side : {&*then, &*otherwise})
+      all.deletions.insert(all.deletions.end(), side->deletions.begin(), side->deletions.end());
+  }
+  for (const BatchStep& step : steps) {
+    if (step.kind != StepKind::kPut) continue;
+    if (all.has(step.key)) return std::nullopt;
+    all.puts.insert(step.key);
+  }
+  return all;
+}
+
+std::variant<BatchOp, Error> batch_of(TxnReader&& reader, BatchStep&& step) {
+  if (reader.fault) return std::move(*reader.fault);
+  reader.batch.then.push_back(std::move(step));
+  return std::move(reader.batch);
+}
+
+// Writes the results, which are in the order of execution.
+class ResultWriter {
+ public:
+  ResultWriter(Out& out, std::span<const StepResult> past, const WriteResult& result)
+      : out_(out), revision_(result.revision), past_(past), left_(result.steps) {}
+
+  void write(const Txn& txn, bool succeeded) {
+    out_.flag({2, "succeeded"}, succeeded);
+    out_.messages({3, "responses"}, succeeded ? txn.success : txn.failure, [&](const Txn::Op& op) {
+      write_one(op, op.past ? past_[*op.past] : std::exchange(left_, left_.subspan(1)).front());
+    });
+  }
+
+ private:
+  void write_one(const Txn::Op& op, const StepResult& result) {
+    const auto respond = [&](Field field, Index revision, const auto& put) {
+      out_.message(field, [&] {
+        put_header(out_, {.revision = revision});
+        put();
+      });
+    };
+    if (op.txn) {
+      respond({4, "response_txn"}, Index{}, [&] { write(*op.txn, result.branched); });
+    } else if (result.kind == StepKind::kPut) {
+      respond({2, "response_put"}, revision_, [&] { put_put(out_, result); });
+    } else if (result.kind == StepKind::kGet) {
+      respond({1, "response_range"}, revision_, [&] { put_found(out_, op.range, found_by(result)); });
+    } else {
+      respond({3, "response_delete_range"}, revision_, [&] { put_deletion(out_, result); });
+    }
+  }
+
+  static Found found_by(const StepResult& result) {
+    Found found;
+    found.count = result.count;
+    for (const KeyRecord& one : result.keys) found.keys.push_back(view_of(one.key, one.record));
+    if (result.record) {
+      found.keys.push_back(view_of(result.key, *result.record));
+      found.count = 1;
+    }
+    return found;
+  }
+
+  Out& out_;
+  Index revision_;
+  std::span<const StepResult> past_;
+  std::span<const StepResult> left_;
+};
+
+}  // namespace
+
+std::variant<BatchOp, Error> read_put(const Message& in) {
+  TxnReader reader;
+  BatchStep step = reader.read_put(in);
+  return batch_of(std::move(reader), std::move(step));
+}
+
+std::variant<BatchOp, Error> read_deletion(const Message& in) {
+  TxnReader reader;
+  BatchStep step = reader.read_deletion(in);
+  return batch_of(std::move(reader), std::move(step));
+}
+
+std::variant<TxnRequest, Error> read_txn(const Message& in) {
+  TxnReader reader;
+  BatchOp& batch = reader.batch;
+  Txn txn = reader.read(in, batch.compare, batch.then, *batch.otherwise);
+  if (reader.fault) return std::move(*reader.fault);
+  if (!written_by(batch, batch.then) || !written_by(batch, *batch.otherwise))
+    return error(Code::kInvalidArgument, "duplicate key given in txn request");
+  return TxnRequest{std::move(batch), std::move(txn), std::move(reader.past_reads)};
+}
+
+std::optional<Error> put_fault(const BatchStep& step) {
+  const auto refusal = [](const std::string& text) { return error(Code::kInvalidArgument, text); };
+  if (step.key.empty()) return no_key();
+  if (const auto wrong = new_key_fault(step.key)) return refusal("this key can't be stored: " + *wrong);
+  if (step.keeps_value && step.value.size() != 0) return refusal("value is provided");
+  if (step.keeps_life && step.lease) return refusal("lease is provided");
+  if (step.value.size() > limits::kWideValueBytesMax) return refusal("request is too large");
+  return std::nullopt;
+}
+
+std::optional<Error> read_past(const StateView& store, TxnRequest& request) {
+  const Work enough = store.meter().done() + limits::kTurnWork;
+  while (request.past.size() < request.past_reads.size() && store.meter().done() < enough) {
+    const RangeRequest& range = request.past_reads[request.past.size()];
+    const std::variant<Found, TooMany, Error> read = find_keys(store, request.batch.ns, range);
+    if (const auto* error = std::get_if<Error>(&read)) return *error;
+    const auto* found = std::get_if<Found>(&read);
+    if (found == nullptr) return too_much();
+    StepResult& result = request.past.emplace_back();
+    result.count = found->count;
+    request.past_count += found->count;
+    for (const KeyView& one : found->keys) {
+      result.keys.push_back({std::string(one.key), one.record()});
+      request.past_bytes += one.key.size() + one.value.size();
+    }
+    if (request.past_bytes > limits::kBatchResultBytesMax ||
+        request.past_count > limits::kDeletePrefixKeysMax)
+      return too_much();
+  }
+  return std::nullopt;
+}
+
+std::optional<Error> error_of(const WriteResult& result) {
+  switch (result.outcome) {
+    case Outcome::kNoSuchLease:
+      return error(Code::kNotFound, "requested lease not found");
+    case Outcome::kNotFound:
+      return error(Code::kInvalidArgument, "key not found");
+    case Outcome::kTooLarge:
+      return too_much();
+    case Outcome::kRefused:
+      return too_many_operations();
+    default:
+      return std::nullopt;
+  }
+}
+
+void put_put(Out& out, const StepResult& result) {
+  if (result.keys.empty()) return;
+  out.message({2, "prev_kv"},
+              [&] { put_key(out, view_of(result.keys.front().key, result.keys.front().record)); });
+}
+
+void put_deletion(Out& out, const StepResult& result) {
+  out.number({2, "deleted"}, result.deleted);
+  out.messages({3, "prev_kvs"}, result.keys,
+               [&](const KeyRecord& one) { put_key(out, view_of(one.key, one.record)); });
+}
+
+void put_txn(Out& out, const Txn& txn, std::span<const StepResult> past, const WriteResult& result) {
+  ResultWriter(out, past, result).write(txn, result.succeeded);
+}
+
+}  // namespace patronus::etcd

@@ -1,0 +1,265 @@
+#include "io/services/etcd/watch.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/mutant.h"
+#include "io/base/limits.h"
+#include "io/node/streams/watches.h"
+#include "io/services/etcd/call.h"
+#include "io/services/etcd/watch_messages.h"
+#include "io/services/keys/watch.h"
+
+namespace patronus::etcd {
+namespace {
+
+struct CancelWish {
+  int64_t id = 0;
+};
+struct ProgressWish {};
+// One that this version doesn't know is empty.
+using WatchWish = std::variant<std::monostate, WatchRequest, CancelWish, ProgressWish>;
+
+// What a watch's turn counts, in changes that it could have looked at instead.
+constexpr size_t kComparesOfTurn = 50;
+constexpr const char* kEmptyRange = "mvcc: watcher range is empty";
+
+WatchWish read_wish(const Message& in) {
+  const std::optional<Message> wanted = in.message({1, "create_request"});
+  if (!wanted) {
+    if (const auto cancel = in.message({2, "cancel_request"}))
+      return CancelWish{cancel->integer({1, "watch_id"})};
+    return in.has({3, "progress_request"}) ? WatchWish(ProgressWish{}) : WatchWish();
+  }
+  WatchRequest request;
+  request.key = wanted->bytes({1, "key"});
+  request.end = wanted->bytes({2, "range_end"});
+  if (request.key.empty()) request.key = std::string(1, '\0');  // as in etcd
+  request.from = Index{static_cast<uint64_t>(std::max<int64_t>(wanted->integer({3, "start_revision"}), 0))};
+  request.reports_progress = wanted->boolean({4, "progress_notify"});
+  for (const size_t filter : wanted->choices({5, "filters"}, {"NOPUT", "NODELETE"}))
+    (filter == 0 ? request.skips_puts : request.skips_deletions) = true;
+  request.returns_old = wanted->boolean({6, "prev_kv"});
+  request.id = std::max<int64_t>(wanted->integer({7, "watch_id"}), 0);
+  request.wants_fragments = wanted->boolean({8, "fragment"});
+  return request;
+}
+
+bool has_empty_range(const WatchRequest& request) {
+  return !request.end.empty() && request.end != kNoEnd && request.end <= request.key;
+}
+
+// What all keys of the range begin with.
+std::string common_prefix(const KeyRange& range) {
+  if (range.is_one_key()) return std::string(range.first);
+  if (range.end == kNoEnd) return {};
+  const std::string_view shared(range.first.begin(), std::ranges::mismatch(range.first, range.end).in1);
+  // A range of all keys with a prefix ends with the next prefix, so the two differ in their last byte.
+  const std::string_view prefix = range.first.substr(0, shared.size() + 1);
+  return std::string(end_of_prefix(prefix) == range.end ? prefix : shared);
+}
+
+// Each watch is a WatchStream with its own position, so one that catches up delays no other.
+class WatchesOfClient final : public Stream {
+ public:
+  WatchesOfClient(Client client, ConnId conn, bool resumes, Now now)
+      : client_(std::move(client)),
+        conn_(conn),
+        resumes_(resumes),
+        permit_(client_.node->gateway, client_.caller, UserRole::kMember),
+        next_check_(now.mono + limits::kWatchProgressInterval) {}
+
+  void take(WatchWish&& wish, Now now) {
+    if (auto* request = std::get_if<WatchRequest>(&wish)) create(std::move(*request), now);
+    if (const auto* cancel = std::get_if<CancelWish>(&wish); cancel != nullptr && remove(cancel->id))
+      reply(cancel->id, [](Out& out) { out.flag({4, "canceled"}, true); });
+    if (std::holds_alternative<ProgressWish>(wish)) owes_progress_ = true;
+  }
+
+  void received(std::string_view message, Now now) override {
+    std::variant<WatchWish, Error> wish = understand_one<WatchWish>(message, read_wish);
+    if (auto* error = std::get_if<Error>(&wish)) {
+      ending_ = std::move(*error);
+    } else {
+      take(std::get<WatchWish>(std::move(wish)), now);
+    }
+  }
+
+  Next turn(const Turn& turn, std::string& out) override {
+    if (ending_ || !is_permitted(turn.now)) return Next::kEnd;
+    if (turn.drains) return take_leave(turn, out);
+    out = std::exchange(replies_, {});
+    while (!due_.empty() && due_.begin()->first <= turn.now.mono)
+      lagging_.insert(due_.extract(due_.begin()).value().second);
+    for (compared_ = 0;
+         !lagging_.empty() && out.size() < turn.room && compared_ < limits::kWatchComparesPerTurn;
+         compared_ += kComparesOfTurn) {
+      const auto next = lagging_.upper_bound(last_served_);
+      last_served_ = lagging_.extract(next == lagging_.end() ? lagging_.begin() : next).value();
+      serve(last_served_, {turn.now, turn.room - out.size()}, out);
+    }
+    if (ending_) return Next::kEnd;
+    if (lagging_.empty() || MUTANT(kProgressTooEarly)) report_progress(out);
+    if (watches_.empty() && (client_.encoding == Encoding::kJson || turn.is_input_done)) {
+      ending_.emplace();  // all is well
+      return Next::kEnd;
+    }
+    return lagging_.empty() ? Next::kWait : Next::kContinue;
+  }
+
+  [[nodiscard]] Instant deadline() const override {
+    return due_.empty() ? next_check_ : std::min(next_check_, due_.begin()->first);
+  }
+  [[nodiscard]] grpc::Status ending() const override { return ending_.value_or(Stream::ending()); }
+
+ private:
+  struct One {
+    std::unique_ptr<WatchStream> stream;
+    Index from;
+  };
+
+  bool is_permitted(Now now) {
+    if (permit_.is_over(now) || !client_.may(Action::kRead)) return false;
+    if (now.mono < next_check_) return true;
+    next_check_ = now.mono + limits::kWatchProgressInterval;
+    return permit_.check(now) == Permit::State::kValid;
+  }
+
+  Next take_leave(const Turn& turn, std::string& out) {
+    out = std::exchange(replies_, {});
+    client_.store().meter().add(watches_.size() * limits::kRedisFindWork);
+    for (const auto& [id, one] : watches_) {
+      std::string part;
+      (void)one.stream->turn(turn, part);
+      out += part;
+    }
+    ending_ = Error{Code::kUnavailable, "this node drains; connect to another one"};
+    return Next::kEnd;
+  }
+
+  void reply(int64_t id, const PutFields& put) {
+    append_watch_response(replies_, client_, client_.store().applied(), id, put);
+  }
+
+  // Empty if it may be created.
+  [[nodiscard]] std::string_view obstacle(const WatchRequest& request) const {
+    if (has_empty_range(request)) return kEmptyRange;
+    if (request.id != 0 && watches_.contains(request.id))
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    if (std::max(request.key.size(), request.end.size()) > limits::kWideKeyBytesMax + 1)
+      return "the key of the watch is longer than any key can be";
+    if (!client_.node->gateway.watches().has_room(client_.caller.user, 1))
+      return "you have too many watches on this node; end some of them";
+    return {};
+  }
+
+  void create(WatchRequest&& request, Now now) {
+    if (const std::string_view reason = obstacle(request); !reason.empty()) {
+      return reply(kNoWatch, [&](Out& out) {
+        out.flag({3, "created"}, true);
+        out.flag({4, "canceled"}, true);
+        out.text({6, "cancel_reason"}, reason);
+      });
+    }
+    if (request.id == 0) {
+      while (watches_.contains(next_id_)) ++next_id_;
+      request.id = next_id_++;
+    }
+    request.resumes = resumes_;
+    const int64_t id = request.id;
+    const Index applied = client_.store().applied();
+    if (!request.from) request.from = applied.next();
+    const Index from = request.from;
+    // A revision of the future is waited for.
+    WatchList watched{{{client_.ns, common_prefix(request.range()), from}}, std::min(applied, from.prev())};
+    auto messages = std::make_unique<WatchMessages>(client_, std::move(request), compared_);
+    watches_[id] = {
+        std::make_unique<WatchStream>(conn_, std::move(watched), client_.caller, client_.node->gateway, now,
+                                      std::move(messages), [this, id] { lagging_.insert(id); }),
+        from};
+    starts_.insert(from);
+    lagging_.insert(id);
+    reply(id, [](Out& out) { out.flag({3, "created"}, true); });
+  }
+
+  bool remove(int64_t id) {
+    const auto removed = watches_.extract(id);
+    if (removed.empty()) return false;
+    lagging_.erase(id);
+    due_.erase({removed.mapped().stream->deadline(), id});
+    starts_.erase(starts_.find(removed.mapped().from));
+    return true;
+  }
+
+  void serve(int64_t id, const Turn& turn, std::string& out) {
+    WatchStream& stream = *watches_.at(id).stream;
+    due_.erase({stream.deadline(), id});
+    std::string part;
+    const Next next = stream.turn(turn, part);
+    out += part;
+    if (next != Next::kEnd) due_.emplace(stream.deadline(), id);
+    if (next == Next::kContinue) lagging_.insert(id);
+    if (next != Next::kEnd) return;
+    remove(id);
+    // A watch that is compacted says so. For any other reason the client must begin again with all of them.
+    if (part.empty()) ending_ = Stream::ending();
+  }
+
+  // It says that all watches have all changes up to a revision, and they would resume there.
+  void report_progress(std::string& out) {
+    const Index revision = client_.node->gateway.watches().matched();
+    if (std::exchange(owes_progress_, false) && (starts_.empty() || *starts_.rbegin() <= revision.next()))
+      append_watch_response(out, client_, revision, kNoWatch, [](Out&) {});
+  }
+
+  Client client_;
+  ConnId conn_;
+  bool resumes_;
+  Permit permit_;
+  Instant next_check_;
+  size_t compared_ = 0;
+  std::map<int64_t, One> watches_;
+  std::multiset<Index> starts_;  // One::from of each
+  std::set<int64_t> lagging_;    // they may have something to send
+  std::set<std::pair<Instant, int64_t>> due_;
+  int64_t last_served_ = kNoWatch;
+  int64_t next_id_ = 0;
+  std::string replies_;  // to the messages of this turn
+  bool owes_progress_ = false;
+  std::optional<Error> ending_;
+};
+
+}  // namespace
+
+api::Step watch(api::Services& node, api::Call& call, Now now) {
+  const Client client(node, call);
+  // python-etcd3 never resumes a watch, and fails at a response without events.
+  auto stream =
+      std::make_unique<WatchesOfClient>(client, call.conn, call.rpc && !call.rpc->is_of_python, now);
+  if (call.rpc) return api::BeginStream{client.response({}), std::move(stream)};
+  std::variant<std::vector<WatchWish>, Error> read =
+      understand_all<WatchWish>(call, Call::kStream, read_wish);
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  auto& wishes = std::get<std::vector<WatchWish>>(read);
+  if (!node.gateway.watches().has_room(client.caller.user, wishes.size())) return api::too_many_watches();
+  for (WatchWish& wish : wishes) {
+    if (std::holds_alternative<std::monostate>(wish))
+      return error_response(
+          {Code::kInvalidArgument, "send a create_request, and close the connection to cancel the watch"});
+    if (const auto* request = std::get_if<WatchRequest>(&wish);
+        request != nullptr && has_empty_range(*request))
+      return error_response({Code::kInvalidArgument, kEmptyRange});
+    stream->take(std::move(wish), now);
+  }
+  return api::BeginStream{client.response({}), std::move(stream)};
+}
+
+}  // namespace patronus::etcd

@@ -1,0 +1,146 @@
+#include "io/services/keys/collections.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/state/kv/collection.h"
+#include "core/state/redis/redis_ops.h"
+#include "core/state/redis/text.h"
+#include "core/state/redis/values.h"
+#include "io/base/json/base64.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/http/syntax.h"
+#include "io/services/keys/key_json.h"
+
+namespace patronus::api {
+namespace {
+
+ValueType apparent_type(const Record& record) {
+  if (!record.value.view().empty()) return ValueType::kBytes;
+  for (uint8_t number = 1; number <= static_cast<uint8_t>(kLastValueType); ++number) {
+    if (record.content_type == content_type_of(ValueType{number})) return ValueType{number};
+  }
+  return ValueType::kBytes;
+}
+
+// A cursor has the beginning of the next row's key, since a member may be too long for a URL, and how many
+// earlier rows begin alike.
+std::string element_cursor(const Tree& rows, size_t rank) {
+  const std::string_view start = rows.at(rank).key.substr(0, kElementNameBytesMax);
+  return json::base64url_encode(start) + "." + std::to_string(rank - rows.rank(start));
+}
+
+std::optional<size_t> element_rank(const Tree& rows, std::string_view cursor) {
+  if (cursor.empty()) return 0;
+  const size_t dot = cursor.find('.');
+  if (dot == std::string_view::npos) return std::nullopt;
+  const std::optional<std::string> start = json::base64url_decode(cursor.substr(0, dot));
+  const std::optional<uint64_t> alike = http::parse_number(cursor.substr(dot + 1));
+  if (!start || !alike) return std::nullopt;
+  const size_t first = rows.rank(*start);
+  return first + std::min<uint64_t>(*alike, rows.size() - first);
+}
+
+void put_pair(json::Writer& out, std::string_view field, std::string_view value) {
+  put_bytes(out, "field", "field_base64", field);
+  put_bytes(out, "value", "value_base64", value);
+}
+
+void put_element(json::Writer& out, ValueType type, const Tree::Entry& row) {
+  out.begin_object();
+  if (type == ValueType::kHash) {
+    const Collection::Named field = Collection::named(row);
+    put_pair(out, field.name, redis::Field::of(field.payload).value);
+  } else if (type == ValueType::kSet) {
+    put_bytes(out, "member", "member_base64", Collection::named(row).name);
+  } else if (type == ValueType::kSortedSet) {
+    put_bytes(out, "member", "member_base64", row.key.substr(kScoreBytes));
+    out.field("score", redis::real_text(redis::score_in(row.key)));
+  } else if (type == ValueType::kList) {
+    put_bytes(out, "value", "value_base64", row.value);
+  } else {
+    out.field("id", redis::id_text(redis::id_in(row.key))).begin_array("fields");
+    redis::Unpacker packed(row.value);
+    const redis::Words words = packed.next();
+    for (size_t i = 0; i + 1 < words.size(); i += 2) {
+      put_pair(out.begin_object(), words[i], words[i + 1]);
+      out.end();
+    }
+    out.end();
+  }
+  out.end();
+}
+
+}  // namespace
+
+bool may_be_collection(const Record& record) { return apparent_type(record) != ValueType::kBytes; }
+
+KeyView typed_view(const StateView& store, std::string_view ns, std::string_view key, const Record& record) {
+  KeyView one = view_of(key, record);
+  one.type = apparent_type(record);
+  if (!one.is_collection()) return one;
+  const std::optional<KeyView> present = store.kv().find(ns, key);
+  if (present && present->mod_revision == one.mod_revision) one.type = present->type;
+  return one;
+}
+
+std::vector<KeyView> typed_views(const StateView& store, std::string_view ns, const ListPage& page,
+                                 Index revision) {
+  std::vector<KeyView> views;
+  views.reserve(page.items.size());
+  for (const ListItem& item : page.items) views.push_back(typed_view(store, ns, item.key, item.record));
+  if (std::ranges::none_of(views, &KeyView::is_collection)) return views;
+  const std::string end = page.items.back().key + '\0';
+  const std::optional<KeysAt> keys = store.keys_at(ns, {page.items.front().key, end}, revision);
+  if (!keys) return views;
+  auto next = views.begin();
+  keys->scan([&](const KeyView& one, bool exists) {
+    while (next != views.end() && next->key < one.key) ++next;
+    if (next == views.end()) return false;
+    if (exists && next->key == one.key) {
+      next->type = one.type;
+      next->head = one.head;
+    }
+    return true;
+  });
+  return views;
+}
+
+Step collection_response(const StateView& store, std::string_view ns, const KeyView& one,
+                         const PageWanted& page, int64_t lease_ms) {
+  std::string body;
+  json::Writer out(body);
+  put_name(out.begin_object(), one.key);
+  put_content(out, one, false);
+  put_life(out, one, lease_ms);
+  std::string cursor;
+  const std::optional<KeyView> present = store.kv().find(ns, one.key);
+  if (present && present->mod_revision == one.mod_revision) {
+    const Collection& all = store.kv().elements().of(CollectionHead::of(one.head).id);
+    const Tree& rows = one.type == ValueType::kSortedSet ? all.by_score : all.rows;
+    const std::optional<size_t> first = element_rank(rows, page.after);
+    if (!first) return Problem::bad_request("bad_parameter", "cursor is not one that a collection returned");
+    size_t next = *first;
+    out.begin_array("elements");
+    rows.for_each(next, std::min(rows.size(), next + page.limit), false, [&](const Tree::Entry& row) {
+      put_element(out, one.type, row);
+      ++next;
+      return body.size() < limits::kElementPageBytes;
+    });
+    out.end();
+    if (next < rows.size()) cursor = element_cursor(rows, next);
+  } else {
+    out.key("elements").null();
+  }
+  text_or_null(out, "cursor", cursor);
+  out.finish();
+  http::Response response = json_response(200, std::move(body));
+  response.headers.push_back({"ETag", etag(one.mod_revision)});
+  response.headers.push_back({std::string(kTypeHeader.name), std::string(type_name(one.type))});
+  return response;
+}
+
+}  // namespace patronus::api

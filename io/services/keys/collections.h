@@ -1,0 +1,31 @@
+// Keys that are hashes, sets, lists, sorted sets or streams, as the HTTP API shows them.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "core/state/kv/item.h"
+#include "core/state/kv/listing.h"
+#include "core/state/state_view.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/parameters.h"
+
+namespace patronus::api {
+
+// A Record has no type. A collection has such a record, but a client can write one too.
+[[nodiscard]] bool may_be_collection(const Record& record);
+// Like view_of(), with the type but not the size of a collection.
+[[nodiscard]] KeyView typed_view(const StateView& store, std::string_view ns, std::string_view key,
+                                 const Record& record);
+// The items of a page that was read at this revision, with the types and sizes of collections.
+[[nodiscard]] std::vector<KeyView> typed_views(const StateView& store, std::string_view ns,
+                                               const ListPage& page, Index revision);
+
+// The key with a page of its elements, which are null if it has changed since.
+[[nodiscard]] Step collection_response(const StateView& store, std::string_view ns, const KeyView& one,
+                                       const PageWanted& page, int64_t lease_ms);
+
+inline constexpr Parameter kTypeHeader{"X-Patronus-Type", kText, "Only for a collection: its type."};
+
+}  // namespace patronus::api

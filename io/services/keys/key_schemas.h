@@ -1,0 +1,14 @@
+// How openapi.json describes keys.
+#pragma once
+
+#include "io/contract/schema.h"
+
+namespace patronus::api {
+
+inline constexpr Schema kCollectionType = one_of("hash set list zset stream");
+
+// One key, and a page of a list.
+extern const Object kItemWithLife;
+extern const Object kItems;
+
+}  // namespace patronus::api

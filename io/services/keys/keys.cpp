@@ -1,0 +1,452 @@
+// Keys of the replicated state: reads, writes and lists. Segment 3 of a path is the namespace, segment 4 the
+// key.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/protocol.h"
+#include "io/base/json/base64.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/conditions.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/tables.h"
+#include "io/protocols/http/syntax.h"
+#include "io/services/keys/batches.h"
+#include "io/services/keys/collections.h"
+#include "io/services/keys/key_json.h"
+#include "io/services/keys/key_schemas.h"
+#include "io/services/keys/leases.h"
+
+namespace patronus::api {
+
+namespace {
+
+std::optional<Problem> refuse_key(const http::Request& request) {
+  if (std::optional<Problem> fault = refuse_namespace(request)) return fault;
+  // new_key_fault() also refuses "." and "..", which can't occur in a path.
+  const std::optional<std::string> fault = key_fault(request.segments[4]);
+  return fault ? std::optional(Problem::invalid("invalid_key", *fault)) : std::nullopt;
+}
+
+Problem key_not_found(const std::string& key) {
+  return Problem::not_found("key_not_found", "there is no key '" + key + "'");
+}
+
+Problem key_problem(const std::string& key, const WriteResult& result) {
+  switch (result.outcome) {
+    case Outcome::kNotFound:
+      return key_not_found(key);
+    case Outcome::kPreconditionFailed:
+      if (result.record.version == 0)
+        return Problem::precondition_failed("precondition_failed", "the key does not exist");
+      return Problem::precondition_failed(
+                 "precondition_failed",
+                 "the key's mod_revision is " + std::to_string(result.record.mod_revision.value))
+          .with_etag(etag(result.record.mod_revision));
+    case Outcome::kCompareFailed:
+      // If-Match of a write that also names a lease or a lock.
+      return Problem::precondition_failed("precondition_failed", "the key has another mod_revision");
+    case Outcome::kNoSuchLease:
+    case Outcome::kLockLost:
+      return lease_problem(result);
+    default:
+      return write_problem(result);
+  }
+}
+
+std::string record_json(const KeyView& one, int64_t lease_ms) {
+  std::string body;
+  json::Writer out(body);
+  put_name(out.begin_object(), one.key);
+  put_content(out, one, true);
+  put_life(out, one, lease_ms);
+  out.finish();
+  return body;
+}
+
+http::Response key_response(const KeyView& one, bool with_meta, int64_t lease_ms) {
+  http::Response response;
+  if (with_meta) {
+    response = json_response(200, record_json(one, lease_ms));
+  } else {
+    response.headers.push_back({"Content-Type", std::string(one.content_type)});
+    // Clients choose the content type. A stored page must not run scripts as if it were part of the
+    // dashboard.
+    response.headers.push_back({"Content-Security-Policy", "default-src 'none'; sandbox"});
+    response.body = one.value;
+  }
+  response.headers.push_back({"ETag", etag(one.mod_revision)});
+  return response;
+}
+
+constexpr Parameter kRevision{
+    "revision", integer(1), "Reads the namespace as it was at this revision; 410 if its history is shorter."};
+
+// 0 if the request wants the present. nullopt if the parameter is invalid; then `problem` is filled in.
+std::optional<Index> revision_wanted(const http::Request& request, Problem& problem) {
+  const std::string* text = request.param(kRevision.name);
+  if (text == nullptr) return Index{};
+  const Index revision{http::parse_number(*text).value_or(0)};
+  if (!revision) problem = Problem::bad_request("bad_parameter", "revision is a whole number from 1");
+  return revision ? std::optional(revision) : std::nullopt;
+}
+
+std::variant<KeysAt, Problem> past_keys(const StateView& store, const std::string& ns, const KeyRange& range,
+                                        Index revision) {
+  if (revision > store.applied()) {
+    return Problem::bad_request("future_revision", "the latest revision that this read can see is " +
+                                                       std::to_string(store.applied().value));
+  }
+  if (std::optional<KeysAt> keys = store.keys_at(ns, range, revision)) return std::move(*keys);
+  return Problem::gone("compacted", "the history of the namespace doesn't reach back to revision " +
+                                        std::to_string(revision.value) + "; read the present again");
+}
+
+Step get_key(Services& node, Call& call, Now) {
+  const http::Request& request = call.request;
+  if (const auto fault = refuse_key(request)) return *fault;
+  Problem problem;
+  const std::optional<bool> meta = flag(request, "meta", problem);
+  const std::optional<Index> revision = meta ? revision_wanted(request, problem) : std::nullopt;
+  if (!revision) return problem;
+  const std::string& ns = request.segments[3];
+  const std::string& key = request.segments[4];
+  const std::optional<PageWanted> page = page_wanted(request, problem);
+  if (!page) return problem;
+  const auto show = [&node, ns, page = *page, with_meta = *meta](const KeyView& one, int64_t lease_ms) {
+    return one.is_collection() ? collection_response(node.gateway.store(), ns, one, page, lease_ms)
+                               : Step(key_response(one, with_meta, lease_ms));
+  };
+  if (!*revision) {
+    return read_for(request, GetQuery{ns, key}, Consistency::kLinearizable,
+                    [&node, ns, key, show](const ReadResult& read, Now) -> Step {
+                      if (!read.record) return key_not_found(key);
+                      const std::optional<KeyView> one = may_be_collection(*read.record)
+                                                             ? node.gateway.store().get(ns, key)
+                                                             : view_of(key, *read.record);
+                      return one ? show(*one, read.lease_ms) : key_not_found(key);
+                    });
+  }
+  const auto respond = [&node, ns, key, at = *revision, show](const ReadResult& read, Now) {
+    std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), ns, {key}, at);
+    if (auto* wrong = std::get_if<Problem>(&keys)) return Step(std::move(*wrong));
+    Step step = key_not_found(key);
+    std::get<KeysAt>(keys).for_each(1, [&](const KeyView& one) {
+      step = show(one, read.lease_ms);
+      return false;
+    });
+    return step;
+  };
+  return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
+}
+
+// The lease and the lock that a write names, if any.
+struct Bonds {
+  LeaseId lease;
+  std::string lock;
+  uint64_t token = 0;
+};
+
+std::optional<Bonds> read_bonds(const Gateway& gateway, const http::Request& request, const Caller& caller,
+                                Problem& problem) {
+  Bonds bonds;
+  if (const std::string* text = request.param("lease")) {
+    const std::optional<LeaseId> lease = read_lease(*text, problem);
+    if (!lease) return std::nullopt;
+    bonds.lease = *lease;
+  }
+  const std::string* lock = request.param("lock");
+  const std::string* token = request.param("fencing_token");
+  if (lock == nullptr && token == nullptr) return bonds;
+  bonds.token = token == nullptr ? 0 : http::parse_number(*token).value_or(0);
+  if (lock == nullptr || bonds.token == 0) {
+    problem = Problem::bad_request("bad_parameter", "give both lock=NAMESPACE/NAME and fencing_token=NUMBER");
+    return std::nullopt;
+  }
+  if (!check_lock(gateway, caller, Action::kRead, *lock, problem)) return std::nullopt;
+  bonds.lock = *lock;
+  return bonds;
+}
+
+// PutOp and DeleteOp can't name a lease or a lock, so such a write becomes a batch with one step.
+WriteOp bound_write(const std::string& ns, BatchStep&& step, const Expected& expected, const Bonds& bonds) {
+  BatchOp op{ns, {}, {}, std::nullopt};
+  if (!bonds.lock.empty())
+    op.compare.push_back({bonds.lock, CompareTarget::kLock, CompareRelation::kEqual, bonds.token, Blob()});
+  if (expected) {
+    op.compare.push_back(
+        {step.key, CompareTarget::kModRevision, CompareRelation::kEqual, expected->value, Blob()});
+  }
+  step.lease = bonds.lease;
+  op.then.push_back(std::move(step));
+  return op;
+}
+
+// Converts the result of such a batch to that of a plain write.
+WriteResult result_of_one(const WriteResult& batch) {
+  WriteResult result = batch;
+  const StepResult& step = batch.steps.front();
+  if (step.record) result.record = *step.record;
+  result.created = result.record.version == 1;
+  if (step.kind == StepKind::kDelete && step.deleted == 0) result.outcome = Outcome::kNotFound;
+  result.steps.clear();
+  return result;
+}
+
+// Milliseconds until the key expires; 0 if it never does. nullopt: the parameter is invalid.
+std::optional<int64_t> ttl_ms(const http::Request& request) {
+  const std::string* text = request.param("ttl_seconds");
+  if (text == nullptr) return 0;
+  const std::optional<uint64_t> seconds = http::parse_number(*text);
+  if (!seconds || *seconds == 0 || *seconds > static_cast<uint64_t>(limits::kKeyTtlSecondsMax))
+    return std::nullopt;
+  return static_cast<int64_t>(*seconds) * 1000;
+}
+
+const Object kWritten{
+    "Written",
+    {{"key", kText}, {"create_revision", kInteger}, {"mod_revision", kInteger}, {"version", kInteger}}};
+
+Step put_result(const std::string& key, const WriteResult& result) {
+  if (!result.steps.empty()) return put_result(key, result_of_one(result));
+  if (result.outcome != Outcome::kOk) return key_problem(key, result);
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("key", key);
+  put_revisions(out, view_of(key, result.record));
+  out.finish();
+  http::Response response = json_response(result.created ? 201 : 200, std::move(body));
+  response.headers.push_back({"ETag", etag(result.record.mod_revision)});
+  return response;
+}
+
+Step put_key(Services& node, Call& call, Now) {
+  http::Request& request = call.request;
+  if (const auto fault = refuse_key(request)) return *fault;
+  const std::optional<int64_t> ttl = ttl_ms(request);
+  if (!ttl) {
+    return Problem::bad_request("bad_parameter", "ttl_seconds is a whole number from 1 to " +
+                                                     std::to_string(limits::kKeyTtlSecondsMax));
+  }
+  Problem problem;
+  const std::optional<Bonds> bonds = read_bonds(node.gateway, request, *call.caller, problem);
+  if (!bonds) return problem;
+  if (bonds->lease && *ttl != 0) {
+    return Problem::bad_request("bad_parameter",
+                                "give ttl_seconds or lease, not both; a lease has its own time");
+  }
+  std::string content_type = "application/octet-stream";
+  if (const std::string* type = request.header("content-type"); type != nullptr && !type->empty()) {
+    if (const auto fault = content_type_fault(*type))
+      return Problem::invalid("invalid_content_type", "the content type " + *fault);
+    content_type = *type;
+  }
+  if (request.body.size() > limits::kWideValueBytesMax) {
+    return Problem::too_large("value_too_large",
+                              "a value has at most " + std::to_string(limits::kWideValueBytesMax) +
+                                  " bytes, this one " + std::to_string(request.body.size()));
+  }
+  Expected expected;
+  std::optional<IdempotencyKey> idempotency_key;
+  if (!write_conditions(request, expected, problem) ||
+      !idempotency(request, call.caller->user, idempotency_key, problem))
+    return problem;
+  const std::string& ns = request.segments[3];
+  const std::string& key = request.segments[4];
+  Blob value(std::move(request.body));
+  WriteOp op = bonds->lease || !bonds->lock.empty()
+                   ? bound_write(ns, {StepKind::kPut, key, std::move(value), std::move(content_type), *ttl},
+                                 expected, *bonds)
+                   : WriteOp(PutOp{ns, key, std::move(value), std::move(content_type), expected, *ttl});
+  ClientWrite write = write_by(*call.caller, std::move(op));
+  write.idempotency = std::move(idempotency_key);
+  return Write{std::move(write), [key](const WriteResult& result, Now) { return put_result(key, result); }};
+}
+
+Step delete_result(const std::string& key, const WriteResult& result) {
+  if (!result.steps.empty()) return delete_result(key, result_of_one(result));
+  if (result.outcome != Outcome::kOk) return key_problem(key, result);
+  return no_content();
+}
+
+Step delete_key(Services& node, Call& call, Now) {
+  const http::Request& request = call.request;
+  if (const auto fault = refuse_key(request)) return *fault;
+  Problem problem;
+  const std::optional<Bonds> bonds = read_bonds(node.gateway, request, *call.caller, problem);
+  if (!bonds) return problem;
+  Expected expected;
+  if (!write_conditions(request, expected, problem)) return problem;
+  const std::string& ns = request.segments[3];
+  const std::string& key = request.segments[4];
+  WriteOp op = bonds->lock.empty() ? WriteOp(DeleteOp{ns, key, expected})
+                                   : bound_write(ns, {StepKind::kDelete, key, Blob(), ""}, expected, *bonds);
+  return write_for(call, std::move(op),
+                   [key](const WriteResult& result, Now) { return delete_result(key, result); });
+}
+
+// With `lease_ms`, the items say when they end.
+http::Response list_response(const StateView& store, std::string_view ns, const ListPage& page,
+                             Index revision, bool keys_only, std::optional<int64_t> lease_ms) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().begin_array("items");
+  for (const KeyView& one : typed_views(store, ns, page, revision)) {
+    put_name(out.begin_object(), one.key);
+    put_content(out, one, !keys_only);
+    if (lease_ms) put_life(out, one, *lease_ms);
+    out.end();
+  }
+  std::string cursor;
+  if (page.more)
+    cursor = json::base64url_encode(page.stopped_at.empty() ? page.items.back().key : page.stopped_at);
+  text_or_null(out.end(), "cursor", cursor);
+  out.field("revision", revision.value).finish();
+  return json_response(200, std::move(body));
+}
+
+const Object kNamespace{"", {{"namespace", kText}, {"keys", kInteger}}};
+const Object kNamespaces{
+    "", {{"items", list_of(kNamespace)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
+
+Step list_namespaces(Services& node, Call& call, Now) {
+  Problem problem;
+  std::optional<PageWanted> wanted = page_wanted(call.request, problem);
+  if (!wanted) return problem;
+  const auto respond = [&gateway = node.gateway, caller = *call.caller, wanted = std::move(*wanted)](
+                           const ReadResult& read, Now) -> Step {
+    const Keys::Spaces& spaces = gateway.store().kv().spaces();
+    Page page(wanted, read);
+    for (auto at = spaces.upper_bound(wanted.after); at != spaces.end(); ++at) {
+      if (is_system_namespace(at->first) || at->second.count() == 0) continue;
+      if (gateway.authorize(caller, Action::kRead, at->first) != Permission::kGiven) continue;
+      const auto put = [&](json::Writer& out) {
+        out.begin_object().field("namespace", at->first).field("keys", at->second.count()).end();
+      };
+      if (!page.add(at->first, put)) break;
+    }
+    return std::move(page).finish();
+  };
+  return read_for(call.request, ReachedQuery{}, Consistency::kStale, respond);
+}
+
+Step list_keys(Services& node, Call& call, Now) {
+  const http::Request& request = call.request;
+  if (const auto fault = refuse_namespace(request)) return *fault;
+  Problem problem;
+  std::optional<PageWanted> page = page_wanted(request, problem);
+  if (!page) return problem;
+  ListQuery query{request.segments[3], "", "", page->limit, false};
+  if (const std::string* prefix = request.param("prefix")) query.prefix = *prefix;
+  if (request.param("cursor") != nullptr) {
+    const std::optional<std::string> key = json::base64url_decode(page->after);
+    if (!key || key_fault(*key))
+      return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
+    query.after_key = *key;
+  }
+  const std::optional<bool> keys_only = flag(request, "keys_only", problem);
+  const std::optional<bool> meta = keys_only ? flag(request, "meta", problem) : std::nullopt;
+  const std::optional<Index> revision = meta ? revision_wanted(request, problem) : std::nullopt;
+  if (!revision) return problem;
+  query.keys_only = *keys_only;
+  const auto life = [wanted = *meta](const ReadResult& read) {
+    return wanted ? std::optional(read.lease_ms) : std::nullopt;
+  };
+  const auto respond = [&node, query = std::move(query), at = *revision, life](const ReadResult& read,
+                                                                               Now) -> Step {
+    const StateView& state = node.gateway.store();
+    if (!at)
+      return list_response(state, query.ns, state.list(query), read.revision, query.keys_only, life(read));
+    const ListRange bounds(query);
+    std::variant<KeysAt, Problem> keys = past_keys(state, query.ns, bounds.range(), at);
+    if (auto* wrong = std::get_if<Problem>(&keys)) return std::move(*wrong);
+    return list_response(state, query.ns, std::get<KeysAt>(keys).list(query), at, query.keys_only,
+                         life(read));
+  };
+  return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
+}
+
+const Operation kKeyOperations[] = {
+    {.path = "/api/v1/state/{namespace}/{key}",
+     .id = "getKey",
+     .summary = "A value, or a page of a collection",
+     .need = Need::kViewer,
+     .query = {kConsistency,
+               kMinRevision,
+               kMaxStaleness,
+               kRevision,
+               kLimit,
+               kCursor,
+               {"meta", kFlag, "1: JSON with the value and its revisions."}},
+     .headers = {{"If-None-Match", kText, "304 if the value still has this ETag."}},
+     .results = {{200, "The value with its content type.", kAnything, "*/*", {kEtag, kStaleness}},
+                 {200,
+                  "With meta=1, or for a collection.",
+                  object(kItemWithLife),
+                  "application/json",
+                  {kEtag, kStaleness, kTypeHeader}},
+                 {304, "The value still has the ETag in If-None-Match."}},
+     .errors = {404, 410, 412, 422},
+     .handler = get_key},
+    {.method = http::Method::kPut,
+     .path = "/api/v1/state/{namespace}/{key}",
+     .id = "putKey",
+     .summary = "Writes a value",
+     .need = Need::kOperator,
+     .writes = true,
+     .query =
+         {kRedirect,
+          {"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax),
+           "Deletes the key after this time, unless it is written again. Without it the key doesn't expire."},
+          {"lease", kText, "Deletes the key when this lease ends."},
+          kLockHeld,
+          kFencingToken},
+     .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
+     .body = {.schema = kAnything, .media_type = "*/*", .is_large = true},
+     .results = {{200, "Replaced.", object(kWritten), "application/json", {kEtag}},
+                 {201, "Created.", object(kWritten), "application/json", {kEtag}}},
+     .errors = {404, 415},
+     .handler = put_key},
+    {.method = http::Method::kDelete,
+     .path = "/api/v1/state/{namespace}/{key}",
+     .id = "deleteKey",
+     .summary = "Deletes a key",
+     .need = Need::kOperator,
+     .writes = true,
+     .query = {kRedirect, kLockHeld, kFencingToken},
+     .headers = {kIfMatch, kIdempotencyKey},
+     .results = {{204, "Deleted."}},
+     .errors = {404},
+     .handler = delete_key},
+    {.path = "/api/v1/state",
+     .id = "listNamespaces",
+     .summary = "Namespaces that have keys, in order",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
+     .results = {{200, "A page.", object(kNamespaces), "application/json", {kStaleness}}},
+     .handler = list_namespaces},
+    {.path = "/api/v1/state/{namespace}",
+     .id = "listKeys",
+     .summary = "Keys in order",
+     .need = Need::kViewer,
+     .query = {kConsistency,
+               kMinRevision,
+               kMaxStaleness,
+               kRevision,
+               {"prefix", kText, "Only keys that begin with this."},
+               kLimit,
+               kCursor,
+               {"keys_only", kFlag, "1: without values."},
+               {"meta", kFlag, "1: with each key's time to live and lease."}},
+     .results = {{200, "A page.", object(kItems), "application/json", {kStaleness}}},
+     .errors = {410, 422},
+     .handler = list_keys},
+};
+
+}  // namespace
+
+std::span<const Operation> key_operations() { return kKeyOperations; }
+
+}  // namespace patronus::api

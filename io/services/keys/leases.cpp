@@ -1,0 +1,182 @@
+#include "io/services/keys/leases.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/limits.h"
+#include "io/base/time_text.h"
+#include "io/node/operations/access.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+
+namespace patronus::api {
+
+LeaseId new_lease(auth::Crypto& crypto) {
+  const std::string bytes = crypto.random(8);
+  return LeaseId{Reader(bytes).u64() | 1};  // 0 means none
+}
+
+bool check_lock(const Gateway& gateway, const Caller& caller, Action action, const std::string& lock,
+                Problem& problem) {
+  if (const std::optional<std::string> fault = lock_fault(lock)) {
+    problem = Problem::invalid("invalid_lock", *fault);
+    return false;
+  }
+  const std::optional<Problem> lack = namespace_problem(gateway, caller, action, namespace_of_lock(lock));
+  if (lack) problem = *lack;
+  return !lack;
+}
+
+std::optional<LeaseId> read_lease(const std::string& text, Problem& problem) {
+  const std::optional<LeaseId> id = lease_id(text);
+  if (!id) problem = Problem::invalid("invalid_lease", "a lease's id has 16 hexadecimal digits");
+  return id;
+}
+
+Problem lease_problem(const WriteResult& result) {
+  switch (result.outcome) {
+    case Outcome::kNoSuchLease:
+      return Problem::not_found("lease_not_found",
+                                "there is no such lease, or it has ended; create another one");
+    case Outcome::kLockHeld:
+      return Problem::conflict("lock_held", "another client holds the lock");
+    case Outcome::kLockLost:
+      return Problem::precondition_failed("lock_not_held",
+                                          "the lock is not held with this fencing_token; acquire it again");
+    default:
+      return write_problem(result);
+  }
+}
+
+namespace {
+
+const Object kLease{"Lease",
+                    {{"id", kText},
+                     {"ttl_seconds", kInteger},
+                     {"expires_at", kTime, "Later if the cluster has no leader for some time."}}};
+const Object kNewLease{"", {{"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax)}}};
+
+Step lease_response(const Services& node, LeaseId id, int status, Now now) {
+  const std::optional<LeaseView> lease = node.gateway.store().leases().lease(id);
+  if (!lease) {
+    WriteResult ended;
+    ended.outcome = Outcome::kNoSuchLease;
+    return lease_problem(ended);
+  }
+  const Stamp stamp = node.gateway.cluster_stamp(now);
+  std::string text;
+  json::Writer out(text);
+  out.begin_object()
+      .field("id", to_hex(id.value))
+      .field("ttl_seconds", lease->ttl_ms / 1000)
+      .field("expires_at", rfc3339(stamp.wall_ms + lease->expires_lease_ms - stamp.lease_ms))
+      .finish();
+  return json_response(status, std::move(text));
+}
+
+Step get_lease(Services& node, Call& call, Now now) {
+  Problem problem;
+  const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
+  return id ? lease_response(node, *id, 200, now) : Step(problem);
+}
+
+Step grant_lease(Services& node, Call& call, Now) {
+  const std::variant<int64_t, Problem> ttl_ms =
+      read_body<int64_t>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, int64_t& ttl) {
+        ttl = in.required_int("ttl_seconds", 1, limits::kKeyTtlSecondsMax) * 1000;
+      });
+  if (const auto* wrong = std::get_if<Problem>(&ttl_ms)) return *wrong;
+  const LeaseId lease = new_lease(node.crypto);
+  return write_for(call, LeaseOp{GrantLeaseOp{lease, std::get<int64_t>(ttl_ms)}},
+                   [&node, lease](const WriteResult& result, Now now) -> Step {
+                     if (result.outcome != Outcome::kOk) return lease_problem(result);
+                     // If an earlier response is repeated, it names another lease.
+                     return lease_response(node, lease_id(result.id).value_or(lease), 201, now);
+                   });
+}
+
+Step renew_lease(Services& node, Call& call, Now) {
+  Problem problem;
+  const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
+  if (!id) return problem;
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  return write_for(call, LeaseOp{RenewLeaseOp{*id}},
+                   [&node, lease = *id](const WriteResult& result, Now now) -> Step {
+                     if (result.outcome != Outcome::kOk) return lease_problem(result);
+                     return lease_response(node, lease, 200, now);
+                   });
+}
+
+Step end_lease(Services&, Call& call, Now) {
+  Problem problem;
+  const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
+  if (!id) return problem;
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  return write_for(call, LeaseOp{EndLeaseOp{*id}}, [](const WriteResult& result, Now) -> Step {
+    if (result.outcome != Outcome::kOk) return lease_problem(result);
+    return no_content();
+  });
+}
+
+// apply() checks that the caller covers the lease's scope.
+const Operation kLeaseOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/api/v1/leases",
+     .id = "grantLease",
+     .summary = "Creates a lease",
+     .description =
+         "Keys that are written with the lease are deleted when it ends, and its locks are released. It "
+         "ends unless it is renewed in time. Time without a leader doesn't count.",
+     .need = Need::kOperator,
+     .programs = Programs::kByAnyNamespace,
+     .writes = true,
+     .query = {kRedirect},
+     .headers = {kIdempotencyKey},
+     .body = {object(kNewLease)},
+     .results = {{201, "The lease.", object(kLease)}},
+     .errors = {404, 409},
+     .handler = grant_lease},
+    {.path = "/api/v1/leases/{id}",
+     .id = "getLease",
+     .summary = "A lease",
+     .need = Need::kViewer,
+     .programs = Programs::kByAnyNamespace,
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "The lease.", object(kLease)}},
+     .errors = {404, 422},
+     .handler = get_lease},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/leases/{id}",
+     .id = "renewLease",
+     .summary = "Renews a lease: it then ends after ttl_seconds again",
+     .need = Need::kOperator,
+     .programs = Programs::kByAnyNamespace,
+     .writes = true,
+     .query = {kRedirect},
+     .headers = {kIdempotencyKey},
+     .results = {{200, "The lease.", object(kLease)}},
+     .errors = {404, 409},
+     .handler = renew_lease},
+    {.method = http::Method::kDelete,
+     .path = "/api/v1/leases/{id}",
+     .id = "endLease",
+     .summary = "Ends a lease, with its keys and locks",
+     .need = Need::kOperator,
+     .programs = Programs::kByAnyNamespace,
+     .writes = true,
+     .query = {kRedirect},
+     .headers = {kIdempotencyKey},
+     .results = {{204, "Ended."}},
+     .errors = {404, 409},
+     .handler = end_lease},
+};
+
+}  // namespace
+
+std::span<const Operation> lease_operations() { return kLeaseOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,32 @@
+// Leases, and the parameters and errors of writes that name a lease or a lock.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/state/command.h"
+#include "core/state/kv/lease_ops.h"
+#include "io/node/gateway/gateway.h"
+#include "io/node/operations/operation.h"
+#include "io/node/operations/problem.h"
+#include "io/protocols/auth/crypto.h"
+
+namespace patronus::api {
+
+inline constexpr Parameter kLockHeld{"lock", kText,
+                                     "NAMESPACE/NAME of a lock, with fencing_token: writes only while the "
+                                     "client holds the lock; 412 otherwise."};
+inline constexpr Parameter kFencingToken{"fencing_token", integer(1), "The number that came with the lock."};
+
+// A random id.
+[[nodiscard]] LeaseId new_lease(auth::Crypto& crypto);
+
+// Reads a lock's name, or a lease's id. Returns false and fills in `problem` if it is invalid, or if the
+// caller may not do this in the lock's namespace.
+[[nodiscard]] bool check_lock(const Gateway& gateway, const Caller& caller, Action action,
+                              const std::string& lock, Problem& problem);
+[[nodiscard]] std::optional<LeaseId> read_lease(const std::string& text, Problem& problem);
+// The error response for a failed write that names a lease or a lock.
+[[nodiscard]] Problem lease_problem(const WriteResult& result);
+
+}  // namespace patronus::api

@@ -1,0 +1,306 @@
+// Locks. A client may wait for one. Its request then has a place in the lock's queue, which is part of the
+// replicated state. While it waits, this node renews the place, and takes the lock once the client is the
+// first.
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/state/kv/lock_place.h"
+#include "io/base/json/base64.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/http/syntax.h"
+#include "io/services/keys/leases.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr int64_t kWaitSecondsMax = limits::kLockWaitMax / std::chrono::seconds(1);
+
+const Object kHeldLock{
+    "", {{"fencing_token", kInteger, "Higher than that of every earlier holder."}, {"lease", kText}}};
+
+// A client's request for a lock, until it is answered.
+class LockRequest : public std::enable_shared_from_this<LockRequest> {
+ public:
+  LockRequest(const Services& node, std::string lock, const Caller& caller, LeaseId lease, bool has_new_lease,
+              Instant until)
+      : node_(node),
+        lock_(std::move(lock)),
+        caller_(caller),
+        lease_(lease),
+        has_new_lease_(has_new_lease),
+        until_(until) {}
+
+  Step ask(int64_t ttl_ms, bool waits, std::optional<Duration> patience) {
+    return Write{write_by(caller_, LeaseOp{AcquireLockOp{lock_, lease_, ttl_ms, waits}}),
+                 [self = shared_from_this()](const WriteResult& result, Now now) {
+                   return self->written(result, now);
+                 },
+                 patience};
+  }
+
+ private:
+  Step written(const WriteResult& result, Now now) {
+    if (result.outcome != Outcome::kOk) return failed(result, now);
+    token_ = FencingToken{result.number};
+    if (!result.succeeded) {
+      next_ = may_take() ? now.mono : now.mono + limits::kLockPlaceRenewal;
+      return pause();
+    }
+    std::string text;
+    json::Writer out(text);
+    out.begin_object().field("fencing_token", result.number).field("lease", result.id).finish();
+    http::Response response = json_response(200, std::move(text));
+    if (!has_new_lease_) return response;
+    // Without this response, the client can't know the lease that was created for it.
+    return Reply{std::move(response), clean_up(), true};
+  }
+
+  Step failed(const WriteResult& result, Now now) {
+    // An election doesn't end the wait. But at its end the client must learn that it may hold the lock now.
+    const bool is_for_now = result.outcome == Outcome::kNoLeader || result.outcome == Outcome::kBusy ||
+                            result.outcome == Outcome::kMaybeApplied;
+    if (token_ && is_for_now && now.mono < until_) {
+      next_ = now.mono + limits::kLockPlaceRenewal / 4;
+      return pause();
+    }
+    // This node couldn't renew the lease in time. The client doesn't know the lease, so it can only ask
+    // again.
+    Problem problem =
+        token_ && has_new_lease_ && result.outcome == Outcome::kNoSuchLease ? held() : lease_problem(result);
+    const bool may_exist = token_ || result.maybe_applied;
+    if (has_new_lease_ && may_exist) return Reply{std::move(problem), clean_up()};
+    return problem;
+  }
+
+  Step pause() {
+    return Pause{std::min(next_, until_), [self = shared_from_this()](Pause::Reason reason, Now now) {
+                   return self->resume(reason, now);
+                 }};
+  }
+
+  Step resume(Pause::Reason reason, Now now) {
+    const bool has_left = reason == Pause::Reason::kClientLeft;
+    if (has_left || reason == Pause::Reason::kEnding || now.mono >= until_) {
+      // A client that only waited long enough keeps its place for a moment, to ask again.
+      if (has_left || has_new_lease_) return Reply{held(), clean_up()};
+      // From this response on, the client has the full time. But the response must not come too late.
+      const bool may_renew = reason != Pause::Reason::kEnding &&
+                             now.mono < until_ + limits::kLockAnswerMargin / 2 &&
+                             !std::exchange(is_renewed_, true);
+      return may_renew ? ask(0, true, limits::kLockAnswerMargin) : Step(held());
+    }
+    // The place may have been removed with an earlier request that the client gave up (seed 13536).
+    if (now.mono < next_ && !may_take() && has_place()) return pause();
+    return ask(0, true, until_ - now.mono + limits::kLockAnswerMargin);
+  }
+
+  bool may_take() const { return node_.gateway.store().leases().may_take(lock_, token_); }
+  bool has_place() const {
+    return node_.gateway.store().get(kLockNamespace, place_key(lock_, token_)).has_value();
+  }
+
+  // Removes the client's place in the queue. If the lease was created for the request, ends the lease, which
+  // also releases the lock.
+  WriteOp clean_up() const {
+    if (has_new_lease_) return LeaseOp{EndLeaseOp{lease_}};
+    // The client may have repeated its request at another node, and hold the lock by now.
+    return LeaseOp{ReleaseLockOp{lock_, token_, lease_, true}};
+  }
+
+  Problem held() const {
+    const std::string place =
+        has_new_lease_
+            ? "; to keep your place in the queue, create a lease and ask with it"
+            : "; ask again within " + std::to_string(limits::kLockPlaceMs / 1000) + " s to keep your place";
+    return Problem::conflict("lock_held", "another client holds the lock" + place).with_retry();
+  }
+
+  const Services& node_;
+  const std::string lock_;
+  const Caller caller_;
+  const LeaseId lease_;
+  const bool has_new_lease_;
+  FencingToken token_;       // its place in the queue
+  const Instant until_;      // how long it waits
+  Instant next_;             // when to ask again, so that it keeps its place
+  bool is_renewed_ = false;  // for the answer that it waited in vain
+};
+
+struct WantedLock {
+  std::optional<std::string> lease;
+  int64_t ttl_ms = 0;
+  int64_t wait_seconds = 0;
+};
+const Object kLockWish{
+    "",
+    {{"lease", optional(kText),
+      "The id of an existing lease. Give either this or ttl_seconds, which creates a lease."},
+     {"ttl_seconds", optional(integer(1, limits::kKeyTtlSecondsMax))},
+     {"wait_seconds", optional(integer(0, kWaitSecondsMax, 0)),
+      "How long to wait while another client holds it."}}};
+
+// The name of the lock in the path, which the caller wants to acquire or release.
+std::optional<std::string> lock_of(const Gateway& gateway, const Call& call, Problem& problem) {
+  std::string lock = call.request.segments[3] + "/" + call.request.segments[4];
+  return check_lock(gateway, *call.caller, Action::kWrite, lock, problem) ? std::optional(std::move(lock))
+                                                                          : std::nullopt;
+}
+
+Step acquire_lock(Services& node, Call& call, Now now) {
+  Problem problem;
+  std::optional<std::string> lock = lock_of(node.gateway, call, problem);
+  if (!lock) return problem;
+  const std::variant<WantedLock, Problem> body = read_body<WantedLock>(
+      call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, WantedLock& wanted) {
+        wanted.lease = in.optional_string("lease", {.bytes_max = limits::kAccountIdBytesMax});
+        const std::optional<int64_t> ttl = in.optional_int("ttl_seconds", 1, limits::kKeyTtlSecondsMax);
+        wanted.ttl_ms = ttl.value_or(0) * 1000;
+        wanted.wait_seconds = in.optional_int("wait_seconds", 0, kWaitSecondsMax).value_or(0);
+        if (in.has("lease") == in.has("ttl_seconds"))
+          in.error("lease", "give the id of a lease, or ttl_seconds for a new one");
+      });
+  if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
+  const auto& wanted = std::get<WantedLock>(body);
+  const std::optional<LeaseId> lease =
+      wanted.lease ? read_lease(*wanted.lease, problem) : new_lease(node.crypto);
+  if (!lease) return problem;
+  const auto request =
+      std::make_shared<LockRequest>(node, std::move(*lock), *call.caller, *lease, !wanted.lease,
+                                    now.mono + std::chrono::seconds(wanted.wait_seconds));
+  return request->ask(wanted.ttl_ms, wanted.wait_seconds > 0, std::nullopt);
+}
+
+struct LockToRelease {
+  std::optional<std::string> lease;
+  std::optional<int64_t> token;
+};
+const Object kLockToRelease{"", {{"fencing_token", optional(integer(1))}, {"lease", optional(kText)}}};
+
+// The query has the fencing token, or the body is the response to the request that acquired the lock.
+std::variant<LockToRelease, Problem> read_release(const http::Request& request) {
+  LockToRelease wanted;
+  if (no_body(request)) {
+    std::variant<LockToRelease, Problem> body = read_body<LockToRelease>(
+        request, limits::kAccountBodyBytesMax, [](json::Fields& in, LockToRelease& release) {
+          release.token = in.optional_int("fencing_token", 1);
+          release.lease = in.optional_string("lease", {.bytes_max = limits::kAccountIdBytesMax});
+        });
+    if (std::holds_alternative<Problem>(body)) return body;
+    wanted = std::get<LockToRelease>(std::move(body));
+  }
+  if (const std::string* text = request.param("fencing_token")) {
+    const std::optional<uint64_t> token = http::parse_number(*text);
+    if (token && *token <= limits::kCounterMax) wanted.token = static_cast<int64_t>(*token);
+  }
+  if (!wanted.token || *wanted.token == 0)
+    return Problem::bad_request("bad_parameter", "fencing_token is the number that came with the lock");
+  return wanted;
+}
+
+Step release_lock(Services& node, Call& call, Now) {
+  Problem problem;
+  std::optional<std::string> lock = lock_of(node.gateway, call, problem);
+  if (!lock) return problem;
+  const std::variant<LockToRelease, Problem> body = read_release(call.request);
+  if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
+  const auto& wanted = std::get<LockToRelease>(body);
+  const std::optional<LeaseId> lease = wanted.lease ? read_lease(*wanted.lease, problem) : LeaseId{};
+  if (!lease) return problem;
+  const FencingToken token{static_cast<uint64_t>(*wanted.token)};
+  return write_for(call, LeaseOp{ReleaseLockOp{std::move(*lock), token, *lease}},
+                   [](const WriteResult& result, Now) -> Step {
+                     if (result.outcome == Outcome::kOk) return no_content();
+                     if (result.outcome != Outcome::kLockLost) return lease_problem(result);
+                     return Problem::not_found("lock_not_held",
+                                               "the lock is not held with this fencing_token");
+                   });
+}
+
+const Object kListedLock{"",
+                         {{"name", kText},
+                          {"fencing_token", or_null(kInteger), "null: the next holder has not taken it yet."},
+                          {"waiting", kInteger, "How many clients wait for it."}}};
+const Object kLocks{"", {{"items", list_of(kListedLock)}, {"cursor", or_null(kText)}}};
+
+Step list_locks(Services& node, Call& call, Now) {
+  const std::string& ns = call.request.segments[3];
+  if (const std::optional<std::string> fault = namespace_fault(ns))
+    return Problem::invalid("invalid_namespace", *fault);
+  Problem problem;
+  const std::optional<PageWanted> page = page_wanted(call.request, problem);
+  if (!page) return problem;
+  const std::optional<std::string> after = json::base64url_decode(page->after);
+  if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
+  const std::vector<LockView> locks = node.gateway.store().leases().locks(ns, *after, page->limit + 1);
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().begin_array("items");
+  for (size_t i = 0; i < std::min(page->limit, locks.size()); ++i) {
+    out.begin_object().field("name", locks[i].name).key("fencing_token");
+    if (locks[i].token) {
+      out.value(locks[i].token.value);
+    } else {
+      out.null();
+    }
+    out.field("waiting", locks[i].waiting).end();
+  }
+  const bool more = locks.size() > page->limit;
+  json::text_or_null(out.end(), "cursor",
+                     more ? json::base64url_encode(locks[page->limit - 1].name) : std::string());
+  out.finish();
+  return json_response(200, std::move(text));
+}
+
+const Operation kLockOperations[] = {
+    {.path = "/api/v1/locks/{namespace}",
+     .id = "listLocks",
+     .summary = "Locks that are held or waited for",
+     .need = Need::kViewer,
+     .freshness = Freshness::kCaughtUp,
+     .query = {kLimit, kCursor},
+     .results = {{200, "A page.", object(kLocks)}},
+     .errors = {422},
+     .handler = list_locks},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/locks/{namespace}/{name}",
+     .id = "acquireLock",
+     .summary = "Acquires a lock",
+     .description =
+         "Clients get the lock in the order in which they asked. It is released when its lease ends. A "
+         "client that repeats the request with its lease within 5 seconds keeps its place in the queue.",
+     .need = Need::kOperator,
+     .writes = true,
+     .query = {kRedirect},
+     .body = {object(kLockWish)},
+     .results = {{200, "The client holds the lock.", object(kHeldLock)}},
+     .errors = {404, 409},
+     .handler = acquire_lock},
+    {.method = http::Method::kDelete,
+     .path = "/api/v1/locks/{namespace}/{name}",
+     .id = "releaseLock",
+     .summary = "Releases a lock",
+     .description =
+         "Instead of the parameter, the body may be the response to the request that acquired the lock.",
+     .need = Need::kOperator,
+     .writes = true,
+     .query = {kRedirect, kFencingToken},
+     .headers = {kIdempotencyKey},
+     .body = {.schema = object(kLockToRelease), .is_optional = true},
+     .results = {{204, "Released."}},
+     .errors = {404, 409},
+     .handler = release_lock},
+};
+
+}  // namespace
+
+std::span<const Operation> lock_operations() { return kLockOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,139 @@
+#include "io/services/keys/namespace_survey.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <set>
+#include <string_view>
+
+#include "core/base/limits.h"
+#include "core/base/number_text.h"
+#include "core/base/protocol.h"
+#include "core/state/accounts/api_token.h"
+#include "io/contract/findings/quotas.h"
+#include "io/contract/limits.h"
+
+namespace patronus::api {
+namespace {
+
+// Where Redis clients without databases of their own keep their keys.
+constexpr std::string_view kOfRedisClients = "redis";
+
+NamespaceFigures figures_of_namespace(const StateView& store, const std::string& name) {
+  const NamespaceSettings& settings = store.registry().settings(name);
+  const Space& space = store.kv().space(name);
+  return {.name = name,
+          .keys = space.count(),
+          .bytes = space.used_bytes(),
+          .quota_bytes = store.registry().quota_of(settings),
+          .history_bytes = store.change_log().bytes(name),
+          .evicts = settings.eviction != Eviction::kNone,
+          .evicted = store.kv().evicted(name)};
+}
+
+bool has_readers_below_admin(const StateView& store) {
+  const auto reads_by_role = [](UserRole role) {
+    return role == UserRole::kViewer || role == UserRole::kOperator;
+  };
+  for (const auto& [id, token] : store.registry().tokens()) {
+    if (reads_by_role(token.role) && !token.is_limited() && !has_expired(token, store.base().stamp))
+      return true;
+  }
+  const Accounts& accounts = store.accounts();
+  store.meter().add(accounts.user_count() * limits::kLookedKeyWork);
+  return std::ranges::any_of(accounts.users_after("", accounts.user_count()),
+                             [&](const User* user) { return reads_by_role(user->role) && !user->disabled; });
+}
+
+}  // namespace
+
+std::vector<NamespaceFigures> measured_namespaces(const StateView& store) {
+  const auto& configured = store.registry().configured();
+  std::vector<const Keys::Spaces::value_type*> others;
+  size_t looked = 0;
+  for (const auto& one : store.kv().spaces()) {
+    if (++looked > limits::kNamespacesSurveyed) break;
+    if (!is_system_namespace(one.first) && one.second.count() > 0 && !configured.contains(one.first))
+      others.push_back(&one);
+  }
+  store.meter().add((looked + configured.size()) * limits::kRedisFindWork);
+  const auto end =
+      others.begin() + static_cast<ptrdiff_t>(std::min(others.size(), limits::kMeasuredNamespaces));
+  // Equal sizes go by name, so that scrapes agree.
+  std::partial_sort(others.begin(), end, others.end(), [](const auto* a, const auto* b) {
+    const size_t first = a->second.used_bytes();
+    const size_t second = b->second.used_bytes();
+    return first != second ? first > second : a->first < b->first;
+  });
+  std::vector<NamespaceFigures> all;
+  for (const auto& [name, settings] : configured) all.push_back(figures_of_namespace(store, name));
+  for (auto at = others.begin(); at != end; ++at) all.push_back(figures_of_namespace(store, (*at)->first));
+  return all;
+}
+
+std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store) {
+  std::vector<NamespaceFigures> found;
+  store.meter().add(store.registry().configured().size() * limits::kLookedKeyWork);
+  for (const auto& [name, settings] : store.registry().configured()) {
+    if (found.size() == limits::kNamespacesInStatusMax) break;
+    if (settings.quota_bytes && settings.eviction == Eviction::kNone &&
+        findings::is_quota_near(store.kv().space(name).used_bytes(), *settings.quota_bytes))
+      found.push_back(figures_of_namespace(store, name));
+  }
+  return found;
+}
+
+std::vector<std::string> exposed_namespaces(const StateView& store) {
+  // Before that version, no command helps.
+  if (store.version() < protocol::kNamespaces) return {};
+  std::set<std::string> found;
+  const auto look_at = [&](std::string name) {
+    store.meter().add(limits::kLookedKeyWork);
+    const bool is_exposed = store.kv().count(name) > 0 && !store.registry().settings(name).is_private;
+    if (is_exposed && found.size() < limits::kNamespacesInStatusMax) found.insert(std::move(name));
+  };
+  const auto look_at_databases = [&](std::string_view first) {
+    for (int64_t number = 0; number < limits::kRedisDatabases; ++number)
+      look_at(redis_database(first, number));
+  };
+  look_at(std::string(kSharedEtcdNamespace));
+  look_at_databases(kOfRedisClients);
+  for (const auto& [id, token] : store.registry().tokens()) {
+    if (!token.redis_namespace.empty()) look_at_databases(token.redis_namespace);
+    if (!token.etcd_namespace.empty()) look_at(token.etcd_namespace);
+  }
+  if (found.empty() || !has_readers_below_admin(store)) return {};
+  return {found.begin(), found.end()};
+}
+
+std::set<std::string> overlapping_names(const StateView& store, const ApiToken& more) {
+  std::set<std::string_view> of_redis{kOfRedisClients, more.redis_namespace};
+  std::set<std::string_view> all{more.redis_namespace, more.etcd_namespace};
+  for (const auto& [id, token] : store.registry().tokens()) {
+    store.meter().add(limits::kRedisFindWork);
+    of_redis.insert(token.redis_namespace);
+    all.insert({token.redis_namespace, token.etcd_namespace});
+  }
+  std::set<std::string> found;
+  for (const std::string_view name : all) {
+    const size_t dash = name.rfind('-');
+    if (dash == std::string_view::npos || dash == 0 || !of_redis.contains(name.substr(0, dash))) continue;
+    const int64_t database = exact_number(name.substr(dash + 1)).value_or(0);
+    if (database > 0 && database < limits::kRedisDatabases)
+      found.insert(std::string(name) + " is also the Redis database " + std::to_string(database) + " of " +
+                   std::string(name.substr(0, dash)));
+  }
+  return found;
+}
+
+std::vector<std::string> tokens_without_hosts(const StateView& store) {
+  std::vector<std::string> names;
+  if (store.version() < protocol::kTokenHosts) return names;
+  for (const auto& [id, token] : store.registry().tokens()) {
+    if (token.role == UserRole::kMember && !token.hosts && !token.is_limited() &&
+        !has_expired(token, store.base().stamp))
+      names.push_back(token.name);
+  }
+  return names;
+}
+
+}  // namespace patronus::api

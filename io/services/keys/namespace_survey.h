@@ -1,0 +1,31 @@
+// What metrics and findings say about namespaces. Clients can create any number of namespaces, so each list
+// here is limited, and so is the work for it.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/state/state_view.h"
+#include "io/node/metrics/metrics.h"
+
+namespace patronus::api {
+
+// All namespaces that have settings, and the limits::kMeasuredNamespaces largest others.
+[[nodiscard]] std::vector<NamespaceFigures> measured_namespaces(const StateView& store);
+
+// The namespaces that don't evict and have nearly used up their quota.
+[[nodiscard]] std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store);
+
+// The namespaces of Redis and etcd clients that have keys and aren't private, if some user or unlimited token
+// below administrator can read them.
+[[nodiscard]] std::vector<std::string> exposed_namespaces(const StateView& store);
+
+// A sentence for each application whose name is that of another one's Redis database, if the token `more`
+// existed too.
+[[nodiscard]] std::set<std::string> overlapping_names(const StateView& store, const ApiToken& more = {});
+
+// The names of tokens with the role member that pass the login of every application.
+[[nodiscard]] std::vector<std::string> tokens_without_hosts(const StateView& store);
+
+}  // namespace patronus::api

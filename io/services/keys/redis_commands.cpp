@@ -1,0 +1,211 @@
+// Redis commands over HTTP, so that `patronusctl redis` needs neither the Redis port nor a token for it.
+// Segment 3 of a path is the namespace. Bodies are in version 2 of the Redis protocol.
+#include <charconv>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/node/requests/charge.h"
+#include "core/state/redis/commands.h"
+#include "core/state/redis/run.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/access.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/services/keys/key_json.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr std::string_view kRespType = "application/x-resp";
+constexpr std::string_view kRespLineEnd = "\r\n";
+
+// Removes a line such as *3 or $12.
+std::optional<size_t> take_resp_size(std::string_view& text, char mark) {
+  if (!text.starts_with(mark)) return std::nullopt;
+  size_t size = 0;
+  const auto [end, fault] = std::from_chars(text.data() + 1, text.data() + text.size(), size);
+  text.remove_prefix(static_cast<size_t>(end - text.data()));
+  if (fault != std::errc() || !text.starts_with(kRespLineEnd)) return std::nullopt;
+  text.remove_prefix(kRespLineEnd.size());
+  return size;
+}
+
+// Removes an array of strings. Empty if it is malformed.
+std::vector<std::string_view> take_resp_words(std::string_view& text) {
+  std::vector<std::string_view> words;
+  for (size_t left = take_resp_size(text, '*').value_or(0); left > 0; --left) {
+    const std::optional<size_t> size = take_resp_size(text, '$');
+    if (!size || *size > text.size() || !text.substr(*size).starts_with(kRespLineEnd)) return {};
+    words.push_back(text.substr(0, *size));
+    text.remove_prefix(*size + kRespLineEnd.size());
+  }
+  return words;
+}
+
+// Not those that need a connection, or that can reach another database.
+bool is_served_over_http(const redis::CommandInfo& command, bool writes) {
+  if (command.is_internal() || (command.flags & (redis::kBlocks | redis::kShared | redis::kRunsScripts)) != 0)
+    return false;
+  if (command.name == "move" || command.name == "copy" || command.name == "flushall") return false;
+  return writes ? command.has(redis::kWrites) : command.has(redis::kReads) && !command.has(redis::kWrites);
+}
+
+std::variant<std::vector<redis::Unit>, Problem> units_in(const http::Request& request, bool writes) {
+  if (std::optional<Problem> fault = refuse_namespace(request)) return std::move(*fault);
+  const std::string* type = request.header("content-type");
+  if (type == nullptr || *type != kRespType) {
+    return Problem::unsupported_media_type("unsupported_media_type",
+                                           "the body must be sent as " + std::string(kRespType));
+  }
+  std::vector<redis::Unit> units;
+  size_t bytes = 0;
+  std::string_view rest = request.body;
+  do {
+    const std::string which = "command " + std::to_string(units.size() + 1);
+    std::vector<std::string_view> words = take_resp_words(rest);
+    if (words.empty())
+      return Problem::bad_request("malformed_commands",
+                                  which + " is no array of strings in the Redis protocol");
+    const redis::CommandInfo* command = redis::find_command(words);
+    if (command == nullptr || !is_served_over_http(*command, writes)) {
+      return Problem::invalid("invalid_command", which + " is none that only " +
+                                                     (writes ? "writes" : "reads") +
+                                                     " keys of this namespace without waiting");
+    }
+    // SCAN takes a place instead of a cursor (core/state/redis/scans.h).
+    if (command->name == "scan" && words.size() > 1 && words[1] == "0") words[1] = ">";
+    std::string packed;
+    redis::pack(packed, words);
+    bytes += packed.size();
+    if (units.size() == limits::kRedisUnitsMax || bytes > limits::kRedisCommandBytesMax) {
+      return Problem::too_large("commands_too_large",
+                                "a request has at most " + std::to_string(limits::kRedisUnitsMax) +
+                                    " commands, with " + std::to_string(limits::kRedisCommandBytesMax) +
+                                    " bytes together");
+    }
+    units.push_back({.commands = Blob(std::move(packed))});
+  } while (!rest.empty());
+  return units;
+}
+
+http::Response resp_response(std::string replies) {
+  http::Response response;
+  response.headers.push_back({"Content-Type", std::string(kRespType)});
+  response.body = std::move(replies);
+  return response;
+}
+
+// The client gets the place as its cursor, so it can continue on any node.
+void append_scan(std::string& replies, std::string_view reply, const redis::ScanPlace& place) {
+  (void)take_resp_size(reply, '*');
+  const size_t cursor_bytes = take_resp_size(reply, '$').value_or(0);
+  redis::ReplyWriter out(replies, 2);
+  out.array(2);
+  out.text(">" + place.after);
+  out.raw(reply.substr(cursor_bytes + kRespLineEnd.size()));
+}
+
+std::string read_units(const StateView& store, const redis::Context& context,
+                       const std::vector<redis::Unit>& units) {
+  redis::Overlay keys(&store.kv());
+  std::string replies;
+  uint64_t work = 0;
+  for (const redis::Unit& unit : units) {
+    if (work >= limits::kRedisEntryWork || replies.size() >= limits::kListBytesMax) break;
+    const redis::Ran ran = redis::run_unit(keys, context, unit);
+    work += ran.work;
+    if (ran.is_too_much || ran.result.reply.size() > limits::kHttpRedisReplyBytesMax) {
+      redis::ReplyWriter(replies, 2).error("TOOLARGE the reply is too large; ask for less at once");
+    } else if (ran.scanned) {
+      append_scan(replies, ran.result.reply, *ran.scanned);
+    } else {
+      replies += ran.result.reply;
+    }
+  }
+  return replies;
+}
+
+Step read_by_commands(Services& node, Call& call, Now) {
+  auto units = units_in(call.request, false);
+  if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
+  auto respond = [&gateway = node.gateway, ns = call.request.segments[3], caller = *call.caller,
+                  units = std::get<0>(std::move(units))](const ReadResult& read, Now now) -> Step {
+    const std::optional<Principal> who = gateway.store().principal(caller.user, caller.is_program());
+    if (!who) return unauthorized("the session or token has ended");
+    const Stamp stamp{read.lease_ms, gateway.cluster_stamp(now).wall_ms};
+    redis::Context context{ns, who, 2, stamp, read.revision.value + static_cast<uint64_t>(stamp.wall_ms)};
+    context.version = redis::version_of_reads(gateway.store().version());
+    return resp_response(read_units(gateway.store(), context, units));
+  };
+  return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, std::move(respond));
+}
+
+// The response has at least one reply, so an entry whose allowance didn't suffice for that is sent again.
+Step write_units(protocol::Version version, const Caller& caller, RedisOp op, int short_entries) {
+  size_t words = 0;
+  size_t bytes = 0;
+  for (const redis::Unit& unit : op.units) {
+    words += redis::Unpacker(unit.commands.view()).next().size();
+    bytes += unit.bytes();
+  }
+  op.allowance = allowance_for(words, bytes, short_entries, version);
+  ClientWrite write = write_by(caller, op);
+  auto go_on = [version, caller, short_entries, op = std::move(op)](const WriteResult& result,
+                                                                    Now) mutable -> Step {
+    if (result.outcome != Outcome::kOk) return write_problem(result);
+    if (result.units.empty() && op.allowance > 0)
+      return write_units(version, caller, std::move(op), short_entries + 1);
+    std::string replies;
+    for (const redis::UnitResult& unit : result.units) replies += unit.reply;
+    return resp_response(std::move(replies));
+  };
+  return Write{std::move(write), std::move(go_on)};
+}
+
+Step write_by_commands(Services& node, Call& call, Now) {
+  auto units = units_in(call.request, true);
+  if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
+  RedisOp op{.application = call.request.segments[3], .units = std::get<0>(std::move(units))};
+  return write_units(node.gateway.store().version(), *call.caller, std::move(op), 0);
+}
+
+constexpr std::string_view kRespDescription =
+    "The body has up to 1,024 commands in the Redis protocol, each an array of strings. They run in order, "
+    "each by itself. The response has the replies of the first ones, at least one; send the others again.";
+
+const Operation kRedisCommandOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/api/v1/redis/{namespace}/read",
+     .id = "readByRedisCommands",
+     .summary = "Runs Redis commands that read keys",
+     .description = kRespDescription,
+     .need = Need::kViewer,
+     .body = {.schema = kBytes, .media_type = kRespType, .is_large = true},
+     .results = {{200, "The replies.", kBytes, kRespType}},
+     .errors = {422},
+     .handler = read_by_commands},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/redis/{namespace}/write",
+     .id = "writeByRedisCommands",
+     .summary = "Runs Redis commands that change keys",
+     .description = kRespDescription,
+     .need = Need::kOperator,
+     .writes = true,
+     .body = {.schema = kBytes, .media_type = kRespType, .is_large = true},
+     .results = {{200, "The replies.", kBytes, kRespType}},
+     .errors = {409, 422},
+     .handler = write_by_commands},
+};
+
+}  // namespace
+
+std::span<const Operation> redis_command_operations() { return kRedisCommandOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,282 @@
+#include "io/services/keys/watch.h"
+
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "io/base/json/writer.h"
+#include "io/base/limits.h"
+#include "io/node/operations/access.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/services.h"
+#include "io/node/streams/watches.h"
+#include "io/services/keys/key_json.h"
+
+namespace patronus::api {
+namespace {
+
+std::optional<Index> revision_in(std::string_view text) {
+  uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  const bool is_whole = error == std::errc() && end == text.data() + text.size() && !text.empty();
+  return is_whole && value <= limits::kCounterMax ? std::optional(Index{value}) : std::nullopt;
+}
+
+Problem bad_watch(std::string detail) { return Problem::bad_request("bad_parameter", std::move(detail)); }
+
+// `watches`: the positions of those that the change belongs to; empty if the client has only one.
+std::string event_of(std::string_view ns, const KeyChange& change, const std::vector<size_t>& watches) {
+  std::string event = change.after ? "event: put\ndata: " : "event: delete\ndata: ";
+  std::string body;
+  json::Writer out(body);
+  out.begin_object();
+  if (!watches.empty()) {
+    out.begin_array("watches");
+    for (const size_t watch : watches) out.value(watch);
+    out.end().field("namespace", ns);
+  }
+  put_name(out, change.key());
+  if (change.after) {
+    put_content(out, change.after.view(), true);
+  } else {
+    out.field("mod_revision", change.revision.value);
+  }
+  out.finish();
+  return event + body + "\n";
+}
+
+std::string id_of(Index revision) { return "id: " + std::to_string(revision.value) + "\n"; }
+
+// `applied` has everything that was committed before the request. So if the client has seen more, then in a
+// state that was lost since, and it may also have missed changes.
+std::optional<Problem> compacted_problem(const WatchList& watched, const ChangeLog& log, Index applied) {
+  if (watched.seen > applied)
+    return Problem::gone("compacted",
+                         "the cluster is at revision " + std::to_string(applied.value) +
+                             ", since an older state was restored; list the namespace and watch from "
+                             "the revision of that list");
+  const std::optional<Index> compacted = compacted_for(watched, log);
+  if (!compacted || MUTANT(kIgnoreCompaction)) return std::nullopt;
+  return Problem::gone(
+      "compacted", "changes up to revision " + std::to_string(compacted->value) +
+                       " are no longer known; list the namespace and watch from the revision of that list");
+}
+
+// The last id that the client has seen; nullopt if it doesn't resume.
+std::variant<std::optional<Index>, Problem> last_event_id(const http::Request& request) {
+  const std::string* last = request.header("last-event-id");
+  if (last == nullptr || last->empty()) return std::nullopt;
+  const std::optional<Index> seen = revision_in(*last);
+  if (!seen) return bad_watch("Last-Event-ID is not the id of an event");
+  return seen;
+}
+
+std::vector<size_t> watches_of(const WatchList& watched, std::string_view ns, const KeyChange& change) {
+  std::vector<size_t> found;
+  for (size_t i = 0; i < watched.all.size(); ++i) {
+    const Watch& watch = watched.all[i];
+    if (change.revision >= watch.from && ns == watch.ns && change.key().starts_with(watch.prefix))
+      found.push_back(i);
+  }
+  return found;
+}
+
+}  // namespace
+
+std::variant<WatchList, Problem> understand_watch(const http::Request& request, const ChangeLog& log,
+                                                  Index applied) {
+  WatchList watched{{{request.segments[3], "", {}}}, applied};
+  Watch& watch = watched.all.front();
+  if (const auto fault = namespace_fault(watch.ns)) return bad_watch(*fault);
+  if (const std::string* prefix = request.param("prefix")) watch.prefix = *prefix;
+  const auto last = last_event_id(request);
+  if (const auto* wrong = std::get_if<Problem>(&last)) return *wrong;
+  if (const auto& seen = std::get<std::optional<Index>>(last)) {
+    watched.seen = *seen;
+  } else if (const std::string* from = request.param("from_revision")) {
+    const std::optional<Index> first = revision_in(*from);
+    if (!first || !*first)
+      return bad_watch("from_revision is a revision, at least 1: the first that is sent");
+    watched.seen = first->prev();
+  }
+  if (const auto compacted = compacted_problem(watched, log, applied)) return *compacted;
+  return watched;
+}
+
+std::variant<WatchList, Problem> understand_watches(const http::Request& request, const NamespaceCheck& check,
+                                                    const ChangeLog& log, Index applied) {
+  const auto last = last_event_id(request);
+  if (const auto* wrong = std::get_if<Problem>(&last)) return *wrong;
+  const std::optional<Index> seen = std::get<std::optional<Index>>(last);
+  const auto read_watch = [&](json::Fields& in) {
+    Watch watch;
+    watch.ns = in.required_string("namespace", {.bytes_max = limits::kNamespaceBytesMax});
+    if (const auto fault = namespace_fault(watch.ns); fault && in.has("namespace"))
+      in.error("namespace", *fault);
+    watch.prefix = in.optional_string("prefix", {.bytes_max = limits::kWideKeyBytesMax}).value_or("");
+    const auto from = in.optional_int("from_revision", 1, static_cast<int64_t>(limits::kCounterMax));
+    watch.from = from ? Index{static_cast<uint64_t>(*from)} : applied.next();
+    // One watch may have begun later than another.
+    if (seen) watch.from = from ? std::max(watch.from, seen->next()) : seen->next();
+    return watch;
+  };
+  std::variant<WatchList, Problem> read = read_body<WatchList>(
+      request, limits::kWatchListBytesMax,
+      [&](json::Fields& in, WatchList& watched) {
+        in.required_objects("watches", limits::kWatchesPerStream,
+                            [&](json::Fields& one) { watched.all.push_back(read_watch(one)); });
+        if (in.has("watches") && watched.all.empty()) in.error("watches", "needs at least one watch");
+      },
+      4 * limits::kWatchesPerStream + 1);
+  if (std::holds_alternative<Problem>(read)) return read;
+  auto& watched = std::get<WatchList>(read);
+  watched.is_named = true;
+  watched.seen = watched.all.front().from.prev();
+  for (const Watch& watch : watched.all) {
+    watched.seen = std::min(watched.seen, watch.from.prev());
+    if (const auto forbidden = check(watch.ns)) return *forbidden;
+  }
+  if (const auto compacted = compacted_problem(watched, log, applied)) return *compacted;
+  return read;
+}
+
+std::string next_events(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) {
+  std::string events;
+  size_t compared = 0;
+  UnseenChanges unseen(watched, log);
+  std::vector<UnseenChanges::Change> changes;
+  while (const std::optional<Index> revision = unseen.next(changes)) {
+    std::string of_revision;  // without the empty line that ends the last event
+    for (const auto& [ns, change] : changes) {
+      const std::vector<size_t> found = watches_of(watched, ns, *change);
+      compared += watched.all.size();
+      if (found.empty()) continue;
+      if (!of_revision.empty()) of_revision += "\n";
+      of_revision += event_of(ns, *change, watched.is_named ? found : std::vector<size_t>());
+    }
+    watched.seen = *revision;
+    if (!of_revision.empty()) events += of_revision + id_of(*revision) + "\n";
+    if (events.size() >= bytes_max || compared >= limits::kWatchComparesPerTurn) return events;
+  }
+  watched.seen = std::max(watched.seen, applied);
+  return events;
+}
+
+Problem too_many_watches() {
+  return Problem::too_many_requests("too_many_watches",
+                                    "you have too many watches through this node; end some of them", 1);
+}
+
+std::string progress_event(const WatchList& watched) {
+  const std::string revision = std::to_string(watched.seen.value);
+  return "event: progress\ndata: {\"revision\":" + revision + "}\nid: " + revision + "\n\n";
+}
+
+std::string compacted_event(Index revision) {
+  return "event: compacted\ndata: {\"revision\":" + std::to_string(revision.value) + "}\n\n";
+}
+
+namespace {
+
+class EventFormat final : public WatchFormat {
+ public:
+  std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override {
+    return next_events(watched, log, applied, bytes_max);
+  }
+  std::string progress(const WatchList& watched, bool) override { return progress_event(watched); }
+  std::string compacted(Index revision) const override { return compacted_event(revision); }
+};
+
+Step begin_watch(Services& node, const Call& call, std::variant<WatchList, Problem>&& read, Now now) {
+  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
+  auto& watched = std::get<WatchList>(read);
+  if (!node.gateway.watches().has_room(call.caller->user, watched.all.size())) return too_many_watches();
+  http::Response response;
+  response.headers.push_back({"Content-Type", "text/event-stream"});
+  // The first event tells the client from which revision it may resume, even if nothing has changed yet.
+  response.body = "retry: " + std::to_string(in_ms(limits::kWatchRetry)) + "\n\n" + progress_event(watched);
+  return BeginStream{std::move(response),
+                     std::make_unique<WatchStream>(call.conn, std::move(watched), *call.caller, node.gateway,
+                                                   now, std::make_unique<EventFormat>())};
+}
+
+Step watch_keys(Services& node, Call& call, Now now) {
+  const StateView& store = node.gateway.store();
+  return begin_watch(node, call, understand_watch(call.request, store.change_log(), store.applied()), now);
+}
+
+Step watch_lists(Services& node, Call& call, Now now) {
+  const StateView& store = node.gateway.store();
+  const auto check = [&](std::string_view ns) {
+    return namespace_problem(node.gateway, *call.caller, Action::kRead, ns);
+  };
+  return begin_watch(node, call, understand_watches(call.request, check, store.change_log(), store.applied()),
+                     now);
+}
+
+constexpr Parameter kLastEventId{
+    "Last-Event-ID", kInteger,
+    "The last revision that the client has seen. It counts instead of from_revision."};
+constexpr std::string_view kFromRevision =
+    "The first revision to send. Without it the watch begins with the next change.";
+
+const Object kWatch{"",
+                    {{"namespace", text(limits::kNamespaceBytesMax)},
+                     {"prefix", optional(text(limits::kWideKeyBytesMax)), "Only keys that begin with this."},
+                     {"from_revision", optional(integer(1)), kFromRevision}}};
+const Object kWatches{"", {{"watches", list_of(kWatch, limits::kWatchesPerStream), "At least one."}}};
+
+const Operation kWatchOperations[] = {
+    // Keys may be called "watch" too, so only a GET leads here. To read that key, clients escape a letter:
+    // /%77atch.
+    {.path = "/api/v1/state/{namespace}/watch",
+     .id = "watchKeys",
+     .summary = "Changes of keys as Server-Sent Events",
+     .description =
+         "A stream of events. `put` has the key as it is then, `delete` its name, and `progress` says that "
+         "everything up to its revision was sent. The id of an event is its revision: send it as "
+         "Last-Event-ID, to any node, to resume after it. Events of one revision belong together; only "
+         "the last has an id. A node that drains, or that can't check the session any more, ends the "
+         "stream. To read a key named watch, write /%77atch.",
+     .need = Need::kViewer,
+     .freshness = Freshness::kCaughtUp,
+     .is_exact = true,
+     .query = {{"prefix", kText, "Only keys that begin with this."},
+               {"from_revision", integer(1), kFromRevision}},
+     .headers = {kLastEventId},
+     .results = {{200, "The stream.", kText, "text/event-stream"}},
+     .errors = {410},
+     .handler = watch_keys},
+    // A namespace may be called "watch", so only a POST leads here.
+    {.method = http::Method::kPost,
+     .path = "/api/v1/state/watch",
+     .id = "watchLists",
+     .summary = "Several watches over one connection",
+     .description =
+         "A stream like that of one watch. The data of a `put` or `delete` also has `namespace` and "
+         "`watches`: the positions in the request's list, from 0, of the watches that the change belongs "
+         "to. To resume, send the same list with the last event's id as Last-Event-ID. `compacted` ends "
+         "the stream of a client that has read too slowly: it must list its keys again.",
+     .need = Need::kMember,
+     .programs = Programs::kAll,  // the handler checks the namespaces in the body
+     .freshness = Freshness::kCaughtUp,
+     .is_exact = true,
+     .headers = {kLastEventId},
+     .body = {.schema = object(kWatches), .is_large = true},
+     .results = {{200, "The stream.", kText, "text/event-stream"}},
+     .errors = {410},
+     .handler = watch_lists},
+};
+
+}  // namespace
+
+std::span<const Operation> watch_operations() { return kWatchOperations; }
+
+}  // namespace patronus::api

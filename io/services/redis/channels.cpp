@@ -1,0 +1,312 @@
+// Subscribers. Messages are entries of the log, so every node has all of them in the same order, and passes
+// them to its own clients. A client is told of a subscription once the cluster counts it.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/number_text.h"
+#include "io/services/redis/sentinel.h"
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+ChannelKind channel_kind_of(std::string_view command) {
+  if (command.starts_with('p')) return ChannelKind::kPattern;
+  return command == "ssubscribe" || command == "sunsubscribe" ? ChannelKind::kShard : ChannelKind::kChannel;
+}
+
+// Shard channels count apart from the others.
+size_t subscriptions_like(const Connection& one, ChannelKind kind) {
+  return kind == ChannelKind::kShard ? one.shard_channels : one.subscriptions.size() - one.shard_channels;
+}
+
+size_t subscription_bytes(std::string_view name) {
+  return 2 * name.size() + limits::kRedisSubscriptionOverheadBytes;
+}
+
+}  // namespace
+
+uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now) {
+  const auto [at, is_new] = channels_.try_emplace(channel);
+  std::map<ConnId, uint64_t>& clients = at->second;
+  gateway_.meter().add(limits::kChangedKeyWork);
+  const bool changes = is_subscribed ? clients.emplace(conn, last_message_).second : clients.erase(conn) > 0;
+  const auto count = static_cast<uint32_t>(clients.size());
+  const auto& [application, kind, name] = channel;
+  Listening& all = listening_[application];
+  const size_t more =
+      (is_new ? subscription_bytes(name) : 0) - (clients.empty() ? subscription_bytes(name) : 0);
+  all.bytes += more;
+  all.pattern_bytes += kind == ChannelKind::kPattern ? more : 0;
+  if (all.bytes == 0) listening_.erase(application);
+  if (clients.empty()) channels_.erase(at);
+  return changes ? holder_.note({application, kind, name, count}, now) : 0;
+}
+
+std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
+                                          const std::vector<std::string>& names) const {
+  const Session& session = one.session;
+  const size_t count_max =
+      session.is_known() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
+  if (one.subscriptions.size() + names.size() > count_max)
+    return "ERR a connection has at most " + std::to_string(count_max) + " subscriptions";
+  size_t more = 0;
+  for (const std::string& name : names) {
+    if (name.size() > limits::kRedisChannelBytesMax)
+      return "ERR a channel has at most " + std::to_string(limits::kRedisChannelBytesMax) + " bytes";
+    if (!channels_.contains({session.first_namespace, kind, name})) more += subscription_bytes(name);
+  }
+  if (!session.is_known()) return {};
+  if (gateway_.store().version() < protocol::kCollections) return std::string(kNeedsUpgrade);
+  const auto found = listening_.find(session.first_namespace);
+  const Listening all = found == listening_.end() ? Listening{} : found->second;
+  if (all.bytes + more > limits::kRedisSubscriptionBytesMax)
+    return "ERR the application has too many different channels at this node";
+  if (kind == ChannelKind::kPattern && all.pattern_bytes + more > limits::kRedisPatternBytesMax)
+    return "ERR the application has too many different patterns at this node";
+  return {};
+}
+
+void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) {
+  const bool subscribes = task.is(Handling::kSubscribe);
+  const ChannelKind kind = channel_kind_of(task.info->name);
+  Subscribing change{task.info, {task.words.begin() + 1, task.words.end()}};
+  for (const auto& [own_kind, name] : one.subscriptions) {
+    if (task.words.size() > 1) break;
+    if (own_kind == kind) change.names.push_back(name);
+  }
+  const std::string error = subscribes ? subscription_obstacle(one, kind, change.names) : "";
+  if (!error.empty()) return run(conn, one, Task::failed(task.info, error), true, now);
+  for (const std::string& name : change.names) {
+    if (subscribes && !one.session.is_known()) break;
+    const uint64_t note = set_subscribed(conn, {one.session.first_namespace, kind, name}, subscribes, now);
+    if (change.first_note == 0) change.first_note = note;
+    change.last_note = std::max(change.last_note, note);
+  }
+  one.subscribing = std::move(change);
+  one.subscribing->last_note == 0 ? confirm_subscriptions(conn, one) : void(subscribing_.insert(conn));
+}
+
+void Server::confirm_subscriptions(ConnId conn, Conn& one) {
+  const Subscribing change = *std::exchange(one.subscribing, std::nullopt);
+  subscribing_.erase(conn);
+  const std::string_view command = change.info->name;
+  const ChannelKind kind = channel_kind_of(command);
+  const size_t reply_at = one.output.size();
+  ReplyWriter out = one.out();
+  const auto reply = [&](const std::string* name) {
+    out.push(3);
+    out.text(command);
+    name != nullptr ? out.text(*name) : out.null();
+    out.number(static_cast<int64_t>(subscriptions_like(one, kind)));
+  };
+  if (change.names.empty()) reply(nullptr);
+  for (const std::string& name : change.names) {
+    const size_t before = one.subscriptions.size();
+    if (command.ends_with("unsubscribe")) {
+      one.subscriptions.erase({kind, name});
+    } else {
+      one.subscriptions.emplace(kind, name);
+      if (is_sentinel_channel(name)) failovers_.listeners.insert(conn);
+    }
+    if (kind == ChannelKind::kShard) one.shard_channels += one.subscriptions.size() - before;
+    reply(&name);
+  }
+  count(one, change.info, reply_at);
+}
+
+void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {
+  const std::string& application = one.session.first_namespace;
+  for (const auto& [kind, name] : std::exchange(one.subscriptions, {}))
+    set_subscribed(conn, {application, kind, name}, false, now);
+  one.shard_channels = 0;
+  if (failovers_.listeners.erase(conn) > 0 && failovers_.listeners.empty()) failovers_ = {};
+  if (!one.subscribing) return;
+  for (const std::string& name : one.subscribing->names)
+    set_subscribed(conn, {application, channel_kind_of(one.subscribing->info->name), name}, false, now);
+  one.subscribing.reset();
+  subscribing_.erase(conn);
+}
+
+void Server::follow_holder(Now now) {
+  if (holder_.take_loss(now)) {
+    // They connect again, to a node that the cluster hears.
+    std::set<ConnId> lost = subscribing_;
+    for (const auto& [channel, clients] : std::exchange(channels_, {})) {
+      for (const auto& [conn, since] : clients) lost.insert(conn);
+    }
+    listening_.clear();
+    for (const auto& [until, conn] : blocked_) lost.insert(conn);
+    for (const ConnId conn : lost) {
+      ports_.close(conn);
+      ended(conn);
+    }
+  }
+  for (const ConnId conn : std::set(subscribing_)) {
+    Conn& one = *conns_.at(conn);
+    const Subscribing& change = *one.subscribing;
+    if (change.first_note <= holder_.refused() && !change.info->name.ends_with("unsubscribe")) {
+      one.out().error(kOutOfMemory);
+      one.closes = true;
+      end_subscriptions(conn, one, now);
+    } else if (change.last_note <= holder_.confirmed()) {
+      confirm_subscriptions(conn, one);
+    } else {
+      continue;
+    }
+    touch(conn, one);
+  }
+}
+
+void Server::pass_on(Message&& message, Now now) {
+  const std::string application = std::get<0>(message.channel);
+  if (!listening_.contains(application)) return;
+  message.number = ++last_message_;
+  const auto own = backlog_.find(application);
+  if (own == backlog_.end() && !for_messages_.is_spent()) return deliver(message, now);
+  // An application may have as much as is left for the others.
+  if (own == backlog_.end() || own->second + backlog_bytes_ <= table_.limits().redis.output_bytes)
+    return queue(std::move(message));
+  if (!std::exchange(announced_[application].has_dropped_all, true))
+    drop_subscribers(application, std::nullopt);
+}
+
+void Server::queue(Message&& message) {
+  auto& [application, bytes] = *backlog_.try_emplace(std::get<0>(message.channel)).first;
+  bytes += message.bytes();
+  backlog_bytes_ += message.bytes();
+  messages_.add(application, std::move(message));
+}
+
+void Server::serve_messages(Now now) {
+  for_messages_.renew();
+  while (!messages_.empty() && !for_messages_.is_spent()) {
+    const Message message = messages_.take();
+    const auto own = backlog_.find(std::get<0>(message.channel));
+    own->second -= message.bytes();
+    backlog_bytes_ -= message.bytes();
+    if (own->second == 0) backlog_.erase(own);
+    if (message.resumes == 0) {
+      deliver(message, now);
+    } else if (const auto at = conns_.find(message.resumes); at != conns_.end()) {
+      at->second->has_waited = true;
+      held_.add(at->second->place.application, at->first);
+    }
+  }
+}
+
+bool Server::is_behind_messages(const Conn& one) const {
+  const auto own = backlog_.find(one.session.first_namespace);
+  if (own == backlog_.end() || one.has_waited || !one.session.is_known()) return false;
+  if (!one.subscriptions.empty()) return one.has_commands() || is_draining_;
+  return one.has_published && one.has_commands() && own->second > limits::kRedisNewsEnough;
+}
+
+void Server::deliver(const Message& message, Now now) {
+  const TurnBudget::Piece piece(for_messages_);
+  gateway_.meter().add(limits::kRedisDeliveryWork);
+  const Channel& channel = message.channel;
+  const std::string& application = std::get<0>(channel);
+  const std::string& name = std::get<2>(channel);
+  Announced& announced = announced_[application];
+  const auto send = [&](const auto& subscribed) {
+    const auto& [own_application, own_kind, own_name] = subscribed.first;
+    const std::pair wanted(own_kind, own_name);
+    for (const auto& [conn, since] : subscribed.second) {
+      gateway_.meter().add(limits::kRedisVisitWork);
+      Conn& one = *conns_.at(conn);
+      if (message.number <= since || one.closes || one.is_overrun || !one.subscriptions.contains(wanted))
+        continue;
+      touch(conn, one);
+      const auto may_read = [&](std::string_view space) {
+        return gateway_.authorize(one.session.caller, Action::kRead, space) == Permission::kGiven;
+      };
+      // One that stayed without the right could get it back, and would not know what it has missed.
+      one.closes = !gateway_.confirm(one.session.caller, now) || !may_read(application);
+      if (one.closes || (message.ns != application && !may_read(message.ns))) continue;
+      one.is_overrun = one.output.size() + one.place.output > limits::kRedisSubscriberBytesMax ||
+                       announced.bytes > table_.limits().redis.output_bytes;
+      if (one.is_overrun) continue;
+      announced.bytes += message.text.size() + name.size();
+      gateway_.meter().add(limits::kRedisDeliveryWork + work_of_bytes(message.text.size() + name.size()));
+      ReplyWriter out = one.out();
+      out.push(own_kind == ChannelKind::kPattern ? 4 : 3);
+      out.text(own_kind == ChannelKind::kPattern ? "pmessage"
+               : own_kind == ChannelKind::kShard ? "smessage"
+                                                 : "message");
+      if (own_kind == ChannelKind::kPattern) out.text(own_name);
+      out.text(name);
+      out.text(message.text);
+    }
+  };
+  if (const auto direct = channels_.find(channel); direct != channels_.end()) send(*direct);
+  if (std::get<1>(channel) == ChannelKind::kShard) return;
+  const auto end = channels_.lower_bound({application, ChannelKind::kShard, ""});
+  for (auto at = channels_.lower_bound({application, ChannelKind::kPattern, ""});
+       at != end && announced.work <= limits::kRedisWorkMax; ++at) {
+    const Pattern pattern(std::get<2>(at->first));
+    const Work work = pattern.work_for(name);
+    announced.work += work;
+    gateway_.meter().add(work);
+    if (announced.work <= limits::kRedisWorkMax && pattern.matches(name)) send(*at);
+    if (announced.work > limits::kRedisWorkMax) drop_subscribers(application, ChannelKind::kPattern);
+  }
+}
+
+// They miss messages, and must learn of it.
+void Server::drop_subscribers(const std::string& application, std::optional<ChannelKind> kind) {
+  for (auto at = channels_.lower_bound({application, ChannelKind::kChannel, ""});
+       at != channels_.end() && std::get<0>(at->first) == application; ++at) {
+    if (kind && std::get<1>(at->first) != *kind) continue;
+    for (const auto& [conn, since] : at->second) {
+      conns_.at(conn)->is_overrun = true;
+      touch(conn, *conns_.at(conn));
+    }
+  }
+}
+
+// The namespace shop-1 is database 1 of shop, and database 0 of shop-1.
+void Server::announce_key_event(const News& news, Now now) {
+  const size_t dash = news.space.rfind('-');
+  const int64_t number =
+      dash == std::string::npos ? 0 : exact_number(news.space.substr(dash + 1)).value_or(0);
+  for (const int64_t database : std::set<int64_t>{0, number}) {
+    const std::string application = database == 0 ? news.space : news.space.substr(0, dash);
+    const std::optional<KeyView> wanted = gateway_.store().get(kKeyEventsNamespace, application);
+    const auto has = [&](char letter) { return wanted->value.find(letter) != std::string_view::npos; };
+    const bool is_wanted = wanted && (has(news.group) || (has('A') && news.group != 'n'));
+    if (!is_wanted || database >= limits::kRedisDatabases) continue;
+    const std::string suffix = '@' + std::to_string(database) + "__:";
+    if (has('K'))
+      pass_on(
+          {{application, ChannelKind::kChannel, "__keyspace" + suffix + news.name}, news.text, news.space},
+          now);
+    if (has('E'))
+      pass_on(
+          {{application, ChannelKind::kChannel, "__keyevent" + suffix + news.text}, news.name, news.space},
+          now);
+  }
+}
+
+void Server::announce(const std::vector<News>& all, Now now) {
+  if (channels_.empty()) return;
+  // Those whose subscription an earlier entry has counted get this message.
+  for (const ConnId conn : std::set(subscribing_)) {
+    Conn& one = *conns_.at(conn);
+    if (one.subscribing->first_note <= holder_.refused() || one.subscribing->last_note > holder_.confirmed())
+      continue;
+    confirm_subscriptions(conn, one);
+    touch(conn, one);
+  }
+  for (const News& news : all) {
+    if (news.kind == News::Kind::kKeyEvent) {
+      announce_key_event(news, now);
+    } else {
+      const ChannelKind kind =
+          news.kind == News::Kind::kShardMessage ? ChannelKind::kShard : ChannelKind::kChannel;
+      pass_on({{news.space, kind, news.name}, news.text, news.space}, now);
+    }
+  }
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,126 @@
+#include "io/services/redis/command_table.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/state/redis/text.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr CommandInfo about(std::string_view name, int words, std::string_view summary, uint8_t flags = 0) {
+  return {name, nullptr, words, flags, kNoKeys, summary};
+}
+
+constexpr uint8_t kListens = kReads | kShared;
+constexpr NodeCommand kNodeCommands[] = {
+    {about("auth", -2, "Authenticates with the name and secret of an API token"), Handling::kGreet},
+    {about("client", -2, "Reads and changes what is known of connections"), Handling::kAnswer, answer_client},
+    {about("command", -1, "Describes the commands"), Handling::kAnswer,
+     [](const Asked& asked) { answer_command(asked.words, asked.out); }},
+    {about("config", -2, "Returns settings, or turns notifications on"), Handling::kAnswer, answer_config},
+    {about("discard", 1, "Ends a transaction and does nothing"), Handling::kDiscard},
+    {about("exec", 1, "Does the commands of a transaction"), Handling::kExec},
+    {about("hello", -1, "Chooses the version of the protocol"), Handling::kGreet},
+    {about("info", -1, "Describes the node"), Handling::kAnswer, answer_info},
+    {about("multi", 1, "Begins a transaction"), Handling::kMulti},
+    {about("psubscribe", -2, "Listens to the channels that match patterns", kListens), Handling::kSubscribe},
+    {about("punsubscribe", -1, "Stops listening to patterns"), Handling::kUnsubscribe},
+    {about("quit", -1, "Closes the connection"), Handling::kQuit},
+    {about("reset", 1, "Makes the connection like a new one"), Handling::kReset},
+    {about("role", 1, "Says that this node takes writes"), Handling::kAnswer, answer_role},
+    {about("sentinel", -2, "Names this node to clients that look for a master"), Handling::kAnswerAll,
+     answer_sentinel},
+    {about("ssubscribe", -2, "Listens to shard channels", kListens), Handling::kSubscribe},
+    {about("subscribe", -2, "Listens to channels", kListens), Handling::kSubscribe},
+    {about("sunsubscribe", -1, "Stops listening to shard channels"), Handling::kUnsubscribe},
+    {about("unsubscribe", -1, "Stops listening to channels"), Handling::kUnsubscribe},
+    {about("unwatch", 1, "Forgets the watched keys"), Handling::kUnwatch},
+    {about("wait", 3, "Returns how many other nodes have each confirmed write"), Handling::kAnswer,
+     answer_wait},
+    {{"watch", nullptr, -2, kReads, kAllKeys, "Lets the next transaction depend on keys"}, Handling::kWatch},
+};
+constexpr auto kNameOf = [](const NodeCommand& command) { return command.info.name; };
+static_assert(std::ranges::is_sorted(kNodeCommands, {}, kNameOf));
+
+// A command for clients, and its group.
+using Listed = std::pair<const CommandInfo*, std::string_view>;
+
+std::vector<Listed> all_commands() {
+  std::vector<Listed> all;
+  for (const NodeCommand& command : kNodeCommands) all.emplace_back(&command.info, "connection");
+  for (const Family& family : families()) {
+    for (const CommandInfo& command : family.commands) {
+      if (!command.is_internal()) all.emplace_back(&command, family.name);
+    }
+  }
+  std::ranges::sort(all, {}, [](const Listed& one) { return one.first->name; });
+  return all;
+}
+
+void describe(const Listed& command, ReplyWriter& out) {
+  constexpr size_t kFields = 10;
+  const CommandInfo& info = *command.first;
+  out.array(kFields);
+  out.text(info.name);
+  out.number(info.words);
+  out.array(1);
+  out.simple(info.has(kWrites)        ? "write"
+             : info.has(kRunsScripts) ? "noscript"
+             : info.has(kReads)       ? "readonly"
+                                      : "fast");
+  for (const int value : {info.keys.first, info.keys.last, info.keys.step}) out.number(value);
+  for (int i = 0; i < 4; ++i) out.array(0);  // categories, hints, key specifications, subcommands
+}
+
+void document(const Listed& command, ReplyWriter& out) {
+  out.text(command.first->name);
+  out.map(2);
+  out.text("summary");
+  out.text(command.first->summary);
+  out.text("group");
+  out.text(command.second);
+}
+
+}  // namespace
+
+const NodeCommand* find_node_command(std::string_view name) {
+  const std::string wanted = lower_case(name.substr(0, 16));
+  const auto* at = std::ranges::lower_bound(kNodeCommands, wanted, {}, kNameOf);
+  return at != std::end(kNodeCommands) && at->info.name == wanted ? at : nullptr;
+}
+
+void answer_command(Words words, ReplyWriter& out) {
+  std::vector<Listed> all = all_commands();
+  const auto asks = [&](std::string_view what) { return words.size() > 1 && is_word(words[1], what); };
+  const Words named = words.subspan(std::min<size_t>(2, words.size()));
+  if (words.size() == 1 || (asks("info") && named.empty())) {
+    out.array(all.size());
+    for (const Listed& command : all) describe(command, out);
+  } else if (asks("count") && named.empty()) {
+    out.number(std::ssize(all));
+  } else if (asks("list") && named.empty()) {
+    out.array(all.size());
+    for (const Listed& command : all) out.text(command.first->name);
+  } else if (asks("info")) {
+    out.array(named.size());
+    for (const std::string_view name : named) {
+      const auto found =
+          std::ranges::find_if(all, [&](const Listed& one) { return is_word(name, one.first->name); });
+      found != all.end() ? describe(*found, out) : out.null();
+    }
+  } else if (asks("docs")) {
+    std::erase_if(all, [&](const Listed& one) {
+      return !named.empty() &&
+             std::ranges::none_of(named, [&](auto name) { return is_word(name, one.first->name); });
+    });
+    out.map(all.size());
+    for (const Listed& command : all) document(command, out);
+  } else {
+    out.error(unknown_subcommand(words));
+  }
+}
+
+}  // namespace patronus::redis

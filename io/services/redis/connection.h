@@ -1,0 +1,90 @@
+// What a node keeps for the connection of a Redis client.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/node/clients/connection_table.h"
+#include "io/protocols/resp/request_reader.h"
+#include "io/services/redis/key_listing.h"
+#include "io/services/redis/session.h"
+#include "io/services/redis/task.h"
+#include "io/services/redis/transaction.h"
+
+namespace patronus::redis {
+
+// A blocking command that has found nothing.
+struct Blocked {
+  Task task;
+  std::vector<std::string> keys;
+  ValueType type = ValueType::kList;  // that it waits for
+  Instant until;
+  std::string reply;  // for that time
+  uint64_t ticket = 0;
+};
+
+// A change of subscriptions that the cluster has yet to confirm.
+struct Subscribing {
+  const CommandInfo* info = nullptr;
+  std::vector<std::string> names;
+  uint64_t first_note = 0;  // of Holder::note()
+  uint64_t last_note = 0;
+};
+
+struct Connection {
+  Connection(ConnectionTable::Place& own_place, const RequestLimits& limits)
+      : place(own_place), reader(limits) {}
+
+  // Its next command must wait for another one.
+  [[nodiscard]] bool is_occupied() const { return is_busy || blocked || subscribing || listing; }
+  [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
+  [[nodiscard]] std::string_view no_leader() const { return was_served ? kNoLeader : kLoading; }
+  [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
+
+  ConnectionTable::Place& place;  // its output is what the port has not sent yet
+  RequestReader reader;
+  Session session;
+  Address from;
+  Instant accepted_at;
+  Instant heard_at;
+  std::string_view last_command = "NULL";
+  bool was_served = false;  // the cluster has answered one of its commands
+  std::string output;
+  Transaction transaction;
+  std::deque<Task> tasks;                    // understood, but not begun
+  std::vector<Task> group;                   // the core works on them
+  Instant repeats_since = Instant::never();  // its group, without any effect
+  int short_entries = 0;                     // in a row, that have stopped before the last command
+
+  std::vector<Watched> watched;
+  size_t watched_bytes = 0;
+  bool is_watch_broken = false;
+  std::optional<Blocked> blocked;
+  std::vector<Waiter> undelivered;                              // the output has what was popped for them
+  std::set<std::pair<ChannelKind, std::string>> subscriptions;  // that it was told of
+  size_t shard_channels = 0;                                    // among them
+  std::optional<Subscribing> subscribing;
+  bool has_published = false;
+  bool has_waited = false;  // for the messages before its next command
+  bool is_overrun = false;  // it has missed a message, since it reads too slowly
+  std::optional<KeyListing> listing;
+
+  // Clients repeat a whole pipeline if one command is refused with such an error. So everything that was
+  // sent with it is refused too, or it would be done twice. Empty: nothing is refused.
+  std::string_view refusal;
+  bool is_busy = false;  // there is a group
+  bool is_held = false;  // its next command waits for a later turn
+  bool is_paused = false;
+  bool is_touched = false;
+  bool input_ended = false;
+  bool closes = false;  // once the output is written
+};
+
+}  // namespace patronus::redis

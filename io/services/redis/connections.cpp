@@ -1,0 +1,174 @@
+// Connections of Redis clients: reading, writing, closing, and what they may take of the node's memory.
+#include <algorithm>
+#include <utility>
+
+#include "io/base/limits.h"
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr RequestLimits kRequestLimits{limits::kRedisCommandBytesMax, limits::kRedisWordsMax};
+
+}  // namespace
+
+Server::Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable& table, Metrics& metrics)
+    : options_(std::move(options)),
+      gateway_(gateway),
+      ports_(ports),
+      table_(table),
+      metrics_(metrics),
+      started_(ports.now().mono),
+      holder_(gateway) {}
+
+void Server::accept(ConnId conn, const Remote& remote, Now now) {
+  auto one = std::make_unique<Conn>(table_.add(conn, ConnectionTable::Protocol::kRedis, *this, remote),
+                                    kRequestLimits);
+  one->session.id = conn;
+  one->from = {remote.ip, remote.port};
+  one->accepted_at = one->heard_at = now.mono;
+  if (is_draining_) touch(conn, *one);  // it came before the listener was closed
+  conns_.emplace(conn, std::move(one));
+}
+
+void Server::received(ConnId conn, std::string_view bytes, Now now) {
+  const auto at = conns_.find(conn);
+  if (at == conns_.end()) return;
+  Conn& one = *at->second;
+  table_.touch(one.place);
+  one.heard_at = now.mono;
+  one.reader.feed(bytes);
+  work(conn, one, now);
+  touch(conn, one);
+  table_.enforce();
+}
+
+void Server::end_of_input(ConnId conn, Now) {
+  const auto at = conns_.find(conn);
+  if (at == conns_.end()) return;
+  at->second->input_ended = true;
+  touch(conn, *at->second);
+}
+
+void Server::ended(ConnId conn) {
+  const auto at = conns_.find(conn);
+  if (at == conns_.end()) return;
+  Conn& one = *at->second;
+  if (one.is_busy && one.group.front().unit.waiter) {
+    orphans_.emplace(conn, *one.group.front().unit.waiter);
+  } else if (one.blocked && one.blocked->task.unit.waiter) {
+    holder_.end_wait(*one.blocked->task.unit.waiter, false);
+  }
+  for (const Waiter& waiter : one.undelivered) holder_.end_wait(waiter, false);
+  unblock(conn, one);
+  unwatch(conn, one);
+  end_subscriptions(conn, one, ports_.now());
+  table_.remove(one.place);
+  conns_.erase(at);
+}
+
+void Server::written(ConnId conn, size_t bytes, Now) {
+  const auto at = conns_.find(conn);
+  if (at == conns_.end()) return;
+  table_.set_output(at->second->place, at->second->place.output - bytes);
+  touch(conn, *at->second);
+}
+
+void Server::touch(ConnId conn, Conn& one) {
+  if (!std::exchange(one.is_touched, true)) touched_.push_back(conn);
+}
+
+void Server::recount(Conn& one) {
+  size_t bytes = one.reader.buffered_bytes() + one.transaction.bytes() + one.watched_bytes;
+  if (one.blocked) bytes += one.blocked->task.bytes;
+  if (one.listing) bytes += one.listing->bytes();
+  for (const Task& task : one.tasks) bytes += task.bytes;
+  for (const Task& task : one.group) bytes += task.bytes;
+  table_.set_input(one.place, bytes);
+}
+
+void Server::flush(Now now) {
+  for_reads_.renew();
+  announced_.clear();
+  follow_holder(now);
+  if (!failovers_.listeners.empty() && now.mono >= failovers_.next_look) announce_failover(now);
+  serve_messages(now);
+  wake_blocked(now);
+  while (!for_reads_.is_spent()) {
+    std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
+    if (!read) break;
+    finish(read->request, std::move(read->result), now);
+  }
+  serve_held(now);
+  // Clients whose commands were answered at once are touched again. Their turn comes after the other events.
+  for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
+  table_.enforce();
+  holder_.flush(now, [this] { return !channels_.empty() || !blocked_.empty() || has_pops(); });
+}
+
+Instant Server::deadline() const {
+  if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() || !messages_.empty())
+    return Instant{};
+  Instant next = holder_.deadline();
+  if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);
+  const auto idle =
+      std::ranges::find_if(blocked_, [&](const auto& one) { return !conns_.at(one.second)->is_busy; });
+  if (idle != blocked_.end()) next = std::min(next, idle->first);
+  for (const auto& [name, stall] : stalls_) next = std::min(next, stall.until);
+  return next;
+}
+
+bool Server::has_pops() const {
+  return std::ranges::any_of(conns_, [](const auto& conn) {
+    const Conn& one = *conn.second;
+    return !one.undelivered.empty() || (one.is_busy && one.group.front().unit.waiter);
+  });
+}
+
+void Server::flush_one(ConnId conn, Now now) {
+  const auto at = conns_.find(conn);
+  if (at == conns_.end()) return;
+  Conn& one = *at->second;
+  one.is_touched = false;
+  if (one.is_overrun)
+    return table_.disconnect(one.place,
+                             "messages for subscribers are more than they read or the node can pass on");
+  work(conn, one, now);
+  if (!one.output.empty()) {
+    const size_t size = one.output.size();
+    const size_t sent = ports_.write(conn, std::exchange(one.output, {}));
+    table_.set_output(one.place, one.place.output + size - sent);
+    gateway_.meter().add(limits::kSocketWork);
+    if (one.has_commands() && one.place.output == 0) touch(conn, one);
+  }
+  if (one.place.output == 0) {
+    for (const Waiter& waiter : std::exchange(one.undelivered, {})) holder_.end_wait(waiter, true);
+  }
+  const bool is_idle =
+      !one.is_busy && !one.is_held && !one.subscribing && !one.is_touched && one.place.output == 0;
+  if ((one.closes && one.place.output == 0) || (is_idle && (one.input_ended || is_draining_))) {
+    ports_.close(conn);
+    return ended(conn);
+  }
+  const bool waits = one.is_occupied() || one.is_held || one.place.output > 0 || one.is_touched;
+  const size_t enough = one.place.output > 0 ? limits::kRedisPipelineBytesMax : limits::kRedisInputEnough;
+  const bool pause = waits && one.reader.buffered_bytes() > enough;
+  if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(conn, pause);
+}
+
+void Server::close_listener() {
+  if (std::exchange(is_draining_, true)) return;
+  ports_.stop_listening(ListenPort::kRedis);
+  std::vector<ConnId> all;
+  for (const auto& [conn, one] : conns_) all.push_back(conn);
+  // Sorted, because the order of a hash table must not influence what happens: simulations are repeatable.
+  std::sort(all.begin(), all.end());
+  for (const ConnId conn : all) touch(conn, *conns_.at(conn));
+}
+
+bool Server::is_busy(ConnId conn) const {
+  const Conn& one = *conns_.at(conn);
+  return one.is_occupied() || one.is_held || !one.subscriptions.empty();
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,307 @@
+// Groups of commands: on their way to the core, and their replies.
+#include "io/services/redis/server.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/node/requests/charge.h"
+#include "core/state/redis/run.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr std::string_view kBusy = "TRYAGAIN too many commands are under way; nothing was done";
+constexpr std::string_view kUncertain =
+    "UNCERTAIN the cluster did not confirm this write in time; it may or may not take effect";
+constexpr std::string_view kLogFull = "OOM the log is full, since a disk is; nothing was done";
+constexpr std::string_view kOutdated = "TRYAGAIN what the script reads has kept changing; nothing was done";
+
+// Why the core did nothing, or may have done nothing.
+std::string_view failure_of(const WriteResult& result) {
+  if (result.maybe_applied) return kUncertain;
+  switch (result.outcome) {
+    case Outcome::kOk:
+      return {};
+    case Outcome::kUnauthorized:
+      return kNoAuthentication;
+    case Outcome::kForbidden:
+      return "NOPERM this API token no longer permits writes";
+    case Outcome::kNoLeader:
+      return kNoLeader;
+    case Outcome::kFull:
+      return kLogFull;
+    case Outcome::kTooOld:
+      return "ERR not every node can store such a key or value yet; finish the upgrade of all nodes first";
+    default:
+      return kBusy;
+  }
+}
+
+// No command of the same group can follow it, or come before.
+bool stands_alone(const Task& task) {
+  return task.blocks() || task.lists() || task.selects || task.unit.is_transaction ||
+         !std::ranges::all_of(task.edits, may_share_entry);
+}
+
+// XREAD waits only if it is told to.
+bool may_wait(const Task& task) {
+  if (!task.blocks() || task.kind != TaskKind::kRead) return task.blocks();
+  Unpacker commands(task.unit.commands.view());
+  return std::ranges::any_of(commands.next(), [](std::string_view word) { return is_word(word, "block"); });
+}
+
+// The client's next commands are those of the group from this one on.
+void put_back(Connection& one, std::vector<Task>& group, size_t first) {
+  one.tasks.insert(one.tasks.begin(),
+                   std::make_move_iterator(group.begin() + static_cast<std::ptrdiff_t>(first)),
+                   std::make_move_iterator(group.end()));
+}
+
+}  // namespace
+
+void Server::work(ConnId conn, Conn& one, Now now) {
+  const auto may_begin = [&] {
+    return !one.is_occupied() && !one.closes && one.place.output == 0 &&
+           one.output.size() < limits::kRedisOutputEnough;
+  };
+  const TurnBudget::Piece piece(for_commands_);
+  while (!one.is_held && (one.listing || may_begin())) {
+    if (!backlog_.empty() && is_behind_messages(one)) {
+      one.is_held = true;
+      queue({.channel = {one.session.first_namespace, ChannelKind::kChannel, ""}, .resumes = conn});
+    } else if (for_commands_.is_spent() && (one.listing || one.has_commands())) {
+      one.is_held = true;
+      held_.add(one.place.application, conn);
+    } else if (one.listing) {
+      const size_t reply_at = one.output.size();
+      if (!one.listing->step(gateway_.store(), one.out())) continue;
+      one.listing.reset();
+      ++metrics_.redis_commands[{"keys", one.output[reply_at] == '-'}];
+    } else if (std::optional<Task> task = next_task(conn, one, now)) {
+      begin(conn, one, std::move(*task), now);
+    } else {
+      one.refusal = {};
+      if (one.reader.fault().empty()) break;
+      one.out().error(one.reader.fault());
+      one.closes = true;
+    }
+  }
+  if (!one.is_held) one.has_waited = false;
+  recount(one);
+}
+
+void Server::begin(ConnId conn, Conn& one, Task&& task, Now now) {
+  if (task.kind == TaskKind::kLocal) return run(conn, one, std::move(task), false, now);
+  if (one.refusal.empty()) return begin_group(conn, one, std::move(task), now);
+  std::vector<Task> refused;
+  refused.push_back(std::move(task));
+  refuse_all(conn, one, refused, one.refusal);
+}
+
+void Server::serve_held(Now now) {
+  for_commands_.renew();
+  while (!held_.empty() && !for_commands_.is_spent()) {
+    const auto at = conns_.find(held_.take());
+    if (at == conns_.end()) continue;
+    at->second->is_held = false;
+    touch(at->first, *at->second);
+    work(at->first, *at->second, now);
+  }
+}
+
+void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
+  const TaskKind kind = first.kind;
+  const size_t count_max = kind == TaskKind::kScript ? limits::kScriptsAtOnceMax : limits::kRedisUnitsMax;
+  size_t bytes = first.bytes;
+  one.group.push_back(std::move(first));
+  while (one.group.size() < count_max && !stands_alone(one.group.front())) {
+    std::optional<Task> more = next_task(conn, one, now);
+    if (!more) break;
+    bytes += more->bytes;
+    if (more->kind != kind || bytes > limits::kRedisCommandBytesMax || stands_alone(*more)) {
+      one.tasks.push_front(std::move(*more));
+      break;
+    }
+    one.group.push_back(std::move(*more));
+  }
+  kind == TaskKind::kRead ? begin_reads(conn, true, now) : begin_writes(conn, one, now);
+}
+
+void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
+  // A node that is cut off can't know which tokens were revoked.
+  const bool is_stale =
+      may_be_stale && ((options_.reads_are_stale && gateway_.vouches(now)) || MUTANT(kReadOwnState));
+  const Consistency consistency = is_stale ? Consistency::kStale : Consistency::kLinearizable;
+  conns_.at(conn)->is_busy = true;
+  ++unanswered_;
+  gateway_.submit({this, RequestId{conn}}, ClientRead{{}, ReachedQuery{}, consistency, {}, {}}, now);
+}
+
+void Server::begin_writes(ConnId conn, Conn& one, Now now) {
+  // A node whose disk hangs holds back what it would send to the leader, for as long as that takes.
+  if (!gateway_.vouches(now)) return refuse_all(conn, one, std::exchange(one.group, {}), kNoLeader);
+  Task& first = one.group.front();
+  if (first.blocks() && !first.unit.waiter) first.unit.waiter = Waiter{holder_.id(now), ++last_ticket_};
+  const Session& session = one.session;
+  RedisOp commands{session.first_namespace, first.kind == TaskKind::kScript,
+                   static_cast<uint8_t>(session.protocol)};
+  EditOp edits;
+  size_t bytes = 0;
+  size_t words = 0;
+  for (const Task& task : one.group) {
+    words += task.word_count;
+    bytes += task.bytes;
+    if (task.edits.empty()) commands.units.push_back(task.unit);
+    for (const Write& write : task.edits)
+      edits.edits.insert(edits.edits.end(), write.edits.begin(), write.edits.end());
+  }
+  if (first.kind == TaskKind::kWrite)
+    commands.allowance = allowance_for(words, bytes, one.short_entries, gateway_.store().version());
+  if (commands.units.empty()) edits.ns = session.ns();
+  WriteOp op = commands.units.empty() ? WriteOp(std::move(edits)) : WriteOp(std::move(commands));
+  // The answer may come at once.
+  one.is_busy = true;
+  ++unanswered_;
+  gateway_.submit_counted({this, RequestId{conn}}, write_by(session.caller, std::move(op)),
+                          session.caller.user, bytes, now);
+}
+
+void Server::answered(RequestId request, const Answer& answer, Now now) {
+  const auto* read = std::get_if<ReadResult>(&answer);
+  const auto at = conns_.find(request.value);
+  if (read == nullptr || read->failure || at == conns_.end() || !for_reads_.is_spent())
+    return finish(request, answer, now);
+  postponed_.add(at->second->place.application, {request, *read, true, now.mono});
+}
+
+void Server::finish(RequestId request, const Answer& answer, Now now) {
+  const ConnId conn = request.value;
+  --unanswered_;
+  const auto at = conns_.find(conn);
+  if (at == conns_.end()) {
+    // The client is gone; its writes were done all the same. What was popped for it returns.
+    if (const auto orphan = orphans_.extract(conn)) holder_.end_wait(orphan.mapped(), false);
+    return;
+  }
+  Conn& one = *at->second;
+  one.is_busy = false;
+  std::vector<Task> group = std::exchange(one.group, {});
+  if (const auto* write = std::get_if<WriteResult>(&answer)) {
+    finish_writes(conn, one, std::move(group), *write, now);
+  } else if (const auto* read = std::get_if<ReadResult>(&answer)) {
+    finish_reads(conn, one, std::move(group), *read, now);
+  }
+  touch(conn, one);
+}
+
+void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result,
+                           Now now) {
+  if (const std::string_view failure = failure_of(result); !failure.empty())
+    return refuse_all(conn, one, group, failure);
+  one.was_served = true;
+  if (group.front().kind == TaskKind::kEdits) {
+    std::span<const EditResult> results = result.edits;
+    for (const Task& task : group) {
+      const size_t reply_at = one.output.size();
+      answer_edits(task.edits, task.unit.is_transaction, results, one.out());
+      count(one, task.info, reply_at);
+    }
+    return;
+  }
+  const bool has_scripts = group.front().kind == TaskKind::kScript;
+  one.short_entries =
+      has_scripts || result.units.size() == group.size() ? 0 : std::min(one.short_entries + 1, 2);
+  one.repeats_since = result.units.empty() ? std::min(one.repeats_since, now.mono) : Instant::never();
+  if (result.units.empty()) {
+    if (now.mono - one.repeats_since >= gateway_.request_timeout())
+      return refuse_all(conn, one, group, has_scripts ? kOutdated : kBusy);
+    one.group = std::move(group);
+    return begin_writes(conn, one, now);
+  }
+  for (size_t i = 0; i < result.units.size(); ++i)
+    finish_unit(conn, one, std::move(group[i]), result.units[i], now);
+  put_back(one, group, result.units.size());
+}
+
+void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now) {
+  if (result.wait) return block(conn, one, std::move(task), result, now);
+  if (result.lacks_holder) {
+    holder_.lose(task.unit.waiter->holder);
+    one.closes = true;
+    return unblock(conn, one);
+  }
+  // An error, such as that of a full quota, may have left it in the queues.
+  if (one.blocked && task.unit.waiter && result.reply.starts_with('-'))
+    holder_.end_wait(*task.unit.waiter, false);
+  if (result.is_held) one.undelivered.push_back(*task.unit.waiter);
+  unblock(conn, one);
+  const size_t reply_at = one.output.size();
+  one.out().raw(result.reply);
+  if (task.selects && result.reply.starts_with('*') && !result.reply.starts_with("*-"))
+    one.session.database = *task.selects;
+  count(one, task.info, reply_at);
+}
+
+void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read,
+                          Now now) {
+  if (read.failure)
+    return refuse_all(conn, one, group, *read.failure == ReadFailure::kBusy ? kBusy : kNoLeader);
+  if (group.front().kind == TaskKind::kLocal) return run(conn, one, std::move(group.front()), true, now);
+  one.was_served = true;
+  // The token may have been revoked since the commands came. Each checks its own rights.
+  if (!gateway_.confirm(one.session.caller, now)) return refuse_all(conn, one, group, kNoAuthentication);
+  const StateView& store = gateway_.store();
+  Context context = context_of(one, now);
+  context.now.lease_ms = read.lease_ms;
+  Overlay keys(&store.kv());
+  const TurnBudget::Piece piece(for_reads_);
+  gateway_.meter().add(limits::kRequestWork);
+  uint64_t work = 0;
+  size_t done = 0;
+  const auto has_done_enough = [&] {
+    return done > 0 && (one.output.size() >= limits::kRedisOutputEnough || work >= limits::kRedisEntryWork);
+  };
+  for (; done < group.size() && !has_done_enough(); ++done) {
+    Task& task = group[done];
+    if (task.words.empty()) {
+      ++context.seed;
+      Ran ran = run_unit(keys, context, task.unit);
+      work += ran.work;
+      if (ran.scanned) cursors_.remember(std::move(*ran.scanned));
+      finish_unit(conn, one, std::move(task), ran.result, now);
+    } else if (const auto refusal = obstacle(gateway_, one.session, *task.info, one.session.database, now)) {
+      run(conn, one, Task::failed(task.info, *refusal), true, now);
+    } else if (task.is(Handling::kWatch)) {
+      watch(conn, one, task);
+    } else {
+      one.listing.emplace(store, one.session.ns(), std::move(task.words[1]));
+    }
+  }
+  put_back(one, group, done);
+}
+
+void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error) {
+  if (error == kNoLeader || error == kBusy || error == kOutdated) one.refusal = error;
+  one.repeats_since = Instant::never();
+  one.short_entries = 0;
+  unblock(conn, one);
+  // With these a worker announces itself. Other writes would count twice if the client repeated them.
+  const bool is_start = !one.was_served && std::ranges::all_of(group, [](const Task& task) {
+    const std::string_view name = task.info != nullptr ? task.info->name : "";
+    return name == "sadd" || name == "set" || name == "hset" || name == "expire";
+  });
+  for (const Task& task : group) {
+    if (task.unit.waiter) holder_.end_wait(*task.unit.waiter, false);
+    // Workers take any error for final, but connect again for as long as a Redis is down.
+    const bool passes = error == kNoLeader || error == kBusy || error == kUncertain || error == kLogFull;
+    one.closes = one.closes || (passes && may_wait(task)) || (error == kUncertain && is_start);
+    if (one.closes) continue;
+    const size_t reply_at = one.output.size();
+    one.out().error(error == kNoLeader ? one.no_leader() : error);
+    count(one, task.info, reply_at);
+  }
+}
+
+}  // namespace patronus::redis

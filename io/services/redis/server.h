@@ -1,0 +1,223 @@
+// Serves Redis clients from the replicated state, through the driver's streams. Every node accepts every
+// command.
+//
+// A client may send many commands at once. Those that follow each other and only read are a group, and so are
+// those that write, and scripts. A group is one request to the core: one round for all reads, or one entry of
+// the log. The next group begins when the last one is answered. So commands take effect in the order in which
+// they were sent.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "core/state/redis/news.h"
+#include "core/state/redis/scans.h"
+#include "core/state/redis/unit_result.h"
+#include "io/node/clients/connection_table.h"
+#include "io/node/clients/turn.h"
+#include "io/node/gateway/gateway.h"
+#include "io/node/metrics/metrics.h"
+#include "io/node/ports.h"
+#include "io/services/redis/connection.h"
+#include "io/services/redis/holder.h"
+#include "io/services/redis/limits.h"
+
+namespace patronus::redis {
+
+struct Options {
+  std::string version = {};
+  bool reads_are_stale = false;  // answer reads from this node's state, without asking the leader
+  Address address = {};          // at which clients reach this node
+};
+
+class Server final : public ClientServer, private Gateway::Codec {
+ public:
+  Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable& table, Metrics& metrics);
+
+  void accept(ConnId conn, const Remote& remote, Now now) override;
+  void received(ConnId conn, std::string_view bytes, Now now) override;
+  void end_of_input(ConnId conn, Now now) override;
+  void written(ConnId conn, size_t bytes, Now now) override;
+  void ended(ConnId conn) override;
+  bool is_busy(ConnId conn) const override;
+
+  // Passes what an entry has published to this node's subscribers, as far as that fits into this turn.
+  void announce(const std::vector<News>& all, Now now);
+
+  // Writes out the replies since the last flush, and begins what clients have sent meanwhile.
+  void flush(Now now);
+  // Accepts no more connections, and closes each one once its commands are answered, so that clients connect
+  // to other nodes.
+  void close_listener();
+  // After close_listener(): true if all connections are closed, and the cluster knows.
+  bool may_end() const { return conns_.empty() && orphans_.empty() && holder_.is_quiet(); }
+
+  // At which clients reach this node; empty if it serves none.
+  std::string address() const { return options_.address.port == 0 ? "" : options_.address.text(); }
+  // Unanswered requests to the core.
+  size_t unanswered() const { return unanswered_; }
+  Instant deadline() const;
+
+ private:
+  using Conn = Connection;
+  using KeyName = std::pair<std::string, std::string>;  // namespace and key
+  struct Interest {
+    std::map<ConnId, Index> watchers;    // and since when
+    std::map<uint64_t, ConnId> blocked;  // in the order of arrival
+
+    [[nodiscard]] bool empty() const { return watchers.empty() && blocked.empty(); }
+  };
+  // An element waits for a client of another node.
+  struct Stall {
+    Instant until;
+    Waiter first;
+  };
+  // Of one application's subscribers.
+  struct Listening {
+    size_t bytes = 0;
+    size_t pattern_bytes = 0;
+  };
+  // What they have got since the last flush.
+  struct Announced {
+    size_t bytes = 0;
+    uint64_t work = 0;
+    bool has_dropped_all = false;
+  };
+  struct Failovers {
+    std::set<ConnId> listeners;
+    std::map<NodeId, Address> heard;  // at the last look
+    std::map<NodeId, Address> heard_before;
+    Instant next_look;
+  };
+  using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name
+  struct Message {
+    Channel channel;
+    std::string text = {};
+    std::string ns = {};  // that the receivers must be allowed to read
+    uint64_t number = 0;
+    ConnId resumes = 0;  // instead of a message: this connection goes on
+
+    [[nodiscard]] size_t bytes() const { return sizeof(Message) + std::get<2>(channel).size() + text.size(); }
+  };
+
+  // tasks.cpp: from words to tasks, and those that need no other node.
+  Task understand(Request&& request, Conn& one, Now now);
+  std::optional<Task> next_task(ConnId conn, Conn& one, Now now);
+  void make_unit(Conn& one, Task& task, Now now);
+  void make_transaction(Conn& one, Task& task, Now now);
+  Context context_of(const Conn& one, Now now) const;
+  void answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, Now now);
+  // `caught_up`: this node knows all tokens that existed when the client sent the command.
+  void run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now);
+  // AUTH and HELLO. Returns false if this node must catch up first.
+  [[nodiscard]] bool greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now now);
+  // Counts the command. Its reply begins at this position of the output.
+  void count(const Conn& one, const CommandInfo* info, size_t reply_at);
+
+  // server.cpp: groups.
+  // Begins the client's next commands, as far as possible.
+  void work(ConnId conn, Conn& one, Now now);
+  // Goes on with connections that are held, as many as fit into this turn.
+  void serve_held(Now now);
+  void begin(ConnId conn, Conn& one, Task&& task, Now now);
+  void begin_group(ConnId conn, Conn& one, Task&& first, Now now);
+  void begin_reads(ConnId conn, bool may_be_stale, Now now);
+  void begin_writes(ConnId conn, Conn& one, Now now);
+  // A connection has one group at a time, so its number is the ticket.
+  void answered(RequestId request, const Answer& answer, Now now) override;
+  bool is_abandoned(RequestId request) const override { return !conns_.contains(request.value); }
+  void finish(RequestId request, const Answer& answer, Now now);
+  void finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read, Now now);
+  void finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result, Now now);
+  void finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now);
+  void refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error);
+
+  // waits.cpp: WATCH, and blocking commands.
+  void watch(ConnId conn, Conn& one, const Task& task);
+  void unwatch(ConnId conn, Conn& one);
+  void block(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now);
+  void unblock(ConnId conn, Conn& one);
+  // Its time is over.
+  void give_up(ConnId conn, Conn& one);
+  // Finds those that the entries since the last call concern.
+  void follow_changes();
+  void wake_blocked(Now now);
+  void offer(const KeyName& name, Now now);
+  void try_again(ConnId conn, bool overtakes, Now now);
+
+  // channels.cpp
+  void change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now);
+  // Why the client can't have these subscriptions too; empty if it can.
+  std::string subscription_obstacle(const Conn& one, ChannelKind kind,
+                                    const std::vector<std::string>& names) const;
+  void confirm_subscriptions(ConnId conn, Conn& one);
+  // Returns the number of the note.
+  uint64_t set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now);
+  void end_subscriptions(ConnId conn, Conn& one, Now now);
+  void deliver(const Message& message, Now now);
+  // Those of this kind, or all.
+  void drop_subscribers(const std::string& application, std::optional<ChannelKind> kind);
+  void announce_key_event(const News& news, Now now);
+  void pass_on(Message&& message, Now now);
+  void serve_messages(Now now);
+  void queue(Message&& message);
+  // True if its next command must come after the messages that wait: it would overtake them, or add to too
+  // many.
+  bool is_behind_messages(const Conn& one) const;
+  void follow_holder(Now now);
+
+  // sentinel.cpp
+  void announce_failover(Now now);
+
+  // connections.cpp
+  void touch(ConnId conn, Conn& one);
+  void recount(Conn& one);
+  // True if a pop is under way, or not delivered yet.
+  bool has_pops() const;
+  void flush_one(ConnId conn, Now now);
+
+  const Options options_;
+  Gateway& gateway_;
+  Ports& ports_;
+  ConnectionTable& table_;
+  Metrics& metrics_;
+  const Instant started_;
+  ScanCursors cursors_;
+  std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
+  size_t unanswered_ = 0;  // groups, also of clients that have left
+  std::vector<ConnId> touched_;
+  TurnBudget for_commands_{gateway_.meter()};
+  RoundRobin<ConnId> held_;
+  TurnBudget for_reads_{gateway_.meter()};
+  PostponedReads postponed_;  // they count as unanswered
+  bool is_draining_ = false;
+
+  Failovers failovers_;
+  Holder holder_;
+  uint64_t last_ticket_ = 0;
+  std::map<KeyName, Interest> interests_;
+  Index followed_;              // by follow_changes()
+  std::set<KeyName> to_offer_;  // to those that are blocked
+  std::map<KeyName, Stall> stalls_;
+  std::set<std::pair<Instant, ConnId>> blocked_;            // by the end of their time
+  std::map<ConnId, Waiter> orphans_;                        // whose client has left during a pop
+  std::map<Channel, std::map<ConnId, uint64_t>> channels_;  // and the last message before each has subscribed
+  uint64_t last_message_ = 0;
+  std::set<ConnId> subscribing_;
+  std::map<std::string, Listening> listening_;
+  std::map<std::string, Announced> announced_;
+  TurnBudget for_messages_{gateway_.meter()};
+  RoundRobin<Message> messages_;           // that wait for a later turn
+  std::map<std::string, size_t> backlog_;  // their bytes, by application
+  size_t backlog_bytes_ = 0;
+};
+
+}  // namespace patronus::redis

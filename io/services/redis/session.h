@@ -1,0 +1,89 @@
+// What a node knows of a Redis client: who it is, and what it has chosen for its connection.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "io/base/values/address.h"
+#include "io/node/gateway/caller.h"
+#include "io/node/gateway/gateway.h"
+#include "io/services/redis/command_table.h"
+
+namespace patronus::redis {
+
+// Of database 0, for tokens that have no databases of their own.
+inline constexpr std::string_view kSharedNamespace = "redis";
+
+struct Session {
+  uint64_t id = 0;
+  Caller caller = {};     // a program; without a user if the client is unknown
+  std::string user = {};  // its token's name
+  std::string first_namespace{kSharedNamespace};
+  int protocol = 2;
+  int64_t database = 0;
+  std::string name = {};    // CLIENT SETNAME
+  std::string master = {};  // that it has asked a Sentinel for
+
+  bool is_known() const { return !caller.user.empty(); }
+  // The namespace of the keys that it uses.
+  std::string ns() const { return redis_database(first_namespace, database); }
+};
+
+inline constexpr std::string_view kNoLeader =
+    "CLUSTERDOWN the cluster has no leader now, so nothing was done; try again";
+
+// What a connection gets instead until the cluster has served it. Clients that connect again wait for a Redis
+// that says this.
+inline constexpr std::string_view kLoading =
+    "LOADING the cluster has no leader now, so nothing was done; try again";
+inline constexpr std::string_view kNoAuthentication = "NOAUTH Authentication required.";
+// Clients choose what they use by the version. This is the one whose commands and errors nodes have.
+inline constexpr std::string_view kRedisVersion = "7.0.0";
+
+// Why the client may not use this command in this database; nullopt if it may.
+[[nodiscard]] std::optional<std::string> obstacle(const Gateway& gateway, const Session& session,
+                                                  const CommandInfo& info, int64_t database, Now now);
+
+// AUTH, or HELLO.
+struct Greeting {
+  struct Credentials {
+    std::string name;
+    std::string secret;
+  };
+  std::optional<Credentials> credentials;
+  // Of HELLO.
+  std::optional<int> protocol;
+  std::optional<std::string> client_name;
+};
+// Returns an error if the words have no meaning.
+[[nodiscard]] std::variant<Greeting, std::string> read_greeting(bool is_auth,
+                                                                const std::vector<std::string>& words);
+
+inline constexpr std::string_view kWrongPassword =
+    "WRONGPASS invalid username-password pair or user is disabled.";
+
+struct Connection;
+
+// For the commands that a node answers by itself.
+struct ServerView {
+  const Gateway& gateway;
+  std::string_view version;
+  const Address& address;
+  size_t clients = 0;
+  size_t clients_max = 0;
+  size_t blocked = 0;
+  Duration uptime{};
+  bool serves = false;  // clients should use this node
+  Now now;
+  const Connection& own;
+  std::function<std::vector<const Connection*>()> connections;
+};
+
+void answer_hello(const Greeting& greeting, Session& session, ReplyWriter& out);
+
+}  // namespace patronus::redis

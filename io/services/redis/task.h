@@ -1,0 +1,63 @@
+// A client's command that was read, and waits for its turn.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/redis/redis_ops.h"
+#include "io/services/redis/command_table.h"
+#include "io/services/redis/writes.h"
+
+namespace patronus::redis {
+
+enum class TaskKind : uint8_t {
+  kLocal,  // needs no other node
+  kRead,
+  kWrite,
+  kScript,
+  kEdits,  // a write while the cluster has protocol version 1
+};
+
+struct Task {
+  const CommandInfo* info = nullptr;  // null if there is no such command
+  const NodeCommand* own = nullptr;   // null for those of the core
+  TaskKind kind = TaskKind::kLocal;
+  std::string error = {};               // not empty: the reply, and nothing else happens
+  std::string_view reply = {};          // the same, for a short text such as QUEUED
+  std::vector<std::string> words = {};  // until it is packed; the node's own commands keep them
+  Unit unit = {};
+  std::vector<Write> edits = {};        // for each command of the unit
+  std::optional<int64_t> selects = {};  // the database after a transaction
+  size_t bytes = 0;
+  size_t word_count = 0;  // of the unit
+
+  [[nodiscard]] static Task failed(const CommandInfo* info, std::string_view error) {
+    return {.info = info, .error = std::string(error)};
+  }
+  [[nodiscard]] bool is(Handling handling) const { return own != nullptr && own->handling == handling; }
+  [[nodiscard]] bool blocks() const { return info->has(kBlocks); }
+  // It looks at many keys.
+  [[nodiscard]] bool lists() const { return info->name == "keys" || info->name == "scan"; }
+};
+
+// What a command with these flags is, or a transaction with those of all its commands.
+[[nodiscard]] constexpr TaskKind kind_of(uint8_t flags) {
+  if ((flags & kRunsScripts) != 0) return TaskKind::kScript;
+  return (flags & kWrites) != 0  ? TaskKind::kWrite
+         : (flags & kReads) != 0 ? TaskKind::kRead
+                                 : TaskKind::kLocal;
+}
+
+// The database, if the command is a SELECT that succeeds.
+[[nodiscard]] std::optional<int64_t> selected_by(Words words);
+
+// Valid as long as the strings.
+[[nodiscard]] inline std::vector<std::string_view> views_of(const std::vector<std::string>& words) {
+  return {words.begin(), words.end()};
+}
+
+}  // namespace patronus::redis

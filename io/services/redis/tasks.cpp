@@ -1,0 +1,286 @@
+// From a client's words to a task; and the tasks that need no other node.
+#include <algorithm>
+#include <utility>
+
+#include "core/state/redis/run.h"
+#include "io/base/text.h"
+#include "io/node/gateway/version_one.h"
+#include "io/services/redis/sentinel.h"
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+// The few commands that a subscriber can send in version 2, where messages look like replies.
+bool suits_subscriber(const Task& task) {
+  return task.is(Handling::kSubscribe) || task.is(Handling::kUnsubscribe) || task.is(Handling::kQuit) ||
+         task.is(Handling::kReset) || task.info->name == "ping";
+}
+
+// Clients of a Sentinel introduce themselves, ask, and listen for a failover, often without a login.
+bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
+  if (task.is(Handling::kSubscribe)) return std::ranges::all_of(words.subspan(1), is_sentinel_channel);
+  if (task.info->name == "client") return !is_word(words[1], "list") && !is_word(words[1], "info");
+  return task.is(Handling::kAnswerAll) || (!one.subscriptions.empty() && suits_subscriber(task));
+}
+
+std::string too_large() {
+  return "ERR a command has at most " + std::to_string(limits::kRedisCommandBytesMax) + " bytes and " +
+         std::to_string(limits::kRedisWordsMax) + " words; this one was ignored";
+}
+
+}  // namespace
+
+Task Server::understand(Request&& request, Conn& one, Now now) {
+  Session& session = one.session;
+  std::vector<std::string>& own = request.words;
+  const bool sets_events = own.size() == 4 && is_word(own[0], "config") && is_word(own[1], "set") &&
+                           is_word(own[2], "notify-keyspace-events");
+  if (sets_events) own = {"@events", own[3]};
+  const std::vector<std::string_view> words = views_of(own);
+  Task task{.info = find_command(words)};
+  if (task.info != nullptr && task.info->is_internal() && !sets_events) task.info = nullptr;
+  if (task.info == nullptr) task.own = find_node_command(words[0]);
+  if (task.own != nullptr) task.info = &task.own->info;
+  if (request.is_too_large) return Task::failed(task.info, too_large());
+  if (task.info == nullptr) return Task::failed(nullptr, unknown_command(words));
+  if (!task.info->takes(words.size())) return Task::failed(task.info, wrong_word_count(task.info->name));
+  if (session.is_known() && !gateway_.confirm(session.caller, now)) session.caller = {};
+  const bool is_for_all = task.is(Handling::kGreet) || task.is(Handling::kQuit) ||
+                          task.is(Handling::kReset) ||
+                          (!session.is_known() && is_for_sentinel(task, one, words));
+  const int64_t database = one.transaction.database().value_or(session.database);
+  if (const auto refusal = is_for_all ? std::nullopt : obstacle(gateway_, session, *task.info, database, now))
+    return Task::failed(task.info, *refusal);
+  if (session.protocol == 2 && !one.subscriptions.empty() && !suits_subscriber(task)) {
+    return Task::failed(
+        task.info,
+        "ERR Can't execute '" + std::string(task.info->name) +
+            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+  }
+  if (!one.was_served && task.info->name == "ping" && one.subscriptions.empty() && !gateway_.vouches(now))
+    return Task::failed(task.info, kNoLeader);
+  one.last_command = task.info->name;
+  task.kind = task.is(Handling::kSubscribe) ? TaskKind::kLocal : kind_of(task.info->flags);
+  if (task.info->name.ends_with("publish")) one.has_published = true;
+  task.words = std::move(own);
+  return task;
+}
+
+std::optional<Task> Server::next_task(ConnId conn, Conn& one, Now now) {
+  if (!one.tasks.empty()) {
+    Task task = std::move(one.tasks.front());
+    one.tasks.pop_front();
+    return task;
+  }
+  std::optional<Request> request = one.reader.next();
+  if (!request) return std::nullopt;
+  const size_t words = request->words.size();
+  Task task = one.transaction.take(understand(std::move(*request), one, now));
+  if (task.unit.is_transaction) make_transaction(one, task, now);
+  if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
+  if (task.kind != TaskKind::kLocal) make_unit(one, task, now);
+  for (const std::string& word : task.words) task.bytes += word.size();
+  gateway_.meter().add(limits::kRedisParsingWork + words * limits::kLookedKeyWork +
+                       work_of_bytes(task.bytes));
+  return task;
+}
+
+// The node answers its own commands at once, so the unit has only their replies.
+void Server::make_transaction(Conn& one, Task& task, Now now) {
+  std::string packed;
+  size_t looks = 0;
+  int64_t database = one.session.database;
+  Unpacker commands(task.unit.commands.view());
+  for (Words words = commands.next(); !words.empty() && packed.size() <= limits::kRedisCommandBytesMax;
+       words = commands.next()) {
+    task.word_count += words.size();
+    if (const NodeCommand* own = find_node_command(words[0])) {
+      std::string reply;
+      answer_own(one, *own, words, {reply, one.session.protocol}, now);
+      pack(packed, {"@reply", reply});
+    } else if (task.kind == TaskKind::kScript) {
+      pack(packed, words);  // the leader finds the places of scans
+    } else {
+      database = selected_by(words).value_or(database);
+      pack_with_place(packed, words, cursors_, redis_database(one.session.first_namespace, database),
+                      gateway_.store().kv(), gateway_.store().change_log(), looks);
+    }
+  }
+  task.unit.commands = Blob(std::move(packed));
+  task.unit.watched = one.watched;
+  follow_changes();
+  if (!one.is_watch_broken) return;
+  // No key has had this revision.
+  task.unit = {.is_transaction = true, .watched = {{one.watched.front().database, "", Index{UINT64_MAX}}}};
+  task.kind = TaskKind::kRead;
+}
+
+void Server::make_unit(Conn& one, Task& task, Now now) {
+  const StateView& store = gateway_.store();
+  if (task.is(Handling::kWatch) || task.info->name == "keys") return;
+  if (!task.unit.is_transaction) {
+    std::string packed;
+    if (task.lists()) {
+      size_t looks = 0;
+      pack_with_place(packed, views_of(task.words), cursors_, one.session.ns(), store.kv(),
+                      store.change_log(), looks);
+    } else {
+      size_t bytes = 0;
+      for (const std::string& word : task.words) bytes += word.size() + 3;
+      packed.reserve(bytes);
+      pack(packed, task.words);
+    }
+    task.unit.commands = Blob(std::move(packed));
+  }
+  task.word_count += task.words.size() + task.unit.watched.size();
+  task.words = {};
+  task.unit.database = static_cast<uint8_t>(one.session.database);
+  task.bytes = task.unit.bytes();
+  if (task.unit.commands.size() > limits::kRedisCommandBytesMax ||
+      task.bytes > limits::kRedisCommandBytesMax + limits::kRedisInputEnough) {
+    task = Task::failed(task.info, too_large());
+  } else if (store.version() >= protocol::kCollections || (task.kind == TaskKind::kRead && !task.blocks())) {
+    return;
+  } else if (!gateway_.vouches(now)) {
+    task = Task::failed(task.info, kNoLeader);  // it may not have applied the upgrade yet
+  } else if (task.kind == TaskKind::kRead) {
+    task = Task::failed(task.info, kNeedsUpgrade);
+  } else {
+    auto edits =
+        edits_of(task.unit, gateway_.cluster_stamp(now).wall_ms, version_one::lacks_room_for_edits(store));
+    if (const auto* error = std::get_if<std::string>(&edits)) {
+      task = Task::failed(task.info, *error);
+      return;
+    }
+    task.kind = TaskKind::kEdits;
+    task.edits = std::get<std::vector<Write>>(std::move(edits));
+  }
+}
+
+Context Server::context_of(const Conn& one, Now now) const {
+  const Session& session = one.session;
+  return {.application = session.first_namespace,
+          .who = gateway_.store().principal(session.caller.user, true).value_or(Principal{}),
+          .protocol = session.protocol,
+          .now = gateway_.cluster_stamp(now),
+          .seed = static_cast<uint64_t>(now.mono.ns) + session.id,
+          .database = session.database,
+          .version = version_of_reads(gateway_.store().version())};
+}
+
+void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, Now now) {
+  if (command.answer == nullptr) return out.ok();
+  const auto connections = [this] {
+    std::vector<const Conn*> all;
+    all.reserve(conns_.size());
+    gateway_.meter().add(conns_.size() * limits::kRedisFindWork);
+    for (const auto& [conn, other] : conns_) all.push_back(other.get());
+    std::ranges::sort(all, {}, [](const Conn* other) { return other->session.id; });
+    return all;
+  };
+  const ServerView view{gateway_,
+                        options_.version,
+                        options_.address,
+                        conns_.size(),
+                        table_.limits().redis.connections,
+                        blocked_.size(),
+                        now.mono - started_,
+                        gateway_.vouches(now) && !gateway_.is_draining(),
+                        now,
+                        one,
+                        connections};
+  command.answer({words, one.session, view, out});
+}
+
+void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
+  const size_t reply_at = one.output.size();
+  const std::vector<std::string_view> words = views_of(task.words);
+  ReplyWriter out = one.out();
+  if (!task.error.empty()) {
+    if (task.error == kNoLeader) one.refusal = kNoLeader;
+    out.error(task.error == kNoLeader ? one.no_leader() : task.error);
+  } else if (!task.reply.empty()) {
+    out.simple(task.reply);
+  } else if (task.is(Handling::kGreet)) {
+    if (!greet(conn, one, task, caught_up, now)) {
+      one.group.push_back(std::move(task));
+      return begin_reads(conn, false, now);
+    }
+  } else if (task.is(Handling::kSubscribe) || task.is(Handling::kUnsubscribe)) {
+    return change_subscriptions(conn, one, std::move(task), now);
+  } else if (task.is(Handling::kReset)) {
+    unwatch(conn, one);
+    end_subscriptions(conn, one, now);
+    one.transaction = {};
+    one.session = {.id = conn};
+    out.simple("RESET");
+  } else if (task.own != nullptr) {
+    if (task.is(Handling::kUnwatch)) unwatch(conn, one);
+    one.closes = task.is(Handling::kQuit);
+    answer_own(one, *task.own, words, out, now);
+  } else if (one.session.protocol == 2 && !one.subscriptions.empty() && words.size() <= 2) {
+    out.array(2);
+    out.text("pong");
+    out.text(words.size() == 2 ? words[1] : "");
+  } else {
+    Overlay keys(&gateway_.store().kv());
+    Call call(keys, context_of(one, now), one.output);
+    call.execute(words);
+    one.session.database = call.context.database;
+  }
+  count(one, task.info, reply_at);
+}
+
+bool Server::greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now now) {
+  Session& session = one.session;
+  const auto refuse = [&](std::string_view error) {
+    one.out().error(error);
+    return true;
+  };
+  const bool is_auth = task.info->name == "auth";
+  std::variant<Greeting, std::string> read = read_greeting(is_auth, task.words);
+  if (const auto* error = std::get_if<std::string>(&read)) return refuse(*error);
+  const auto& greeting = std::get<Greeting>(read);
+  if (greeting.credentials) {
+    const auto& [name, secret] = *greeting.credentials;
+    // A token from a file often has a line end.
+    shown::Password password{std::nullopt, trimmed(secret)};
+    if (name != "default") password.name = name;
+    Identification who = gateway_.identify(password, now, caught_up);
+    if (std::holds_alternative<NotYet>(who)) return false;
+    auto* caller = std::get_if<Caller>(&who);
+    if (std::holds_alternative<CannotVouch>(who)) return refuse(one.no_leader());
+    if (caller == nullptr) return refuse(kWrongPassword);
+    if (!table_.claim(one.place, gateway_.application_of(caller->user))) {
+      one.closes = true;
+      return refuse("ERR max number of clients reached");
+    }
+    const ApiToken& token = gateway_.token_of(*caller);
+    const std::string_view application =
+        token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
+    if (application != session.first_namespace) {
+      unwatch(conn, one);
+      end_subscriptions(conn, one, now);
+    }
+    session.caller = std::move(*caller);
+    session.user = token.name;
+    session.first_namespace = application;
+    one.reader.trust();
+  }
+  if (is_auth) {
+    one.out().ok();
+    return true;
+  }
+  session.protocol = greeting.protocol.value_or(session.protocol);
+  ReplyWriter out = one.out();
+  answer_hello(greeting, session, out);
+  return true;
+}
+
+void Server::count(const Conn& one, const CommandInfo* info, size_t reply_at) {
+  const std::string_view name = info == nullptr ? "unknown" : info->is_internal() ? "config" : info->name;
+  ++metrics_.redis_commands[{name, one.output[reply_at] == '-'}];
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,181 @@
+// Clients that depend on changes of keys: by WATCH, or by a blocking command. A blocked pop has a place in
+// the cluster's queue for each of its keys (core/state/redis/holdings.h). Its node sends the command again
+// when it is the client's turn, so no element is popped for a client of a node that has died.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/state/redis/holdings.h"
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+
+void Server::watch(ConnId conn, Conn& one, const Task& task) {
+  gateway_.meter().add(task.words.size() * limits::kRedisChangeWork);
+  const size_t reply_at = one.output.size();
+  const StateView& store = gateway_.store();
+  const std::string ns = one.session.ns();
+  if (one.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
+    one.out().error("ERR a connection watches at most " + std::to_string(limits::kRedisWatchedMax) + " keys");
+    return count(one, task.info, reply_at);
+  }
+  for (const std::string& key : std::span(task.words).subspan(1)) {
+    if (key_fault(key) || !interests_[{ns, key}].watchers.emplace(conn, store.applied()).second) continue;
+    const Index revision = store.get(ns, key).value_or(KeyView{}).mod_revision;
+    one.watched.push_back({static_cast<uint8_t>(one.session.database), key, revision});
+    one.watched_bytes += key.size();
+  }
+  one.out().ok();
+  count(one, task.info, reply_at);
+}
+
+void Server::unwatch(ConnId conn, Conn& one) {
+  gateway_.meter().add(one.watched.size() * limits::kRedisFindWork);
+  for (const Watched& watched : std::exchange(one.watched, {})) {
+    const auto interest =
+        interests_.find({redis_database(one.session.first_namespace, watched.database), watched.key});
+    interest->second.watchers.erase(conn);
+    if (interest->second.empty()) interests_.erase(interest);
+  }
+  one.watched_bytes = 0;
+  one.is_watch_broken = false;
+}
+
+void Server::block(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now) {
+  const std::string ns = one.session.ns();
+  const Wait& wait = *result.wait;
+  const std::optional<Waiter> waiter = task.unit.waiter;
+  if (!one.blocked) {
+    const std::string_view name = task.info->name;
+    const ValueType type = !waiter                  ? ValueType::kStream
+                           : name.starts_with("bz") ? ValueType::kSortedSet
+                                                    : ValueType::kList;
+    const std::chrono::milliseconds time(std::min(wait.timeout_ms, limits::kKeyTtlSecondsMax * 1'000));
+    if (!wait.again.empty()) task.unit.commands = wait.again;
+    one.blocked = {std::move(task),
+                   wait.keys,
+                   type,
+                   wait.timeout_ms == 0 ? Instant::never() : now.mono + time,
+                   result.reply,
+                   waiter ? waiter->ticket : ++last_ticket_};
+    blocked_.emplace(one.blocked->until, conn);
+    for (const std::string& key : wait.keys) interests_[{ns, key}].blocked.emplace(one.blocked->ticket, conn);
+    // A reader holds nothing, but must learn when this node is cut off.
+    (void)holder_.id(now);
+  }
+  if (now.mono >= one.blocked->until) return give_up(conn, one);
+  // Entries after that of the pop may be applied already.
+  if (!waiter) return;
+  for (const std::string& key : wait.keys) to_offer_.emplace(ns, key);
+}
+
+void Server::unblock(ConnId conn, Conn& one) {
+  if (!one.blocked) return;
+  blocked_.erase({one.blocked->until, conn});
+  KeyName name(one.session.ns(), "");
+  for (const std::string& key : one.blocked->keys) {
+    name.second = key;
+    const auto interest = interests_.find(name);
+    if (interest == interests_.end()) continue;  // the command has named the key twice
+    interest->second.blocked.erase(one.blocked->ticket);
+    if (interest->second.empty()) interests_.erase(interest);
+  }
+  one.blocked.reset();
+}
+
+void Server::give_up(ConnId conn, Conn& one) {
+  const size_t reply_at = one.output.size();
+  one.output += one.blocked->reply;
+  count(one, one.blocked->task.info, reply_at);
+  if (const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter) holder_.end_wait(*waiter, false);
+  unblock(conn, one);
+  touch(conn, one);
+}
+
+// A transaction compares the revisions of its watched keys. That misses a key that is created and deleted
+// again, which the client may have read in between.
+void Server::follow_changes() {
+  const StateView& store = gateway_.store();
+  const Index before = std::exchange(followed_, store.applied());
+  if (before == followed_ || interests_.empty()) return;
+  std::set<std::string> spaces;
+  const bool is_known =
+      store.change_log().for_each_changed(before, [&](std::string_view ns) { spaces.emplace(ns); });
+  for (auto at = interests_.begin(); !is_known && at != interests_.end(); ++at) to_offer_.insert(at->first);
+  for (const std::string& ns : spaces) {
+    KeyName name(ns, "");
+    auto at = interests_.lower_bound(name);
+    if (at == interests_.end() || at->first.first != ns) continue;
+    const ChangeList changes = store.change_log().of(ns);
+    for (; changes.compacted() > before && at != interests_.end() && at->first.first == ns; ++at) {
+      if (store.get(ns, at->first.second).value_or(KeyView{}).mod_revision > before)
+        to_offer_.insert(at->first);
+    }
+    for (auto change = changes.after(before); change != changes.end(); ++change) {
+      name.second = change->key();
+      const auto interest = change->after ? interests_.find(name) : interests_.end();
+      if (interest == interests_.end()) continue;
+      if (!interest->second.blocked.empty()) to_offer_.insert(name);
+      for (const auto& [conn, since] : interest->second.watchers) {
+        if (change->revision > since) conns_.at(conn)->is_watch_broken = true;
+      }
+    }
+  }
+}
+
+void Server::wake_blocked(Now now) {
+  follow_changes();
+  std::vector<ConnId> late;
+  for (auto at = blocked_.begin(); at != blocked_.end() && at->first <= now.mono; ++at)
+    late.push_back(at->second);
+  for (const ConnId conn : late) {
+    Conn& one = *conns_.at(conn);
+    // One whose command is under way gives up when that has found nothing.
+    if (!one.is_busy) give_up(conn, one);
+  }
+  for (const auto& [name, stall] : stalls_) {
+    if (stall.until <= now.mono) to_offer_.insert(name);
+  }
+  for (const KeyName& name : std::exchange(to_offer_, {})) offer(name, now);
+}
+
+void Server::offer(const KeyName& name, Now now) {
+  const auto stall = stalls_.extract(name);
+  const auto interest = interests_.find(name);
+  const Keys& keys = gateway_.store().kv();
+  const std::optional<KeyView> key = keys.get(name.first, name.second);
+  if (interest == interests_.end() || !key || !key->is_collection()) return;
+  const std::vector<Waiter> first =
+      first_waiters(keys, name.first, name.second, CollectionHead::of(key->head).size);
+  const bool is_stalled = stall && (first.empty() || stall.mapped().first == first.front());
+  std::vector<ConnId> chosen;
+  std::optional<ConnId> next;
+  for (const auto& [ticket, conn] : interest->second.blocked) {
+    const Conn& one = *conns_.at(conn);
+    if (one.is_busy || one.blocked->type != key->type) continue;
+    const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter;
+    if (!waiter || std::ranges::find(first, *waiter) != first.end()) {
+      chosen.push_back(conn);
+    } else {
+      next = conn;
+      break;
+    }
+  }
+  const bool overtakes = next && is_stalled && stall.mapped().until <= now.mono;
+  if (next) {
+    const Stall later{now.mono + limits::kRedisOvertaking, first.empty() ? Waiter{} : first.front()};
+    stalls_.emplace(name, is_stalled && !overtakes ? stall.mapped() : later);
+  }
+  for (const ConnId conn : chosen) try_again(conn, false, now);
+  if (overtakes && chosen.empty()) try_again(*next, true, now);
+}
+
+void Server::try_again(ConnId conn, bool overtakes, Now now) {
+  Conn& one = *conns_.at(conn);
+  Task& task = one.group.emplace_back(one.blocked->task);
+  if (task.unit.waiter) task.unit.waiter->overtakes = overtakes;
+  task.unit.waiter ? begin_writes(conn, one, now) : begin_reads(conn, true, now);
+  touch(conn, one);
+}
+
+}  // namespace patronus::redis

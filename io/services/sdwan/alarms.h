@@ -1,0 +1,18 @@
+// The alarms of the network, as this node's state shows them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "io/contract/findings/findings.h"
+#include "io/node/operations/services.h"
+
+namespace patronus::api {
+
+// The most serious alarms, and one finding for the rest. Their severity is kOk, since the cluster is well.
+[[nodiscard]] std::vector<findings::Finding> alarm_findings(const Services& node, Now now);
+
+// The metrics of sites, paths, policies and alarms. Anybody may ask, so they are made at most once a second.
+[[nodiscard]] const std::string& network_metrics(Services& node, Now now);
+
+}  // namespace patronus::api

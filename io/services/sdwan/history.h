@@ -1,0 +1,35 @@
+// Requests for what this node has measured over the last 30 days.
+#pragma once
+
+#include <span>
+#include <string>
+#include <variant>
+
+#include "io/base/json/writer.h"
+#include "io/node/operations/parameters.h"
+#include "io/storage/history/limits.h"
+#include "io/storage/history/query.h"
+
+namespace patronus::api {
+
+inline constexpr Parameter kHistoryFrom{"from", kTime,
+                                        "Where the history begins: by default an hour before `to`."};
+inline constexpr Parameter kHistoryTo{"to", kTime, "Where the history ends: by default now."};
+inline constexpr Parameter kHistoryPoints{
+    "points", integer(3, limits::kHistoryPointsMax, limits::kHistoryPointsDefault),
+    "The maximum number of samples."};
+
+// Whether the request has one of these parameters.
+[[nodiscard]] bool wants_history(const http::Request& request);
+// The query without its tracks. `now_ms`: the cluster's time.
+[[nodiscard]] std::variant<history::Query, Problem> history_query(const http::Request& request,
+                                                                  int64_t now_ms);
+
+// Writes the array "samples".
+void write_samples(json::Writer& out, std::span<const history::Point> points,
+                   std::span<const history::Column> columns);
+// Writes the range, and the samples of one track.
+void write_history(json::Writer& out, const history::Answer& answer, const std::string& track,
+                   std::span<const history::Column> columns);
+
+}  // namespace patronus::api

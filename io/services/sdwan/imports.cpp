@@ -1,0 +1,292 @@
+// Import and export of sites and policies as files.
+#include <algorithm>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "core/base/archive.h"
+#include "core/base/limits.h"
+#include "core/state/tables/table_changes.h"
+#include "io/base/unicode.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/services.h"
+#include "io/node/operations/tables.h"
+#include "io/protocols/auth/refresh_token.h"
+#include "io/services/sdwan/site_json.h"
+#include "io/services/sdwan/table_files.h"
+
+namespace patronus::api {
+namespace {
+
+// The rest of an entry is its origin, user and Idempotency-Key.
+constexpr size_t kImportOpBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
+
+const Object kImportChange{
+    "",
+    {{"name", kText},
+     {"action", one_of("create change")},
+     {"fields", list_of(kText), "Those that change; empty for a new one."},
+     {"text", optional(kText), "Of a change: old and new values, and the policies that lose a path."}}};
+const Object kImported{
+    "Import",
+    {{"dry_run", kBoolean},
+     {"created", kInteger},
+     {"changed", kInteger},
+     {"unchanged", kInteger},
+     {"changes", list_of(kImportChange, limits::kImportItemsShown), "The first ones."},
+     {"removals", kInteger,
+      "How many of the changes remove a line of a site, or a limit of a policy. They are listed first."},
+     {"notes", list_of(kText), "What was assumed or ignored."}}};
+
+std::vector<std::string_view> differing(std::initializer_list<std::pair<std::string_view, bool>> are_equal) {
+  std::vector<std::string_view> names;
+  for (const auto& [name, is_equal] : are_equal) {
+    if (!is_equal) names.push_back(name);
+  }
+  return names;
+}
+
+std::vector<std::string_view> changed_fields(const SiteContent& a, const SiteContent& b) {
+  return differing({{"endpoints", a.endpoints == b.endpoints},
+                    {"tags", a.details.tags == b.details.tags},
+                    {"coordinates", a.details.coordinates == b.details.coordinates}});
+}
+
+std::vector<std::string_view> changed_fields(const PolicyFields& a, const PolicyFields& b) {
+  return differing({{"enabled", a.enabled == b.enabled},
+                    {"source_site", a.source_site == b.source_site},
+                    {"destination_site", a.destination_site == b.destination_site},
+                    {"prefer", a.prefer == b.prefer},
+                    {"max_latency_ms", a.max_latency_us == b.max_latency_us},
+                    {"max_jitter_ms", a.max_jitter_us == b.max_jitter_us},
+                    {"max_packet_loss_pct", a.max_loss_ppm == b.max_loss_ppm}});
+}
+
+bool removes_something(const SiteContent& a, const SiteContent& b) {
+  return std::ranges::any_of(a.endpoints, [&](const SiteEndpoint& line) {
+    return std::ranges::count(b.endpoints, line.address, &SiteEndpoint::address) == 0;
+  });
+}
+
+bool removes_something(const PolicyFields& a, const PolicyFields& b) {
+  return (a.max_latency_us && !b.max_latency_us) || (a.max_jitter_us && !b.max_jitter_us) ||
+         (a.max_loss_ppm && !b.max_loss_ppm);
+}
+
+struct ImportReport {
+  bool is_dry_run = false;
+  size_t rows = 0;
+  int64_t removals = 0;
+  std::string changes;  // a JSON array
+  std::vector<std::string> notes;
+
+  http::Response response(const ImportCounts& counts) const {
+    std::string body;
+    json::Writer out(body);
+    out.begin_object().field("dry_run", is_dry_run);
+    out.field("created", counts.created).field("changed", counts.changed);
+    out.field("unchanged", rows - std::min<size_t>(rows, counts.created + counts.changed));
+    out.field("removals", removals).key("changes").raw(changes).begin_array("notes");
+    for (const std::string& note : notes) out.value(note);
+    out.finish();
+    return json_response(200, std::move(body));
+  }
+};
+
+template <typename Fields>
+std::string changes_of(const Tables& tables, const ImportPlan<Fields>& plan) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_array();
+  for (size_t i = 0; i < std::min(plan.steps.size(), limits::kImportItemsShown); ++i) {
+    const auto& step = plan.steps[i];
+    out.begin_object().field("name", step.fields.name);
+    out.field("action", step.before == nullptr ? "create" : "change").begin_array("fields");
+    if (step.before != nullptr) {
+      for (const std::string_view field : changed_fields(step.before->fields, step.fields)) out.value(field);
+    }
+    out.end();
+    if (step.before != nullptr) out.field("text", describe_change(tables, *step.before, step.fields));
+    out.end();
+  }
+  out.finish();
+  return text;
+}
+
+// A new name that differs from another one only in case, or in how its accents are encoded, is probably meant
+// to be that one.
+template <typename Rows, typename Fields>
+void note_similar_names(const Rows& present, const ImportPlan<Fields>& plan,
+                        std::vector<std::string>& notes) {
+  if (plan.created == 0) return;
+  const auto folded = normal_email;  // in lower case, and composed
+  std::unordered_map<std::string, const std::string*> names;
+  for (const auto& [id, row] : present) names.emplace(folded(row.fields.name), &row.fields.name);
+  for (const auto& step : plan.steps) {
+    const auto [other, is_new] = names.emplace(folded(step.fields.name), &step.fields.name);
+    if (step.before == nullptr && !is_new && notes.size() < limits::kImportItemsShown)
+      notes.push_back("'" + step.fields.name + "' is new, although it is nearly the name '" + *other->second +
+                      "'");
+  }
+}
+
+Problem file_problem(std::vector<json::FieldError>&& errors) {
+  const size_t count = errors.size();
+  errors.resize(std::min(count, limits::kImportItemsShown));
+  return Problem::invalid("invalid_file", std::string("nothing was imported: the file has ") +
+                                              (count >= limits::kImportErrorsMax ? "at least " : "") +
+                                              std::to_string(count) + (count == 1 ? " error" : " errors"))
+      .with_errors(std::move(errors));
+}
+
+// All rows go into the entry, so that it alone decides what changes. Only if they don't fit, those are left
+// out that are equal to this node's state.
+template <typename Op, typename Fields>
+std::optional<Problem> fit_into_entry(Op& op, const ImportPlan<Fields>& plan) {
+  if (serialized(op).size() <= kImportOpBytesMax) return std::nullopt;
+  std::set<std::string_view> names;
+  for (const auto& step : plan.steps) names.insert(step.fields.name);
+  std::erase_if(op.rows, [&](const auto& row) { return !names.contains(row.name()); });
+  const size_t bytes = serialized(op).size();
+  if (bytes <= kImportOpBytesMax) return std::nullopt;
+  return Problem::too_large(
+      "import_too_large",
+      "nothing was imported: the changes are too large for one step; split the file into " +
+          std::to_string(bytes / kImportOpBytesMax + 1) + " parts");
+}
+
+template <typename Op, typename Rows>
+Step import_file(Services& node, const Call& call, const std::string& what, const Rows& present,
+                 TableFile<Op> file) {
+  Problem problem;
+  const std::optional<bool> is_dry_run = flag(call.request, "dry_run", problem);
+  if (!is_dry_run) return problem;
+  if (!file.errors.empty()) return file_problem(std::move(file.errors));
+  if (node.node.store().version() < protocol::kSiteDetails) return write_problem(refused(Outcome::kTooOld));
+  file.op.id = auth::new_id(node.crypto);
+  auto plan = node.node.store().tables().plan(file.op);
+  if (plan.outcome != Outcome::kOk) return table_problem(what, refused(plan.outcome));
+  note_similar_names(present, plan, file.notes);
+  const auto harmless = std::ranges::stable_partition(plan.steps, [](const auto& step) {
+    return step.before != nullptr && removes_something(step.before->fields, step.fields);
+  });
+  ImportReport report{*is_dry_run, file.op.rows.size(), harmless.begin() - plan.steps.begin(),
+                      changes_of(node.node.store().tables(), plan), std::move(file.notes)};
+  if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
+  // With a key, the log may have the response to an earlier attempt.
+  if (*is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
+    return report.response({plan.created, plan.steps.size() - plan.created});
+  if (plan.steps.empty()) file.op.rows.clear();
+  return write_for(call, TableOp{std::move(file.op)},
+                   [what, report = std::move(report)](const WriteResult& result, Now) -> Step {
+                     if (result.outcome != Outcome::kOk) return table_problem(what, result);
+                     return report.response(ImportCounts::of(result.number));
+                   });
+}
+
+Step import_sites(Services& node, Call& call, Now) {
+  const Tables& tables = node.node.store().tables();
+  TableFile<ImportSitesOp> file = read_sites_file(call.request.body);
+  for (ImportedSite& site : file.op.rows) {
+    const Site* before = tables.site_by_name(site.name());
+    for (const json::FieldError& error : fit_to_cluster(site.fields, before, node.node.store().version()))
+      file.errors.push_back({"site '" + site.name() + "', address:", error.reason});
+    // The same file must not move traffic away from these when it is imported again.
+    for (SiteEndpoint& line : site.fields.endpoints) {
+      if (line.has_cost() || !is_free(before, line.address)) continue;
+      line.cost_per_gb_micros = 0;
+      if (file.notes.size() < limits::kImportItemsShown)
+        file.notes.push_back("the line " + line.address + " of '" + site.name() +
+                             "' has no cost in the file, and keeps the cost 0");
+    }
+  }
+  return import_file(node, call, "site", tables.sites(), std::move(file));
+}
+
+Step import_policies(Services& node, Call& call, Now) {
+  const Tables& tables = node.node.store().tables();
+  return import_file(node, call, "policy", tables.policies(), read_policies_file(call.request.body, tables));
+}
+
+Step export_response(Services& node, const http::Request& request, const ReadResult&, Now) {
+  const std::string* given = request.param("format");
+  const std::string format = given == nullptr ? "json" : *given;
+  if (format != "csv" && format != "json")
+    return Problem::bad_request("bad_parameter", "format is csv or json, not '" + format + "'");
+  const std::string& table = request.segments[2];
+  const Tables& tables = node.node.store().tables();
+  const bool as_json = format == "json";
+  http::Response response;
+  response.body = table == "sites" ? sites_file(tables, as_json) : policies_file(tables, as_json);
+  response.headers.push_back({"Content-Type", as_json ? "application/json" : "text/csv; charset=utf-8"});
+  response.headers.push_back(
+      {"Content-Disposition", "attachment; filename=\"" + table + "." + format + "\""});
+  return response;
+}
+
+Step export_table(Services& node, Call& call, Now) {
+  return read_state(node, call, Consistency::kLinearizable, export_response);
+}
+
+constexpr Parameter kFileFormat{"format", one_of("json csv"), "By default json."};
+constexpr Content kTableFile{.schema = kAnything, .media_type = "*/*", .is_file = true};
+constexpr std::string_view kAboutImports =
+    "The body is CSV or JSON, as the export writes it or a spreadsheet saves it. Rows are matched by name; "
+    "others stay, and so does what a missing column would say. All rows are imported or none: 422 lists the "
+    "errors by row and column.";
+
+const Operation kImportOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/api/v1/sites/import",
+     .id = "importSites",
+     .summary = "Creates and changes sites from a file",
+     .description = kAboutImports,
+     .need = Need::kOperator,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .query = {kDryRun, kRedirect},
+     .headers = {kIdempotencyKey},
+     .body = kTableFile,
+     .results = {{200, "What was done.", object(kImported)}},
+     .errors = {409, 422},
+     .handler = import_sites},
+    {.path = "/api/v1/sites/export",
+     .id = "exportSites",
+     .summary = "All sites as a file",
+     .need = Need::kViewer,
+     .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "As JSON.", kAnything, "application/json", {kStaleness}},
+                 {200, "As CSV.", kText, "text/csv", {kStaleness}}},
+     .handler = export_table},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/policies/import",
+     .id = "importPolicies",
+     .summary = "Creates and changes policies from a file",
+     .description = kAboutImports,
+     .need = Need::kOperator,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .query = {kDryRun, kRedirect},
+     .headers = {kIdempotencyKey},
+     .body = kTableFile,
+     .results = {{200, "What was done.", object(kImported)}},
+     .errors = {409, 422},
+     .handler = import_policies},
+    {.path = "/api/v1/policies/export",
+     .id = "exportPolicies",
+     .summary = "All policies as a file",
+     .need = Need::kViewer,
+     .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "As JSON.", kAnything, "application/json", {kStaleness}},
+                 {200, "As CSV.", kText, "text/csv", {kStaleness}}},
+     .handler = export_table},
+};
+
+}  // namespace
+
+std::span<const Operation> import_operations() { return kImportOperations; }
+
+}  // namespace patronus::api

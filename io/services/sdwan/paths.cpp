@@ -1,0 +1,331 @@
+// Paths between the endpoints of sites, what probes have measured on them, and a summary of all tables.
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include "io/base/time_text.h"
+#include "io/node/metrics/recorder.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/services.h"
+#include "io/node/operations/tables.h"
+#include "io/node/probes/limits.h"
+#include "io/node/probes/site_health.h"
+#include "io/services/sdwan/history.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr std::string_view kPathStatuses = "up degraded down";
+
+const Object kPath{"Path",
+                   {{"id", kText},
+                    {"source_site", kText},
+                    {"destination_site", kText},
+                    {"source_endpoint", kText},
+                    {"destination_endpoint", kText},
+                    {"status", or_null(one_of(kPathStatuses)), "null: not probed yet, like the rest."},
+                    {"latency_ms", or_null(kNumber)},
+                    {"jitter_ms", or_null(kNumber)},
+                    {"packet_loss_pct", or_null(kNumber)},
+                    {"score", or_null(kInteger)},
+                    {"since", or_null(kTime)}}};
+const Object kPaths{"", {{"items", list_of(kPath)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
+
+void put_path(json::Writer& out, const PathKey& key, const std::optional<PathState>& state) {
+  out.begin_object().field("id", path_id(key)).field("source_site", key.source_site);
+  out.field("destination_site", key.destination_site).field("source_endpoint", key.source_endpoint);
+  out.field("destination_endpoint", key.destination_endpoint);
+  if (state) {
+    const PathVerdict& verdict = state->verdict;
+    out.field("status", sdwan::path_status_text(verdict.status));
+    out.field("latency_ms", verdict.latency_us / 1e3).field("jitter_ms", verdict.jitter_us / 1e3);
+    out.field("packet_loss_pct", verdict.loss_ppm / 1e4).field("score", static_cast<unsigned>(verdict.score));
+    time_or_null(out, "since", state->since_wall_ms);
+  } else {
+    for (const char* name : {"status", "latency_ms", "jitter_ms", "packet_loss_pct", "score", "since"})
+      out.key(name).null();
+  }
+  out.end();
+}
+
+// A path's id doesn't show its position, so search for the cursor. The number of paths is small enough.
+Step paths_response(Services& node, const http::Request& request, const ReadResult& read, Now) {
+  const PageWanted wanted = page_in(request);
+  Page page(wanted, read);
+  bool is_past_cursor = wanted.after.empty();
+  for (const auto& [key, state] : node.node.store().tables().paths()) {
+    node.gateway.meter().add(limits::kRedisFindWork);
+    std::string id = path_id(key);
+    if (!is_past_cursor) {
+      is_past_cursor = id == wanted.after;
+      continue;
+    }
+    const bool fits =
+        matches(request.param("source_site"), key.source_site) &&
+        matches(request.param("destination_site"), key.destination_site) &&
+        matches(request.param("status"), state ? sdwan::path_status_text(state->verdict.status) : "");
+    if (!fits) continue;
+    // A structured binding can't be captured.
+    const auto put = [&path = key, &found = state](json::Writer& out) { put_path(out, path, found); };
+    if (!page.add(std::move(id), put)) break;
+  }
+  return std::move(page).finish();
+}
+
+Step list_paths(Services& node, Call& call, Now) {
+  const std::string* status = call.request.param("status");
+  if (status != nullptr && *status != "up" && *status != "degraded" && *status != "down")
+    return Problem::bad_request("bad_parameter", "status is up, degraded or down, not '" + *status + "'");
+  return read_page(node, call, paths_response);
+}
+
+auto path_of(const Tables& tables, const std::string& id) {
+  return std::find_if(tables.paths().begin(), tables.paths().end(),
+                      [&](const auto& one) { return path_id(one.first) == id; });
+}
+
+Step get_path(Services& node, Call& call, Now) {
+  return read_state(node, call, Consistency::kLinearizable,
+                    [](Services& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
+                      const Tables& tables = now_node.node.store().tables();
+                      const auto path = path_of(tables, request.segments[3]);
+                      if (path == tables.paths().end()) return no_such("path");
+                      std::string body;
+                      json::Writer out(body);
+                      put_path(out, path->first, path->second);
+                      return json_response(200, std::move(body));
+                    });
+}
+
+constexpr int64_t kMinutesDefault = 10;
+
+// How far back samples go; nullopt if the parameter is invalid.
+std::optional<int64_t> minutes_of(const http::Request& request) {
+  const std::string* text = request.param("minutes");
+  if (text == nullptr) return kMinutesDefault;
+  int64_t minutes = 0;
+  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), minutes);
+  if (error != std::errc() || end != text->data() + text->size() || minutes < 1 ||
+      minutes > limits::kSampleMinutesMax)
+    return std::nullopt;
+  return minutes;
+}
+
+const Object kSample{"",
+                     {{"at", kTime},
+                      {"latency_ms", or_null(kNumber), "null: no probe was answered."},
+                      {"jitter_ms", or_null(kNumber)},
+                      {"packet_loss_pct", or_null(kNumber)},
+                      {"score", or_null(kNumber)},
+                      {"max_latency_ms", optional(or_null(kNumber)), "Only in the history, like the rest."},
+                      {"max_jitter_ms", optional(or_null(kNumber))},
+                      {"max_packet_loss_pct", optional(or_null(kNumber))},
+                      {"min_score", optional(or_null(kNumber))}}};
+const Object kSamples{"",
+                      {{"path", kText},
+                       {"samples", list_of(kSample)},
+                       {"from", optional(kTime), "Only with the history, like the rest."},
+                       {"to", optional(kTime)},
+                       {"step_seconds", optional(kInteger)}}};
+
+void put_sample(json::Writer& out, const sdwan::Sample& sample) {
+  out.begin_object().field("at", rfc3339(sample.at.unix_ms));
+  if (sample.answered) {
+    out.field("latency_ms", sample.latency_us / 1e3).field("jitter_ms", sample.jitter_us / 1e3);
+  } else {
+    out.key("latency_ms").null().key("jitter_ms").null();
+  }
+  out.field("packet_loss_pct", sample.loss_ppm / 1e4)
+      .field("score", static_cast<unsigned>(sample.score))
+      .end();
+}
+
+Step samples_response(Services& node, const http::Request& request, const ReadResult&, Now now) {
+  const std::string& id = request.segments[3];
+  const Tables& tables = node.node.store().tables();
+  const auto path = path_of(tables, id);
+  if (path == tables.paths().end()) return no_such("path");
+  const int64_t since_ms =
+      node.node.cluster_stamp(now).wall_ms - minutes_of(request).value_or(kMinutesDefault) * 60'000;
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("path", id).begin_array("samples");
+  if (node.samples != nullptr) {
+    for (const sdwan::Sample& sample : node.samples->since(path->first, WallTime{since_ms}))
+      put_sample(out, sample);
+  }
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+Step get_past_samples(Services& node, const Call& call, Now now) {
+  const std::string& id = call.request.segments[3];
+  const auto& paths = node.node.store().tables().paths();
+  const auto path = path_of(node.node.store().tables(), id);
+  if (path == paths.end()) return no_such("path");
+  const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
+  std::variant<history::Query, Problem> understood = history_query(call.request, now_ms);
+  if (auto* wrong = std::get_if<Problem>(&understood)) return std::move(*wrong);
+  auto& query = std::get<history::Query>(understood);
+  query.tracks = {std::string(history::kPathTracks) + id};
+  if (node.samples != nullptr) {
+    const WallTime unrecorded{now_ms - 2'000 * limits::kHistoryPathTurns};
+    for (const sdwan::Sample& sample : node.samples->since(path->first, unrecorded))
+      query.recent.push_back(history::point_of(sample));
+  }
+  return AskHistory{std::move(query), [id](const history::Answer& answer, Now) -> Step {
+                      std::string body;
+                      json::Writer out(body);
+                      out.begin_object().field("path", id);
+                      write_history(out, answer, answer.query.tracks.front(), history::kPathColumns);
+                      out.finish();
+                      return json_response(200, std::move(body));
+                    }};
+}
+
+Step get_samples(Services& node, Call& call, Now now) {
+  if (wants_history(call.request)) return get_past_samples(node, call, now);
+  if (!minutes_of(call.request)) {
+    return Problem::bad_request("bad_parameter", "minutes is a whole number from 1 to " +
+                                                     std::to_string(limits::kSampleMinutesMax) + ", not '" +
+                                                     *call.request.param("minutes") + "'");
+  }
+  return read_state(node, call, Consistency::kStale, samples_response);
+}
+
+const Object kSiteCounts{
+    "",
+    {{"total", kInteger},
+     {"active", kInteger},
+     {"degraded", kInteger},
+     {"inactive", kInteger},
+     {"never_seen", kInteger,
+      "Of the inactive: those that have never answered, so probably have no responder."}}};
+const Object kEndpointCounts{"", {{"total", kInteger}, {"reachable", kInteger}}};
+const Object kPathCounts{"",
+                         {{"total", kInteger},
+                          {"up", kInteger},
+                          {"degraded", kInteger},
+                          {"down", kInteger},
+                          {"unknown", kInteger},
+                          {"mean_latency_ms", or_null(kNumber), "Of paths that aren't down."},
+                          {"mean_packet_loss_pct", or_null(kNumber)},
+                          {"mean_score", or_null(kNumber)}}};
+const Object kSummary{"",
+                      {{"sites", object(kSiteCounts)},
+                       {"endpoints", object(kEndpointCounts)},
+                       {"paths", object(kPathCounts)},
+                       {"policies", kInteger},
+                       {"revision", kInteger}}};
+
+void put_path_counts(json::Writer& out, const Tables& tables) {
+  std::array<size_t, 4> counts{};  // unknown, up, degraded, down
+  uint64_t latency_us = 0;
+  uint64_t loss_ppm = 0;
+  uint64_t score = 0;
+  for (const auto& [key, state] : tables.paths()) {
+    ++counts[state ? static_cast<size_t>(state->verdict.status) : 0];
+    if (!state || state->verdict.status == PathStatus::kDown) continue;
+    latency_us += state->verdict.latency_us;
+    loss_ppm += state->verdict.loss_ppm;
+    score += state->verdict.score;
+  }
+  const size_t alive = counts[1] + counts[2];
+  out.field("total", tables.paths().size()).field("up", counts[1]).field("degraded", counts[2]);
+  out.field("down", counts[3]).field("unknown", counts[0]);
+  const auto mean = [&](const char* name, double sum) {
+    if (alive == 0) {
+      out.key(name).null();
+    } else {
+      out.field(name, sum / static_cast<double>(alive));
+    }
+  };
+  mean("mean_latency_ms", static_cast<double>(latency_us) / 1e3);
+  mean("mean_packet_loss_pct", static_cast<double>(loss_ppm) / 1e4);
+  mean("mean_score", static_cast<double>(score));
+}
+
+Step summary_response(Services& node, const http::Request&, const ReadResult& read, Now) {
+  const Tables& tables = node.node.store().tables();
+  node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kRedisFindWork);
+  std::array<size_t, 3> sites{};  // active, degraded, inactive
+  size_t reachable = 0;
+  size_t never_seen = 0;
+  for (const auto& [id, site] : tables.sites()) {
+    const sdwan::SiteHealth health = sdwan::health_of(tables, site);
+    reachable += health.reachable;
+    if (health.seen_wall_ms == 0) ++never_seen;
+    ++sites[health.status == "active" ? 0 : health.status == "degraded" ? 1 : 2];
+  }
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().begin_object("sites").field("total", tables.sites().size());
+  out.field("active", sites[0]).field("degraded", sites[1]).field("inactive", sites[2]);
+  out.field("never_seen", never_seen).end();
+  out.begin_object("endpoints").field("total", tables.endpoint_count()).field("reachable", reachable).end();
+  put_path_counts(out.begin_object("paths"), tables);
+  out.end().field("policies", tables.policies().size()).field("revision", read.revision.value).finish();
+  return json_response(200, std::move(body));
+}
+
+Step get_summary(Services& node, Call& call, Now) {
+  return read_state(node, call, Consistency::kStale, summary_response);
+}
+
+const Operation kPathOperations[] = {
+    {.path = "/api/v1/paths",
+     .id = "paths",
+     .summary = "The paths of all policies, between the endpoints of their sites",
+     .need = Need::kViewer,
+     .query = {kConsistency,
+               kMinRevision,
+               kMaxStaleness,
+               kLimit,
+               kCursor,
+               {"source_site", kText, "Only from this site."},
+               {"destination_site", kText, "Only to this site."},
+               {"status", one_of(kPathStatuses), "Only with this status."}},
+     .results = {{200, "A page.", object(kPaths), "application/json", {kStaleness}}},
+     .handler = list_paths},
+    {.path = "/api/v1/paths/{id}",
+     .id = "path",
+     .summary = "A path",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The path.", object(kPath), "application/json", {kStaleness}}},
+     .errors = {404},
+     .handler = get_path},
+    {.path = "/api/v1/paths/{id}/metrics",
+     .id = "pathMetrics",
+     .summary = "What this node has measured on a path",
+     .description =
+         "The latest samples, one a second. With `from`, `to` or `points`: the history of up to 30 days, in "
+         "steps of `step_seconds`, with the mean and the worst value of each.",
+     .need = Need::kViewer,
+     .query = {kConsistency,
+               kMinRevision,
+               kMaxStaleness,
+               {"minutes", integer(1, limits::kSampleMinutesMax, kMinutesDefault),
+                "How far back samples go."},
+               kHistoryFrom,
+               kHistoryTo,
+               kHistoryPoints,
+               kAboutNode},
+     .results = {{200, "Samples, the oldest first.", object(kSamples), "application/json", {kStaleness}}},
+     .errors = {404},
+     .handler = get_samples},
+    {.path = "/api/v1/metrics/summary",
+     .id = "summary",
+     .summary = "Numbers of sites, endpoints, paths and policies",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The numbers.", object(kSummary), "application/json", {kStaleness}}},
+     .handler = get_summary},
+};
+
+}  // namespace
+
+std::span<const Operation> path_operations() { return kPathOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,79 @@
+#include "io/services/sdwan/policy_json.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+
+#include "core/base/limits.h"
+#include "io/node/operations/tables.h"
+
+namespace patronus::api {
+namespace {
+
+ImportedPolicy::Limit read_threshold(json::Fields& in, const char* name, double factor, double most) {
+  if (!in.has(name)) return std::nullopt;
+  const std::optional<double> given = in.optional_number(name);
+  const std::optional<uint64_t> value = scaled(given, factor, most);
+  if (given && !value)
+    in.error(name, "must be a number of 0 to " + std::to_string(static_cast<uint64_t>(most / factor)));
+  return std::make_optional(value ? std::optional(static_cast<uint32_t>(*value)) : std::nullopt);
+}
+
+void put_threshold(json::Writer& out, const char* name, const std::optional<uint32_t>& value, double factor) {
+  if (value) {
+    out.field(name, *value / factor);
+  } else {
+    out.key(name).null();
+  }
+}
+
+}  // namespace
+
+std::string_view preference_text(PathPreference prefer) {
+  return kPreferenceNames.at(static_cast<size_t>(prefer));
+}
+
+std::optional<PathPreference> preference_of(std::string_view text) {
+  const auto* const known = std::find(kPreferenceNames.begin() + 1, kPreferenceNames.end(), text);
+  if (known == kPreferenceNames.end()) return std::nullopt;
+  return static_cast<PathPreference>(known - kPreferenceNames.begin());
+}
+
+ImportedPolicy read_policy_fields(json::Fields& in, size_t site_bytes_max) {
+  ImportedPolicy policy;
+  policy.policy_name = in.required_string("name", {.bytes_max = limits::kTableNameBytesMax});
+  policy.enabled = in.optional_bool("enabled");
+  policy.source_site = in.required_string("source_site", {.bytes_max = site_bytes_max});
+  policy.destination_site = in.required_string("destination_site", {.bytes_max = site_bytes_max});
+  if (const std::optional<std::string> text = in.optional_string("prefer")) {
+    policy.prefer = preference_of(*text);
+    if (!policy.prefer) in.error("prefer", "must be score, latency, loss or cost");
+  }
+  policy.max_latency_us = read_threshold(in, "max_latency_ms", 1'000, limits::kThresholdUsMax);
+  policy.max_jitter_us = read_threshold(in, "max_jitter_ms", 1'000, limits::kThresholdUsMax);
+  policy.max_loss_ppm = read_threshold(in, "max_packet_loss_pct", 10'000, 1'000'000);
+  return policy;
+}
+
+PolicyFields with_defaults(const ImportedPolicy& policy) {
+  return {policy.policy_name,
+          policy.enabled.value_or(true),
+          policy.source_site,
+          policy.destination_site,
+          policy.prefer.value_or(PathPreference::kScore),
+          policy.max_latency_us.value_or(std::nullopt),
+          policy.max_jitter_us.value_or(std::nullopt),
+          policy.max_loss_ppm.value_or(std::nullopt)};
+}
+
+void put_policy_fields(json::Writer& out, const PolicyFields& fields, std::string_view source,
+                       std::string_view destination) {
+  out.field("name", fields.name).field("enabled", fields.enabled);
+  out.field("source_site", source).field("destination_site", destination);
+  out.field("prefer", preference_text(fields.prefer));
+  put_threshold(out, "max_latency_ms", fields.max_latency_us, 1e3);
+  put_threshold(out, "max_jitter_ms", fields.max_jitter_us, 1e3);
+  put_threshold(out, "max_packet_loss_pct", fields.max_loss_ppm, 1e4);
+}
+
+}  // namespace patronus::api

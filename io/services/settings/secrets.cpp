@@ -1,0 +1,209 @@
+// Replaces the cluster secret while the cluster serves (io/protocols/auth/cluster_secrets.h).
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "io/base/json/members.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/node/probes/probe_key.h"
+#include "io/protocols/auth/key_ring.h"
+#include "io/services/accounts/provider.h"
+#include "io/services/cluster/cluster.h"
+#include "io/services/cluster/joins.h"
+
+namespace patronus::api {
+namespace {
+
+const Object kNodeSecrets{
+    "", {{"id", kText}, {"secrets", or_null(list_of(kText)), "In its settings. null: it has not reported."}}};
+const Object kSecretStatus{
+    "SecretStatus",
+    {{"active", kText, "The fingerprint of the secret that everything new is made with."},
+     {"previous", or_null(kText), "It is accepted until it is retired."},
+     {"retired", list_of(kText)},
+     {"sites_with_old_keys", kInteger, "Their probe keys are derived from an earlier secret."},
+     {"nodes", list_of(kNodeSecrets)}}};
+const Object kSecretSwitch{"", {{"to", kText, "The fingerprint of a secret that every node has."}}};
+
+using Fingerprints = std::optional<std::vector<std::string>>;
+
+// Of all members and replicas.
+std::map<NodeId, Fingerprints> secrets_of_nodes(const Services& node, Now now) {
+  const StateView& store = node.gateway.store();
+  std::map<NodeId, Fingerprints> all;
+  for (const Member& member : store.members().configuration().members) all[member.id];
+  for (const auto& [id, replica] : store.replicas().all()) all[id];
+  for (const auto& [id, report] : reports_with_replicas(node, now)) {
+    if (!all.contains(id)) continue;
+    std::vector<std::string>& names = all[id].emplace();
+    for (const picojson::value& one : json::array_of(report, "secrets")) names.push_back(one.to_str());
+  }
+  return all;
+}
+
+std::vector<std::string> probe_inputs_of(const StateView& store) {
+  std::vector<std::string> inputs;
+  store.meter().add(store.tables().sites().size() * limits::kRedisFindWork);
+  for (const auto& [id, site] : store.tables().sites())
+    inputs.push_back(sdwan::probe_key_input(id, site.fields.key_generation));
+  return inputs;
+}
+
+void put_fingerprints(json::Writer& out, std::string_view name, const Fingerprints& all) {
+  if (!all) return void(out.key(name).null());
+  out.begin_array(name);
+  for (const std::string& one : *all) out.value(one);
+  out.end();
+}
+
+http::Response secret_status(Services& node, Now now) {
+  const SecretRecord& record = node.crypto.record();
+  const auto old_keys = std::ranges::count_if(
+      probe_inputs_of(node.gateway.store()),
+      [&](const std::string& input) { return node.crypto.uses_kept_key(auth::kProbeLabel, input); });
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("active", record.active);
+  json::text_or_null(out, "previous", record.previous);
+  put_fingerprints(out, "retired", record.retired);
+  out.field("sites_with_old_keys", static_cast<uint64_t>(old_keys)).begin_array("nodes");
+  for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
+    put_fingerprints(out.begin_object().field("id", id), "secrets", secrets);
+    out.end();
+  }
+  out.finish();
+  return json_response(200, std::move(body));
+}
+
+Step write_record(Services& node, const Call& call, const SecretRecord& record) {
+  const Index present = revision_of_key(node.gateway.store(), kConfigNamespace, kSecretKey);
+  return write_for(
+      call, settings_batch(kConfigNamespace, std::string(kSecretKey), serialized(record), present),
+      [&node](const WriteResult& result, Now now) -> Step {
+        if (result.outcome == Outcome::kCompareFailed)
+          return Problem::conflict("changed_meanwhile",
+                                   "somebody else switched or retired a secret at the same moment");
+        if (result.outcome != Outcome::kOk) return write_problem(result);
+        return secret_status(node, now);
+      });
+}
+
+std::optional<Problem> refuse_without_secret(Services& node) {
+  if (const auto refusal = refuse_version_one(node.gateway.store())) return refusal;
+  if (!node.crypto.lacks_active() && node.logins.signer() != nullptr) return std::nullopt;
+  return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
+}
+
+Problem lacks_secret(const NodeId& id, const std::string& fingerprint) {
+  return Problem::conflict("secret_missing",
+                           "node " + id + " doesn't have the secret " + fingerprint +
+                               "; add it to the node's cluster-secret file, and reload the node")
+      .with_retry();
+}
+
+std::optional<Problem> refuse_switch(Services& node, const std::string& to, Now now) {
+  const SecretRecord& record = node.crypto.record();
+  if (!record.previous.empty())
+    return Problem::conflict(
+        "retire_first",
+        "the secret " + record.previous + " is still accepted; retire it with patronusctl secret retire");
+  if (std::ranges::find(record.retired, to) != record.retired.end())
+    return Problem::conflict("secret_retired", "the secret " + to + " is retired; add a new one");
+  for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
+    if (!secrets)
+      return Problem::conflict("secret_missing",
+                               "node " + id + " has not reported its secrets; start it if it is down")
+          .with_retry();
+    if (std::ranges::find(*secrets, to) == secrets->end()) return lacks_secret(id, to);
+  }
+  // This node is not in that list while it joins.
+  if (std::ranges::find(node.crypto.fingerprints(), to) != node.crypto.fingerprints().end())
+    return std::nullopt;
+  return Problem::unavailable("secret_missing", "node " + node.self + " doesn't have the secret " + to);
+}
+
+Step switch_secret(Services& node, Call& call, Now now) {
+  if (const auto refusal = refuse_without_secret(node)) return *refusal;
+  std::variant<std::string, Problem> body = read_body<std::string>(
+      call.request, limits::kOperatorBodyBytesMax, [](json::Fields& in, std::string& to) {
+        to = in.required_string("to", {.bytes_max = auth::kFingerprintChars});
+      });
+  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
+  const auto& to = std::get<std::string>(body);
+  if (to == node.crypto.record().active) return secret_status(node, now);
+  if (const auto refusal = refuse_switch(node, to, now)) return *refusal;
+  const std::optional<SecretRecord> record =
+      node.crypto.switched_to(to, probe_inputs_of(node.gateway.store()));
+  if (!record)
+    return Problem::conflict("too_many_old_keys",
+                             "the sites' probe keys are of too many earlier secrets; replace them first");
+  return write_record(node, call, *record);
+}
+
+Step retire_secret(Services& node, Call& call, Now now) {
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  if (const auto refusal = refuse_without_secret(node)) return *refusal;
+  if (node.crypto.record().previous.empty()) return secret_status(node, now);
+  const StateView& store = node.gateway.store();
+  if (!auth::opens_signing_key(node.crypto.active(), store.accounts()) ||
+      rewrapped_authority(store, node.crypto) || rewrapped_client_secret(store, node.crypto))
+    return Problem::conflict("still_in_use",
+                             "the leader has not encrypted the cluster's keys with the new secret "
+                             "yet; try again in a moment")
+        .with_retry();
+  // One that is down had it at the switch, and must not keep a leaked secret alive.
+  for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
+    if (secrets && std::ranges::count(*secrets, node.crypto.record().active) == 0)
+      return lacks_secret(id, node.crypto.record().active);
+  }
+  return write_record(node, call, node.crypto.retired());
+}
+
+const Operation kSecretOperations[] = {
+    {.path = "/api/v1/cluster/secret",
+     .id = "secretStatus",
+     .summary = "Which cluster secrets count, and which ones the nodes have",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "Their fingerprints.", object(kSecretStatus)}},
+     .handler = [](Services& node, Call&, Now now) -> Step { return secret_status(node, now); }},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/cluster/secret/switch",
+     .id = "switchSecret",
+     .summary = "Makes another cluster secret the active one; the previous one is still accepted",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .body = {object(kSecretSwitch)},
+     .results = {{200, "It is active.", object(kSecretStatus)}},
+     .errors = {409},
+     .handler = switch_secret},
+    {.method = http::Method::kPost,
+     .path = "/api/v1/cluster/secret/retire",
+     .id = "retireSecret",
+     .summary = "Stops accepting the previous cluster secret",
+     .description = "Sessions that were not refreshed since the switch can't be refreshed any more.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .results = {{200, "Only the active one is accepted.", object(kSecretStatus)}},
+     .errors = {409},
+     .handler = retire_secret},
+};
+
+}  // namespace
+
+std::span<const Operation> secret_operations() { return kSecretOperations; }
+
+}  // namespace patronus::api

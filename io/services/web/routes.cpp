@@ -1,0 +1,37 @@
+// The dashboard: its document and the files that it loads (io/services/web).
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/services.h"
+
+namespace patronus::api {
+namespace {
+
+Step get_document(Services& node, Call& call, Now) { return node.pages.document(call.request); }
+
+Step get_asset(Services& node, Call& call, Now) {
+  if (std::optional<http::Response> asset = node.pages.asset(call.request)) return std::move(*asset);
+  return Problem::not_found("no_such_path", "the dashboard has no such file");
+}
+
+const Operation kPageOperations[] = {
+    {.path = "/",
+     .id = "dashboard",
+     .summary = "The dashboard, for browsers",
+     .ignores_query = true,
+     .results = {{200, "A page that loads the rest from this node.", kText, "text/html"}},
+     .handler = get_document},
+    {.path = "/assets/{version}/{file}",
+     .id = "dashboardFile",
+     .summary = "A script or style of the dashboard",
+     .ignores_query = true,
+     .results = {{200, "The file. It never changes under this path.", kText, "text/javascript"},
+                 {307, "This node has another version of the file."}},
+     .errors = {404},
+     .handler = get_asset},
+};
+
+}  // namespace
+
+std::span<const Operation> page_operations() { return kPageOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,186 @@
+// WebSockets with measurements and events. Programs and pages of this server open them like any other
+// request. Pages elsewhere need a ticket, since browsers send no Authorization header there.
+#include <charconv>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "io/base/json/writer.h"
+#include "io/contract/limits.h"
+#include "io/node/gateway/permit.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/call.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/services.h"
+#include "io/node/streams/events.h"
+#include "io/node/streams/measurements.h"
+#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/auth/socket_ticket.h"
+#include "io/protocols/http/syntax.h"
+#include "io/protocols/websocket/handshake.h"
+
+namespace patronus::api {
+namespace {
+
+// Holds the ids of used tickets.
+constexpr std::string_view kUsedTickets = "_socket-tickets";
+
+using Source = std::function<std::unique_ptr<MessageSource>(const Caller& caller, Now now)>;
+
+Step begin_socket(Services& node, const Caller& caller, http::Response&& response, const Source& source,
+                  Now now) {
+  if (!includes(caller.role, UserRole::kViewer))
+    return Problem::forbidden("forbidden", "this needs the role viewer; you have member");
+  return BeginStream{
+      std::move(response),
+      std::make_unique<SocketStream>(Permit(node.gateway, caller, caller.role), source(caller, now), now)};
+}
+
+// The user for whom the ticket was made; nullopt if it is wrong or too old.
+std::optional<Caller> holder_of(const Services& node, const auth::SocketTicket& ticket, Now now) {
+  if (ticket.expires_lease_ms <= node.gateway.cluster_stamp(now).lease_ms) return std::nullopt;
+  Identification who = node.gateway.identify(shown::Sessions{{&ticket.sid, 1}}, now, true);
+  auto* caller = std::get_if<Caller>(&who);
+  return caller == nullptr ? std::nullopt : std::optional(std::move(*caller));
+}
+
+// Uses up the ticket, and then begins.
+Step use_ticket(Services& node, const std::string& text, http::Response&& response, Source source, Now now) {
+  const Problem useless =
+      Problem::unauthenticated("bad_ticket", "the ticket is wrong, was used, or is older than 30 seconds");
+  const std::optional<auth::SocketTicket> ticket = auth::read_socket_ticket(text, node.crypto);
+  std::optional<Caller> caller = ticket ? holder_of(node, *ticket, now) : std::nullopt;
+  if (!caller) return useless;
+  BatchOp op{std::string(kUsedTickets), {}, {}, std::nullopt};
+  if (!MUTANT(kUseCodesTwice))
+    op.compare.push_back({ticket->id, CompareTarget::kExists, CompareRelation::kEqual, 0, Blob()});
+  op.then.push_back({StepKind::kPut, ticket->id, Blob(), "", in_ms(limits::kSocketTicketRemembered)});
+  ClientWrite write;
+  write.op = std::move(op);
+  return Write{std::move(write),
+               [&node, useless, caller = std::move(*caller), response = std::move(response),
+                source = std::move(source)](const WriteResult& result, Now then) mutable -> Step {
+                 if (result.outcome == Outcome::kCompareFailed) return useless;
+                 if (result.outcome != Outcome::kOk) return write_problem(result);
+                 return begin_socket(node, caller, std::move(response), source, then);
+               }};
+}
+
+Step open_socket(Services& node, const Call& call, Source source, Now now) {
+  const http::Request& request = call.request;
+  std::variant<http::Response, http::Refusal> accepted = websocket::accept(request);
+  if (const auto* refusal = std::get_if<http::Refusal>(&accepted)) {
+    Problem problem = Problem::bad_request(refusal->code, refusal->detail);
+    problem.status = refusal->status;
+    http::Response response = problem_response(problem, call.origin);
+    if (refusal->status == 426) websocket::add_offer(response);
+    return response;
+  }
+  auto& response = std::get<http::Response>(accepted);
+  if (const std::string* ticket = request.param("ticket"))
+    return use_ticket(node, *ticket, std::move(response), std::move(source), now);
+  if (!call.caller)
+    return call.unknown.value_or(
+        unauthorized("this needs a token in Authorization, a session cookie, or a ticket"));
+  // Browsers add cookies to WebSockets of any page, and let that page read them.
+  if (request.header("authorization") == nullptr && !auth::is_of_own_page(request))
+    return Problem::forbidden("cross_origin", "a page of another server needs a ticket: POST /ws/ticket");
+  return begin_socket(node, *call.caller, std::move(response), source, now);
+}
+
+Step open_measurements(Services& node, Call& call, Now now) {
+  return open_socket(
+      node, call,
+      [&node, conn = call.conn](const Caller&, Now) {
+        return std::make_unique<MeasurementReader>(conn, node.measurements);
+      },
+      now);
+}
+
+Step open_events(Services& node, Call& call, Now now) {
+  std::optional<Index> seen;
+  if (const std::string* from = call.request.param("from_revision")) {
+    const std::optional<uint64_t> first = http::parse_number(*from);
+    if (!first || *first == 0 || *first > limits::kCounterMax)
+      return Problem::bad_request("bad_parameter",
+                                  "from_revision is a revision, at least 1: the first that is sent");
+    seen = Index{*first}.prev();
+  }
+  return open_socket(
+      node, call,
+      [&node, conn = call.conn, seen](const Caller& caller, Now then) {
+        return std::make_unique<EventReader>(conn, seen, caller.role == UserRole::kAdmin,
+                                             node.gateway.store(), then, node.events);
+      },
+      now);
+}
+
+Step make_ticket(Services& node, Call& call, Now now) {
+  const int64_t expires_ms = node.gateway.cluster_stamp(now).lease_ms + in_ms(limits::kSocketTicketLife);
+  const std::string ticket =
+      auth::make_socket_ticket({call.caller->session, auth::new_id(node.crypto), expires_ms}, node.crypto);
+  std::string text;
+  json::Writer(text)
+      .begin_object()
+      .field("ticket", ticket)
+      .field("expires_in",
+             std::chrono::duration_cast<std::chrono::seconds>(limits::kSocketTicketLife).count())
+      .finish();
+  return json_response(200, std::move(text));
+}
+
+const Object kTicket{"", {{"ticket", kText}, {"expires_in", kInteger, "Seconds."}}};
+const Parameter kTicketParameter{"ticket", kText,
+                                 "From POST /ws/ticket, instead of a token. It works once, at any node."};
+
+const Operation kSocketOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/api/v1/ws/ticket",
+     .id = "createSocketTicket",
+     .summary = "Creates a ticket with which a page can open a WebSocket once",
+     .need = Need::kViewer,
+     .programs = Programs::kNone,
+     .results = {{200, "The ticket.", object(kTicket)}},
+     .handler = make_ticket},
+    {.path = "/api/v1/ws/metrics",
+     .id = "watchMetrics",
+     .summary = "A WebSocket with measurements of the cluster and of each path, every second",
+     .description =
+         "Messages are `{type: cluster, timestamp, metrics}` and `{type: path, timestamp, path_id, "
+         "metrics}`. "
+         "A client that reads slowly gets fewer of them. Close codes: 1008 the session has ended, 1011 no "
+         "ping "
+         "was answered, 1012 connect again.",
+     .need = Need::kAnybody,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,  // uses up the ticket
+     .has_head = false,
+     .query = {kTicketParameter},
+     .results = {{101, "The connection is a WebSocket."}},
+     .errors = {400, 401, 403, 426, 503},
+     .handler = open_measurements},
+    {.path = "/api/v1/ws/events",
+     .id = "watchEvents",
+     .summary = "A WebSocket with events of sites, policies, paths, nodes and the leader",
+     .description =
+         "Messages are `{type, timestamp, data}`. Administrators also get audit records. If a message has a "
+         "`revision`, everything up to it was sent: to resume, at any node, connect with from_revision one "
+         "higher. `reset` says that events are missing. Close codes: 1008 the session has ended, 1011 no "
+         "ping "
+         "was answered, 1012 connect again, 1013 the client read too slowly.",
+     .need = Need::kAnybody,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,  // uses up the ticket
+     .has_head = false,
+     .query = {{"from_revision", integer(1), "The first revision whose events are sent."}, kTicketParameter},
+     .results = {{101, "The connection is a WebSocket."}},
+     .errors = {400, 401, 403, 426, 503},
+     .handler = open_events},
+};
+
+}  // namespace
+
+std::span<const Operation> socket_operations() { return kSocketOperations; }
+
+}  // namespace patronus::api

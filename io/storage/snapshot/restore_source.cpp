@@ -1,0 +1,144 @@
+#include "io/storage/snapshot/restore_source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/ceiling.h"
+#include "core/base/mutant.h"
+#include "core/state/command.h"
+#include "core/state/kv/elements.h"
+#include "core/state/kv/key_rows.h"
+#include "core/state/quota.h"
+#include "core/state/rows.h"
+#include "io/storage/snapshot/limits.h"
+
+namespace patronus {
+
+RestoreSource::RestoreSource(bool keep_pieces, size_t piece_rows_max, RestoreTarget target)
+    : keep_pieces_(keep_pieces),
+      piece_rows_max_(piece_rows_max),
+      target_(std::move(target)),
+      decoder_([this](std::string_view key, std::string_view value) { return add(key, value); }) {}
+
+std::optional<std::string> RestoreSource::feed(std::string_view bytes) { return decoder_.feed(bytes); }
+
+std::optional<std::string> RestoreSource::finish() {
+  if (auto fault = decoder_.finish()) return fault;
+  for (const auto& [id, site] : tables_.sites()) {
+    if (target_.version < protocol::kUnknownCosts &&
+        !std::ranges::all_of(site.fields.endpoints, &SiteEndpoint::has_cost))
+      return "it has sites that this cluster can store only once all its nodes are upgraded";
+  }
+  return close_piece();
+}
+
+std::optional<std::string> RestoreSource::add(std::string_view key, std::string_view value) {
+  if (key.empty()) return "a row of it has no key";
+  if (is_key_row(key)) return add_key(key, value);
+  if (collections_.contains(ElementName::of(key).collection)) return put({kStagedElements, key, {}, value});
+  if (!is_staged_table_row(key)) return std::nullopt;
+  if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return fault;
+  return put({kStagedTables, key, {}, value});
+}
+
+std::optional<std::string> RestoreSource::add_key(std::string_view key, std::string_view value) {
+  const KeyName name = key_name(key);
+  if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings) {
+    const std::optional<KeyView> settings = decode_key_row(key, value);
+    if (!settings) return "the settings of a namespace in it make no sense";
+    return put({name.ns, settings->key, {}, settings->value});
+  }
+  if (name.ns.starts_with('_')) return std::nullopt;  // the system's own keys
+  const std::optional<Clearing> clearing =
+      is_clearing_row(key) ? deserialized<Clearing>(value) : std::nullopt;
+  if (clearing) {
+    cleared_.emplace(name.ns, clearing->revision);
+    return std::nullopt;
+  }
+  const std::optional<KeyView> row = decode_key_row(key, value);
+  if (!row || namespace_fault(name.ns) || row->value.size() > limits::kWideValueBytesMax)
+    return "a key in it makes no sense";
+  if (const auto at = cleared_.find(name.ns); at != cleared_.end() && row->mod_revision <= at->second)
+    return std::nullopt;
+  if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes ||
+      (row->is_collection() && target_.version < protocol::kCollections))
+    return "it has keys that this cluster can store only once all its nodes are upgraded";
+  const int64_t ttl_ms =
+      row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;
+  // It had expired when the snapshot was taken, and only waited to be removed.
+  if (row->expires_lease_ms != 0 && ttl_ms <= 0) return std::nullopt;
+  if (uint64_t* count = left_out_as(*row)) {
+    ++*count;
+    auto& namespaces = left_out_.namespaces;
+    if (namespaces.size() < limits::kLeftOutNamespacesMax || namespaces.contains(name.ns))
+      ++namespaces[std::string(name.ns)];
+    return std::nullopt;
+  }
+  ++keys_;
+  if (row->lease) ++leased_;
+  if (row->is_collection()) collections_.insert(CollectionHead::of(row->head).id);
+  if (MUTANT(kRestoreExpiring))
+    return put({name.ns, row->key, row->content_type, row->stored(), 0, {}, row->type});
+  return put({name.ns, row->key, row->content_type, row->stored(), ttl_ms, row->lease, row->type});
+}
+
+uint64_t* RestoreSource::left_out_as(const KeyView& row) {
+  if (row.is_temporary() && target_.version < protocol::kRestoredLifetimes) return &left_out_.expiring;
+  if (row.lease && target_.leases &&
+      !std::binary_search(target_.leases->begin(), target_.leases->end(), row.lease))
+    return &left_out_.orphaned;
+  return new_key_fault(row.key) ? &left_out_.misnamed : nullptr;
+}
+
+std::optional<std::string> RestoreSource::put(const StagedRow& row) {
+  const size_t more = 16 + row.ns.size() + row.key.size() + row.content_type.size() + row.value.size();
+  const size_t bytes_max = CEILING(kStagedPieceBytes, limits::kStagedPieceBytes);
+  const bool is_full =
+      piece_.count > 0 && (piece_.rows.size() + more > bytes_max || piece_.count >= piece_rows_max_);
+  if (is_full) {
+    if (auto fault = close_piece()) return fault;
+  }
+  put_staged(piece_.rows, row);
+  ++piece_.count;
+  return std::nullopt;
+}
+
+std::optional<std::string> RestoreSource::close_piece() {
+  if (piece_.count == 0) return std::nullopt;
+  if (!sum_.add(piece_.rows)) return "its keys are not in order";
+  if (sum_.cost > staging_limit(target_.quota, target_.version))
+    return "its keys take more than the quota of the state";
+  if (keep_pieces_) {
+    done_.push_back(std::exchange(piece_, {}));
+  } else {
+    piece_.rows.clear();
+    piece_.count = 0;
+  }
+  return std::nullopt;
+}
+
+SnapshotContent RestoreSource::content() const {
+  const Base& base = decoder_.end()->base;
+  SnapshotContent content;
+  content.snapshot = decoder_.snapshot();
+  content.cluster = base.configuration->cluster_id;
+  content.keys = keys_;
+  content.sites = tables_.sites().size();
+  content.policies = tables_.policies().size();
+  content.rows = sum_.rows;
+  content.rows_hash = sum_.hash;
+  content.wall_ms = base.stamp.wall_ms;
+  content.left_out = left_out_;
+  content.leased = leased_;
+  return content;
+}
+
+std::optional<RestoreSource::Piece> RestoreSource::take() {
+  if (done_.empty()) return std::nullopt;
+  Piece piece = std::move(done_.front());
+  done_.pop_front();
+  return piece;
+}
+
+}  // namespace patronus

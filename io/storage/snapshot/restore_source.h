@@ -1,0 +1,72 @@
+// Turns the bytes of a snapshot into the pieces that a restore stages in the replicated state: keys, sites
+// and policies. Each row is checked, so that a restore that can't succeed doesn't begin. All other content of
+// the snapshot is skipped, also that of later versions.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "core/base/limits.h"
+#include "core/state/kv/key_rows.h"
+#include "core/state/restore/staged_rows.h"
+#include "core/state/tables/tables.h"
+#include "io/storage/snapshot/format.h"
+#include "io/storage/snapshot/snapshot_file.h"
+
+namespace patronus {
+
+class RestoreSource {
+ public:
+  struct Piece {
+    std::string rows;
+    uint64_t count = 0;
+  };
+
+  // `keep_pieces`: if false, it only checks and counts the content.
+  explicit RestoreSource(bool keep_pieces, size_t piece_rows_max = limits::kStagedPieceRowsMax,
+                         RestoreTarget target = {});
+  RestoreSource(const RestoreSource&) = delete;
+  RestoreSource& operator=(const RestoreSource&) = delete;
+
+  // The next bytes, in pieces of any size. Returns nullopt, or what is wrong with them; then it must not be
+  // called again.
+  [[nodiscard]] std::optional<std::string> feed(std::string_view bytes);
+  // Call it after the last bytes. Returns nullopt if they were a complete snapshot, else what is wrong.
+  // Completes the last piece.
+  [[nodiscard]] std::optional<std::string> finish();
+  // Valid after finish().
+  SnapshotContent content() const;
+
+  // The next complete piece; nullopt if there is none yet.
+  [[nodiscard]] std::optional<Piece> take();
+
+ private:
+  std::optional<std::string> add(std::string_view key, std::string_view value);
+  std::optional<std::string> add_key(std::string_view key, std::string_view value);
+  // The count that the key belongs to if it is left out; null if it is restored.
+  uint64_t* left_out_as(const KeyView& row);
+  std::optional<std::string> put(const StagedRow& row);
+  std::optional<std::string> close_piece();
+
+  bool keep_pieces_;
+  size_t piece_rows_max_;
+  RestoreTarget target_;
+  snapshot::Decoder decoder_;
+  Piece piece_;
+  std::deque<Piece> done_;
+  StagedSum sum_;
+  uint64_t keys_ = 0;
+  uint64_t leased_ = 0;
+  KeysLeftOut left_out_;
+  std::map<std::string, Index, std::less<>> cleared_;  // namespaces whose keys are deleted up to a revision
+  std::set<uint64_t> collections_;                     // whose keys are staged
+  Tables tables_;                                      // checks that the staged rows of tables fit together
+};
+
+}  // namespace patronus

@@ -1,0 +1,51 @@
+#include "io/storage/snapshot/snapshot_file.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.h"
+
+namespace patronus {
+
+std::string snapshot_id(const Snapshot& snapshot) {
+  return std::to_string(snapshot.index.value) + "-" + to_hex(snapshot.hash);
+}
+
+std::optional<Index> index_in_snapshot_id(std::string_view id) {
+  const size_t dash = id.find('-');
+  if (dash == 0 || dash == std::string_view::npos || id.size() != dash + 17 || id.front() == '0')
+    return std::nullopt;
+  uint64_t index = 0;
+  for (const char c : id.substr(0, dash)) {
+    if (c < '0' || c > '9' || index > limits::kCounterMax / 10) return std::nullopt;
+    index = 10 * index + static_cast<uint64_t>(c - '0');
+  }
+  const std::string_view hash = id.substr(dash + 1);
+  const bool is_hex = std::all_of(hash.begin(), hash.end(),
+                                  [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
+  return is_hex ? std::optional(Index{index}) : std::nullopt;
+}
+
+std::string KeysLeftOut::text() const {
+  if (all() == 0) return {};
+  const auto keys = [](uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); };
+  std::string text = "not restored, and deleted from the cluster: ";
+  const char* separator = "";
+  for (const auto& [count, which] : {std::pair(expiring, " with a time to live (TTL) or a lease"),
+                                     std::pair(orphaned, " whose lease has ended"),
+                                     std::pair(misnamed, " whose name is not allowed any more")}) {
+    if (count > 0) text += std::exchange(separator, ", and ") + keys(count) + which;
+  }
+  uint64_t named = 0;
+  for (const auto& [ns, count] : namespaces) {
+    text += (named == 0 ? " (" : ", ") + std::to_string(count) + " in " + ns;
+    named += count;
+  }
+  if (named < all()) text += ", " + std::to_string(all() - named) + " in other namespaces";
+  if (expiring == 0) return text + ")";
+  return text +
+         "). Applications that keep their sessions in such keys log their users out; once the upgrade is "
+         "finished, a restore keeps them";
+}
+
+}  // namespace patronus

@@ -1,7 +1,0 @@
-#include "io/version.h"
-
-namespace patronus {
-
-const char* const kProgramVersion = PATRONUS_VERSION;
-
-}  // namespace patronus

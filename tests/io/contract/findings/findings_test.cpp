@@ -1,0 +1,390 @@
+#include "io/contract/findings/findings.h"
+
+#include <gtest/gtest.h>
+#include <linux/magic.h>
+
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <string>
+
+#include "io/contract/findings/file_system.h"
+
+namespace patronus::findings::findings_test {
+namespace {
+
+picojson::value parsed(const std::string& text) {
+  picojson::value value;
+  EXPECT_EQ(picojson::parse(value, text), "");
+  return value;
+}
+
+std::string member(const std::string& id, const std::string& more = "") {
+  return R"({"id":")" + id +
+         R"(","role":"follower","standing":"voter","voter":true,"healthy":true,"draining":false,)" +
+         R"("log_room":"plenty","version":"1","lag_entries":0,"address":"x:1")" + more + "}";
+}
+Examined node(const std::string& id, const std::string& members, const std::string& more = "") {
+  Examined one;
+  one.place = "https://" + id;
+  one.node = id;
+  one.status =
+      parsed(R"({"cluster_id":"c1","leader":"n1","healthy":true,"quorum":2,"failure_tolerance":1,"nodes":[)" +
+             members + "]" + more + "}");
+  one.ready = parsed(R"({"components":[{"name":"wal","ok":true,"reason":""}]})");
+  return one;
+}
+const std::string kThree = member("n1") + "," + member("n2") + "," + member("n3");
+
+// True if one finding has all of this.
+testing::AssertionResult finds(const std::vector<Finding>& findings, Severity severity,
+                               const std::string& text, const std::string& remedy) {
+  std::string all;
+  for (const Finding& one : findings) {
+    if (one.severity == severity && one.text.find(text) != std::string::npos &&
+        one.remedy.find(remedy) != std::string::npos)
+      return testing::AssertionSuccess();
+    all += one.text + " => " + one.remedy + "\n";
+  }
+  return testing::AssertionFailure() << "found only:\n" << all;
+}
+
+TEST(Findings, NameTheNodeThatHasLostWritesFromEitherSide) {
+  const auto seen_by_n1 = [](bool has_leader, const std::string& recorded) {
+    const std::string range =
+        R"(,"contradicts":{"first":7,"last":56,"own_last":9,"recorded":)" + recorded + "}";
+    Examined one = node("n1", member("n1") + "," + member("n2") + "," + member("n3", range),
+                        has_leader ? "" : R"(,"leader":null,"healthy":false)");
+    return find({one});
+  };
+  EXPECT_TRUE(finds(seen_by_n1(true, "false"), Severity::kCritical, "n3 has revisions 7 to 56",
+                    "recover --node n3 --yes`. To give up these writes instead: patronusctl node reinit n3"));
+  EXPECT_TRUE(finds(seen_by_n1(false, "false"), Severity::kCritical, "n1 has revisions 7 to 9", "reinit n1"));
+  EXPECT_FALSE(finds(seen_by_n1(false, "false"), Severity::kCritical, "nobody can write", ""))
+      << "the others may";
+  // The majority that recorded it has lost its leader.
+  EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "n3 has revisions 7 to 56", "reinit n3"));
+  EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "nobody can write", "node recover"));
+}
+
+TEST(Findings, SayWhatHelpsAgainstTheLossOfAZone) {
+  const auto with = [](const std::string& third, const std::string& zones) {
+    const std::string nodes =
+        member("n1", R"(,"zone":"a")") + "," + member("n2", R"(,"zone":"a")") + "," + member("n3", third);
+    return find(
+        {node("n1", nodes,
+              R"(,"zone_tolerance":0,"zones":[{"name":"a","voters":2,"if_lost":"stops"})" + zones + "]")});
+  };
+  EXPECT_TRUE(finds(with("", ""), Severity::kOk, "if zone a fails", "set PATRONUS_ZONE on n3"));
+  EXPECT_TRUE(finds(with(R"(,"zone":"b")", R"(,{"name":"b","voters":1,"if_lost":"no_spare"})"), Severity::kOk,
+                    "if zone a fails, nobody can write", "so that there are three zones"));
+}
+
+TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
+  const auto with = [](const std::string& code, const std::string& tolerated = "false") {
+    Examined one = node("n2", kThree);
+    one.ready = parsed(R"({"components":[{"name":"state","ok":false,"reason":"it differs","code":")" + code +
+                       R"(","tolerated":)" + tolerated + "}]}");
+    return find({node("n1", kThree), one});
+  };
+  EXPECT_TRUE(
+      finds(with("rebuilds"), Severity::kWarning, "n2 is not ready: it differs", "rebuilt by itself"));
+  EXPECT_TRUE(finds(with("waits"), Severity::kCritical, "it differs", "start the nodes"));
+  EXPECT_TRUE(finds(with("mixed_programs"), Severity::kCritical, "it differs", "may be the right one"));
+  EXPECT_TRUE(finds(with("again"), Severity::kCritical, "it differs", "patronusctl node reinit n2"));
+  EXPECT_TRUE(
+      finds(with("no_majority", "true"), Severity::kCritical, "wrong answers", "a majority then shows"));
+}
+
+TEST(Findings, NameTheCommandThatMakesExposedNamespacesPrivate) {
+  const auto with = [](const std::string& names) {
+    return find({node("n1", kThree, R"(,"exposed_namespaces":)" + names)});
+  };
+  EXPECT_TRUE(finds(with(R"(["etcd","redis-1"])"), Severity::kOk, "namespaces etcd, redis-1",
+                    ": patronusctl namespace set etcd redis-1 --private"));
+  EXPECT_TRUE(finds(with(R"(["-x"])"), Severity::kOk, "namespace -x", "set --private -- -x"));
+}
+
+TEST(Findings, OfferAHigherQuotaToANamespaceThatFillsUp) {
+  const std::string near =
+      R"(,"namespaces_near_quota":[{"name":"shop","bytes":7864320,"quota_bytes":8388608}])";
+  EXPECT_TRUE(finds(find({node("n1", kThree, near)}), Severity::kWarning,
+                    "shop takes 7.5 MiB of its quota of 8 MiB",
+                    "patronusctl namespace set shop --quota 16MiB"));
+}
+
+TEST(Findings, NameANodeWithTooLittleMemoryForTheQuota) {
+  constexpr uint64_t kMiB = 1 << 20;
+  const auto with = [](uint64_t quota_mib, std::optional<NodeMemory> memory) {
+    Examined one =
+        node("n1", kThree,
+             R"(,"memory_needed_bytes":2147483648,"state_quota_bytes":)" + std::to_string(quota_mib * kMiB));
+    one.memory = memory;
+    return find({one});
+  };
+  EXPECT_TRUE(with(1024, NodeMemory{2048 * kMiB}).empty());
+  EXPECT_TRUE(with(1024, std::nullopt).empty());
+  EXPECT_TRUE(finds(with(1024, NodeMemory{1536 * kMiB}), Severity::kWarning,
+                    "n1 has 1.5 GiB of memory, and a quota of 1 GiB needs 2 GiB", "config set quota_bytes"));
+  EXPECT_TRUE(finds(with(384, NodeMemory{512 * kMiB}), Severity::kOk, "n1 has 512 MiB", "more memory"));
+  EXPECT_TRUE(
+      finds(with(1024, NodeMemory{4096 * kMiB, true}), Severity::kWarning, "too few addresses", "ulimit -v"));
+  EXPECT_TRUE(with(384, NodeMemory{4096 * kMiB, true}).empty());
+}
+
+TEST(Findings, RemindOfAnUpgradeThatIsHeld) {
+  const std::string held = R"(,"upgrade_held":true,"protocol":2,"cluster_version":)";
+  EXPECT_TRUE(
+      finds(find({node("n1", kThree, held + "1")}), Severity::kOk, "held at version 1", "upgrade finish"));
+  EXPECT_TRUE(find({node("n1", kThree, held + "2")}).empty());
+}
+
+TEST(Findings, FindsNothingWhereAllIsWell) {
+  EXPECT_TRUE(find({node("n1", kThree), node("n2", kThree), node("n3", kThree)}).empty());
+}
+
+TEST(Findings, NamesAQuotaThatFillsUp) {
+  const auto found = [](int bytes) {
+    return find({node("n1", kThree, R"(,"state_quota_bytes":1000,"state_bytes":)" + std::to_string(bytes))});
+  };
+  EXPECT_TRUE(found(900).empty());
+  EXPECT_EQ(found(901).at(0).code, "quota_fills");
+  EXPECT_TRUE(finds(found(980), Severity::kWarning, "writes that need more room are refused", "delete keys"));
+}
+
+TEST(Findings, AdvisesBackupsIfNoNodeHasAny) {
+  std::vector<Examined> all{node("n1", kThree), node("n2", kThree)};
+  all[0].has_backups = false;
+  EXPECT_TRUE(find(all).empty()) << "the other one may have them";
+  all[1].has_backups = false;
+  EXPECT_TRUE(finds(find(all), Severity::kOk, "no backup is configured", "PATRONUS_BACKUP_TARGETS"));
+}
+
+TEST(Findings, WarnsOfFileSystems) {
+  const auto found = [](int64_t type) {
+    Examined one = node("n1", kThree);
+    one.file_system = file_system_name(type);
+    return find({one});
+  };
+  EXPECT_TRUE(found(EXT4_SUPER_MAGIC).empty());
+  EXPECT_TRUE(finds(found(BTRFS_SUPER_MAGIC), Severity::kOk, "is on btrfs: if that disk gets full", "ext4"));
+  EXPECT_TRUE(
+      finds(found(NFS_SUPER_MAGIC), Severity::kOk, "is on nfs, which is not supported", "local disk"));
+}
+
+TEST(Findings, NamesANodeWhoseClockIsWrong) {
+  Examined one = node("n1", kThree);
+  one.ready = parsed(R"({"components":[{"name":"clock","ok":false,"tolerated":true,)"
+                     R"("reason":"this machine's clock is 864000 s ahead of the cluster's time"}]})");
+  EXPECT_TRUE(
+      finds(find({one}), Severity::kWarning, "node n1: this machine's clock is 864000 s ahead", "chrony"));
+}
+
+TEST(Findings, NamesWhatIsWrongWithAMember) {
+  const auto found = [](const std::string& more) {
+    return find({node("n1", member("n1") + "," + member("n2") + "," + member("n3", more))});
+  };
+  EXPECT_TRUE(finds(found(R"(,"healthy":false)"), Severity::kWarning, "node n3 is down", "node remove n3"));
+  EXPECT_TRUE(finds(found(R"(,"draining":true)"), Severity::kWarning, "n3 is draining", "node undrain n3"));
+  EXPECT_TRUE(finds(found(R"(,"log_room":"none")"), Severity::kWarning, "disk of node n3 is full",
+                    "free some space"));
+  EXPECT_TRUE(
+      finds(found(R"(,"role":"nonmember")"), Severity::kWarning, "another data directory", "node remove n3"));
+  EXPECT_TRUE(
+      finds(found(R"(,"standing":"expected")"), Severity::kOk, "n3 was added", "empty data directory"));
+  EXPECT_TRUE(finds(found(R"(,"version":"2")"), Severity::kOk, "2 versions", "upgrade"));
+}
+
+TEST(Findings, NobodyLeadsAndWhatWouldHelp) {
+  const std::string down = R"(,"healthy":false)";
+  Examined one = node("n2", member("n1", down) + "," + member("n2") + "," + member("n3", down));
+  one.status.get<picojson::object>()["healthy"] = picojson::value(false);
+  Examined gone;
+  gone.place = "https://n1";
+  gone.error = "connection refused";
+  const auto found = find({gone, one});
+  ASSERT_FALSE(found.empty());
+  EXPECT_EQ(found.front().severity, Severity::kCritical) << "the gravest first";
+  EXPECT_TRUE(finds(found, Severity::kCritical, "nobody can write", "node recover"));
+  EXPECT_TRUE(
+      finds(found, Severity::kWarning, "https://n1 does not answer: connection refused", "patronusd"));
+}
+
+TEST(Findings, TwoClustersAreNamed) {
+  Examined other = node("n3", kThree);
+  other.status.get<picojson::object>()["cluster_id"] = picojson::value(std::string("c2"));
+  EXPECT_TRUE(finds(find({node("n1", kThree), node("n2", kThree), other}), Severity::kCritical,
+                    "n1, n2 of cluster c1; n3 of cluster c2", "which cluster to keep"));
+}
+
+TEST(Findings, ANodeThatIsNotReadySaysWhy) {
+  Examined one = node("n1", kThree);
+  one.ready = parsed(R"({"components":[{"name":"wal","ok":false,"reason":"a write takes long"}]})");
+  EXPECT_TRUE(finds(find({one}), Severity::kWarning,
+                    "n1 is not ready, so load balancers send it no clients: wal: a write takes long",
+                    "its disk is slow"));
+}
+
+TEST(Findings, CertificatesThatEnd) {
+  Examined one = node("n1", kThree);
+  one.certificate_days = 30;
+  EXPECT_TRUE(find({one}).empty());
+  one.certificate_days = 1;
+  EXPECT_TRUE(finds(find({one}), Severity::kWarning, "expires in 1 day", "tls renew --node n1"));
+  one.certificate_days = -1;
+  EXPECT_TRUE(finds(find({one}), Severity::kWarning, "has expired", "tls renew --node n1"));
+}
+
+// The machine is fine, so doctor must not suggest to remove it.
+TEST(Findings, ANodeWhoseCertificateHasExpiredIsRenewed) {
+  const std::string members = member("n1") + "," + member("n2") + "," + member("n3", R"(,"healthy":false)");
+  Examined silent;
+  silent.place = "https://x:1";
+  silent.member = "n3";
+  silent.certificate_expired = true;
+  const std::vector<Finding> found = find({node("n1", members), silent});
+  EXPECT_TRUE(finds(found, Severity::kWarning, "certificate of node n3 has expired", "tls renew --node n3"));
+  for (const Finding& one : found) EXPECT_EQ(one.remedy.find("node remove"), std::string::npos) << one.remedy;
+}
+
+TEST(Findings, WhoIsRefusedKeyedWrites) {
+  EXPECT_TRUE(finds(find({node("n1", kThree, R"(,"keyed_writes_refused_to":"u7")")}), Severity::kWarning,
+                    "writes of user u7", "user list"));
+}
+
+TEST(Findings, HowManyFailuresAreBorne) {
+  EXPECT_TRUE(
+      finds(find({node("n1", member("n1"))}), Severity::kOk, "only one node has a vote", "add two nodes"));
+  EXPECT_TRUE(finds(find({node("n1", kThree + "," + member("n4"))}), Severity::kOk,
+                    "4 nodes with a vote bear no more", ""));
+}
+
+// ---- Programs rely on the codes, so each problem must give exactly these findings.
+
+using Codes = std::set<std::string>;  // severity, code and node
+
+Codes codes_of(const std::vector<Examined>& all) {
+  const std::vector<Finding> found = find(all);
+  EXPECT_TRUE(std::ranges::is_sorted(found, std::greater(), &Finding::severity));
+  Codes codes;
+  for (const Finding& one : found) {
+    EXPECT_TRUE(!one.text.empty() && one.remedy.ends_with(one.command)) << one.code;
+    codes.insert(std::string(severity_name(one.severity)) + " " + one.code + (one.node.empty() ? "" : " ") +
+                 one.node);
+  }
+  return codes;
+}
+
+// Only the leader n2 knows `of_n3` so far. All nodes report `of_cluster`.
+std::vector<Examined> cluster(const std::string& of_n3 = "", const std::string& of_cluster = "") {
+  const std::string more = R"(,"leader":"n2")" + of_cluster;
+  const std::string first_two = member("n1") + "," + member("n2", R"(,"role":"leader")") + ",";
+  return {node("n1", first_two + member("n3"), more), node("n2", first_two + member("n3", of_n3), more),
+          node("n3", first_two + member("n3"), more)};
+}
+
+TEST(FindingCodes, OfWhatTheLeaderSaysAboutAMember) {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"(,"healthy":false)", "warning silent n3"},     {R"(,"draining":true)", "warning drains n3"},
+      {R"(,"log_room":"low")", "warning disk_full n3"}, {R"(,"log_room":"none")", "warning disk_full n3"},
+      {R"(,"standing":"expected")", "ok expected n3"},  {R"(,"standing":"learner")", "ok no_vote n3"},
+      {R"(,"standing":"joining")", "ok no_vote n3"},    {R"(,"role":"nonmember")", "warning other_disk n3"},
+      {R"(,"version":"2")", "ok mixed_versions"},       {R"(,"voter":false)", "ok even_voters"}};
+  for (const auto& [field, code] : cases) EXPECT_EQ(codes_of(cluster(field)), Codes{code});
+}
+
+TEST(FindingCodes, OfTheCluster) {
+  EXPECT_EQ(codes_of(cluster("", R"(,"failure_tolerance":0)")), Codes{"warning no_spare"});
+  EXPECT_EQ(codes_of(cluster("", R"(,"keyed_writes_refused_to":"bot")")),
+            Codes{"warning keyed_writes_refused"});
+  std::vector<Examined> all = cluster("", R"(,"healthy":false)");
+  EXPECT_EQ(codes_of(all), Codes{"critical no_quorum"});
+  all[2] = cluster("", R"(,"healthy":false,"writes":"disks_full")")[2];
+  EXPECT_EQ(codes_of(all), Codes{"critical disks_full"});
+  all = cluster();
+  all[0] = cluster("", R"(,"cluster_id":"c2")")[0];
+  EXPECT_EQ(codes_of(all), Codes{"critical several_clusters"});
+  all[0] = cluster("", R"(,"cluster_id":null)")[0];
+  EXPECT_EQ(codes_of(all), Codes{"warning no_cluster n1"});
+
+  const auto with = [](const std::string& first, const std::string& others) {
+    return codes_of(
+        {node("n1", member("n1", first) + "," + member("n2", others) + "," + member("n3", others))});
+  };
+  EXPECT_EQ(with("", R"(,"voter":false)"), Codes{"ok one_voter"});
+  EXPECT_EQ(with(R"(,"draining":true)", R"(,"draining":true)"),
+            (Codes{"critical all_drain", "warning drains n1", "warning drains n2", "warning drains n3"}));
+}
+
+picojson::value failing(const std::string& name, const std::string& tolerated = "true") {
+  return parsed(R"({"components":[{"ok":false,"reason":"r","name":")" + name + R"(","tolerated":)" +
+                tolerated + "}]}");
+}
+
+TEST(FindingCodes, OfWhatNodesSayAboutThemselves) {
+  using All = std::vector<Examined>;
+  const std::pair<void (*)(All&), Codes> cases[] = {
+      {[](All& all) { all[0].certificate_days = 22; }, {}},
+      {[](All& all) { all[0].certificate_days = 21; }, {"warning certificate_expires n1"}},
+      {[](All& all) { all[0].certificate_days = 0; }, {"warning certificate_expires n1"}},
+      {[](All& all) { all[0].certificate_days = -1; }, {"warning certificate_expired n1"}},
+      {[](All& all) { all[0].revocations_days = all[1].revocations_days = 21; },
+       {"warning revocations_expire"}},
+      {[](All& all) { all[0].ready = failing("wal", "false"); }, {"warning not_ready n1"}},
+      {[](All& all) { all[0].ready = failing("wal"); }, {"warning impaired n1"}},
+      {[](All& all) { all[0].ready = failing("clock"); }, {"warning clock n1"}},
+      {[](All& all) { all[0].ready = all[1].ready = failing("identity"); }, {"warning same_id"}},
+      {[](All& all) { all[0].disk = DiskRoom{99, 1000}; }, {"warning disk_fills n1"}},
+      {[](All& all) { all[0].disk = DiskRoom{100, 1000}; }, {}},
+      {[](All& all) { all[0].backup_problem = "old"; }, {"warning backup n1"}}};
+  for (const auto& [change, codes] : cases) {
+    All all = cluster();
+    change(all);
+    EXPECT_EQ(codes_of(all), codes);
+  }
+  All full = cluster(R"(,"log_room":"none")");
+  full[2].disk = DiskRoom{0, 1000};
+  EXPECT_EQ(codes_of(full), Codes{"warning disk_full n3"}) << "it is not also said to fill up";
+}
+
+TEST(FindingCodes, OfANodeThatDoesNotAnswer) {
+  const auto with = [](const std::string& of_n3, bool certificate_expired) {
+    std::vector<Examined> all = cluster(of_n3);
+    all[2] = {};
+    all[2].place = "n3:8443";
+    all[2].member = "n3";
+    all[2].certificate_expired = certificate_expired;
+    return codes_of(all);
+  };
+  EXPECT_EQ(with("", false), Codes{"warning unreachable n3"});
+  EXPECT_EQ(with(R"(,"healthy":false)", false), Codes{"warning silent n3"});
+  EXPECT_EQ(with(R"(,"healthy":false)", true), Codes{"warning certificate_expired n3"});
+}
+
+TEST(Findings, CountWholeDaysUntilTheFirstExpiry) {
+  constexpr int64_t kDay = 86'400;
+  const std::vector<double> ends{9.0 * kDay, std::numeric_limits<double>::infinity(), 5.0 * kDay, 7.0 * kDay};
+  EXPECT_EQ(days_until_first(ends, 2 * kDay), 3);
+  EXPECT_EQ(days_until_first(ends, 2 * kDay + 1), 2);
+  EXPECT_EQ(days_until_first({}, 0), std::nullopt);
+}
+
+TEST(Findings, TakeNoMissingNumberForZero) {
+  EXPECT_TRUE(
+      find({node("n1", kThree, R"(,"state_bytes":5,"namespaces_near_quota":[{"name":"a","bytes":5}])")})
+          .empty());
+  EXPECT_TRUE(finds(find({node("n1", kThree, R"(,"exports":[{"lags":true}])")}), Severity::kWarning,
+                    "an unknown time", ""));
+  EXPECT_EQ(days_until_first({1'000}, 1'001), -1);
+}
+
+TEST(Findings, AdviseOnWhatApplicationsShare) {
+  Examined one = node("n1", kThree, R"(,"overlapping_names":["a-1 is also"],"tokens_without_hosts":["bot"])");
+  one.report = parsed(R"({"scripts_unconfined":true})");
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "a-1 is also", "another name"));
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "the token bot passes", "--host"));
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "seccomp", "redis_scripts off"));
+}
+
+}  // namespace
+}  // namespace patronus::findings::findings_test

@@ -1,0 +1,63 @@
+// What patronusctl redis reads: its URL, and the replies of a server.
+#include <gtest/gtest.h>
+
+#include <string>
+#include <variant>
+
+#include "io/programs/patronusctl/redis/redis_url.h"
+#include "io/programs/patronusctl/redis/resp.h"
+
+namespace patronus::ctl::moving::redis_client_test {
+namespace {
+
+std::string understood(const std::string& text) {
+  const RedisUrl url = std::get<RedisUrl>(parse_redis_url(text));
+  return (url.has_tls ? "tls " : "") + url.user + "|" + url.password + "|" + url.address + "|" +
+         (url.database ? std::to_string(*url.database) : "all");
+}
+
+// The bytes arrive one by one.
+Reply reply_in(const std::string& bytes) {
+  size_t next = 0;
+  return ReplyReader([&](std::string& buffer) {
+           if (next == bytes.size()) throw Stop{};
+           buffer += bytes[next++];
+         })
+      .next();
+}
+
+TEST(RedisClient, AUrlHasALoginAnAddressAndADatabase) {
+  EXPECT_EQ(understood("redis://cache"), "||cache:6379|all");
+  EXPECT_EQ(understood("redis://[::1]/"), "||[::1]:6379|all");
+  EXPECT_EQ(understood("redis://secret@cache/0"), "|secret|cache:6379|0");
+  EXPECT_EQ(understood("rediss://me:p@s/s:%25@cache:6380/12"), "tls me|p@s/s:%|cache:6380|12");
+}
+
+TEST(RedisClient, AWrongUrlIsRefusedWithoutShowingIt) {
+  for (const char* url : {"http://:secret@a", "redis://me:secret", "redis://:secret%@a", "redis://a/secret",
+                          "redis://a?password=secret", "redis://:secret@", "redis://:secret@a/-1"}) {
+    const auto parsed = parse_redis_url(url);
+    ASSERT_TRUE(std::holds_alternative<std::string>(parsed)) << url;
+    EXPECT_EQ(std::get<std::string>(parsed).find("secret"), std::string::npos) << url;
+  }
+}
+
+TEST(RedisClient, RepliesAreReadAcrossAnyBoundary) {
+  const Reply reply = reply_in("*5\r\n+name\r\n:-7\r\n$4\r\na\r\nb\r\n$-1\r\n*1\r\n-ERR no\r\n");
+  EXPECT_EQ(reply.field("name").number, -7);
+  EXPECT_EQ(reply.at(2).text, "a\r\nb");
+  EXPECT_TRUE(reply.at(3).is_null());
+  EXPECT_TRUE(reply.at(4).at(0).is_error());
+}
+
+TEST(RedisClient, OtherBytesEndTheCopy) {
+  std::string deep;
+  for (int i = 0; i < 100; ++i) deep += "*1\r\n";
+  for (const std::string& bytes :
+       {std::string("HTTP/1.1 400\r\n"), std::string("\r\n"), std::string("$1\r\nabc\r\n"),
+        std::string("*2\r\n:1\r\n"), deep + ":1\r\n"})
+    EXPECT_THROW((void)reply_in(bytes), Stop) << bytes;
+}
+
+}  // namespace
+}  // namespace patronus::ctl::moving::redis_client_test

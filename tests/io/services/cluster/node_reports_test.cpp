@@ -1,0 +1,107 @@
+// The reports that nodes send about their own health: how long they count, and the findings that any node
+// makes of them.
+#include "io/services/cluster/node_reports.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+
+#include "io/base/json/json.h"
+#include "io/base/json/members.h"
+#include "io/contract/limits.h"
+
+namespace patronus::api::node_reports_test {
+namespace {
+
+TEST(NodeReports, TheLatestOfEachNodeCountsForAWhile) {
+  NodeReports reports;
+  const auto report = [](int number) { return R"({"n":)" + std::to_string(number) + "}"; };
+  const auto valid_at = [&](Instant now) {
+    std::string text;
+    for (const auto& [id, one] : reports.valid("a", report(9), now)) text += id + json::text_of(one, "n");
+    return text;
+  };
+  const Instant start{1'000'000'000};
+  const Duration half = limits::kNodeReportValid / 2;
+  const Instant end = start + limits::kNodeReportValid;
+  for (const char* id : {"a", "b", "c"}) reports.heard(id, report(1), start);
+  EXPECT_EQ(valid_at(start + half), "a9b1c1") << "a node knows its own state better";
+  reports.heard("b", report(2), start + half);
+  for (const char* invalid : {"no report", "[5]"}) reports.heard("c", invalid, start + half);
+  EXPECT_EQ(valid_at(end), "a9b2c1");
+  EXPECT_EQ(valid_at(end + Duration{1}), "a9b2");
+  reports.heard("d", report(3), end + Duration{1});
+  EXPECT_EQ(valid_at(end + half), "a9b2d3");
+  EXPECT_EQ(valid_at(end + half + Duration{1}), "a9d3");
+}
+
+constexpr int64_t kNowSeconds = 1'800'000'000;
+constexpr double kGib = 1 << 30;
+
+double in_days(double days) { return kNowSeconds + days * 86'400; }
+
+std::string node_report(const OwnHealth& health) {
+  std::string text;
+  json::Writer out(text);
+  write_health(out.begin_object(), health);
+  out.finish();
+  return text;
+}
+
+// What `self` finds if node b has this health: the code and node of each finding, and a part of its text.
+using Found = std::map<std::string, std::string>;
+void expect_found(const NodeId& self, OwnHealth health, const Found& wanted, bool is_b_silent = false) {
+  health.has_backups = true;
+  const std::string well = node_report({{}, {}, {}, {}, "", true});
+  NodeReports reports;
+  reports.heard("b", node_report(health), {});
+  std::string nodes;
+  for (const std::string id : {"a", "b", "c"})
+    nodes += R"({"id":")" + id + R"(","standing":"voter","voter":true,"log_room":"plenty","healthy":)" +
+             (id == "b" && is_b_silent ? "false}" : "true}") + (id == "c" ? "" : ",");
+  const std::string status =
+      R"({"cluster_id":"c","leader":"a","healthy":true,"quorum":2,"failure_tolerance":1,"nodes":[)" + nodes +
+      "]}";
+  const http::Response response = findings_response(
+      self, status, reports.valid(self, self == "b" ? node_report(health) : well, {}), kNowSeconds * 1'000);
+  EXPECT_EQ(response.status, 200);
+  const auto body = std::get<picojson::value>(json::parse(response.body));
+  EXPECT_EQ(json::array_of(body, "findings").size(), wanted.size()) << response.body;
+  for (const picojson::value& one : json::array_of(body, "findings")) {
+    const auto part = wanted.find(json::text_of(one, "code") + " " + json::text_of(one, "node"));
+    EXPECT_TRUE(part != wanted.end() && json::text_of(one, "severity") == "warning" &&
+                json::text_of(one, "text").find(part->second) != std::string::npos)
+        << one.serialize();
+  }
+}
+
+TEST(NodeReports, EveryNodeFindsTheProblemsOfEveryNode) {
+  const auto failing = [](const char* name, bool tolerated) {
+    return OwnHealth{{{"leader", true, "fine", {}, false}, {name, false, "the reason", {}, tolerated}}, {}};
+  };
+  const std::pair<OwnHealth, Found> cases[] = {
+      {failing("wal", false), {{"not_ready b", "the reason"}}},
+      {failing("wal", true), {{"impaired b", "the reason"}}},
+      {failing("clock", false), {{"clock b", "the reason"}}},
+      {{{}, {in_days(90), in_days(22)}}, {}},
+      {{{}, {in_days(90), in_days(21.9), in_days(23)}}, {{"certificate_expires b", "expires in 21 days"}}},
+      {{{}, {in_days(0.1)}}, {{"certificate_expires b", "expires within a day"}}},
+      {{{}, {in_days(-3), in_days(90)}}, {{"certificate_expired b", "has expired"}}},
+      {{{}, {}, in_days(20)}, {{"revocations_expire -", " b"}}},
+      {{{}, {}, {}, findings::DiskRoom{11 * kGib, 1'000 * kGib}}, {}},
+      {{{}, {}, {}, findings::DiskRoom{9 * kGib, 1'000 * kGib}}, {{"disk_fills b", "9216 MiB"}}},
+      {{{}, {}, {}, {}, "no bucket"}, {{"backup b", "no bucket"}}}};
+  for (const auto& [health, wanted] : cases) {
+    for (const char* self : {"a", "b"}) expect_found(self, health, wanted);
+  }
+}
+
+TEST(NodeReports, TheComponentsOfASilentNodeAreOutdatedButNotItsCertificate) {
+  expect_found("a", {{{"wal", false, "the reason", {}, false}}, {in_days(1.5)}},
+               {{"silent b", "node b"}, {"certificate_expires b", "expires in 1 day"}}, true);
+  expect_found("a", {{}, {in_days(-3)}}, {{"certificate_expired b", "has expired"}}, true);
+}
+
+}  // namespace
+}  // namespace patronus::api::node_reports_test
