@@ -28,6 +28,14 @@ void Fields::wrong_type(std::string_view name, std::string_view wanted) {
   error(name, "must be " + std::string(wanted), FieldFault::kType);
 }
 
+bool Fields::is_wrong(std::string_view name) const {
+  const std::string path = path_of(name);
+  return std::ranges::any_of(*errors_, [&](const FieldError& one) {
+    return one.field.starts_with(path) && (one.field.size() == path.size() || one.field[path.size()] == '.' ||
+                                           one.field[path.size()] == '[');
+  });
+}
+
 bool Fields::has(std::string_view name) const {
   return object_ != nullptr && object_->contains(std::string(name));
 }

@@ -91,6 +91,9 @@ class Fields {
 
   // Whether the body has this field, even if it is null. Doesn't count as reading it.
   [[nodiscard]] bool has(std::string_view name) const;
+  [[nodiscard]] bool is_object() const { return object_ != nullptr; }
+  // True if this field, or something within it, has an error.
+  [[nodiscard]] bool is_wrong(std::string_view name) const;
   // Adds an error about a field of this object.
   void error(std::string_view name, std::string reason, FieldFault fault = FieldFault::kInvalid);
 

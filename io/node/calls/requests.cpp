@@ -9,6 +9,7 @@
 #include "io/contract/limits.h"
 #include "io/node/calls/dispatcher.h"
 #include "io/node/operations/relay.h"
+#include "io/node/operations/responses.h"
 #include "io/protocols/grpc/connection.h"
 #include "io/services/applications/applications.h"
 
@@ -116,6 +117,9 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
     waiting.body_bytes = call.body().size();
     if (!call.caller) waiting.user = services_.logins.client_of(call.request, call.remote).limit_key;
   }
+  call.cluster_version = gateway_.store().version();
+  if (call.cluster_version < operation.since)
+    return take_step(id, std::move(waiting), api::upgrade_pending(), now);
   if (MUTANT(kFailKeyRequests) && operation.path.starts_with("/api/v1/state/"))
     return answer(waiting, http::Response{.status = 500, .headers = {}, .body = {}}, now);
   api::Step step = operation.handler(services_, call, now);

@@ -40,6 +40,7 @@ struct Call {
   ConnId conn = {};
   RequestId id = {};            // for Later
   std::optional<Rpc> rpc = {};  // instead of the request
+  protocol::Version cluster_version = protocol::kNewest;
 
   [[nodiscard]] const std::string& body() const { return rpc ? rpc->message : request.body; }
 };

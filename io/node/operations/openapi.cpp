@@ -6,27 +6,13 @@
 #include <vector>
 
 #include "io/base/json/writer.h"
+#include "io/contract/problem.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/relay.h"
 
 namespace patronus::api {
 namespace {
-
-const Object kFieldError{"", {{"field", kText}, {"reason", kText}}};
-const Object kProblem{"Problem",
-                      {{"type", kText},
-                       {"title", kText},
-                       {"status", kInteger},
-                       {"code", kText, "For programs."},
-                       {"detail", kText, "For people."},
-                       {"request_id", kText},
-                       {"retryable", kBoolean, "The same request may succeed later."},
-                       {"maybe_applied", kBoolean, "The request may have taken effect, or may do so later."},
-                       {"leader", or_null(kText)},
-                       {"passkey_ids", optional(list_of(kText)),
-                        "With second_factor_required: for allowCredentials, in base64url."},
-                       {"errors", list_of(kFieldError)}}};
 
 const Object kEtcdError{"EtcdError", {{"error", kText}, {"message", kText}, {"code", kInteger, "Of gRPC."}}};
 
@@ -69,7 +55,7 @@ class Document {
         .end();
     out_.begin_object("responses").begin_object("Problem");
     out_.field("description", "What is wrong, and what would be accepted (RFC 9457).");
-    write_content({"application/problem+json"}, {object(kProblem)});
+    write_content({"application/problem+json"}, {object<contract::Problem>()});
     out_.end().begin_object("EtcdError");
     out_.field("description", "An error of etcd.");
     write_content({"application/json"}, {object(kEtcdError)});
@@ -168,7 +154,7 @@ class Document {
       }
       if (errors.contains(status)) {
         types.push_back("application/problem+json");
-        schemas.push_back(object(kProblem));
+        schemas.push_back(object<contract::Problem>());
       }
       if (!types.empty()) write_content(types, schemas);
       out_.end();
@@ -227,7 +213,7 @@ class Document {
     if (schema.type == Type::kNumber) write_type("number", schema.is_nullable);
     if (schema.type == Type::kBoolean) write_type("boolean", schema.is_nullable);
     if (!schema.format.empty()) out_.field("format", schema.format);
-    if (schema.min) out_.field("minimum", *schema.min);
+    if (schema.min) out_.field(is_text ? "minLength" : "minimum", *schema.min);
     if (schema.max) out_.field(is_text ? "maxLength" : "maximum", *schema.max);
     if (schema.standard) out_.field("default", *schema.standard);
   }
@@ -261,7 +247,7 @@ class Document {
     }
     out_.end().begin_array("required");
     for (const Field& field : object.fields) {
-      if (!field.schema.is_optional) out_.value(field.name);
+      if (field.schema.is_required()) out_.value(field.name);
     }
     out_.end();
     if (object.base != nullptr) out_.end().end();

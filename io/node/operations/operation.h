@@ -7,9 +7,11 @@
 #include <initializer_list>
 #include <span>
 #include <string_view>
+#include <type_traits>
 
 #include "core/base/time.h"
-#include "io/contract/schema.h"
+#include "io/contract/route.h"
+#include "io/node/operations/schemas.h"
 #include "io/protocols/http/message.h"
 
 namespace patronus::api {
@@ -70,16 +72,34 @@ struct Result {
   std::initializer_list<Parameter> headers = {};
 };
 
+// A route of the contract, without its types.
+struct AnyRoute {
+  AnyRoute() = default;
+  template <typename Answer, typename Body>
+  // NOLINTNEXTLINE(google-explicit-constructor): a row names its route and nothing else
+  AnyRoute(const contract::Route<Answer, Body>& route) : path(route.path), method(route.method) {
+    if constexpr (!std::is_same_v<Answer, contract::Nothing>) answer = &contract::table_of<Answer>();
+    if constexpr (!std::is_same_v<Body, contract::Nothing>) body = &contract::table_of<Body>();
+  }
+
+  std::string_view path;
+  http::Method method = http::Method::kGet;
+  const Object* answer = nullptr;
+  const Object* body = nullptr;
+};
+
 struct Operation {
-  http::Method method = http::Method::kGet;  // GET includes HEAD
-  std::string_view path;  // a template; also for metrics, which never repeat clients' texts
-  std::string_view id;    // for programs that generate clients
+  AnyRoute route = {};                 // a row of another protocol, or for browsers, has the next two instead
+  http::Method method = route.method;  // GET includes HEAD
+  std::string_view path = route.path;  // a template; also for metrics, which never repeat clients' texts
+  std::string_view id;                 // for programs that generate clients
   std::string_view summary;
   std::string_view description = {};
   Need need = Need::kNobody;
   Programs programs = Programs::kByNamespace;
   bool in_etcd_namespace = false;  // it concerns that of the caller, and the path names none
   Freshness freshness = Freshness::kAny;
+  protocol::Version since = 0;   // while the cluster's version is lower, it is refused with upgrade_pending
   bool writes = false;           // to the log; such requests count for the user's share of pending writes
   bool is_exact = false;         // other spellings and methods lead to the next template that matches
   bool ignores_query = false;    // unknown parameters are not refused
@@ -88,7 +108,7 @@ struct Operation {
   bool precedes_factor = false;  // also for a caller who still lacks a second factor that the role needs
   std::initializer_list<Parameter> query = {};
   std::initializer_list<Parameter> headers = {};
-  Content body = {};
+  Content body = {route.body == nullptr ? Schema{} : object(*route.body)};
   std::initializer_list<Result> results = {};
   std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
   Handler handler = nullptr;

@@ -1,6 +1,7 @@
 #include "io/node/operations/problem.h"
 
-#include "io/base/json/writer.h"
+#include "io/contract/codec.h"
+#include "io/contract/problem.h"
 
 namespace patronus::api {
 
@@ -15,32 +16,13 @@ http::Response problem_response(const Problem& problem, const Origin& origin) {
     response.headers.push_back({"Retry-After", std::to_string(problem.retry_after_seconds.value_or(1))});
   }
   if (!problem.etag.empty()) response.headers.push_back({"ETag", problem.etag});
-  json::Writer out(response.body);
-  out.begin_object()
-      .field("type", "about:blank")
-      .field("title", http::reason_phrase(problem.status))
-      .field("status", problem.status)
-      .field("code", problem.code)
-      .field("detail", problem.detail)
-      .field("request_id", origin.request_id)
-      .field("retryable", problem.retryable)
-      .field("maybe_applied", problem.maybe_applied);
-  out.key("leader");
-  if (origin.leader.empty()) {
-    out.null();
-  } else {
-    out.value(origin.leader);
-  }
-  if (!problem.passkey_ids.empty()) {
-    out.begin_array("passkey_ids");
-    for (const std::string& id : problem.passkey_ids) out.value(id);
-    out.end();
-  }
-  out.begin_array("errors");
-  for (const json::FieldError& error : problem.errors) {
-    out.begin_object().field("field", error.field).field("reason", error.reason).end();
-  }
-  out.finish();
+  contract::Problem body{"about:blank",     std::string(http::reason_phrase(problem.status)),
+                         problem.status,    std::string(problem.code),
+                         problem.detail,    origin.request_id,
+                         problem.retryable, problem.maybe_applied,
+                         origin.leader,     problem.passkey_ids};
+  for (const json::FieldError& error : problem.errors) body.errors.push_back({error.field, error.reason});
+  response.body = contract::to_json(body);
   return response;
 }
 

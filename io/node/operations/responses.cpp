@@ -44,6 +44,11 @@ void time_or_null(json::Writer& out, std::string_view name, int64_t unix_ms) {
   json::text_or_null(out, name, unix_ms == 0 ? std::string() : rfc3339(unix_ms));
 }
 
+Problem upgrade_pending() {
+  return Problem::conflict("upgrade_pending",
+                           "not every node knows this yet; finish the upgrade of all nodes first");
+}
+
 Problem write_problem(const WriteResult& result) {
   const bool maybe = result.maybe_applied;
   switch (result.outcome) {
@@ -78,8 +83,7 @@ Problem write_problem(const WriteResult& result) {
     case Outcome::kNoLeader:
       return Problem::unavailable("no_leader", "no leader is known; nothing was written");
     case Outcome::kTooOld:
-      return Problem::conflict("upgrade_pending",
-                               "not every node knows this yet; finish the upgrade of all nodes first");
+      return upgrade_pending();
     case Outcome::kMaybeApplied:
       return Problem::timeout("commit_unknown",
                               "the write was not confirmed in time; it may or may not take effect");

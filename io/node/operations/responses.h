@@ -7,6 +7,7 @@
 
 #include "core/state/command.h"
 #include "io/base/json/writer.h"
+#include "io/contract/codec.h"
 #include "io/node/operations/problem.h"
 #include "io/protocols/http/message.h"
 
@@ -14,6 +15,10 @@ namespace patronus::api {
 
 // Not to be cached, like every response without a Cache-Control header.
 [[nodiscard]] http::Response json_response(int status, std::string body);
+template <typename Body>
+[[nodiscard]] http::Response respond_with(const Body& body, int status = 200) {
+  return json_response(status, contract::to_json(body));
+}
 // 204.
 [[nodiscard]] http::Response no_content();
 
@@ -23,6 +28,8 @@ namespace patronus::api {
 // Adds a field that is null if the time is 0.
 void time_or_null(json::Writer& out, std::string_view name, int64_t unix_ms);
 
+// For a request that needs a higher version than the cluster has.
+[[nodiscard]] Problem upgrade_pending();
 // The error response for failures that any write can have.
 [[nodiscard]] Problem write_problem(const WriteResult& result);
 

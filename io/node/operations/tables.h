@@ -72,6 +72,31 @@ class Page {
   std::string last_;
   bool more_ = false;
 };
+// Fills one page of a list, in the order of a map.
+template <typename Item>
+class Pager {
+ public:
+  Pager(const PageWanted& wanted, const ReadResult& read) : limit_(wanted.limit) {
+    page_.revision = read.revision;
+  }
+  // Returns false if the page is full; then there is at least this one more item.
+  [[nodiscard]] bool add(std::string id, Item&& item) {
+    if (page_.items.size() == limit_) {
+      page_.cursor = last_;
+      return false;
+    }
+    page_.items.push_back(std::move(item));
+    last_ = std::move(id);
+    return true;
+  }
+  http::Response response() const { return respond_with(page_); }
+
+ private:
+  contract::Page<Item> page_;
+  size_t limit_;
+  std::string last_;
+};
+
 // The page that the request of a Respond function wants. Its handler has checked that with check_page().
 [[nodiscard]] PageWanted page_in(const http::Request& request);
 // Reads a page from this node's tables, which may be stale.

@@ -63,7 +63,10 @@ int ask(Cluster& cluster, const ApiGiven& given) {
 
 }  // namespace
 
-void add_api_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_api_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<ApiGiven>();
   CLI::App* verb = app.add_subcommand("api",
                                       "Any request to the API, as whoever is logged in: patronusctl api GET "

@@ -121,7 +121,9 @@ void print_candidates(const CLI::App& app, const std::vector<std::string>& words
   for (const Candidate& one : candidates(app, words)) print_line(one.word + "\t" + one.description);
 }
 
-void add_completion_command(CLI::App& app, std::function<int()>& run) {
+void add_completion_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
   CLI::App* completion =
       app.add_subcommand("completion", "Prints what makes a shell complete verbs and options.");
   completion->require_subcommand(1);

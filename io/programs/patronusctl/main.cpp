@@ -14,6 +14,7 @@
 #include "io/programs/patronusctl/backups/backup_local.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/arguments.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/cluster/surroundings.h"
@@ -84,43 +85,43 @@ int finish_output(int code) {
   return code == kOk ? kError : code;
 }
 
-void add_commands(CLI::App& app, Connection& connection, Format& format, std::function<int()>& chosen) {
-  add_cluster_commands(app, connection, chosen);
-  add_doctor_command(app, connection, chosen);
-  add_upgrade_commands(app, connection, chosen);
-  add_recover_command(app, connection, chosen);
-  add_fork_command(app, connection, chosen);
-  add_setup_commands(app, connection, chosen);
-  add_balancer_commands(app, connection, chosen);
-  add_state_commands(app, connection, chosen);
-  add_state_file_commands(app, connection, chosen);
-  add_namespace_commands(app, connection, chosen);
-  add_redis_commands(app, connection, chosen);
-  add_etcd_commands(app, connection, chosen);
-  add_lock_commands(app, connection, chosen);
-  add_snapshot_commands(app, connection, chosen);
-  add_session_commands(app, connection, chosen);
-  add_user_commands(app, connection, chosen);
-  add_recover_user_command(app, connection, chosen);
-  add_sso_commands(app, connection, chosen);
-  add_group_commands(app, connection, chosen);
-  add_token_commands(app, connection, chosen);
-  add_key_commands(app, connection, chosen);
-  add_first_admin_command(app, connection, chosen);
-  add_probe_commands(app, connection, chosen);
-  add_site_commands(app, connection, chosen);
-  add_policy_commands(app, connection, chosen);
-  add_audit_commands(app, connection, chosen);
-  add_api_command(app, connection, chosen);
-  add_backup_commands(app, connection, chosen);
-  add_export_commands(app, connection, chosen);
-  add_render_command(app, chosen);
-  add_render_cluster_commands(app, connection, chosen);
-  add_tls_commands(app, format, chosen);
-  add_config_commands(app, format, chosen);
-  add_cluster_config_commands(app, connection, chosen);
-  add_bench_commands(app, format, chosen);
-  add_completion_command(app, chosen);
+void add_commands(const Verb& top) {
+  add_cluster_commands(top);
+  add_doctor_command(top);
+  add_upgrade_commands(top);
+  add_recover_command(top);
+  add_fork_command(top);
+  add_setup_commands(top);
+  add_balancer_commands(top);
+  add_state_commands(top);
+  add_state_file_commands(top);
+  add_namespace_commands(top);
+  add_redis_commands(top);
+  add_etcd_commands(top);
+  add_lock_commands(top);
+  add_snapshot_commands(top);
+  add_session_commands(top);
+  add_user_commands(top);
+  add_recover_user_command(top);
+  add_sso_commands(top);
+  add_group_commands(top);
+  add_token_commands(top);
+  add_key_commands(top);
+  add_first_admin_command(top);
+  add_probe_commands(top);
+  add_site_commands(top);
+  add_policy_commands(top);
+  add_audit_commands(top);
+  add_api_command(top);
+  add_backup_commands(top);
+  add_export_commands(top);
+  add_render_command(top);
+  add_render_cluster_commands(top);
+  add_tls_commands(top);
+  add_config_commands(top);
+  add_cluster_config_commands(top);
+  add_bench_commands(top);
+  add_completion_command(top);
 }
 
 int run(int argc, char** argv) {
@@ -140,13 +141,12 @@ int run(int argc, char** argv) {
   app.set_version_flag("--version", std::string("patronusctl ") + kProgramVersion);
   app.require_subcommand(1);
   app.fallthrough();
-  Format format = Format::kTable;
   std::string output = "table";
   app.add_option("-o,--output", output, "table or json")->capture_default_str();
-  std::function<int()> chosen;
-  Connection connection;
+  CommandLine line;
+  Connection& connection = line.connection;
   add_connection_options(app, connection);
-  add_commands(app, connection, format, chosen);
+  add_commands(Verb(app, line));
   if (!arguments.empty() && arguments.front() == kCompleteWord) {
     print_candidates(app, {arguments.begin() + 1, arguments.end()});
     return finish_output(kOk);
@@ -167,9 +167,13 @@ int run(int argc, char** argv) {
     return kUsage;
   }
   if (only_parses) return kOk;
-  format = output == "json" ? Format::kJson : Format::kTable;
-  connection.format = format;
-  return finish_output(chosen ? chosen() : kUsage);
+  connection.format = output == "json" ? Format::kJson : Format::kTable;
+  try {
+    return finish_output(line.run ? line.run() : kUsage);
+  } catch (const Stop& stop) {
+    if (!stop.message.empty()) print_error(stop.message);
+    return finish_output(stop.code);
+  }
 }
 
 }  // namespace

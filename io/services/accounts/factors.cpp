@@ -175,7 +175,7 @@ Step remove_totp(Services&, Call& call, Now) {
   return write_removal(call, std::move(op));
 }
 
-const Object kPasskeyOptions{.name = "", .fields = {{"challenge", kText}}, .is_open = true};
+const Object kPasskeyOptions{"", {{"challenge", kText}}, nullptr, true};
 
 Step make_passkey_options(Services& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);

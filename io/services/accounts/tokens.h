@@ -2,9 +2,9 @@
 // revoked, on every node.
 #pragma once
 
-#include "io/contract/schema.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
+#include "io/node/operations/schemas.h"
 #include "io/node/operations/services.h"
 
 namespace patronus::api {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "io/base/json/writer.h"
-#include "io/contract/schema.h"
+#include "io/node/operations/schemas.h"
 #include "io/node/operations/services.h"
 #include "io/services/cluster/node_status.h"
 

@@ -3,7 +3,7 @@
 
 #include "core/state/state_view.h"
 #include "io/base/json/writer.h"
-#include "io/contract/schema.h"
+#include "io/node/operations/schemas.h"
 
 namespace patronus::api {
 

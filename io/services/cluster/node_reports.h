@@ -12,7 +12,7 @@
 #include "core/base/time.h"
 #include "io/base/json/writer.h"
 #include "io/contract/findings/findings.h"
-#include "io/contract/schema.h"
+#include "io/node/operations/schemas.h"
 #include "io/protocols/http/message.h"
 #include "io/services/cluster/node_status.h"
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "core/state/state_view.h"
-#include "io/contract/schema.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/node/operations/schemas.h"
 #include "io/node/operations/services.h"
 #include "io/services/etcd/errors.h"
 #include "io/services/etcd/message.h"

@@ -1,7 +1,7 @@
 // How openapi.json describes keys.
 #pragma once
 
-#include "io/contract/schema.h"
+#include "io/node/operations/schemas.h"
 
 namespace patronus::api {
 

@@ -142,7 +142,7 @@ class Contract : public ::testing::Test {
       picojson::object other = fields;
       other[name] = picojson::value(picojson::object{{"x", picojson::value(true)}});
       refuses(other);
-      if (field->schema.is_optional) continue;
+      if (!field->schema.is_required()) continue;
       other.erase(name);
       refuses(other);
     }

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "io/base/json/json.h"
-#include "io/contract/schema.h"
+#include "io/node/operations/schemas.h"
 
 namespace patronus::test {
 
@@ -25,7 +25,7 @@ inline std::string object_fault(const api::Object& object, const picojson::objec
     const auto at = value.find(std::string(field.name));
     const std::string name = place + "." + std::string(field.name);
     if (at == value.end()) {
-      if (!field.schema.is_optional) return name + " is missing";
+      if (field.schema.is_required()) return name + " is missing";
     } else if (std::string fault = schema_fault(field.schema, at->second, name); !fault.empty()) {
       return fault;
     }

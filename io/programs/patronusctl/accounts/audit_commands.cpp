@@ -97,7 +97,10 @@ struct AuditGiven {
 
 }  // namespace
 
-void add_audit_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_audit_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<AuditGiven>();
   CLI::App* audit = app.add_subcommand("audit", "Who did what; for administrators.");
   audit->require_subcommand(1);

@@ -101,7 +101,10 @@ int make_first_admin(Cluster& cluster, const FirstAdmin& admin) {
 
 }  // namespace
 
-void add_first_admin_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_first_admin_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<FirstAdmin>();
   CLI::App* verb = app.add_subcommand("init-admin",
                                       "Makes the first administrator of a new cluster and logs in. On a "

@@ -118,7 +118,10 @@ int delete_group(Cluster& cluster, const GroupGiven& given) {
 
 }  // namespace
 
-void add_group_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_group_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<GroupGiven>();
   CLI::App* group =
       app.add_subcommand("group", "Sets of users, for grants and applications; for administrators.");

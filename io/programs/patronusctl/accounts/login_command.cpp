@@ -130,7 +130,10 @@ int log_in(Cluster& cluster, const std::string& email, const std::string& passwo
   return keep_session(cluster, send_password(cluster, email, password, ""));
 }
 
-void add_login_command(CLI::App& app, const Connection& connection, Run& run) {
+void add_login_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<LoginGiven>();
   CLI::App* verb = app.add_subcommand(
       "login",

@@ -92,7 +92,10 @@ int recover_user(Cluster& cluster, const RecoverUserGiven& given) {
 
 }  // namespace
 
-void add_recover_user_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_recover_user_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<RecoverUserGiven>();
   CLI::App* verb = app.get_subcommand("user")->add_subcommand(
       "recover",

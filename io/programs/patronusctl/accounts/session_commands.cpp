@@ -96,9 +96,12 @@ struct SessionGiven {
 
 }  // namespace
 
-void add_session_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_session_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<SessionGiven>();
-  add_login_command(app, connection, run);
+  add_login_command(top);
   let_do(app.add_subcommand("logout", "Ends the session and forgets it."), connection, run, log_out);
 
   CLI::App* session = app.add_subcommand("session", "Where one is logged in.");

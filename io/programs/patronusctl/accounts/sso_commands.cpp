@@ -323,7 +323,10 @@ int remove_sso(Cluster& cluster) {
 
 }  // namespace
 
-void add_sso_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_sso_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<SsoGiven>();
   CLI::App* sso = app.add_subcommand("sso", "Login at an OpenID Connect provider; for administrators.");
   sso->require_subcommand(1);

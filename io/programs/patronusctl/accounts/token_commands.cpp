@@ -191,7 +191,10 @@ int revoke_token(Cluster& cluster, const std::string& id) {
 
 }  // namespace
 
-void add_token_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_token_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<Given>();
   CLI::App* token = app.add_subcommand("token", "Tokens with which programs log in; for administrators.");
   token->require_subcommand(1);

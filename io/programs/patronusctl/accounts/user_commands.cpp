@@ -237,7 +237,10 @@ CLI::App* add_verb_on_user(CLI::App* group, const char* name, const char* descri
 
 }  // namespace
 
-void add_user_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_user_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<UserGiven>();
   CLI::App* user = app.add_subcommand("user", "Who may log in; for administrators.");
   user->require_subcommand(1);

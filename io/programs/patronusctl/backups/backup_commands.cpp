@@ -215,7 +215,10 @@ int verify(Cluster& cluster, const BackupGiven& given) {
 
 }  // namespace
 
-void add_backup_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_backup_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<BackupGiven>();
   CLI::App* backup = app.add_subcommand("backup", "The copies off site that Litestream keeps.");
   backup->require_subcommand(1);

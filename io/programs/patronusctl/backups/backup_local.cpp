@@ -293,7 +293,9 @@ void add_local_backup_commands(CLI::App* backup, const Format& format, std::func
   add_restore_lost_command(backup, format, run);
 }
 
-void add_render_command(CLI::App& app, std::function<int()>& run) {
+void add_render_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
   auto given = std::make_shared<RenderGiven>();
   CLI::App* render_verb = app.add_subcommand("render", "Configuration of the programs around the nodes.");
   render_verb->require_subcommand(1);

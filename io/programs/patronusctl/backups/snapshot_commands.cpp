@@ -245,7 +245,10 @@ int restore(Format format, const SnapshotGiven& given) {
 
 }  // namespace
 
-void add_snapshot_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_snapshot_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<SnapshotGiven>();
   CLI::App* snapshot = app.add_subcommand("snapshot", "The whole state in a file, and a cluster out of one.");
   snapshot->require_subcommand(1);

@@ -1,4 +1,4 @@
-// An exception that ends a copy between the cluster and another server.
+// An exception that ends a verb.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 namespace patronus::ctl {
 
 struct Stop {
-  int code = 0;         // the exit code
-  std::string message;  // may be empty if it was printed already
+  int code = 0;              // the exit code
+  std::string message = {};  // may be empty if it was printed already
 };
 
 }  // namespace patronus::ctl

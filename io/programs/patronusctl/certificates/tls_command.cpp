@@ -93,7 +93,10 @@ void add_issue_options(CLI::App* verb, IssueOptions& options) {
 
 }  // namespace
 
-void add_tls_commands(CLI::App& app, const Format& format, std::function<int()>& run) {
+void add_tls_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Format& format = top.line().connection.format;
   CLI::App* tls = app.add_subcommand("tls", kAbout);
   tls->require_subcommand(1);
 

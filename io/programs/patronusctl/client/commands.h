@@ -8,65 +8,64 @@
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/parser_fwd.h"
 #include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/client/verb.h"
 
 namespace patronus::ctl {
 
-using Run = std::function<int()>;
-
-void add_api_command(CLI::App& app, const Connection& connection, Run& run);
-void add_backup_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_balancer_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_bench_commands(CLI::App& app, const Format& format, Run& run);
+void add_api_command(const Verb& top);
+void add_backup_commands(const Verb& top);
+void add_balancer_commands(const Verb& top);
+void add_bench_commands(const Verb& top);
 // status, history, node, leader
-void add_cluster_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_completion_command(CLI::App& app, Run& run);
-void add_config_commands(CLI::App& app, const Format& format, Run& run);
-void add_doctor_command(CLI::App& app, const Connection& connection, Run& run);
+void add_cluster_commands(const Verb& top);
+void add_completion_command(const Verb& top);
+void add_config_commands(const Verb& top);
+void add_doctor_command(const Verb& top);
 // export postgres
-void add_export_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_export_commands(const Verb& top);
 // init-admin
-void add_first_admin_command(CLI::App& app, const Connection& connection, Run& run);
-void add_group_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_key_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_lock_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_login_command(CLI::App& app, const Connection& connection, Run& run);
-void add_namespace_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_audit_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_first_admin_command(const Verb& top);
+void add_group_commands(const Verb& top);
+void add_key_commands(const Verb& top);
+void add_lock_commands(const Verb& top);
+void add_login_command(const Verb& top);
+void add_namespace_commands(const Verb& top);
+void add_audit_commands(const Verb& top);
 // policy, path
-void add_policy_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_policy_commands(const Verb& top);
 // probe-responder, site probe-key
-void add_probe_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_probe_commands(const Verb& top);
 // etcd import
-void add_etcd_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_etcd_commands(const Verb& top);
 // redis import, export
-void add_redis_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_redis_commands(const Verb& top);
 // render litestream
-void add_render_command(CLI::App& app, Run& run);
+void add_render_command(const Verb& top);
 // render haproxy, render prometheus
-void add_render_cluster_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_render_cluster_commands(const Verb& top);
 // login, logout, session
-void add_session_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_snapshot_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_sso_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_state_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_tls_commands(CLI::App& app, const Format& format, Run& run);
-void add_token_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_upgrade_commands(CLI::App& app, const Connection& connection, Run& run);
-void add_user_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_session_commands(const Verb& top);
+void add_snapshot_commands(const Verb& top);
+void add_sso_commands(const Verb& top);
+void add_state_commands(const Verb& top);
+void add_tls_commands(const Verb& top);
+void add_token_commands(const Verb& top);
+void add_upgrade_commands(const Verb& top);
+void add_user_commands(const Verb& top);
 
 // config get, set, unset. The verb `config` must exist.
-void add_cluster_config_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_cluster_config_commands(const Verb& top);
 // node recover. The verb `node` must exist.
-void add_fork_command(CLI::App& app, const Connection& connection, Run& run);
-void add_recover_command(CLI::App& app, const Connection& connection, Run& run);
+void add_fork_command(const Verb& top);
+void add_recover_command(const Verb& top);
 // setup, node invite. The verb `node` must exist.
-void add_setup_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_setup_commands(const Verb& top);
 // user recover. The verb `user` must exist.
-void add_recover_user_command(CLI::App& app, const Connection& connection, Run& run);
+void add_recover_user_command(const Verb& top);
 // state export, import. The verb `state` must exist.
-void add_state_file_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_state_file_commands(const Verb& top);
 // site, alarm. The verb `site` must exist.
-void add_site_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_site_commands(const Verb& top);
 // backup run and its child processes
 void add_local_backup_commands(CLI::App* backup, const Format& format, Run& run);
 // backup restore

@@ -65,14 +65,6 @@ Question get(std::string path) {
   return question;
 }
 
-void apply_once(Question& question) {
-  std::random_device device;
-  std::string header = "Idempotency-Key: ctl-";
-  for (int i = 0; i < 4; ++i) header += std::to_string(device()) + "-";
-  question.headers.push_back(std::move(header));
-  question.is_safe_to_repeat = true;
-}
-
 void print_stake(Cluster& cluster, const char* when) {
   if (cluster.format() == Format::kJson) return;
   const HttpReply reply = cluster.ask_status();
@@ -106,18 +98,16 @@ bool may_go_on(const Cluster& cluster, const std::string& step) {
   return !is_asked || person_agrees(step);
 }
 
-void print_done(const Cluster& cluster, std::string_view field, std::string_view sentence) {
-  if (cluster.format() != Format::kJson) return print_line(sentence);
-  std::string text;
-  json::Writer(text).begin_object().field(field, true).finish();
-  print_line(text);
+int print_done(const Cluster& cluster, std::string_view field, std::string_view sentence) {
+  HttpReply done;
+  json::Writer(done.body).begin_object().field(field, true).finish();
+  return tell(cluster, done, sentence);
 }
 
-void print_plan(const Cluster& cluster, std::string_view step) {
-  if (cluster.format() != Format::kJson) return print_line("would " + std::string(step));
-  std::string text;
-  json::Writer(text).begin_object().field("would", step).finish();
-  print_line(text);
+int print_plan(const Cluster& cluster, std::string_view step) {
+  HttpReply plan;
+  json::Writer(plan.body).begin_object().field("would", step).finish();
+  return tell(cluster, plan, "would " + std::string(step));
 }
 
 void await_status(Cluster& cluster, const std::function<bool(const picojson::value&)>& shows_it) {

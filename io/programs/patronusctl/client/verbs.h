@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "io/programs/patronusctl/base/parser_fwd.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/client/verb.h"
 
 namespace patronus::ctl {
 
@@ -27,9 +29,6 @@ void let_diagnose(CLI::App* verb, const Connection& connection, std::function<in
 
 [[nodiscard]] Question get(std::string path);
 
-// Lets the write be repeated on another node after a lost response: it is applied once.
-void apply_once(Question& question);
-
 // Prints who leads, how many nodes take part and how many more may fail. For people, before and after a
 // destructive verb.
 void print_stake(Cluster& cluster, const char* when);
@@ -41,10 +40,10 @@ void print_stake(Cluster& cluster, const char* when);
 [[nodiscard]] bool person_agrees(const std::string& step);
 
 // Prints that a write was done whose response has no content: a sentence, or an object with this field, which
-// is true.
-void print_done(const Cluster& cluster, std::string_view field, std::string_view sentence);
+// is true. Returns kOk, like the next.
+int print_done(const Cluster& cluster, std::string_view field, std::string_view sentence);
 // Prints what a dry run would do: "would " and the step, or an object with the field `would`.
-void print_plan(const Cluster& cluster, std::string_view step);
+int print_plan(const Cluster& cluster, std::string_view step);
 
 // Waits up to ten seconds until the status shows the change, since nodes learn about it a moment later. Call
 // it before you print the status after a destructive verb.

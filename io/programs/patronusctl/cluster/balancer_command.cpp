@@ -250,7 +250,10 @@ std::string with_our_configuration(const std::string& defaults) {
          "FRONT_USER=haproxy\n";
 }
 
-void add_balancer_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_balancer_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   CLI::App* balancer =
       app.add_subcommand("balancer", "HAProxy on this machine as the cluster's load balancer.");
   balancer->require_subcommand(1);

@@ -72,7 +72,10 @@ int bench_disk(const std::string& directory, Format format) {
 
 }  // namespace
 
-void add_bench_commands(CLI::App& app, const Format& format, std::function<int()>& run) {
+void add_bench_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Format& format = top.line().connection.format;
   CLI::App* bench = app.add_subcommand("bench", "Whether a machine is fast enough for a node.");
   bench->require_subcommand(1);
   auto directory = std::make_shared<std::string>(".");

@@ -354,7 +354,10 @@ struct ClusterGiven {
 
 }  // namespace
 
-void add_cluster_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_cluster_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<ClusterGiven>();
   const auto does = [&run, &connection, given](CLI::App* verb,
                                                std::function<int(Cluster&, const ClusterGiven&)> act) {

@@ -284,7 +284,10 @@ int doctor(Cluster& cluster, const Connection& connection) {
 
 }  // namespace
 
-void add_doctor_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_doctor_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   let_diagnose(app.add_subcommand(
                    "doctor",
                    "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "

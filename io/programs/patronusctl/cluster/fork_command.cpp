@@ -109,7 +109,10 @@ int fork_copy(const Connection& connection, const ForkGiven& given) {
 
 }  // namespace
 
-void add_fork_command(CLI::App& app, const Connection& connection, Run& run) {
+void add_fork_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<ForkGiven>();
   CLI::App* verb = app.get_subcommand("node")->add_subcommand(
       "fork",

@@ -238,7 +238,10 @@ int recover(const Connection& connection, const RecoverGiven& given) {
 
 }  // namespace
 
-void add_recover_command(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_recover_command(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<RecoverGiven>();
   CLI::App* verb = app.get_subcommand("node")->add_subcommand(
       "recover",

@@ -265,7 +265,10 @@ std::string default_authority() {
 
 }  // namespace
 
-void add_setup_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_setup_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<SetupGiven>();
   given->authority = default_authority();
   CLI::App* verb = app.add_subcommand("setup", kAboutSetup);

@@ -103,7 +103,10 @@ std::string prometheus_config(const NodeAddresses& nodes, const std::vector<std:
   return text;
 }
 
-void add_render_cluster_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_render_cluster_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   CLI::App* render_verb = app.get_subcommand("render");
   let_do(render_verb->add_subcommand("haproxy",
                                      "The nodes of this cluster for HAProxy, which reads it before the "

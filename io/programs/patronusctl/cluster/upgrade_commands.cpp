@@ -117,7 +117,10 @@ int finish_upgrade(Cluster& cluster) {
 
 }  // namespace
 
-void add_upgrade_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_upgrade_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   CLI::App* upgrade =
       app.add_subcommand("upgrade", "The cluster's version, and whether nodes can be downgraded.");
   upgrade->require_subcommand(1);

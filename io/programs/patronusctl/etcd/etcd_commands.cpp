@@ -158,7 +158,10 @@ int import_from_etcd(Cluster& cluster, const Connection& connection, const Impor
 }  // namespace
 }  // namespace from_etcd
 
-void add_etcd_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_etcd_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<from_etcd::ImportGiven>();
   CLI::App* group = app.add_subcommand("etcd", "Moves keys from a running etcd to the cluster.");
   group->require_subcommand(1);

@@ -303,7 +303,10 @@ int release_lock(Cluster& cluster, const LockGiven& g) {
 
 }  // namespace
 
-void add_lock_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_lock_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<LockGiven>();
   CLI::App* lock = app.add_subcommand("lock", "Locks: only one client at a time can hold each.");
   lock->require_subcommand(1);

@@ -314,7 +314,10 @@ void add_grantee_options(CLI::App* verb, NamespaceGiven& given) {
 
 }  // namespace
 
-void add_namespace_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_namespace_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<NamespaceGiven>();
   CLI::App* space = app.add_subcommand("namespace", "Who may use a namespace, and how much it may take.");
   space->require_subcommand(1);

@@ -244,7 +244,10 @@ int watch_keys(Cluster& cluster, const KeyGiven& g) {
 
 }  // namespace
 
-void add_state_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_state_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<KeyGiven>();
   CLI::App* state = app.add_subcommand("state", "Keys and their values.");
   state->require_subcommand(1);

@@ -224,7 +224,10 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
 
 }  // namespace
 
-void add_state_file_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_state_file_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<StateFileGiven>();
   CLI::App* state = app.get_subcommand("state");
   CLI::App* verb = state->add_subcommand(

@@ -179,7 +179,10 @@ int export_to_postgres(Cluster& cluster, const Connection& connection, const Exp
 }  // namespace
 }  // namespace postgres
 
-void add_export_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_export_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<postgres::ExportArguments>();
   CLI::App* group = app.add_subcommand("export", "Keeps a copy of the cluster's data in another database.");
   group->require_subcommand(1);

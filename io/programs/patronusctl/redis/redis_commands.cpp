@@ -132,7 +132,10 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
 }  // namespace
 }  // namespace moving
 
-void add_redis_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_redis_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<moving::MoveGiven>();
   CLI::App* group = app.add_subcommand("redis", "Moves keys between a running Redis and the cluster.");
   group->require_subcommand(1);

@@ -207,7 +207,10 @@ void add_policy_options(CLI::App* verb, PolicyGiven& given, bool is_new) {
 
 }  // namespace
 
-void add_policy_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_policy_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<PolicyGiven>();
   const auto does = [&](CLI::App* verb, int (*act)(Cluster&, const PolicyGiven&)) {
     let_do(verb, connection, run, [given, act](Cluster& cluster) { return act(cluster, *given); });

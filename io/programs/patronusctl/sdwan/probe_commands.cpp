@@ -42,7 +42,10 @@ int show_key(Cluster& cluster, const std::string& site, const std::string& file)
 
 }  // namespace
 
-void add_probe_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_probe_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<ProbeResponder>();
   CLI::App* verb = app.add_subcommand("probe-responder",
                                       "A site's end of the probes: answers the nodes, and sends on to other "

@@ -251,7 +251,10 @@ void add_site_options(CLI::App* verb, SiteGiven& given) {
 
 }  // namespace
 
-void add_site_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_site_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<SiteGiven>();
   const auto does = [&](CLI::App* verb, int (*act)(Cluster&, const SiteGiven&)) {
     let_do(verb, connection, run, [given, act](Cluster& cluster) { return act(cluster, *given); });

@@ -295,7 +295,10 @@ int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
 
 }  // namespace
 
-void add_cluster_config_commands(CLI::App& app, const Connection& connection, Run& run) {
+void add_cluster_config_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   auto given = std::make_shared<SettingsGiven>();
   CLI::App* config = app.get_subcommand("config");
   const auto add_name = [&](CLI::App* verb) {

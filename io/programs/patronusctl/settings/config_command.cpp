@@ -51,7 +51,10 @@ int validate_settings(const std::string& file, Format format) {
 
 }  // namespace
 
-void add_config_commands(CLI::App& app, const Format& format, std::function<int()>& run) {
+void add_config_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Format& format = top.line().connection.format;
   CLI::App* config = app.add_subcommand("config", "The settings of the cluster, and of a node.");
   config->require_subcommand(1);
   auto file = std::make_shared<std::string>();

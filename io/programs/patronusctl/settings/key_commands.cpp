@@ -24,7 +24,10 @@ int rotate_key(Cluster& cluster) {
 
 }  // namespace
 
-void add_key_commands(CLI::App& app, const Connection& connection, std::function<int()>& run) {
+void add_key_commands(const Verb& top) {
+  CLI::App& app = top.app();
+  Run& run = top.line().run;
+  const Connection& connection = top.line().connection;
   CLI::App* key = app.add_subcommand("key", "The key that signs access tokens; for administrators.");
   key->require_subcommand(1);
   let_do(

@@ -1,0 +1,230 @@
+#include "io/contract/codec.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "io/base/json/json.h"
+#include "io/base/text.h"
+#include "io/base/time_text.h"
+
+namespace patronus::contract {
+
+namespace {
+
+using Kind = Binding::Kind;
+
+bool is_blank(const Binding& binding, const void* member) {
+  if (binding.size != nullptr) return binding.size(member) == 0;
+  if (binding.get != nullptr) return binding.get(member) == 0;
+  if (binding.kind == Kind::kNumber) return *static_cast<const double*>(member) == 0;
+  if (binding.kind == Kind::kJson) return static_cast<const Json*>(member)->text.empty();
+  return binding.kind == Kind::kText && static_cast<const std::string*>(member)->empty();
+}
+
+std::optional<int64_t> choice_number(const Schema& schema, const std::string& word) {
+  const std::vector<std::string> words = list_items(schema.choices);
+  const auto at = std::ranges::find(words, word);
+  return at == words.end() ? std::nullopt : std::optional(at - words.begin() + schema.first_choice);
+}
+
+json::Writer& write_value(json::Writer& out, const Schema& schema, const Binding& binding,
+                          const void* member) {
+  if (binding.get != nullptr && schema.format == kTime.format) return out.value(rfc3339(binding.get(member)));
+  switch (binding.kind) {
+    case Kind::kText:
+      return out.value(*static_cast<const std::string*>(member));
+    case Kind::kJson:
+      return is_blank(binding, member) ? out.null() : out.raw(static_cast<const Json*>(member)->text);
+    case Kind::kNumber:
+      return out.value(*static_cast<const double*>(member));
+    case Kind::kBoolean:
+      return out.value(binding.get(member) != 0);
+    case Kind::kSigned:
+    case Kind::kTime:
+      return out.value(binding.get(member));
+    case Kind::kUnsigned:
+      return out.value(static_cast<uint64_t>(binding.get(member)));
+    case Kind::kEnum: {
+      const std::vector<std::string> words = list_items(schema.choices);
+      const auto index = static_cast<size_t>(binding.get(member) - schema.first_choice);
+      return index < words.size() ? out.value(words[index]) : out.null();
+    }
+    case Kind::kObject:
+      write_fields(out.begin_object(), binding.object(), member);
+      return out.end();
+    case Kind::kOptional:
+      return is_blank(binding, member) ? out.null()
+                                       : write_value(out, schema, *binding.item, binding.at(member, 0));
+    case Kind::kList:
+      out.begin_array();
+      break;
+    case Kind::kMap:
+      out.begin_object();
+  }
+  for (size_t i = 0; i < binding.size(member); ++i) {
+    if (binding.key != nullptr) out.key(binding.key(member, i));
+    write_value(out, schema, *binding.item, binding.at(member, i));
+  }
+  return out.end();
+}
+
+void take_text(const std::string& text, const Schema& schema, const Binding& binding, void* member) {
+  if (binding.kind == Kind::kText) *static_cast<std::string*>(member) = text;
+  if (binding.set == nullptr || schema.type != Type::kText) return;
+  const std::optional<int64_t> number =
+      binding.kind == Kind::kEnum ? choice_number(schema, text) : parse_time(text);
+  if (number) binding.set(member, *number);
+}
+
+void take_value(const picojson::value& value, const Schema& schema, const Binding& binding, void* member) {
+  const bool is_null = value.is<picojson::null>();
+  if (binding.kind == Kind::kOptional) {
+    // Of two nested optionals, the outer says that the field is there, and the inner that it isn't null.
+    if (!is_null || binding.item->kind == Kind::kOptional)
+      take_value(value, schema, *binding.item, binding.add(member, {}));
+  } else if (binding.kind == Kind::kJson) {
+    if (!is_null) static_cast<Json*>(member)->text = value.serialize();
+  } else if (binding.kind == Kind::kObject) {
+    take_fields(value, binding.object(), member);
+  } else if (binding.kind == Kind::kList && value.is<picojson::array>()) {
+    for (const picojson::value& one : value.get<picojson::array>())
+      take_value(one, schema, *binding.item, binding.add(member, {}));
+  } else if (binding.kind == Kind::kMap && value.is<picojson::object>()) {
+    for (const auto& [key, one] : value.get<picojson::object>())
+      take_value(one, schema, *binding.item, binding.add(member, key));
+  } else if (binding.kind == Kind::kNumber && value.is<double>()) {
+    // get<double>() would turn a stored integer into a double for good.
+    *static_cast<double*>(member) =
+        value.is<int64_t>() ? static_cast<double>(value.get<int64_t>()) : value.get<double>();
+  } else if (binding.kind == Kind::kBoolean && value.is<bool>()) {
+    binding.set(member, value.get<bool>() ? 1 : 0);
+  } else if (binding.set != nullptr && schema.type == Type::kInteger && value.is<int64_t>()) {
+    binding.set(member, value.get<int64_t>());
+  } else if (value.is<std::string>()) {
+    take_text(value.get<std::string>(), schema, binding, member);
+  }
+}
+
+void check_text(json::Fields& in, std::string_view name, const Schema& schema, const std::string& text) {
+  if (schema.format == kTime.format && !parse_time(text))
+    in.error(name, "is a time such as 2030-01-31T12:00:00Z");
+  if (schema.choices.empty() || choice_number(schema, text)) return;
+  const std::vector<std::string> words = list_items(schema.choices);
+  std::string reason = "is " + words.front();
+  for (size_t i = 1; i < words.size(); ++i) reason += (i + 1 < words.size() ? ", " : " or ") + words[i];
+  in.error(name, reason);
+}
+
+// Checks a field that is there and has no objects with a table.
+void check_value(json::Fields& in, std::string_view name, const Schema& schema, size_t items_max) {
+  json::StringLimits bytes{static_cast<size_t>(schema.min.value_or(0))};
+  if (schema.max) bytes.bytes_max = static_cast<size_t>(*schema.max);
+  if (schema.is_list && schema.type == Type::kText) {
+    for (const std::string& one : in.required_strings(name, items_max, bytes))
+      check_text(in, name, schema, one);
+  } else if (schema.is_list) {
+    (void)in.required_array(name, items_max);
+  } else if (schema.type == Type::kText) {
+    if (const std::optional<std::string> one = in.optional_string(name, bytes))
+      check_text(in, name, schema, *one);
+  } else if (schema.type == Type::kInteger) {
+    (void)in.required_int(name, schema.min.value_or(INT64_MIN), schema.max.value_or(INT64_MAX));
+  } else if (schema.type == Type::kNumber) {
+    (void)in.required_number(name);
+  } else if (schema.type == Type::kBoolean) {
+    (void)in.required_bool(name);
+  } else if (schema.type == Type::kObject && !in.optional_value(name)->is<picojson::object>()) {
+    in.error(name, "must be an object", json::FieldFault::kType);
+  }
+}
+
+protocol::Version read_value(json::Fields& in, const Field& field, const picojson::value& value,
+                             void* member) {
+  const size_t items_max = field.schema.items_max == 0 ? SIZE_MAX : field.schema.items_max;
+  const Binding* binding = field.member.binding;
+  const Binding* innermost = binding;
+  while (innermost->kind == Kind::kOptional || innermost->kind == Kind::kList) innermost = innermost->item;
+  if (innermost->kind != Kind::kObject) {
+    const size_t errors = in.errors().size();
+    check_value(in, field.name, field.schema, items_max);
+    if (in.errors().size() == errors) take_value(value, field.schema, *binding, member);
+    return 0;
+  }
+  for (; binding->kind == Kind::kOptional; binding = binding->item) member = binding->add(member, {});
+  protocol::Version needed = 0;
+  const auto read = [&](json::Fields& nested) {
+    void* body = field.schema.is_list ? binding->add(member, {}) : member;
+    needed = std::max(needed, read_fields(nested, innermost->object(), body));
+  };
+  if (field.schema.is_list) {
+    in.required_objects(field.name, items_max, read);
+  } else {
+    in.required_object(field.name, read);
+  }
+  return needed;
+}
+
+}  // namespace
+
+void write_fields(json::Writer& out, const Object& table, const void* body) {
+  if (table.base != nullptr) write_fields(out, *table.base, body);
+  for (const Field& field : table.fields) {
+    const Schema& schema = field.schema;
+    const void* member = table.in(body, field);
+    if (!(schema.is_optional || schema.is_nullable) || !is_blank(*field.member.binding, member)) {
+      write_value(out.key(field.name), schema, *field.member.binding, member);
+    } else if (!schema.is_optional) {
+      out.key(field.name).null();
+    }
+  }
+}
+
+std::string to_json(const Object& table, const void* body) {
+  std::string text;
+  json::Writer out(text);
+  write_fields(out.begin_object(), table, body);
+  out.finish();
+  return text;
+}
+
+protocol::Version read_fields(json::Fields& in, const Object& table, void* body) {
+  if (!in.is_object()) return 0;
+  protocol::Version needed =
+      table.base == nullptr ? protocol::Version{0} : read_fields(in, *table.base, body);
+  for (const Field& field : table.fields) {
+    const Schema& schema = field.schema;
+    void* member = table.in(body, field);
+    const picojson::value* value = in.optional_value(field.name);
+    if (schema.is_read_only) continue;
+    if (value != nullptr) {
+      needed = std::max(needed, read_value(in, field, *value, member));
+      if (!is_blank(*field.member.binding, member)) needed = std::max(needed, schema.since);
+    } else if (schema.is_nullable && in.has(field.name)) {
+      take_value(picojson::value(), schema, *field.member.binding, member);
+    } else if (schema.is_required()) {
+      in.error(field.name, "is required", json::FieldFault::kMissing);
+    }
+  }
+  return needed;
+}
+
+void take_fields(const picojson::value& object, const Object& table, void* body) {
+  if (!object.is<picojson::object>()) return;
+  if (table.base != nullptr) take_fields(object, *table.base, body);
+  const auto& members = object.get<picojson::object>();
+  for (const Field& field : table.fields) {
+    const auto found = members.find(std::string(field.name));
+    if (found != members.end())
+      take_value(found->second, field.schema, *field.member.binding, table.in(body, field));
+  }
+}
+
+void take_fields(std::string_view text, const Object& table, void* body) {
+  const auto parsed = json::parse(text, {.bytes_max = text.size(), .members_max = text.size()});
+  if (const auto* object = std::get_if<picojson::value>(&parsed)) take_fields(*object, table, body);
+}
+
+}  // namespace patronus::contract

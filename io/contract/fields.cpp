@@ -1,0 +1,94 @@
+#include "io/contract/fields.h"
+
+#include <utility>
+
+namespace patronus::contract {
+
+namespace {
+
+// Adds what the member's type says.
+Schema completed(Schema schema, const Binding& binding) {
+  static const Object kOpen("", {}, nullptr, true);
+  switch (binding.kind) {
+    case Binding::Kind::kOptional:
+      schema.is_nullable |= !schema.is_optional || binding.item->kind == Binding::Kind::kOptional;
+      return completed(schema, *binding.item);
+    case Binding::Kind::kList:
+      return completed(list_of(schema, schema.items_max), *binding.item);
+    case Binding::Kind::kObject:
+      schema.object = &binding.object();
+      [[fallthrough]];
+    case Binding::Kind::kMap:
+      schema.type = Type::kObject;
+      if (schema.object == nullptr) schema.object = &kOpen;
+      break;
+    case Binding::Kind::kTime:
+      schema.format = kTime.format;
+      [[fallthrough]];
+    case Binding::Kind::kText:
+    case Binding::Kind::kEnum:
+      schema.type = Type::kText;
+      break;
+    case Binding::Kind::kSigned:
+    case Binding::Kind::kUnsigned:
+      schema.type = schema.format == kTime.format ? Type::kText : Type::kInteger;
+      break;
+    case Binding::Kind::kJson:
+      if (schema.type == Type::kNone) schema.type = Type::kAny;
+      break;
+    case Binding::Kind::kNumber:
+      schema.type = Type::kNumber;
+      break;
+    case Binding::Kind::kBoolean:
+      schema.type = Type::kBoolean;
+  }
+  return schema;
+}
+
+ptrdiff_t offset_of(const Object& table, const Field& field) {
+  return static_cast<const char*>(field.member.sample) - static_cast<const char*>(table.sample);
+}
+
+}  // namespace
+
+Field::Field(const char* key, BoundMember bound, const char* about) : Field(key, bound, {}, about) {}
+
+Field::Field(const char* key, BoundMember bound, const Schema& rules, const char* about)
+    : name(key), schema(completed(rules, *bound.binding)), description(about), member(bound) {
+  if (schema.has_default && schema.type == Type::kInteger && bound.binding->get != nullptr)
+    schema.standard = bound.binding->get(bound.sample);
+}
+
+Field::Field(std::string_view key, const Schema& whole, std::string_view about)
+    : name(key), schema(whole), description(about) {}
+
+Object::Object(std::string_view title, std::initializer_list<Field> rows, const Object* first, bool open)
+    : name(title), fields(rows), base(first), is_open(open) {}
+
+Object::Object(std::initializer_list<Field> rows) : fields(rows) {}
+
+const void* Object::in(const void* body, const Field& field) const {
+  return static_cast<const char*>(body) + offset_of(*this, field);
+}
+
+void* Object::in(void* body, const Field& field) const {
+  return static_cast<char*>(body) + offset_of(*this, field);
+}
+
+Object anchored(Object&& table, const void* sample) {
+  table.sample = sample;
+  return std::move(table);
+}
+
+Object as_replacement(Object&& table) {
+  table.name = {};
+  for (Field& field : table.fields) {
+    field.schema.has_default = true;
+    if (!field.schema.is_read_only) continue;
+    field.description = "Ignored.";
+    if (field.schema.type == Type::kObject) field.schema.type = Type::kAny;
+  }
+  return std::move(table);
+}
+
+}  // namespace patronus::contract

@@ -1,0 +1,24 @@
+// Where an operation is, and which bodies it takes and answers. The node's row and patronusctl both name it.
+#pragma once
+
+#include <string_view>
+
+#include "io/contract/fields.h"
+#include "io/protocols/http/message.h"
+
+namespace patronus::contract {
+
+using http::Method;
+
+// Stands for no body, or for one that isn't JSON.
+struct Nothing {
+  Object table() { return {""}; }
+};
+
+template <typename Answer = Nothing, typename Body = Nothing>
+struct Route {
+  std::string_view path;  // with a {name} for each parameter
+  Method method = Method::kGet;
+};
+
+}  // namespace patronus::contract

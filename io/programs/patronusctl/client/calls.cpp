@@ -1,0 +1,150 @@
+#include "io/programs/patronusctl/client/calls.h"
+
+#include <chrono>
+#include <random>
+#include <thread>
+#include <vector>
+
+#include "core/base/assert.h"
+#include "io/base/limits.h"
+#include "io/base/percent.h"
+
+namespace patronus::ctl {
+
+namespace {
+
+constexpr unsigned kChangeAttempts = 10;
+constexpr unsigned kChangePauseMs = 20;  // at most, times the number of attempts so far
+
+// Calls `take` with each page until it returns false. Returns false if there are too many pages.
+bool each_page(Cluster& cluster, const Question& first, OnFailure on_failure,
+               const std::function<bool(const picojson::value&)>& take) {
+  Question next = first;
+  for (size_t pages = 0; pages < limits::kCtlPagesMax; ++pages) {
+    const picojson::value page =
+        json_of(on_failure == OnFailure::kStop ? successful(cluster.ask(next)) : cluster.ask(next));
+    const picojson::value& cursor = page.get("cursor");
+    if (!take(page) || cursor.is<picojson::null>()) return true;
+    next = first;
+    add_parameter(next, "cursor", cursor.to_str());
+  }
+  return false;
+}
+
+picojson::object parsed_members(const std::string& text) {
+  HttpReply reply;
+  reply.body = text;
+  return json_of(reply).get<picojson::object>();
+}
+
+}  // namespace
+
+Question question_to(http::Method method, std::string_view path,
+                     std::initializer_list<std::string_view> names) {
+  static constexpr std::string_view kMethods[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH"};
+  Question question;
+  question.method = kMethods[static_cast<size_t>(method)];
+  for (const std::string_view name : names) {
+    PATRONUS_ASSERT(path.find('{') != std::string_view::npos, "each name has a parameter");
+    question.path.append(path.substr(0, path.find('{'))).append(percent_encoded(name));
+    path.remove_prefix(path.find('}') + 1);
+  }
+  PATRONUS_ASSERT(path.find('{') == std::string_view::npos, "each parameter has a name");
+  question.path += path;
+  return question;
+}
+
+void add_parameter(Question& question, std::string_view name, std::string_view value) {
+  if (value.empty()) return;
+  question.path += question.path.find('?') == std::string::npos ? '?' : '&';
+  question.path.append(name).append("=").append(percent_encoded(value));
+}
+
+void apply_once(Question& question) {
+  std::random_device device;
+  std::string header = "Idempotency-Key: ctl-";
+  for (int i = 0; i < 4; ++i) header += std::to_string(device()) + "-";
+  question.headers.push_back(std::move(header));
+  question.is_safe_to_repeat = true;
+}
+
+contract::Problem problem_of(const HttpReply& reply) {
+  return contract::from_json<contract::Problem>(reply.body);
+}
+
+HttpReply successful(HttpReply reply) {
+  if (!is_success(reply)) throw Stop{explain(reply)};
+  return reply;
+}
+
+int tell(const Cluster& cluster, const HttpReply& reply, std::string_view sentence) {
+  print_line(cluster.format() == Format::kJson ? reply.body : sentence);
+  return kOk;
+}
+
+int tell_rows(const Cluster& cluster, const HttpReply& reply, const Rows& rows) {
+  if (cluster.format() == Format::kJson) return tell(cluster, reply, "");
+  print_rows(rows);
+  return kOk;
+}
+
+void take_pages(Cluster& cluster, const Question& first, OnFailure on_failure, const contract::Object& table,
+                void* list) {
+  const bool ends = each_page(cluster, first, on_failure, [&](const picojson::value& page) {
+    contract::take_fields(page, table, list);
+    return true;
+  });
+  if (!ends && on_failure == OnFailure::kStop) throw Stop{kError, "the list " + first.path + " doesn't end"};
+}
+
+int print_pages(Cluster& cluster, const Question& first,
+                const std::function<Rows(const picojson::value&)>& row_of, size_t items_max) {
+  Table rows;
+  contract::List<contract::Json> all;
+  const bool ends = each_page(cluster, first, OnFailure::kStop, [&](const picojson::value& page) {
+    for (const picojson::value& item : array_of(page, "items")) {
+      if (rows.size() == items_max) break;
+      all.items.push_back({item.serialize()});
+      rows.emplace_back();
+      for (auto& [heading, cell] : row_of(item)) rows.back().push_back(std::move(cell));
+    }
+    return rows.size() < items_max;
+  });
+  if (cluster.format() == Format::kJson) {
+    print_line(contract::to_json(all));
+  } else {
+    std::vector<std::string> headings;
+    for (auto& [heading, cell] : row_of(picojson::value())) headings.push_back(std::move(heading));
+    print_table(headings, rows);
+  }
+  if (!ends) throw Stop{kError, "the list is longer than this; name less of it, such as by --prefix"};
+  return kOk;
+}
+
+HttpReply update_json(Cluster& cluster, const Question& put, const ChangeJson& change, bool may_create) {
+  for (unsigned attempts = 1;; ++attempts) {
+    HttpReply read = cluster.ask(question_to(http::Method::kGet, put.path, {}));
+    const bool is_new = read.status == 404 && may_create;
+    const std::string present = is_new ? "{}" : successful(read).body;
+    const auto [before, after] = change(present);
+    if (!is_new && before == after) return read;
+    picojson::object wanted = parsed_members(present);
+    picojson::object known = parsed_members(before);
+    Question question = put;
+    question.headers.push_back(is_new ? "If-None-Match: *"
+                                      : "If-Match: \"" + wanted["mod_revision"].to_str() + "\"");
+    for (const auto& [name, value] : parsed_members(after)) {
+      if (is_new || known[name] != value) wanted[name] = value;
+      known.erase(name);
+    }
+    for (const auto& [left_out, value] : known) wanted.erase(left_out);
+    question.body = picojson::value(wanted).serialize();
+    apply_once(question);
+    HttpReply written = cluster.ask(question);
+    if (written.status != 412 || attempts == kChangeAttempts) return successful(std::move(written));
+    std::this_thread::sleep_for(
+        std::chrono::milliseconds(std::random_device()() % (attempts * kChangePauseMs)));
+  }
+}
+
+}  // namespace patronus::ctl

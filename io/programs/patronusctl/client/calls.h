@@ -1,0 +1,135 @@
+// The typed client: calls the routes of io/contract, and prints their answers.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "io/contract/codec.h"
+#include "io/contract/problem.h"
+#include "io/contract/route.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/client/cluster.h"
+
+namespace patronus::ctl {
+
+// `names` are for the parameters of the path, in their order.
+[[nodiscard]] Question question_to(http::Method method, std::string_view path,
+                                   std::initializer_list<std::string_view> names);
+// Adds nothing if the value is empty.
+void add_parameter(Question& question, std::string_view name, std::string_view value);
+// Lets the write be repeated on another node after a lost response: it is applied once.
+void apply_once(Question& question);
+
+template <typename Result, typename Body>
+struct Request : Question {
+  Request& with(const Body& content) {
+    body = contract::to_json(content);
+    return *this;
+  }
+  Request& query(std::string_view name, std::string_view value) {
+    add_parameter(*this, name, value);
+    return *this;
+  }
+  Request& once() {
+    apply_once(*this);
+    return *this;
+  }
+  Request& repeatable() {
+    is_safe_to_repeat = true;
+    return *this;
+  }
+  Request& without_token() {
+    with_token = false;
+    return *this;
+  }
+};
+
+template <typename Result, typename Body>
+[[nodiscard]] Request<Result, Body> to(const contract::Route<Result, Body>& route, const auto&... names) {
+  return {question_to(route.method, route.path, {names...})};
+}
+
+[[nodiscard]] inline bool is_success(const HttpReply& reply) { return reply.status / 100 == 2; }
+[[nodiscard]] contract::Problem problem_of(const HttpReply& reply);
+// Returns a successful reply. Explains any other, and throws Stop.
+HttpReply successful(HttpReply reply);
+
+// A reply with its body as a struct, which has its defaults after a failure.
+template <typename Result>
+struct Answer : HttpReply {
+  explicit Answer(HttpReply reply) : HttpReply(std::move(reply)) {
+    if (is_success(*this)) contract::take_fields(body, contract::table_of<Result>(), &result);
+  }
+  const Result& operator*() const { return result; }
+  const Result* operator->() const { return &result; }
+
+  Result result = {};
+};
+
+template <typename Result, typename Body>
+Answer<Result> attempt(Cluster& cluster, const Request<Result, Body>& request) {
+  return Answer<Result>(cluster.ask(request));
+}
+
+// Like attempt(), but a failure ends the verb.
+template <typename Result, typename Body>
+Answer<Result> call(Cluster& cluster, const Request<Result, Body>& request) {
+  return Answer<Result>(successful(cluster.ask(request)));
+}
+
+// Prints the reply for programs, or the rest for people. Returns kOk.
+int tell(const Cluster& cluster, const HttpReply& reply, std::string_view sentence);
+int tell_rows(const Cluster& cluster, const HttpReply& reply, const Rows& rows);
+
+// The functions of lists and changes without their types.
+enum class OnFailure : uint8_t { kStop, kSilence };
+void take_pages(Cluster& cluster, const Question& first, OnFailure on_failure, const contract::Object& table,
+                void* list);
+int print_pages(Cluster& cluster, const Question& first,
+                const std::function<Rows(const picojson::value&)>& row_of, size_t items_max);
+// `change` gets the object, and returns what this release knows of it, before and after.
+using ChangeJson = std::function<std::pair<std::string, std::string>(std::string_view object)>;
+HttpReply update_json(Cluster& cluster, const Question& put, const ChangeJson& change, bool may_create);
+
+// The items of all pages. With kSilence, a list that the caller may not read is empty.
+template <typename List, typename Body>
+[[nodiscard]] auto items_of(Cluster& cluster, const Request<List, Body>& request,
+                            OnFailure on_failure = OnFailure::kStop) {
+  List list;
+  take_pages(cluster, request, on_failure, contract::table_of<List>(), &list);
+  return std::move(list.items);
+}
+
+// Prints the items of all pages, as JSON or as a table. `row_of` returns the heading and the cell of each
+// column, also for an item with defaults. Returns an exit code.
+template <typename List, typename Body>
+[[nodiscard]] int print_list(Cluster& cluster, const Request<List, Body>& request, const auto& row_of,
+                             size_t items_max = SIZE_MAX) {
+  using Item = decltype(List::items)::value_type;
+  const auto typed = [&](const picojson::value& item) { return row_of(contract::from_json<Item>(item)); };
+  return print_pages(cluster, request, typed, items_max);
+}
+
+// Reads the object at the request's path, lets `change` change it, and writes it unless somebody else has
+// meanwhile; then it begins again. Fields that only the nodes' release knows are kept, and those that only
+// this one knows are sent only if they were changed. With `may_create`, a missing object has its defaults.
+template <typename Result, typename Body>
+Answer<Result> update(Cluster& cluster, const Request<Result, Body>& put, const auto& change,
+                      bool may_create = false) {
+  const auto typed = [&](std::string_view text) {
+    auto object = contract::from_json<Result>(text);
+    std::string before = contract::to_json(object);
+    change(object);
+    return std::pair(std::move(before), contract::to_json(object));
+  };
+  return Answer<Result>(update_json(cluster, put, typed, may_create));
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,85 @@
+#include "io/programs/patronusctl/client/verb.h"
+
+#include <CLI/CLI.hpp>
+#include <type_traits>
+
+#include "io/base/text.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/certificates/cluster_secret.h"
+
+namespace patronus::ctl {
+
+void Option::add_to(CLI::App& app) const {
+  const auto add = [&]<typename T>(T* place) {
+    const std::string name(name_);
+    const std::string help(help_);
+    if constexpr (std::is_same_v<T, bool>) {
+      return app.add_flag(name, *place, help);
+    } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
+      return app.add_option_function<std::string>(
+          name, [place](const std::string& value) { *place = value; }, help);
+    } else {
+      return app.add_option(name, *place, help);
+    }
+  };
+  CLI::Option* option = std::visit(add, place_)->required(is_required_);
+  if (!choices_.empty())
+    option->check(ignores_case_ ? CLI::IsMember(list_items(choices_), CLI::ignore_case)
+                                : CLI::IsMember(list_items(choices_)));
+  if (range_) option->check(CLI::Range(range_->first, range_->second));
+  if (shows_default_) option->capture_default_str();
+  if (has_commas_) option->delimiter(',');
+  if (heading_) option->group(std::string(*heading_));
+  if (!variable_.empty()) option->envname(std::string(variable_));
+  if (!type_name_.empty()) option->type_name(std::string(type_name_));
+}
+
+Verb Verb::with(Options options) const {
+  for (const Option& row : options) row.add_to(*app_);
+  for (const Option& row : options) {
+    CLI::Option* option = app_->get_option(list_items(row.name_).front());
+    for (const std::string& other : list_items(row.excludes_)) option->excludes(other);
+    for (const std::string& other : list_items(row.needs_)) option->needs(other);
+  }
+  return *this;
+}
+
+Verb Verb::group(std::string_view name, std::string_view about) const {
+  return {*app_->add_subcommand(std::string(name), std::string(about))->require_subcommand(1), *line_};
+}
+
+Verb Verb::group(std::string_view name) const { return {*app_->get_subcommand(std::string(name)), *line_}; }
+
+void Verb::hide() const { app_->group(""); }
+
+Verb Verb::add(std::string_view name, std::string_view about, const Act& act, Options options) const {
+  const Run run = [act, &connection = line_->connection] {
+    if (act.alone) return act.alone(connection);
+    Cluster cluster(connection);
+    if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+    return act.with_cluster(cluster);
+  };
+  CLI::App* verb = app_->add_subcommand(std::string(name), std::string(about));
+  verb->callback([run, line = line_] { line->run = run; });
+  return Verb(*verb, *line_).with(options);
+}
+
+Verb Verb::add_diagnostic(std::string_view name, std::string_view about, const Act& act,
+                          Options options) const {
+  auto& file = keep<std::string>();
+  Act with_secret = act;
+  with_secret.with_cluster = [&file, then = act.with_cluster](Cluster& cluster) {
+    if (!file.empty() || has_cluster_secret()) {
+      std::optional<std::string> secret = read_cluster_secret(file);
+      if (!secret && !file.empty()) return kUsage;
+      cluster.use_cluster_secret(std::move(secret).value_or(""), file);
+    }
+    return then(cluster);
+  };
+  return add(name, about, with_secret, options)
+      .with({{"--cluster-secret-file", file,
+              "instead of a login [PATRONUS_CLUSTER_SECRET, or that of this machine's node]"}});
+}
+
+}  // namespace patronus::ctl
