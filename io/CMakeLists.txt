@@ -47,6 +47,10 @@ patronus_library(secrets protocols/auth/openssl_crypto protocols/auth/password p
 patronus_library(history storage/history/* PUBLIC patronus_core)
 patronus_library(snapshot storage/snapshot/* PUBLIC patronus_core)
 patronus_library(storage storage/* PUBLIC patronus_snapshot patronus_history patronus_io_base lib::lmdb lib::sqlite)
+# The names of off-site targets, which nodes know too; then the objects there.
+patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
+patronus_library(archive storage/archive/* WITHOUT target
+  PRIVATE lib::curl OpenSSL::Crypto PUBLIC patronus_auth patronus_storage patronus_targets)
 
 # ---- contract
 patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base)
@@ -77,9 +81,9 @@ patronus_library(driver node/calls/* node/driver/* node/http/* node/peers/* serv
 
 # Off-site backup: the protocol between node and backup process; then the backup process and restore.
 set(OFFSITE services/backups/offsite)
-patronus_library(offsite ${OFFSITE}/child ${OFFSITE}/mailbox ${OFFSITE}/restore_at_start ${OFFSITE}/target PUBLIC patronus_contract)
-patronus_library(backup ${OFFSITE}/* WITHOUT "child|mailbox|restore_at_start|target"
-  PRIVATE lib::curl OpenSSL::Crypto PUBLIC patronus_offsite patronus_storage patronus_peer patronus_tls)
+patronus_library(offsite ${OFFSITE}/child ${OFFSITE}/mailbox ${OFFSITE}/restore_at_start PUBLIC patronus_contract patronus_targets)
+patronus_library(backup ${OFFSITE}/* WITHOUT "child|mailbox|restore_at_start"
+  PRIVATE OpenSSL::Crypto PUBLIC patronus_archive patronus_offsite patronus_peer patronus_tls)
 
 # ---- programs
 # patronusctl uses the event loop too, and checks the settings and certificates of a node.
@@ -117,6 +121,7 @@ patronus_header_set(driver_headers ${STANDARD_HEADERS} io/node/driver/driver.h i
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} <CLI/CLI.hpp> io/programs/patronusctl/client/commands.h io/programs/patronusctl/client/verbs.h LIBRARIES lib::picojson lib::cli11)
 patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_contract patronus_node_settings patronus_offsite patronus_dev)
+patronus_precompile(standard_headers patronus_archive patronus_targets)
 patronus_precompile(node_headers patronus_gateway patronus_redis_server patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
 patronus_precompile(driver_headers patronus_api patronus_driver patronus_uv patronusd_main)
 patronus_precompile(ctl_headers patronus_ctl patronusctl_main)

@@ -24,7 +24,7 @@ MAY_KNOW = {
 }
 # The folders of io that use the network or start processes. The simulator may include the others: they do no I/O, or are the
 # storage, whose files it compares with its own disks. It may also include all limits.
-NOT_FOR_SIM = {"programs", "offsite", "tls"}
+NOT_FOR_SIM = {"archive", "curl", "programs", "offsite", "tls"}
 INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^>"]+)[>"]')
 FORBIDDEN_WORDS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device|unordered_\w+|"
                              r"thread|mutex|printf|fopen)\b")
@@ -56,7 +56,7 @@ def broken_rule(path: pathlib.Path, is_system: bool, name: str) -> str:
     if top == "sim" and to[:1] == ("tests",):
         return "sim never includes tests"
     if top == "sim" and to[:1] == ("io",) and NOT_FOR_SIM & set(to) and to[-1] != "limits.h":
-        return f"sim doesn't include {'/'.join(to[:-1])}, only parts of io that do no I/O, and io/storage"
+        return f"sim doesn't include {'/'.join(to[:-1])}, only parts of io that do no I/O, and the local storage"
     return ""
 
 

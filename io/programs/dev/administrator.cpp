@@ -11,7 +11,7 @@
 #include "io/programs/dev/loopback.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/setup_token.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::dev {
 namespace {

@@ -18,7 +18,7 @@
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/setup_token.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::ctl {
 namespace {

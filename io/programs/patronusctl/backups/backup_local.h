@@ -8,7 +8,7 @@
 
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/parser_fwd.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::ctl {
 

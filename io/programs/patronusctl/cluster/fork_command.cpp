@@ -18,7 +18,7 @@
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/limits.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 #include "io/storage/fork.h"
 
 namespace patronus::ctl {

@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "io/services/backups/offsite/generation_files.h"
-#include "io/services/backups/offsite/objects.h"
 #include "io/services/backups/offsite/staged_files.h"
+#include "io/storage/archive/objects.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {

@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "core/base/types.h"
-#include "io/services/backups/offsite/objects.h"
+#include "io/storage/archive/objects.h"
 
 namespace patronus::backup {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "io/services/backups/offsite/objects.h"
+#include "io/storage/archive/objects.h"
 
 namespace patronus::backup {
 

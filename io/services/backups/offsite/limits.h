@@ -5,14 +5,10 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "io/storage/archive/limits.h"
 
 namespace patronus::limits {
 
-inline constexpr size_t kBackupTargetsMax = 8;
-inline constexpr size_t kBackupTargetBytesMax = 2 * kKiB;
-inline constexpr Duration kBackupRetention = 24h;        // of Litestream's copies
-inline constexpr Duration kBackupSnapshotInterval = 6h;  // a restore replays the log since the last one
-inline constexpr Duration kBackupSyncInterval = 1s;
 inline constexpr Duration kBackupStateKeptInterval = 1h;    // between copies that are kept longer
 inline constexpr size_t kBackupStatesKept = 24;             // of these, for each node at each target
 inline constexpr size_t kBackupRecentStatesKept = 10;       // of the others
@@ -35,11 +31,8 @@ inline constexpr uint64_t kBackupFreeBytesMin = 1'024 * kMiB;
 inline constexpr Duration kBackupBacklogPeriod = 10s;       // between looks at it
 inline constexpr size_t kBackupOutputBytesMax = 64 * kKiB;  // of a program's output that are kept
 inline constexpr Duration kBackupRestorePatience = 1h;      // for one database
-inline constexpr Duration kBackupSilenceMax = 60s;          // without progress of an object
 inline constexpr Duration kBackupNowPatience = 2min;        // until the latest data has reached every target
-inline constexpr size_t kBackupListPagesMax = 1'000;        // of 1,000 names each
-inline constexpr size_t kBackupObjectBytesMax = 1'024 * kMiB;  // a snapshot
-inline constexpr size_t kBackupFetchesMax = 8;                 // objects that a restore fetches at a time
+inline constexpr size_t kBackupFetchesMax = 8;              // objects that a restore fetches at a time
 inline constexpr size_t kBackupTablesMax = 64;
 inline constexpr size_t kBackupTimeTries = 16;  // to get as close as possible to a point in time, from below
 inline constexpr size_t kBackupGenerationsMax = 10'000;

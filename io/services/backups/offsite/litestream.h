@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "io/services/backups/offsite/shipping.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::backup {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::backup {
 

@@ -8,7 +8,7 @@
 
 #include "io/services/backups/offsite/child.h"
 #include "io/services/backups/offsite/limits.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 #include "io/storage/bootstrap_note.h"
 
 namespace patronus::backup {

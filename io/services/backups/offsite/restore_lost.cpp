@@ -6,8 +6,8 @@
 #include "io/base/time_text.h"
 #include "io/services/backups/offsite/best_copy.h"
 #include "io/services/backups/offsite/database_view.h"
-#include "io/services/backups/offsite/objects.h"
 #include "io/services/backups/offsite/states.h"
+#include "io/storage/archive/objects.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/types.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 #include "io/storage/restore.h"
 
 namespace patronus::backup {

@@ -15,7 +15,7 @@
 #include "io/services/backups/offsite/mailbox.h"
 #include "io/services/backups/offsite/shipping.h"
 #include "io/services/backups/offsite/state_schedule.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::backup {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "io/services/backups/offsite/litestream.h"
-#include "io/services/backups/offsite/objects.h"
+#include "io/storage/archive/objects.h"
 
 namespace patronus::backup {
 

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "io/services/backups/offsite/objects.h"
+#include "io/storage/archive/objects.h"
 #include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus::backup {

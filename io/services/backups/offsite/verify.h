@@ -4,7 +4,7 @@
 #include <string>
 
 #include "io/services/backups/offsite/mailbox.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::backup {
 

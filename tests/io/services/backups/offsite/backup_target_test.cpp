@@ -4,8 +4,8 @@
 #include <string>
 
 #include "io/services/backups/offsite/litestream_config.h"
-#include "io/services/backups/offsite/objects.h"
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/objects.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::backup::backup_target_test {
 namespace {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <variant>
 
-#include "io/services/backups/offsite/objects.h"
+#include "io/storage/archive/objects.h"
 
 namespace patronus::backup {
 

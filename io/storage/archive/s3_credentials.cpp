@@ -1,4 +1,4 @@
-#include "io/services/backups/offsite/s3_credentials.h"
+#include "io/storage/archive/s3_credentials.h"
 
 #include <map>
 #include <sstream>
@@ -9,7 +9,7 @@
 #include "io/base/percent.h"
 #include "io/base/small_file.h"
 #include "io/base/text.h"
-#include "io/services/backups/offsite/limits.h"
+#include "io/storage/archive/limits.h"
 
 namespace patronus::backup {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "io/services/backups/offsite/objects.h"
+#include "io/storage/archive/objects.h"
 
 namespace patronus::backup {
 

@@ -18,10 +18,10 @@
 #include <vector>
 
 #include "io/base/json/base64.h"
-#include "io/services/backups/offsite/azure_objects.h"
-#include "io/services/backups/offsite/limits.h"
-#include "io/services/backups/offsite/object_requests.h"
-#include "tests/io/services/backups/offsite/azure_key.h"
+#include "io/storage/archive/azure_objects.h"
+#include "io/storage/archive/limits.h"
+#include "io/storage/archive/object_requests.h"
+#include "tests/io/storage/archive/azure_key.h"
 
 namespace patronus::backup::azure_objects_test {
 namespace {

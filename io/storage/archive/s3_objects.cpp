@@ -5,9 +5,9 @@
 #include <chrono>
 
 #include "io/base/percent.h"
-#include "io/services/backups/offsite/file_objects.h"
-#include "io/services/backups/offsite/object_requests.h"
-#include "io/services/backups/offsite/s3_credentials.h"
+#include "io/storage/archive/file_objects.h"
+#include "io/storage/archive/object_requests.h"
+#include "io/storage/archive/s3_credentials.h"
 
 namespace patronus::backup {
 namespace {

@@ -1,4 +1,4 @@
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,7 +8,7 @@
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
 #include "io/base/values/switch.h"
-#include "io/services/backups/offsite/limits.h"
+#include "io/storage/archive/limits.h"
 
 namespace patronus::backup {
 namespace {

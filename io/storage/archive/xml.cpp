@@ -1,4 +1,4 @@
-#include "io/services/backups/offsite/xml.h"
+#include "io/storage/archive/xml.h"
 
 #include <algorithm>
 #include <charconv>

@@ -13,8 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "io/services/backups/offsite/objects.h"
-#include "io/services/backups/offsite/xml.h"
+#include "io/storage/archive/objects.h"
+#include "io/storage/archive/xml.h"
 
 namespace patronus::backup {
 

@@ -1,4 +1,4 @@
-#include "io/services/backups/offsite/file_objects.h"
+#include "io/storage/archive/file_objects.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 #include <system_error>
 
 #include "core/base/limits.h"
-#include "io/services/backups/offsite/azure_objects.h"
+#include "io/storage/archive/azure_objects.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {

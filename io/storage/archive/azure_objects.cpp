@@ -1,4 +1,4 @@
-#include "io/services/backups/offsite/azure_objects.h"
+#include "io/storage/archive/azure_objects.h"
 
 #include <openssl/evp.h>
 
@@ -11,8 +11,8 @@
 #include "io/base/time_text.h"
 #include "io/protocols/auth/hmac.h"
 #include "io/protocols/http/answer_writer.h"
-#include "io/services/backups/offsite/limits.h"
-#include "io/services/backups/offsite/object_requests.h"
+#include "io/storage/archive/limits.h"
+#include "io/storage/archive/object_requests.h"
 
 namespace patronus::backup {
 namespace {

@@ -1,4 +1,4 @@
-#include "io/services/backups/offsite/object_requests.h"
+#include "io/storage/archive/object_requests.h"
 
 #include <curl/curl.h>
 #include <openssl/evp.h>
@@ -19,7 +19,7 @@
 #include "core/base/limits.h"
 #include "io/base/limits.h"
 #include "io/base/small_file.h"
-#include "io/services/backups/offsite/limits.h"
+#include "io/storage/archive/limits.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "io/services/backups/offsite/azure_objects.h"
-#include "io/services/backups/offsite/xml.h"
-#include "tests/io/services/backups/offsite/azure_key.h"
+#include "io/storage/archive/azure_objects.h"
+#include "io/storage/archive/xml.h"
+#include "tests/io/storage/archive/azure_key.h"
 
 namespace patronus::backup::azure_pages_test {
 namespace {

@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "io/services/backups/offsite/target.h"
+#include "io/storage/archive/target.h"
 
 namespace patronus::backup {
 

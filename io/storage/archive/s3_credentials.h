@@ -9,7 +9,7 @@
 #include <string>
 #include <variant>
 
-#include "io/services/backups/offsite/object_requests.h"
+#include "io/storage/archive/object_requests.h"
 
 namespace patronus::backup {
 

@@ -1,0 +1,19 @@
+// Limits of targets and their objects.
+#pragma once
+
+#include <cstddef>
+
+#include "core/base/limits.h"
+
+namespace patronus::limits {
+
+inline constexpr size_t kBackupTargetsMax = 8;
+inline constexpr size_t kBackupTargetBytesMax = 2 * kKiB;
+inline constexpr Duration kBackupRetention = 24h;        // of Litestream's copies
+inline constexpr Duration kBackupSnapshotInterval = 6h;  // a restore replays the log since the last one
+inline constexpr Duration kBackupSyncInterval = 1s;
+inline constexpr Duration kBackupSilenceMax = 60s;             // without progress of an object
+inline constexpr size_t kBackupListPagesMax = 1'000;           // of 1,000 names each
+inline constexpr size_t kBackupObjectBytesMax = 1'024 * kMiB;  // a snapshot
+
+}  // namespace patronus::limits
