@@ -31,6 +31,7 @@ endif()
 
 # ---- protocols
 patronus_library(http protocols/http/* PRIVATE lib::llhttp patronus_json PUBLIC patronus_core patronus_io_base)
+patronus_library(curl protocols/curl/* PRIVATE lib::curl PUBLIC OpenSSL::Crypto patronus_io_base)
 patronus_library(redis protocols/resp/* PUBLIC patronus_base)
 patronus_library(grpc protocols/grpc/* PRIVATE lib::protozero PUBLIC lib::nghttp2 patronus_io_base)
 patronus_library(websocket protocols/websocket/* PRIVATE OpenSSL::Crypto PUBLIC patronus_http lib::wslay)
@@ -50,7 +51,7 @@ patronus_library(storage storage/* PUBLIC patronus_snapshot patronus_history pat
 # The names of off-site targets, which nodes know too; then the objects there.
 patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
 patronus_library(archive storage/archive/* WITHOUT target
-  PRIVATE lib::curl OpenSSL::Crypto PUBLIC patronus_auth patronus_storage patronus_targets)
+  PRIVATE OpenSSL::Crypto PUBLIC patronus_auth patronus_curl patronus_storage patronus_targets)
 
 # ---- contract
 patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base)
@@ -93,13 +94,13 @@ patronus_library(node_settings programs/uv/certificates programs/uv/node_setting
   PUBLIC patronus_loop patronus_tls)
 patronus_library(uv programs/uv/*
   WITHOUT "certificates|line_writer|loop|name_look_up|node_settings|own_addresses|tls_node_issuer|udp|watchdog"
-  PRIVATE patronus_process patronus_scripts lib::curl PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
+  PRIVATE patronus_process patronus_scripts patronus_curl PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
 patronus_library(dev programs/dev/*
   PRIVATE patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)
 
 # patronusctl without its main(), so that tests can use it.
 patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* WITHOUT main
-  PRIVATE patronus_process lib::curl lib::libpq ${CMAKE_DL_LIBS}
+  PRIVATE patronus_process patronus_curl lib::libpq ${CMAKE_DL_LIBS}
   PUBLIC lib::cli11 patronus_backup patronus_dev patronus_grpc patronus_node_settings patronus_secrets patronus_sheets)
 
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
@@ -121,7 +122,7 @@ patronus_header_set(driver_headers ${STANDARD_HEADERS} io/node/driver/driver.h i
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} <CLI/CLI.hpp> io/programs/patronusctl/client/commands.h io/programs/patronusctl/client/verbs.h LIBRARIES lib::picojson lib::cli11)
 patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_contract patronus_node_settings patronus_offsite patronus_dev)
-patronus_precompile(standard_headers patronus_archive patronus_targets)
+patronus_precompile(standard_headers patronus_archive patronus_curl patronus_targets)
 patronus_precompile(node_headers patronus_gateway patronus_redis_server patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
 patronus_precompile(driver_headers patronus_api patronus_driver patronus_uv patronusd_main)
 patronus_precompile(ctl_headers patronus_ctl patronusctl_main)

@@ -1,6 +1,5 @@
 #include "io/storage/archive/object_requests.h"
 
-#include <curl/curl.h>
 #include <openssl/evp.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -27,7 +26,8 @@ namespace {
 
 constexpr size_t kReasonBytesMax = 200;
 constexpr size_t kErrorBytesMax = 16 * limits::kKiB;
-constexpr long kNearbyTimeoutMs = 2'000;
+constexpr std::chrono::seconds kConnectTimeout{10};
+constexpr std::chrono::seconds kNearbyTimeout{2};
 // Between attempts.
 constexpr std::chrono::seconds kFirstPause{1};
 constexpr std::chrono::seconds kLastPause{4};
@@ -35,10 +35,6 @@ constexpr std::chrono::seconds kLastPause{4};
 struct FreeDigest {
   void operator()(EVP_MD_CTX* digest) const { EVP_MD_CTX_free(digest); }
 };
-struct FreeHeaders {
-  void operator()(curl_slist* list) const { curl_slist_free_all(list); }
-};
-using HeaderList = std::unique_ptr<curl_slist, FreeHeaders>;
 
 // Returns the digest and rewinds the file. Empty if it can't be read.
 std::string digest_of(std::FILE* file, const EVP_MD* kind) {
@@ -56,26 +52,11 @@ std::string digest_of(std::FILE* file, const EVP_MD* kind) {
   return {bytes.begin(), bytes.begin() + length};
 }
 
-HeaderList list_of(const std::vector<std::string>& headers) {
-  HeaderList list;
-  for (const std::string& line : headers) {
-    curl_slist* longer = curl_slist_append(list.get(), line.c_str());
-    if (longer == nullptr) return nullptr;
-    // curl_slist_append returns the first element, so only the first call changes it.
-    if (!list) list.reset(longer);
-  }
-  return list;
-}
-
 // What a service says of an error: Azure in a header, S3 and STS in the body. Empty if nothing. Only
 // printable ASCII, so that it can't send control characters to the operator's terminal.
-std::string said(CURL* curl, const char* header, const std::optional<XmlElement>& body,
-                 std::string_view element) {
-  curl_header* found = nullptr;
-  std::string text;
-  if (header != nullptr && curl_easy_header(curl, header, 0, CURLH_HEADER, -1, &found) == CURLHE_OK) {
-    text = found->value;
-  } else if (body) {
+std::string said(std::string_view header, const std::optional<XmlElement>& body, std::string_view element) {
+  std::string text(header);
+  if (text.empty() && body) {
     const XmlElement* error = body->child("Error") != nullptr ? body->child("Error") : &*body;
     if (const XmlElement* one = error->child(element)) text = one->text;
   }
@@ -85,11 +66,10 @@ std::string said(CURL* curl, const char* header, const std::optional<XmlElement>
 }
 
 // As Go's crypto/x509 reads them for Litestream: the files of SSL_CERT_DIR need no special names.
-void set_authorities(CURL* curl, const std::string& only) {
-  const std::string file = only.empty() ? from_environment("SSL_CERT_FILE", "SSL_CERT_FILE") : only;
-  if (!file.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, file.c_str());
-  if (!only.empty()) curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);
-  std::istringstream directories(only.empty() ? from_environment("SSL_CERT_DIR", "SSL_CERT_DIR") : "");
+curl::Tls authorities_of(const std::string& only) {
+  if (!only.empty()) return {.authorities_file = only, .trusts_system = false};
+  const std::string file = from_environment("SSL_CERT_FILE", "SSL_CERT_FILE");
+  std::istringstream directories(from_environment("SSL_CERT_DIR", "SSL_CERT_DIR"));
   std::string all;
   const auto add = [&all](const std::string& path) {
     const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
@@ -101,51 +81,43 @@ void set_authorities(CURL* curl, const std::string& only) {
          at.increment(error))
       add(at->path().string());
   }
-  if (all.empty()) return;
-  add(file);
-  curl_blob blob{all.data(), all.size(), CURL_BLOB_COPY};
-  curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
+  if (!all.empty()) add(file);
+  return {.authorities_file = file, .authorities_pem = std::move(all)};
+}
+
+curl::Request http_request_of(const ObjectRequest& request) {
+  curl::Request sent{.method = request.method,
+                     .url = request.url,
+                     .headers = request.headers,
+                     .aws_signature = request.aws_signature,
+                     .aws_user = request.aws_user,
+                     .tls = authorities_of(request.authorities),
+                     .timeout = request.is_nearby ? kNearbyTimeout : Duration{},
+                     .connect_timeout = kConnectTimeout,
+                     // A large state may take long, but not without any progress.
+                     .silence_max = limits::kBackupSilenceMax,
+                     .keeps_dots = true,
+                     .streamed_status_max = 299,
+                     .reply_bytes_max = kErrorBytesMax};
+  if (!request.is_nearby) sent.proxy = std::nullopt;
+  if (!request.form.empty()) sent.body = request.form;
+  if (request.upload != nullptr) {
+    sent.upload = request.upload->file.get();
+    sent.upload_bytes = request.upload->bytes;
+  }
+  return sent;
 }
 
 }  // namespace
-
-// Receives the body of a response, up to a limit.
-struct ObjectRequests::Sink {
-  std::string* text = nullptr;
-  std::FILE* file = nullptr;
-  uint64_t left = 0;
-  bool is_full = false;
-  CURL* curl = nullptr;
-  std::string error = {};  // the body, if the status is no success
-
-  static size_t take(const char* bytes, size_t size, size_t count, void* to) {
-    auto& sink = *static_cast<Sink*>(to);
-    const size_t more = size * count;
-    long status = 0;
-    curl_easy_getinfo(sink.curl, CURLINFO_RESPONSE_CODE, &status);
-    if (status >= 300) return sink.error.append(bytes, more).size() <= kErrorBytesMax ? more : 0;
-    sink.is_full = more > sink.left;
-    if (sink.is_full) return 0;
-    sink.left -= more;
-    if (sink.file != nullptr) return std::fwrite(bytes, 1, more, sink.file);
-    sink.text->append(bytes, more);
-    return more;
-  }
-};
-
-void ObjectRequests::CloseCurl::operator()(void* curl) const { curl_easy_cleanup(curl); }
-
-ObjectRequests::ObjectRequests() {
-  static const bool kStarted = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-  if (kStarted) curl_.reset(curl_easy_init());
-}
 
 Fault ObjectRequests::perform(const ObjectRequest& request, std::string& answer) {
   return try_again([&] {
     answer.clear();
     if (request.upload != nullptr) std::rewind(request.upload->file.get());
-    Sink sink{&answer, nullptr, limits::kCtlAnswerBytesMax};
-    return run(request, sink);
+    return run(request, limits::kCtlAnswerBytesMax, [&](std::string_view part) {
+      answer += part;
+      return true;
+    });
   });
 }
 
@@ -161,69 +133,40 @@ Fault ObjectRequests::download(const ObjectRequest& request, const std::string& 
   return try_again([&]() -> Fault {
     FilePointer file(std::fopen(to_file.c_str(), "wbe"));
     if (!file) return error_text("create", to_file);
-    Sink sink{nullptr, file.get(), limits::kBackupObjectBytesMax};
-    Fault failed = run(request, sink);
+    Fault failed = run(request, limits::kBackupObjectBytesMax, [&](std::string_view part) {
+      return std::fwrite(part.data(), 1, part.size(), file.get()) == part.size();
+    });
     if (std::fclose(file.release()) != 0 && !failed) failed = error_text("write", to_file);
     if (failed) ::unlink(to_file.c_str());
     return failed;
   });
 }
 
-Fault ObjectRequests::run(const ObjectRequest& request, Sink& sink) {
-  CURL* curl = curl_.get();
-  if (curl == nullptr) return std::string("libcurl could not be started");
-  curl_easy_reset(curl);
-  std::array<char, CURL_ERROR_SIZE> why{};
-  sink.curl = curl;
-  const HeaderList headers = list_of(request.headers);
-  if (!headers) return std::string("there is no memory for a request's headers");
-  curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
-  curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
-  curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method.c_str());
-  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
-  curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, why.data());
-  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, 10'000L);
-  // A large state may take long, but not without any progress.
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, limits::kBackupSilenceMax / std::chrono::seconds(1));
-  set_authorities(curl, request.authorities);
-  if (request.is_nearby) {
-    curl_easy_setopt(curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, kNearbyTimeoutMs);
-  }
-  if (!request.form.empty()) curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.form.c_str());
-  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, Sink::take);
-  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &sink);
-  if (!request.aws_signature.empty()) {
-    curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, request.aws_signature.c_str());
-    curl_easy_setopt(curl, CURLOPT_USERPWD, request.aws_user.c_str());
-  }
-  if (request.upload != nullptr) {
-    curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
-    curl_easy_setopt(curl, CURLOPT_READDATA, request.upload->file.get());
-    curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(request.upload->bytes));
-  }
-  const CURLcode code = curl_easy_perform(curl);
-  long status = 0;
-  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-  may_pass_ = status == 429 || status >= 500 || code == CURLE_COULDNT_CONNECT ||
-              code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
-              code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE;
+Fault ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
+                          const std::function<bool(std::string_view)>& take) {
+  uint64_t bytes = 0;
+  curl::Request sent = http_request_of(request);
+  sent.on_part = [&](std::string_view part) {
+    bytes += part.size();
+    return bytes <= bytes_max && take(part);
+  };
+  const curl::Reply reply = client_.ask(sent);
+  if (reply.failure == curl::Failure::kNoLibrary) return reply.error;
+  const int status = reply.head_status;
+  may_pass_ = status == 429 || status >= 500 || reply.failure == curl::Failure::kUnreachable ||
+              reply.failure == curl::Failure::kBroken;
   if (request.is_nearby) may_pass_ = false;
   // Redirects are errors, since a signature is valid for one URL only. libcurl reports success for them.
-  if (code == CURLE_OK && status >= 200 && status <= 299) return std::nullopt;
+  if (reply.status >= 200 && reply.status <= 299) return std::nullopt;
   if (status == 404 && request.method == "DELETE") return std::nullopt;
-  std::string fault = why[0] != '\0' ? why.data() : curl_easy_strerror(code);
-  if (code == CURLE_OK || status >= 300) fault = "the answer's status is " + std::to_string(status);
-  if (sink.is_full) fault = "the answer is too long";
-  const std::optional<XmlElement> body = parse_xml(sink.error);
-  region_hint_ = said(curl, "x-amz-bucket-region", body, "Region");
-  if (const std::string name = said(curl, "x-ms-error-code", body, "Code"); !name.empty())
+  std::string fault = reply.error;
+  if (reply.status != 0 || status >= 300) fault = "the answer's status is " + std::to_string(status);
+  if (bytes > bytes_max) fault = "the answer is too long";
+  const std::optional<XmlElement> body = parse_xml(reply.body);
+  region_hint_ = said(reply.header("x-amz-bucket-region"), body, "Region");
+  if (const std::string name = said(reply.header("x-ms-error-code"), body, "Code"); !name.empty())
     fault += ", " + name;
-  if (const std::string message = said(curl, nullptr, body, "Message"); !message.empty())
-    fault += ": " + message;
+  if (const std::string message = said("", body, "Message"); !message.empty()) fault += ": " + message;
   return request.method + " " + request.url + ": " + fault;
 }
 

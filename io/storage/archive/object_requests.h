@@ -1,4 +1,4 @@
-// HTTP requests for objects with libcurl: the common part of S3 and Azure. Each signs its requests itself.
+// HTTP requests for objects: the common part of S3 and Azure. Each signs its requests itself.
 #pragma once
 
 #include <openssl/types.h>
@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "io/protocols/curl/client.h"
 #include "io/storage/archive/objects.h"
 #include "io/storage/archive/xml.h"
 
@@ -49,8 +50,6 @@ struct ObjectRequest {
 
 class ObjectRequests {
  public:
-  ObjectRequests();
-
   // Both repeat a request if the target is overloaded or can't be reached for a moment.
   // DELETE succeeds if the object doesn't exist.
   [[nodiscard]] Fault perform(const ObjectRequest& request, std::string& answer);
@@ -60,16 +59,14 @@ class ObjectRequests {
   [[nodiscard]] const std::string& region_hint() const { return region_hint_; }
 
  private:
-  struct CloseCurl {
-    void operator()(void* curl) const;
-  };
-  struct Sink;
-  [[nodiscard]] Fault run(const ObjectRequest& request, Sink& sink);
+  // `take` gets the body of a success in parts, and returns false if it can't store one.
+  [[nodiscard]] Fault run(const ObjectRequest& request, uint64_t bytes_max,
+                          const std::function<bool(std::string_view)>& take);
   [[nodiscard]] Fault try_again(const std::function<Fault()>& request);
 
   std::string region_hint_;
-  bool may_pass_ = false;                  // the last fault may soon be over
-  std::unique_ptr<void, CloseCurl> curl_;  // a CURL easy handle; it keeps connections open between requests
+  bool may_pass_ = false;  // the last fault may soon be over
+  curl::Client client_;
 };
 
 // Lists what is directly in the folder, from all pages. `page` reads one page: names with this prefix, from

@@ -1,8 +1,7 @@
-// HTTP requests with libcurl. HTTPS is verified with the cluster's authority. There is a timeout, and no
+// HTTP requests to nodes. HTTPS is verified with the cluster's authority. There is a timeout, and no
 // redirects or proxies.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "io/protocols/curl/client.h"
 #include "io/protocols/tls/revocation.h"
 
 namespace patronus::ctl {
@@ -37,50 +37,29 @@ struct HttpRequest {
   std::string pinned_key;
 };
 
-struct HttpReply {
-  // 0 if there was no response; `error` then has the reason.
-  int status = 0;
-  std::string error;
-  bool was_sent = false;             // without a response: the node may have received the request
-  bool was_streamed = false;         // HttpRequest::on_part was called
-  bool certificate_expired = false;  // whether that is why there was no response
-  std::vector<std::pair<std::string, std::string>> headers;  // names in lower case
-  std::string body;
-
-  // The first value of this header, or empty. `name` must be lower case.
-  std::string_view header(std::string_view name) const;
-};
+using HttpReply = curl::Reply;
 
 class HttpClient {
  public:
   // `ca` is a file with authorities; empty for the system's. `timeout` is for a whole request. Certificates
   // in `revoked` are refused; it may be null.
-  HttpClient(std::string ca, Duration timeout, std::shared_ptr<const tls::RevocationLists> revoked = nullptr);
-  ~HttpClient();
-  HttpClient(const HttpClient&) = delete;
-  HttpClient& operator=(const HttpClient&) = delete;
+  HttpClient(std::string ca, Duration timeout, std::shared_ptr<const tls::RevocationLists> revoked = nullptr)
+      : ca_(std::move(ca)), timeout_(timeout), revoked_(std::move(revoked)) {}
 
   // A response longer than limits::kCtlAnswerBytesMax is an error.
   [[nodiscard]] HttpReply ask(const HttpRequest& request);
-  // Sends several requests at once. When `is_enough` returns true for a reply, the others are cancelled and
-  // count as unanswered.
+  // For these two, see curl::Client.
   [[nodiscard]] std::vector<HttpReply> ask_all(const std::vector<HttpRequest>& requests,
                                                const std::function<bool(const HttpReply&)>& is_enough);
-
-  // Requests that still run at this time end without a response; later ones fail at once. Another thread may
-  // call this, to cancel a request.
-  void end_by(std::chrono::steady_clock::time_point time);
+  void end_by(std::chrono::steady_clock::time_point time) { client_.end_by(time); }
 
  private:
-  class Transfer;
-
-  bool is_over() const { return std::chrono::steady_clock::now() >= end_.load(); }
+  curl::Request with_settings(const HttpRequest& request) const;
 
   std::string ca_;
   Duration timeout_;
   std::shared_ptr<const tls::RevocationLists> revoked_;
-  void* handle_;  // a CURL multi handle; it keeps connections open between requests
-  std::atomic<std::chrono::steady_clock::time_point> end_ = std::chrono::steady_clock::time_point::max();
+  curl::Client client_;
 };
 
 }  // namespace patronus::ctl

@@ -2,14 +2,11 @@
 // fails.
 #pragma once
 
-#include <curl/curl.h>
-
-#include <array>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "core/base/time.h"
+#include "io/protocols/curl/client.h"
 
 namespace patronus::ctl {
 
@@ -33,19 +30,15 @@ class RawConnection {
 
   explicit RawConnection(const Options& options);
 
-  void send(std::string_view bytes);
+  void send(std::string_view bytes) { check(stream_.send(bytes)); }
   // Appends at least one byte.
-  void receive(std::string& buffer);
+  void receive(std::string& buffer) { check(stream_.receive(buffer)); }
 
  private:
-  void check(CURLcode code) const;
-  void await(short event) const;
+  void check(curl::Failure failure) const;
 
   std::string name_;
-  int timeout_ms_;
-  std::array<char, CURL_ERROR_SIZE> why_{};
-  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl_{curl_easy_init(), curl_easy_cleanup};
-  curl_socket_t socket_ = CURL_SOCKET_BAD;
+  curl::Stream stream_;
 };
 
 }  // namespace patronus::ctl

@@ -1,0 +1,143 @@
+// HTTP requests and plain connections, with libcurl. Calls block. Redirects are never followed.
+#pragma once
+
+#include <openssl/types.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/time.h"
+
+namespace patronus::curl {
+
+struct Tls {
+  std::string authorities_file = {};
+  std::string authorities_pem = {};
+  bool trusts_system = true;  // besides those authorities
+  bool trusts_anyone = false;
+  std::string pinned_key = {};  // the server must have it, also if its certificate isn't verified
+  std::string certificate_file = {};
+  std::string key_file = {};
+  std::function<bool(SSL_CTX*)> set_up = {};  // returns false if there is no memory
+};
+
+// Times of zero set no limit.
+struct Request {
+  std::string method = {};  // empty: GET, or POST with a body
+  std::string url = {};
+  std::vector<std::string> headers = {};  // "Name: value"; "Name:" leaves out one that libcurl adds
+  std::string user_agent = {};
+  std::optional<std::string_view> body = {};
+  std::FILE* upload = nullptr;  // instead of a body
+  uint64_t upload_bytes = 0;
+  std::string aws_signature = {};  // libcurl signs with this and aws_user
+  std::string aws_user = {};
+  std::optional<std::string> proxy = "";  // empty: none; nullopt: that of the environment
+  Tls tls = {};
+
+  Duration timeout{};
+  Duration connect_timeout{};
+  Duration dial_timeout{};  // the same, but counted from when the name is resolved
+  Duration silence_max{};   // in whole seconds
+  const std::atomic<bool>* is_cancelled = nullptr;
+  bool abandons_look_up = false;  // a request that ends early doesn't wait for its name server
+  bool keeps_dots = false;        // "." and ".." in the path
+  bool needs_new_connection = false;
+
+  // If the status is from 200 to streamed_status_max, this gets the body as it arrives, instead of
+  // Reply::body. It returns false to end the request.
+  std::function<bool(std::string_view part)> on_part = {};
+  int streamed_status_max = 200;
+  size_t reply_bytes_max = 0;  // of Reply::body
+};
+
+enum class Failure : uint8_t {
+  kNone,
+  kNoLibrary,
+  kUnreachable,
+  kUnverified,  // the server's certificate
+  kBroken,      // the connection has ended early
+  kTimedOut,
+  kBodyRefused,  // by reply_bytes_max or on_part
+  kGivenUp,      // by dial_timeout or is_cancelled
+  kOther,
+};
+
+struct Reply {
+  // 0 if there was no complete response; `error` then has the reason.
+  int status = 0;
+  std::string error = {};
+  bool was_sent = false;             // without a response: the server may have received the request
+  bool was_streamed = false;         // Request::on_part was called
+  bool certificate_expired = false;  // whether that is why there was no response
+  std::vector<std::pair<std::string, std::string>> headers = {};  // names in lower case
+  std::string body = {};
+  std::string redirect_url = {};
+  Failure failure = Failure::kNone;
+  int head_status = 0;  // also of an incomplete response
+
+  // The first value of this header, or empty. `name` must be lower case.
+  std::string_view header(std::string_view name) const;
+};
+
+// Initialises libcurl once, and returns whether that has worked. The first client does it too.
+bool start();
+
+// Keeps connections open between requests.
+class Client {
+ public:
+  Client();
+
+  [[nodiscard]] Reply ask(const Request& request);
+  // Sends several requests at once. When `is_enough` returns true for a reply, the others are cancelled and
+  // count as unanswered.
+  [[nodiscard]] std::vector<Reply> ask_all(const std::vector<Request>& requests,
+                                           const std::function<bool(const Reply&)>& is_enough);
+
+  // Requests that still run at this time end without a response; later ones fail at once. Another thread may
+  // call this, to cancel a request.
+  void end_by(std::chrono::steady_clock::time_point time);
+
+ private:
+  bool is_over() const { return std::chrono::steady_clock::now() >= end_.load(); }
+
+  std::unique_ptr<void, void (*)(void*)> multi_;
+  std::atomic<std::chrono::steady_clock::time_point> end_ = std::chrono::steady_clock::time_point::max();
+};
+
+class Transfer;
+
+// A connection for another protocol than HTTP/1.1, with TLS if the URL begins with "https". The server may be
+// silent for the request's connect_timeout. Calls return kBroken if it has closed the connection.
+class Stream {
+ public:
+  explicit Stream(Request request);
+  ~Stream();
+  Stream(const Stream&) = delete;
+  Stream& operator=(const Stream&) = delete;
+
+  [[nodiscard]] Failure connect();
+  [[nodiscard]] Failure send(std::string_view bytes);
+  // Appends at least one byte.
+  [[nodiscard]] Failure receive(std::string& buffer);
+  // The reason for kOther.
+  [[nodiscard]] std::string error() const;
+
+ private:
+  [[nodiscard]] bool await(short event) const;
+
+  Request request_;
+  std::unique_ptr<Transfer> transfer_;
+  int socket_ = -1;
+};
+
+}  // namespace patronus::curl
