@@ -51,7 +51,7 @@ patronus_library(storage storage/* PUBLIC patronus_snapshot patronus_history pat
 # The names of off-site targets, which nodes know too; then the objects there.
 patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
 patronus_library(archive storage/archive/* WITHOUT target
-  PRIVATE OpenSSL::Crypto PUBLIC patronus_auth patronus_curl patronus_storage patronus_targets)
+  PRIVATE lib::expat OpenSSL::Crypto PUBLIC patronus_auth patronus_curl patronus_storage patronus_targets)
 
 # ---- contract
 patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base)

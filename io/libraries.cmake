@@ -41,6 +41,7 @@ patronus_library(wslay HEADER wslay/wslay.h LIBRARY wslay ARCHIVES libwslay.a PA
 patronus_library(nghttp2 HEADER nghttp2/nghttp2.h LIBRARY nghttp2 ARCHIVES libnghttp2.a PACKAGE libnghttp2-dev)
 patronus_library(protozero HEADER protozero/pbf_reader.hpp PACKAGE libprotozero-dev)
 patronus_library(curl HEADER curl/curl.h LIBRARY curl ARCHIVES libcurl.a PACKAGE libcurl4-openssl-dev)
+patronus_library(expat HEADER expat.h LIBRARY expat ARCHIVES libexpat.a PACKAGE libexpat1-dev)
 patronus_library(jemalloc HEADER jemalloc/jemalloc.h LIBRARY jemalloc ARCHIVES libjemalloc_pic.a PACKAGE libjemalloc-dev)
 patronus_library(prometheus-cpp HEADER prometheus/text_serializer.h LIBRARY prometheus-cpp-core
   ARCHIVES libprometheus-cpp-core.a PACKAGE prometheus-cpp-dev)

@@ -1,169 +1,90 @@
 #include "io/storage/archive/xml.h"
 
-#include <algorithm>
+#include <expat.h>
+
 #include <charconv>
-#include <cstdint>
+#include <climits>
+#include <memory>
 
 namespace patronus::backup {
 namespace {
 
-constexpr std::string_view kXmlBlanks = " \t\r\n";
-constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";  // Azure's responses begin with it
+// S3 writes control characters in names as references, such as "&#1;", which XML 1.0 forbids. One such object
+// must not make its folder unreadable. So they pass expat as the 32 code points from U+FDD0 on, which Unicode
+// reserves for a program's internal use.
+constexpr std::string_view kStandInPrefix = "\xef\xb7";
+constexpr unsigned kFirstStandIn = 0x90;
+constexpr unsigned kControlCharacters = 32;
 
-void append_utf8(std::string& out, uint32_t code) {
-  const auto byte = [&](uint32_t value) { out.push_back(static_cast<char>(value)); };
-  if (code < 0x80) {
-    byte(code);
-  } else if (code < 0x800) {
-    byte(0xc0 | code >> 6U);
-    byte(0x80 | (code & 0x3fU));
-  } else if (code < 0x10000) {
-    byte(0xe0 | code >> 12U);
-    byte(0x80 | (code >> 6U & 0x3fU));
-    byte(0x80 | (code & 0x3fU));
-  } else {
-    byte(0xf0 | code >> 18U);
-    byte(0x80 | (code >> 12U & 0x3fU));
-    byte(0x80 | (code >> 6U & 0x3fU));
-    byte(0x80 | (code & 0x3fU));
-  }
-}
-
-// Decodes the part of a character reference between '#' and ';'.
-bool append_numbered(std::string& out, std::string_view number) {
-  const bool is_hex = number.starts_with('x');
-  if (is_hex) number.remove_prefix(1);
-  uint32_t code = 0;
-  const auto [end, error] =
-      std::from_chars(number.data(), number.data() + number.size(), code, is_hex ? 16 : 10);
-  const bool is_character = code != 0 && code <= 0x10ffff && (code < 0xd800 || code > 0xdfff);
-  if (error != std::errc() || end != number.data() + number.size() || !is_character) return false;
-  append_utf8(out, code);
-  return true;
-}
-
-// Decodes references. Nullopt if one is unknown or if the text has a character that XML doesn't allow.
-std::optional<std::string> xml_unescaped(std::string_view text) {
-  static constexpr std::pair<std::string_view, char> kNamed[] = {
-      {"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}};
+std::string with_stand_ins(std::string_view text) {
   std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const auto code = static_cast<unsigned char>(text[i]);
-    if (code < 0x20 && kXmlBlanks.find(text[i]) == std::string_view::npos) return std::nullopt;
-    if (text[i] != '&') {
-      out.push_back(text[i]);
-      continue;
-    }
-    const size_t end = text.find(';', i);
-    if (end == std::string_view::npos) return std::nullopt;
-    const std::string_view name = text.substr(i + 1, end - i - 1);
-    const auto* known = std::find_if(std::begin(kNamed), std::end(kNamed),
-                                     [&](const auto& one) { return one.first == name; });
-    if (known != std::end(kNamed)) {
-      out.push_back(known->second);
-    } else if (!name.starts_with('#') || !append_numbered(out, name.substr(1))) {
-      return std::nullopt;
-    }
-    i = end;
+  for (size_t at = text.find("&#"); at != std::string_view::npos; at = text.find("&#")) {
+    const bool is_hex = text.substr(at).starts_with("&#x");
+    unsigned code = 0;
+    const auto read = std::from_chars(text.data() + at + (is_hex ? 3 : 2), text.data() + text.size(), code,
+                                      is_hex ? 16 : 10);
+    const auto end = static_cast<size_t>(read.ptr - text.data());
+    const bool is_control = code > 0 && code < kControlCharacters && text.substr(end).starts_with(';');
+    out += text.substr(0, is_control ? at : end);
+    if (is_control) out.append(kStandInPrefix).push_back(static_cast<char>(kFirstStandIn + code));
+    text.remove_prefix(is_control ? end + 1 : end);
+  }
+  out += text;
+  return out;
+}
+
+std::string without_stand_ins(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    const unsigned code = static_cast<unsigned char>(c) - kFirstStandIn;
+    const bool is_control = code > 0 && code < kControlCharacters && out.ends_with(kStandInPrefix);
+    if (is_control) out.resize(out.size() - kStandInPrefix.size());
+    out.push_back(is_control ? static_cast<char>(code) : c);
   }
   return out;
 }
 
-bool is_xml_name(std::string_view name) {
-  const auto is_letter = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == ':';
-  };
-  return !name.empty() && is_letter(name.front()) && std::all_of(name.begin(), name.end(), [&](char c) {
-    return is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '.';
-  });
+bool is_xml_blank(std::string_view text) {
+  return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
 }
 
-class XmlParser {
- public:
-  explicit XmlParser(std::string_view text) : rest_(text) {}
+// Builds the elements from expat's calls. A few calls may still follow a refusal.
+struct XmlTree {
+  XML_Parser parser;
+  std::vector<XmlElement> open = {XmlElement{}};  // the first is the document
+  size_t elements = 0;
 
-  std::optional<XmlElement> document() {
-    if (rest_.starts_with(kByteOrderMark)) rest_.remove_prefix(kByteOrderMark.size());
-    if (rest_.starts_with("<?xml ")) {
-      const size_t end = rest_.find("?>");
-      if (end == std::string_view::npos) return std::nullopt;
-      rest_.remove_prefix(end + 2);
-    }
-    skip_blanks();
-    XmlElement root;
-    if (!element(root, 1)) return std::nullopt;
-    skip_blanks();
-    if (!rest_.empty()) return std::nullopt;
-    return root;
-  }
+  void refuse() const { XML_StopParser(parser, XML_FALSE); }
 
- private:
-  void skip_blanks() { rest_.remove_prefix(std::min(rest_.find_first_not_of(kXmlBlanks), rest_.size())); }
-
-  bool take(std::string_view expected) {
-    if (!rest_.starts_with(expected)) return false;
-    rest_.remove_prefix(expected.size());
-    return true;
-  }
-
-  bool take_name(std::string& into) {
-    const std::string_view name = rest_.substr(0, rest_.find_first_of(" \t\r\n=/><"));
-    if (!is_xml_name(name)) return false;
-    into = name;
-    rest_.remove_prefix(name.size());
-    return true;
-  }
-
-  bool element(XmlElement& into, size_t depth) {
-    if (depth > kXmlDepthMax || ++elements_ > kXmlElementsMax) return false;
-    if (!take("<") || !take_name(into.name) || !attributes(into)) return false;
-    if (take("/>")) return true;
-    return take(">") && content(into, depth) && take(into.name) && (skip_blanks(), take(">"));
-  }
-
-  // Reads attributes up to the end of the tag.
-  bool attributes(XmlElement& into) {
-    while (true) {
-      const size_t before = rest_.size();
-      skip_blanks();
-      if (rest_.starts_with('>') || rest_.starts_with("/>")) return true;
-      std::pair<std::string, std::string> one;
-      if (rest_.size() == before || into.attributes.size() == kXmlAttributesMax || !take_name(one.first) ||
-          !take("=") || rest_.empty())
-        return false;
-      const char quote = rest_.front();
-      const size_t end = rest_.find(quote, 1);
-      if ((quote != '"' && quote != '\'') || end == std::string_view::npos) return false;
-      std::optional<std::string> value = xml_unescaped(rest_.substr(1, end - 1));
-      if (!value || rest_.substr(0, end).find('<') != std::string_view::npos) return false;
-      one.second = std::move(*value);
-      into.attributes.push_back(std::move(one));
-      rest_.remove_prefix(end + 1);
+  static void begin(void* to, const char* name, const char** attributes) {
+    auto& tree = *static_cast<XmlTree*>(to);
+    if (tree.open.size() > kXmlDepthMax || ++tree.elements > kXmlElementsMax) tree.refuse();
+    XmlElement& element = tree.open.emplace_back();
+    element.name = name;
+    for (; *attributes != nullptr; attributes += 2) {
+      if (element.attributes.size() == kXmlAttributesMax) return tree.refuse();
+      element.attributes.emplace_back(attributes[0], without_stand_ins(attributes[1]));
     }
   }
 
-  // Reads text or child elements (not both) and the "</" of the end tag.
-  bool content(XmlElement& into, size_t depth) {
-    while (true) {
-      const size_t end = rest_.find('<');
-      if (end == std::string_view::npos) return false;
-      const std::string_view between = rest_.substr(0, end);
-      rest_.remove_prefix(end);
-      const bool is_blank = between.find_first_not_of(kXmlBlanks) == std::string_view::npos;
-      const bool is_end = take("</");
-      if (is_end && into.children.empty()) {
-        std::optional<std::string> text = xml_unescaped(between);
-        if (text) into.text = std::move(*text);
-        return text.has_value();
-      }
-      if (!is_blank) return false;
-      if (is_end) return true;
-      if (!element(into.children.emplace_back(), depth + 1)) return false;
-    }
+  // An element has text or children, not both.
+  static void end(void* to, const char*) {
+    auto& tree = *static_cast<XmlTree*>(to);
+    XmlElement element = std::move(tree.open.back());
+    tree.open.pop_back();
+    if (!element.children.empty() && !is_xml_blank(element.text)) tree.refuse();
+    element.text = element.children.empty() ? without_stand_ins(element.text) : "";
+    tree.open.back().children.push_back(std::move(element));
   }
 
-  std::string_view rest_;
-  size_t elements_ = 0;
+  static void text(void* to, const char* bytes, int size) {
+    static_cast<XmlTree*>(to)->open.back().text.append(bytes, static_cast<size_t>(size));
+  }
+
+  // Gets what has no handler: the beginning of a DTD or of CDATA, comments and processing instructions.
+  static void other(void* to, const char* bytes, int size) {
+    if (!is_xml_blank({bytes, static_cast<size_t>(size)})) static_cast<XmlTree*>(to)->refuse();
+  }
 };
 
 }  // namespace
@@ -185,6 +106,20 @@ std::string_view XmlElement::attribute(std::string_view wanted) const {
   return {};
 }
 
-std::optional<XmlElement> parse_xml(std::string_view text) { return XmlParser(text).document(); }
+std::optional<XmlElement> parse_xml(std::string_view text) {
+  const std::unique_ptr<XML_ParserStruct, decltype(&XML_ParserFree)> parser(XML_ParserCreate("UTF-8"),
+                                                                            XML_ParserFree);
+  const std::string input = with_stand_ins(text);
+  if (!parser || input.size() > INT_MAX) return std::nullopt;
+  XmlTree tree{parser.get()};
+  XML_SetUserData(tree.parser, &tree);
+  XML_SetXmlDeclHandler(tree.parser, [](void*, const char*, const char*, int) {});
+  XML_SetElementHandler(tree.parser, XmlTree::begin, XmlTree::end);
+  XML_SetCharacterDataHandler(tree.parser, XmlTree::text);
+  XML_SetDefaultHandler(tree.parser, XmlTree::other);
+  if (XML_Parse(tree.parser, input.data(), static_cast<int>(input.size()), XML_TRUE) != XML_STATUS_OK)
+    return std::nullopt;
+  return std::move(tree.open.front().children.front());
+}
 
 }  // namespace patronus::backup

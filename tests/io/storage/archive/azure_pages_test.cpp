@@ -96,6 +96,12 @@ TEST(Xml, IsStrictAndHasBounds) {
                           "<a><b/>t</a>",
                           "<!-- c --><a/>",
                           "<!DOCTYPE a [<!ENTITY b 'c'>]><a>&b;</a>",
+                          "<!DOCTYPE a><a/>",
+                          "<!DOCTYPE a SYSTEM 'b'><a/>",
+                          "<a/><!-- c -->",
+                          "<a><?b?></a>",
+                          "<a>&#1</a>",
+                          "<a>&#",
                           "<a><![CDATA[x]]></a>",
                           "<?xml version='1.0'",
                           "<a>\x01</a>"})
@@ -117,6 +123,12 @@ TEST(Xml, IsStrictAndHasBounds) {
   std::string attributes = "<a";
   for (size_t i = 0; i <= kXmlAttributesMax; ++i) attributes += " b" + std::to_string(i) + "=''";
   EXPECT_FALSE(parse_xml(attributes + "/>"));
+}
+
+TEST(Xml, HasControlCharactersAsS3WritesThem) {
+  const XmlElement read = parse_xml("<a b='&#2;'>&#x1;&#31;&#13;&amp;#1;&#xfdf0;</a>").value();
+  EXPECT_EQ(read.attribute("b"), "\x02");
+  EXPECT_EQ(read.text, "\x01\x1f\r&#1;\xef\xb7\xb0");
 }
 
 RC_GTEST_PROP(AzurePage, NeverMindsItsBytes, (const std::string& bytes)) {
