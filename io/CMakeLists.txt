@@ -57,7 +57,7 @@ patronus_library(archive storage/archive/* WITHOUT target
 patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base)
 
 # ---- node
-patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto PUBLIC patronus_core)
+patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
 patronus_library(peer node/peers/session PUBLIC patronus_core)
 patronus_library(sdwan node/probes/* PUBLIC patronus_contract)
 patronus_library(gateway node/clients/* node/gateway/* node/metrics/* node/streams/*

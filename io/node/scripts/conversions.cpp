@@ -1,7 +1,6 @@
 #include "io/node/scripts/conversions.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <limits>
 
@@ -9,6 +8,7 @@
 #include "core/state/redis/text.h"
 #include "io/node/scripts/limits.h"
 #include "io/node/scripts/transcript.h"
+#include "io/protocols/resp/tokens.h"
 
 namespace patronus::scripts {
 namespace {
@@ -36,17 +36,15 @@ class ReplyToLua {
   ReplyToLua(lua_State* lua, std::string_view reply) : lua_(lua), rest_(reply) {}
 
   void push(int depth) {
-    const size_t end = rest_.find("\r\n");
-    expect(end != std::string_view::npos && end > 0 && depth < limits::kLuaDepthMax &&
-           lua_checkstack(lua_, kSlotsPerLevel) != 0);
-    const std::string_view line = take(end);
-    const std::string_view text = line.substr(1);
-    if (line == "$-1" || line == "*-1") return lua_pushboolean(lua_, 0);
-    switch (line[0]) {
+    expect(depth < limits::kLuaDepthMax && lua_checkstack(lua_, kSlotsPerLevel) != 0);
+    const auto [type, text, number] = resp::take_token(rest_);
+    switch (type) {
+      case resp::Token::kAbsent:
+        return lua_pushboolean(lua_, 0);
       case ':':
-        return lua_pushnumber(lua_, static_cast<double>(number(text)));
+        return lua_pushnumber(lua_, static_cast<double>(number));
       case '$':
-        return push_text(lua_, take(count(text)));
+        return push_text(lua_, text);
       case '+':
         push_text(lua_, text);
         return wrap_in(lua_, "ok");
@@ -63,12 +61,12 @@ class ReplyToLua {
         push_text(lua_, text);
         return wrap_in(lua_, "big_number");
       case '=':
-        return push_verbatim(take(count(text)));
+        return push_verbatim(text);
       case '*':
-        return push_array(static_cast<int>(count(text)), depth);
+        return push_array(static_cast<int>(count(number)), depth);
       default:
-        expect(line[0] == '%' || line[0] == '~');
-        return push_table(count(text), line[0] == '%', depth);
+        expect(type == '%' || type == '~');
+        return push_table(count(number), type == '%', depth);
     }
   }
 
@@ -76,20 +74,8 @@ class ReplyToLua {
   void expect(bool holds) {
     if (!holds) raise_text(lua_, "the reply of a command is malformed");
   }
-  // And the line end behind them.
-  std::string_view take(size_t bytes) {
-    expect(bytes + 2 <= rest_.size());
-    const std::string_view taken = rest_.substr(0, bytes);
-    rest_.remove_prefix(bytes + 2);
-    return taken;
-  }
-  int64_t number(std::string_view text) {
-    int64_t value = 0;
-    expect(std::from_chars(text.data(), text.data() + text.size(), value).ec == std::errc());
-    return value;
-  }
-  size_t count(std::string_view text) {
-    const auto value = static_cast<size_t>(number(text));
+  size_t count(int64_t number) {
+    const auto value = static_cast<size_t>(number);
     expect(value <= rest_.size());
     return value;
   }

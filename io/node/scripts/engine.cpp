@@ -15,6 +15,7 @@
 #include "io/node/scripts/interpreter.h"
 #include "io/node/scripts/limits.h"
 #include "io/node/scripts/transcript.h"
+#include "io/protocols/resp/tokens.h"
 
 namespace patronus::scripts {
 namespace {
@@ -37,9 +38,9 @@ void put_known_keys(const Job& job, redis::Overlay& known) {
 
 // nullopt unless the reply is a string.
 std::optional<std::string_view> text_of_reply(std::string_view reply) {
-  const size_t start = reply.find('\n') + 1;
-  if (!reply.starts_with('$') || reply.size() < start + 2) return std::nullopt;
-  return reply.substr(start, reply.size() - start - 2);
+  const resp::Token token = resp::take_token(reply);
+  if (token.type != '$') return std::nullopt;
+  return token.text;
 }
 
 }  // namespace

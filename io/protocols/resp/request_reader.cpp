@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/number_text.h"
+#include "io/protocols/resp/tokens.h"
 #include "io/protocols/resp/words.h"
 
 namespace patronus::redis {
@@ -16,7 +17,7 @@ constexpr int64_t kWordBytesMax = 512LL * 1024 * 1024;
 constexpr int64_t kUntrustedWordsMax = 10;
 constexpr int64_t kUntrustedWordBytesMax = 16'384;
 
-constexpr uint64_t kLineEndBytes = 2;  // "\r\n"
+constexpr uint64_t kLineEndBytes = resp::kLineEnd.size();
 
 }  // namespace
 
@@ -37,14 +38,13 @@ bool RequestReader::fail(std::string why) {
 std::optional<std::string_view> RequestReader::take_line(std::string_view what) {
   // Only so far, so that the result doesn't depend on how much has arrived.
   const std::string_view rest = std::string_view(input_).substr(at_, kLineBytesMax);
-  const size_t end = rest.find('\n');
-  if (end == std::string_view::npos) {
+  const std::optional<resp::Line> line = resp::first_line(rest);
+  if (!line) {
     if (rest.size() == kLineBytesMax) (void)fail("too big " + std::string(what));
     return std::nullopt;
   }
-  at_ += end + 1;
-  const std::string_view line = rest.substr(0, end);
-  return line.ends_with('\r') ? line.substr(0, line.size() - 1) : line;
+  at_ += line->bytes;
+  return line->text;
 }
 
 bool RequestReader::read_line_command() {

@@ -1,8 +1,6 @@
 #include "io/programs/patronusctl/redis/resp.h"
 
-#include <optional>
-
-#include "core/base/number_text.h"
+#include "core/state/redis/reply_writer.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
@@ -18,9 +16,9 @@ const Reply kNoReply;
 }  // namespace
 
 void append_command(std::string& out, const Command& command) {
-  out.append("*").append(std::to_string(command.size())).append("\r\n");
-  for (const std::string& word : command)
-    out.append("$").append(std::to_string(word.size())).append("\r\n").append(word).append("\r\n");
+  redis::ReplyWriter writer(out, 2);
+  writer.array(command.size());
+  for (const std::string& word : command) writer.text(word);
 }
 
 const Reply& Reply::at(size_t position) const { return position < items.size() ? items[position] : kNoReply; }
@@ -32,38 +30,27 @@ const Reply& Reply::field(std::string_view name) const {
   return kNoReply;
 }
 
-void ReplyReader::fill() {
-  buffer_.erase(0, std::exchange(at_, 0));
-  fill_(buffer_);
-}
-
-std::string ReplyReader::take(size_t size) {
-  while (buffer_.size() - at_ < size + 2) fill();
-  if (buffer_.compare(at_ + size, 2, "\r\n") != 0) refuse_reply();
-  return buffer_.substr(std::exchange(at_, at_ + size + 2), size);
-}
-
-std::string ReplyReader::take_line() {
-  while (buffer_.find("\r\n", at_) == std::string::npos) {
-    if (buffer_.size() - at_ > limits::kMiB) refuse_reply();
-    fill();
+resp::Token ReplyReader::take() {
+  while (true) {
+    std::string_view rest = std::string_view(buffer_).substr(at_);
+    const resp::Token token = resp::take_token(rest);
+    at_ = buffer_.size() - rest.size();
+    if (token.type != resp::Token::kIncomplete) return token;
+    buffer_.erase(0, std::exchange(at_, 0));
+    fill_(buffer_);
   }
-  return take(buffer_.find("\r\n", at_) - at_);
 }
 
 Reply ReplyReader::read(size_t depth) {
-  const std::string line = take_line();
-  if (line.empty() || depth > limits::kMoveReplyDepthMax) refuse_reply();
-  if (line[0] == '+') return {Reply::Kind::kText, line.substr(1)};
-  if (line[0] == '-') return {Reply::Kind::kError, line.substr(1)};
-  const std::optional<int64_t> number = exact_number(line.substr(1));
-  if (!number) refuse_reply();
-  if (line[0] == ':') return {.kind = Reply::Kind::kNumber, .number = *number};
-  if (line[0] != '$' && line[0] != '*') refuse_reply();
-  if (*number < 0) return {};
-  if (line[0] == '$') return {Reply::Kind::kText, take(static_cast<size_t>(*number))};
+  const resp::Token token = take();
+  if (depth > limits::kMoveReplyDepthMax) refuse_reply();
+  if (token.type == '+' || token.type == '$') return {Reply::Kind::kText, std::string(token.text)};
+  if (token.type == '-') return {Reply::Kind::kError, std::string(token.text)};
+  if (token.type == ':') return {.kind = Reply::Kind::kNumber, .number = token.number};
+  if (token.type == resp::Token::kAbsent) return {};
+  if (token.type != '*') refuse_reply();
   Reply array{Reply::Kind::kArray};
-  for (int64_t i = 0; i < *number; ++i) array.items.push_back(read(depth + 1));
+  for (int64_t i = 0; i < token.number; ++i) array.items.push_back(read(depth + 1));
   return array;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "io/programs/patronusctl/base/stop.h"
+#include "io/protocols/resp/tokens.h"
 
 namespace patronus::ctl::moving {
 
@@ -45,9 +46,7 @@ class ReplyReader {
 
  private:
   Reply read(size_t depth);
-  std::string take_line();
-  std::string take(size_t size);
-  void fill();
+  resp::Token take();
 
   Fill fill_;
   std::string buffer_;
