@@ -10,8 +10,8 @@
 
 #include "core/raft/configuration.h"
 #include "core/state/store.h"
+#include "io/node/version_one/redis_writes.h"
 #include "io/protocols/resp/request_reader.h"
-#include "io/services/redis/writes.h"
 
 namespace {
 

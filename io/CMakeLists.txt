@@ -60,7 +60,7 @@ patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_
 patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
 patronus_library(peer node/peers/session PUBLIC patronus_core)
 patronus_library(sdwan node/probes/* PUBLIC patronus_contract)
-patronus_library(gateway node/clients/* node/gateway/* node/metrics/* node/streams/*
+patronus_library(gateway node/clients/* node/gateway/* node/metrics/* node/streams/* node/version_one/*
   PRIVATE lib::prometheus-cpp PUBLIC patronus_grpc patronus_history patronus_sdwan patronus_websocket)
 
 # ---- services

@@ -16,7 +16,7 @@
 #include "core/raft/output.h"
 #include "core/snapshot/snapshot.h"
 #include "core/state/checkpoint.h"
-#include "core/state/redis/news.h"
+#include "core/state/news.h"
 #include "core/state/rows.h"
 
 namespace patronus {

@@ -9,7 +9,6 @@
 
 #include "core/base/archive.h"
 #include "core/state/accounts/account_ops.h"
-#include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
 #include "core/state/members/member_ops.h"
@@ -19,6 +18,7 @@
 #include "core/state/restore/restore_ops.h"
 #include "core/state/result.h"
 #include "core/state/tables/table_ops.h"
+#include "core/state/version_one/edit_ops.h"
 
 namespace patronus {
 

@@ -11,9 +11,9 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/base/types.h"
-#include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
-#include "core/state/redis/unit_result.h"
+#include "core/state/unit_result.h"
+#include "core/state/version_one/edit_ops.h"
 
 namespace patronus {
 

@@ -10,6 +10,7 @@
 #include "core/state/audit/audit.h"
 #include "core/state/kv/writes.h"
 #include "core/state/operation_table.h"
+#include "core/state/redis/writes.h"
 #include "core/state/rights/write_rights.h"
 #include "core/state/tables/table_changes.h"
 
@@ -109,8 +110,13 @@ void Store::skip_revisions(uint64_t count) {
 }
 
 Terms Store::terms(const Stamp& stamp, std::vector<News>* news) const {
-  return {applied(), version(), stamp.wall_ms, bytes() - kv().quota_bytes(), limits::kBatchResultBytesMax,
-          {},        news};
+  return {.at = applied(),
+          .version = version(),
+          .wall_ms = stamp.wall_ms,
+          .others_bytes = bytes() - kv().quota_bytes(),
+          .returned_max = limits::kBatchResultBytesMax,
+          .news = news,
+          .remove_holder = redis::remove_holder};
 }
 
 Outcome Store::authorize(const Command& command, const Stamp& stamp, Terms& terms) const {

@@ -14,7 +14,7 @@
 #include "core/raft/entry.h"
 #include "core/state/checkpoint.h"
 #include "core/state/command.h"
-#include "core/state/redis/news.h"
+#include "core/state/news.h"
 #include "core/state/restore/next_keys.h"
 #include "core/state/restore/retired_keys.h"
 #include "core/state/rows.h"

@@ -48,6 +48,8 @@ def broken_rule(path: pathlib.Path, is_system: bool, name: str) -> str:
             return "" if name in ALLOWED else "core includes only these standard headers: " + ", ".join(sorted(ALLOWED))
         if to[:1] != ("core",):
             return "core includes only core"
+        if path.is_relative_to(ROOT / "core/state/kv") and to[1:3] == ("state", "redis"):
+            return "core/state/redis builds on core/state/kv, which never includes it"
         known = MAY_KNOW.get(own, set()) | {own}
         if to[1] not in known:
             return f"core/{own} includes only " + ", ".join(f"core/{folder}" for folder in sorted(known))

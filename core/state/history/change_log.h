@@ -17,8 +17,8 @@
 #include "core/state/history/change.h"
 #include "core/state/history/compacted.h"
 #include "core/state/history/histories.h"
-#include "core/state/history/shared_log.h"
 #include "core/state/kv/keys.h"
+#include "core/state/version_one/shared_log.h"
 
 namespace patronus {
 

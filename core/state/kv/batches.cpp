@@ -5,8 +5,8 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/kv/leases.h"
-#include "core/state/kv/version_one.h"
 #include "core/state/kv/writes.h"
+#include "core/state/version_one/room.h"
 
 namespace patronus {
 namespace {

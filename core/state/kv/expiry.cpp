@@ -7,7 +7,6 @@
 #include "core/base/mutant.h"
 #include "core/state/kv/leases.h"
 #include "core/state/kv/writes.h"
-#include "core/state/redis/holdings.h"
 
 namespace patronus {
 namespace {
@@ -25,7 +24,7 @@ std::vector<Item> expired_in(const std::string& ns, size_t count_max, const Keys
 // Removes a key that has expired. A lease goes after all its keys, so that none is forgotten; that may take
 // more than `count_max`. Returns how many keys it has removed.
 size_t remove_key(const std::string& ns, std::string_view key, size_t count_max, Transaction& keys) {
-  if (ns == redis::kHoldersNamespace) return redis::remove_holder(key, count_max, keys);
+  if (ns == kHoldersNamespace) return keys.terms().remove_holder(key, count_max, keys);
   const LeaseId lease =
       ns == kLeaseNamespace && !MUTANT(kKeepKeysOfLeases) ? lease_id(key).value_or(LeaseId{}) : LeaseId{};
   for (size_t removed = 0; removed < count_max; ++removed) {

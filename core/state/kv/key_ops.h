@@ -45,6 +45,11 @@ inline constexpr std::string_view kGroupNamespace = "_groups";
 inline constexpr std::string_view kSettingsNamespace = "_namespaces";
 // For each application of Redis clients, the letters of notify-keyspace-events.
 inline constexpr std::string_view kKeyEventsNamespace = "_redis_events";
+// Processes that hold something for Redis clients (core/state/redis/holdings.h).
+inline constexpr std::string_view kHoldersNamespace = "_redis_holders";
+
+// The content type of values that clients store without naming one.
+inline constexpr std::string_view kValueType = "application/octet-stream";
 
 struct PutOp {
   static constexpr uint8_t kTag = 0;

@@ -15,11 +15,13 @@
 #include "core/base/protocol.h"
 #include "core/state/history/change_log.h"
 #include "core/state/kv/keys.h"
+#include "core/state/news.h"
 #include "core/state/quota.h"
-#include "core/state/redis/news.h"
 #include "core/state/result.h"
 
 namespace patronus {
+
+class Transaction;
 
 // The entry that a transaction belongs to.
 struct Terms {
@@ -31,6 +33,8 @@ struct Terms {
   // For whom it is done; nullopt for the system, and in version 1.
   std::optional<Principal> caller = {};
   std::vector<News>* news = nullptr;  // gets what subscribers are told
+  // Removes an expired key of kHoldersNamespace with what it has held. Returns how many steps it has taken.
+  size_t (*remove_holder)(std::string_view key, size_t count_max, Transaction& keys) = nullptr;
 };
 
 class Transaction {

@@ -2,7 +2,7 @@
 #include "core/state/kv/writes.h"
 
 #include "core/base/mutant.h"
-#include "core/state/kv/version_one.h"
+#include "core/state/version_one/room.h"
 
 namespace patronus {
 namespace {

@@ -6,13 +6,12 @@
 #include <map>
 #include <optional>
 
-#include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
 #include "core/state/kv/transaction.h"
-#include "core/state/redis/redis_ops.h"
 #include "core/state/restore/staging.h"
 #include "core/state/result.h"
+#include "core/state/version_one/edit_ops.h"
 
 namespace patronus {
 
@@ -24,11 +23,8 @@ WriteResult run(const ClearOp& op, Transaction& keys);
 WriteResult run(const CompactOp& op, Transaction& keys);
 // batches.cpp
 WriteResult run(const BatchOp& op, Transaction& keys);
-// edits.cpp
+// core/state/version_one/edits.cpp
 WriteResult run(const EditOp& op, Transaction& keys);
-// core/state/redis/run.cpp and holdings.cpp
-WriteResult run(const RedisOp& op, Transaction& keys);
-WriteResult run(const RedisHolderOp& op, Transaction& keys);
 // lease_writes.cpp
 WriteResult run(const LeaseOp& op, Transaction& keys);
 // This cluster continues a lost one. So it may lack the latest locks, and must not use their tokens again.

@@ -16,7 +16,7 @@
 #include "core/state/redis/overlay.h"
 #include "core/state/redis/reply_writer.h"
 #include "core/state/redis/text.h"
-#include "core/state/redis/unit_result.h"
+#include "core/state/unit_result.h"
 
 namespace patronus::redis {
 

@@ -6,8 +6,8 @@
 #include "core/base/archive.h"
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/writes.h"
 #include "core/state/redis/run.h"
+#include "core/state/redis/writes.h"
 
 namespace patronus {
 namespace redis {

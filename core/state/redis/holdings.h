@@ -21,8 +21,6 @@
 
 namespace patronus::redis {
 
-inline constexpr std::string_view kHoldersNamespace = "_redis_holders";
-
 [[nodiscard]] bool is_holding(const Keys& keys, uint64_t holder);
 // True if it has its places, or something was popped for it.
 [[nodiscard]] bool is_waiting(const Keys& keys, const Waiter& waiter);
@@ -36,9 +34,5 @@ bool note_waiter(Call& call, Index at);
 using SubscriptionVisitor = std::function<void(std::string_view name, size_t clients)>;
 void for_each_subscription(Call& call, ChannelKind kind, const std::string_view* name,
                            const SubscriptionVisitor& visit);
-
-// Removes a holder that has ended, after all that it has held; that may take more than `count_max` steps.
-// Returns how many it has taken.
-size_t remove_holder(std::string_view key, size_t count_max, patronus::Transaction& keys);
 
 }  // namespace patronus::redis

@@ -15,7 +15,7 @@
 
 #include "core/state/kv/collection.h"
 #include "core/state/kv/keys.h"
-#include "core/state/redis/news.h"
+#include "core/state/news.h"
 
 namespace patronus::redis {
 

@@ -10,8 +10,8 @@
 
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/writes.h"
 #include "core/state/redis/holdings.h"
+#include "core/state/redis/writes.h"
 
 namespace patronus {
 namespace redis {

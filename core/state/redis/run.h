@@ -6,7 +6,7 @@
 
 #include "core/state/kv/transaction.h"
 #include "core/state/redis/call.h"
-#include "core/state/redis/unit_result.h"
+#include "core/state/unit_result.h"
 
 namespace patronus::redis {
 

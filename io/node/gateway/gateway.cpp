@@ -9,7 +9,7 @@
 
 #include "core/node/requests/charge.h"
 #include "io/base/limits.h"
-#include "io/node/gateway/version_one.h"
+#include "io/node/version_one/refusals.h"
 
 namespace patronus {
 namespace {

@@ -18,9 +18,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/redis/news.h"
+#include "core/state/news.h"
 #include "core/state/redis/scans.h"
-#include "core/state/redis/unit_result.h"
+#include "core/state/unit_result.h"
 #include "io/node/clients/connection_table.h"
 #include "io/node/clients/turn.h"
 #include "io/node/gateway/gateway.h"

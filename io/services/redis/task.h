@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/state/redis/redis_ops.h"
+#include "io/node/version_one/redis_writes.h"
 #include "io/services/redis/command_table.h"
-#include "io/services/redis/writes.h"
 
 namespace patronus::redis {
 

@@ -4,7 +4,7 @@
 
 #include "core/state/redis/run.h"
 #include "io/base/text.h"
-#include "io/node/gateway/version_one.h"
+#include "io/node/version_one/refusals.h"
 #include "io/services/redis/sentinel.h"
 #include "io/services/redis/server.h"
 

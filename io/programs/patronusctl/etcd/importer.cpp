@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/state/kv/edit_ops.h"
+#include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/writer.h"

@@ -1,4 +1,4 @@
-#include "io/node/gateway/version_one.h"
+#include "io/node/version_one/refusals.h"
 
 #include <algorithm>
 #include <string_view>

@@ -2,14 +2,14 @@
 // upper bound of what the write adds, whatever it replaces. So what passes here also passes
 // Transaction::commit(). In later versions, nothing lacks room by these functions.
 //
-// The rest of that version's keyspace is its change log (core/state/history/shared_log.h).
+// The rest of that version's keyspace is its change log (core/state/version_one/shared_log.h).
 #pragma once
 
 #include <vector>
 
-#include "core/state/kv/edit_ops.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/transaction.h"
+#include "core/state/version_one/edit_ops.h"
 
 namespace patronus::version_one {
 

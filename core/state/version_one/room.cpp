@@ -1,4 +1,4 @@
-#include "core/state/kv/version_one.h"
+#include "core/state/version_one/room.h"
 
 #include "core/state/kv/key_rows.h"
 

@@ -1,4 +1,4 @@
-#include "io/services/redis/writes.h"
+#include "io/node/version_one/redis_writes.h"
 
 #include <algorithm>
 #include <limits>

@@ -9,9 +9,9 @@
 #include <variant>
 #include <vector>
 
-#include "core/state/kv/edit_ops.h"
 #include "core/state/redis/commands.h"
 #include "core/state/redis/reply_writer.h"
+#include "core/state/version_one/edit_ops.h"
 
 namespace patronus::redis {
 

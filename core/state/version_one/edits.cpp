@@ -6,8 +6,8 @@
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
 #include "core/state/kv/leases.h"
-#include "core/state/kv/version_one.h"
 #include "core/state/kv/writes.h"
+#include "core/state/version_one/room.h"
 
 namespace patronus {
 namespace {

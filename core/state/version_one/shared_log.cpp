@@ -1,4 +1,4 @@
-#include "core/state/history/shared_log.h"
+#include "core/state/version_one/shared_log.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // Edits: changes of keys that depend on what is there, such as adding to a number. In protocol version 1, the
-// commands of Redis are made of them (io/services/redis/writes.h).
+// commands of Redis are made of them (io/node/version_one/redis_writes.h).
 #pragma once
 
 #include <cstdint>
@@ -65,9 +65,6 @@ struct Edit {
   }
   friend bool operator==(const Edit&, const Edit&) = default;
 };
-
-// Like a value that is written over HTTP without a type.
-inline constexpr std::string_view kValueType = "application/octet-stream";
 
 [[nodiscard]] inline bool stores_value(const Edit& edit) {
   return edit.kind != EditKind::kKeep && edit.kind != EditKind::kDelete;
