@@ -11,11 +11,11 @@ day=$(date -u -d "@${SOURCE_DATE_EPOCH:-$(date +%s)}" +%F)
 # Neither a backslash nor a dot at the beginning of a line is for the formatter.
 escaped() { sed -e 's/\\/\\e/g; s/-/\\-/g' -e "s/^[.']/\\\\\&&/"; }
 
-# page NAME SECTION SUMMARY ARGUMENTS. An option's description begins in column 31, in its line or below it.
+# page NAME SECTION SUMMARY ARGUMENTS HELP-OPTION. An option's description begins in column 31, in its line or below it.
 page() {
   printf '.TH %s %s %s "Patronus %s"\n.SH NAME\n%s \\- %s\n' "${1^^}" "$2" "$day" "$version" "$1" "$3"
   printf '.SH SYNOPSIS\n.B %s\n%s\n.SH DESCRIPTION\n' "$1" "$4"
-  "$programs/$1" --help | awk '
+  "$programs/$1" "$5" | awk '
     tolower($0) == "subcommands:" { ended = 1 }
     ended || /^Usage:/ || /^ *$/ { next }
     tolower($0) == "options:" { print "@SH OPTIONS"; in_options = 1; next }
@@ -40,13 +40,13 @@ describe_verbs() {
 }
 
 {
-  page patronusd 8 'node of a highly available dashboard' '[OPTIONS]'
+  page patronusd 8 'node of a highly available dashboard' '[OPTIONS]' --help
   printf '.SH FILES\n.TP\n%s\nsettings of the service\n.TP\n%s\ncertificates, keys and the cluster secret\n.TP\n%s\ndata\n' \
     /etc/patronus/patronusd.conf /etc/patronus/tls /var/lib/patronus
   printf '.SH "SEE ALSO"\n.BR patronusctl (1)\n'
 } >"$directory/patronusd.8"
 {
-  page patronusctl 1 'operates a Patronus cluster' '[OPTIONS] VERB'
+  page patronusctl 1 'operates a Patronus cluster' '[OPTIONS] VERB' --help-all
   echo '.SH VERBS'
   describe_verbs
   printf '.SH "SEE ALSO"\n.BR patronusd (8)\n'

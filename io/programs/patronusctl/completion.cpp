@@ -12,7 +12,7 @@
 namespace patronus::ctl {
 namespace {
 
-constexpr const char* kBash =
+constexpr std::string_view kBash =
     R"script(# Completion of patronusctl for bash: source <(patronusctl completion bash)
 _patronusctl() {
   local word
@@ -24,7 +24,7 @@ _patronusctl() {
 complete -o default -F _patronusctl patronusctl
 )script";
 
-constexpr const char* kZsh = R"script(#compdef patronusctl
+constexpr std::string_view kZsh = R"script(#compdef patronusctl
 # Completion of patronusctl for zsh: source <(patronusctl completion zsh)
 _patronusctl() {
   local line
@@ -40,7 +40,7 @@ _patronusctl() {
 if [[ ${funcstack[1]} == _patronusctl ]]; then _patronusctl "$@"; else compdef _patronusctl patronusctl; fi
 )script";
 
-constexpr const char* kFish =
+constexpr std::string_view kFish =
     R"script(# Completion of patronusctl for fish: patronusctl completion fish | source
 function __patronusctl_candidates
   set -l words (commandline -opc)
@@ -49,6 +49,11 @@ end
 # Where the program has nothing to offer, fish offers files.
 complete -c patronusctl -n 'count (__patronusctl_candidates) >/dev/null' -f -a '(__patronusctl_candidates)'
 )script";
+
+int print_script(const Connection&, const std::string_view& script) {
+  print_bytes(script);
+  return kOk;
+}
 
 // Only the first sentence, since there is space for one line.
 std::string first_sentence(std::string text) {
@@ -122,20 +127,10 @@ void print_candidates(const CLI::App& app, const std::vector<std::string>& words
 }
 
 void add_completion_command(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  CLI::App* completion =
-      app.add_subcommand("completion", "Prints what makes a shell complete verbs and options.");
-  completion->require_subcommand(1);
-  for (const auto& [shell, script] :
-       {std::pair("bash", kBash), std::pair("zsh", kZsh), std::pair("fish", kFish)}) {
-    completion->add_subcommand(shell, std::string("For ") + shell + ".")->callback([&run, script] {
-      run = [script] {
-        print_bytes(script);
-        return kOk;
-      };
-    });
-  }
+  const Verb completion = top.group("completion", "Prints what makes a shell complete verbs and options.");
+  completion.add("bash", "For bash.", {print_script, kBash});
+  completion.add("zsh", "For zsh.", {print_script, kZsh});
+  completion.add("fish", "For fish.", {print_script, kFish});
 }
 
 }  // namespace patronus::ctl

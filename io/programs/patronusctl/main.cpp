@@ -138,6 +138,8 @@ int run(int argc, char** argv) {
       "patronusctl: operates a Patronus cluster.\n"
       "Exit codes: 0 ok, 1 error, 2 usage, 3 degraded, 4 no quorum,\n5 not allowed, 6 conflict.",
       "patronusctl");
+  const CLI::Option* in_full = app.add_flag_callback(
+      "--help-all", [] { throw CLI::CallForHelp(); }, "Describe all options and verbs, and exit");
   app.set_version_flag("--version", std::string("patronusctl ") + kProgramVersion);
   app.require_subcommand(1);
   app.fallthrough();
@@ -158,6 +160,10 @@ int run(int argc, char** argv) {
   try {
     app.parse(for_parser(arguments));
   } catch (const CLI::ParseError& error) {
+    if (error.get_name() == "CallForHelp" && app.get_subcommands().empty() && in_full->empty()) {
+      print_bytes(overview(app));
+      return finish_output(kOk);
+    }
     if (error.get_exit_code() == 0) return finish_output(app.exit(error));
     print_error(without_passwords(usage_fault(app, error), arguments));
     return kUsage;

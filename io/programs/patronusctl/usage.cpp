@@ -1,4 +1,5 @@
 #include "io/programs/patronusctl/usage.h"
+#include "io/base/text.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -11,6 +12,19 @@ namespace {
 
 constexpr size_t kColumns = 80;
 constexpr size_t kTypingErrorsMax = 2;
+
+// A verb that no task names is listed with the last.
+constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
+    {"Check the cluster", "status doctor history"},
+    {"Set it up", "setup init-admin balancer tls render bench"},
+    {"Operate it", "node leader config upgrade secret key"},
+    {"Log in", "login logout session"},
+    {"Manage access", "user group token sso audit"},
+    {"Work with keys", "state namespace lock"},
+    {"Back up, move data", "backup snapshot redis etcd export"},
+    {"Run the SD-WAN", "site policy path alarm probe-responder"},
+    {"Other", ""}};
+constexpr size_t kTaskColumns = 20;
 
 std::string wrapped(const std::string& text, size_t width) {
   std::string out;
@@ -96,6 +110,23 @@ std::string explained(const std::string& fault) {
 }
 
 }  // namespace
+
+std::string overview(const CLI::App& app) {
+  std::vector<std::string> left;
+  for (const CLI::App* verb : verbs_of(app)) left.push_back(verb->get_name());
+  std::string text = app.get_description() + "\nUsage: patronusctl [OPTIONS] VERB\n\n";
+  for (const auto& [task, names] : kTasks) {
+    text.append("  ").append(task).append(kTaskColumns - task.size(), ' ');
+    for (const std::string& name : names.empty() ? left : list_items(names)) {
+      if (std::erase(left, name) > 0) text += "  " + name;
+    }
+    text += '\n';
+  }
+  std::string options = "Options:";
+  for (const CLI::Option* option : app.get_options()) options += " " + option->get_name(false, true);
+  return text + "\n" + wrapped(options, kColumns) +
+         "\n\npatronusctl VERB --help describes a verb, and --help-all the options and verbs.\n";
+}
 
 void fit_help(CLI::App& app) {
   const size_t width = kColumns - app.get_formatter()->get_column_width();

@@ -7,6 +7,9 @@
 
 namespace patronus::ctl {
 
+// The help of the program on one screen: its verbs by task, and the names of its options.
+[[nodiscard]] std::string overview(const CLI::App& app);
+
 // Wraps the descriptions of all verbs and options so that no line of help is longer than 80 columns.
 void fit_help(CLI::App& app);
 // One line with the error in the command line and a suggestion.
