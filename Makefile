@@ -97,19 +97,19 @@ build-fuzz: deps
 	@$(BUILD) fuzz fuzzers
 
 build-releases:
-	@python3 tests/e2e/releases.py > /dev/null
+	@python3 tests/e2e/releases/releases.py > /dev/null
 
 unit: deps ## run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects some, ASAN=1 adds the sanitizers
 	@[ -n "$(FOLDER)" ] || { echo "Say which folder, for example: make unit FOLDER=core/raft" >&2; exit 2; }
 	@tests/unit.sh '$(FOLDER)' '$(FILTER)'
 
 E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
-E2E_FILE = $(wildcard tests/e2e/test_$(E2E_NAME).py)
+E2E_FILE = $(wildcard tests/e2e/*/test_$(E2E_NAME).py)
 e2e: $(if $(filter package procedures,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
-	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
+	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/*/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
 	@deploy/deps.sh build unit test $(filter spreadsheet,$(E2E_NAME))
 	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) faulty-node forge-checkpoint
-	@PATRONUSD=$${PATRONUSD:-$(CURDIR)/$(DEV)/patronusd} /usr/bin/python3 $(E2E_FILE) $(if $(FILTER),-k '$(FILTER)')
+	@PATRONUSD=$${PATRONUSD:-$(CURDIR)/$(DEV)/patronusd} tests/e2e/run.py $(E2E_FILE) $(if $(FILTER),-k '$(FILTER)')
 
 # The container image, built with docker or podman, whichever is there. IMAGE_OPTIONS are for its build command.
 IMAGE ?= localhost/patronus/dashboard
@@ -139,12 +139,12 @@ test-package: build-dev
 	@deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
 
 surface: build-dev ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt
-	@tests/e2e/test_surface.py --record
+	@tests/e2e/run.py tests/e2e/releases/test_surface.py --record
 
 fixtures: build-dev ## store one of everything in tests/fixtures/next, after a change of a format
 	@deploy/deps.sh unit test
 	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings
-	@tests/e2e/make_fixtures.py next
+	@tests/e2e/run.py tests/e2e/releases/make_fixtures.py next
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
 package: build-nodes ## build the Debian package
@@ -288,7 +288,7 @@ testssl: build-nodes ## run testssl.sh against a node and HAProxy
 # Hostile clients against three nodes, while an administrator must be served throughout. .ci/run does it for a moment.
 attack: build-nodes ## hostile clients against three nodes for SECONDS=60
 	@deploy/deps.sh test
-	@tests/e2e/attack.py --seconds $(or $(SECONDS),60)
+	@tests/e2e/run.py tests/e2e/security/attack.py --seconds $(or $(SECONDS),60)
 
 # What a state of a million keys or sessions costs: memory, checkpoints, the loop's longest pause meanwhile, a start, the expiry of
 # all at once, and a restore of all keys into the running state; exit code 3 if a target is missed.

@@ -361,7 +361,7 @@ end_run() {
 
 # Bash 5.2 can't parse a trap, whatever its text, if the signal arrives while it expands a command substitution; it exits with
 # a syntax error. So the shell with the trap only waits, and must have no $(...) until it ignores the signals. A worker
-# without traps does everything else. See test_ctrl_c_during_a_command_substitution in tests/e2e/test_local.py.
+# without traps does everything else. See test_ctrl_c_during_a_command_substitution in tests/e2e/deploy/test_local.py.
 run_in_foreground() {
   local code=0
   exec 9>.run/watch.lock

@@ -36,7 +36,7 @@ COMMENTS = {".h": C_COMMENT, ".cpp": C_COMMENT, ".py": PYTHON_COMMENT, ".sh": HA
 NAMED_FILE = re.compile(rf"(?<![\w./*<>{{}}$-])(?:(?:{'|'.join(FOLDERS)})/[\w./*-]*[\w*/]|[\w-]+\.(?:h|cpp|py|md)\b(?![\w/(-]))")
 # Commands are in fenced or indented blocks. A line may continue on the next one.
 COMMANDS = re.compile(r"^```sh[^\n]*\n(.*?)^```$|^((?: {4}[^\n]*\n)+)", re.MULTILINE | re.DOTALL)
-# Steps that cause a failure belong in tests/e2e/test_procedures.py: an operator may paste any command of the manual.
+# Steps that cause a failure belong in tests/e2e/deploy/test_procedures.py: an operator may paste any command of the manual.
 CAUSES_FAILURE = re.compile(r"(?<![\w/.-])(?:dd|kill|pkill|killall|blackhole|iptables|nft|truncate|fallocate)(?![\w/.-])")
 PATRONUSCTL = Path(os.environ.get("PATRONUSCTL") or ROOT / "build" / "patronusctl")
 
@@ -74,7 +74,7 @@ def name_faults(page: Path, text: str) -> Iterator[str]:
             yield f"names {code}, which does not exist beside it"
         elif UNIT_TEST.fullmatch(code) and not any((ROOT / "tests").rglob(f"{code}.*")):
             yield f"names the test {code}, which does not exist"
-        elif E2E_TEST.fullmatch(code) and not (ROOT / "tests/e2e" / code).exists():
+        elif E2E_TEST.fullmatch(code) and not any(ROOT.glob(f"tests/e2e/*/{code}")):
             yield f"names the test {code}, which does not exist"
 
 

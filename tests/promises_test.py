@@ -22,10 +22,10 @@ def tests_in(cell: str) -> Iterator[tuple[str, str]]:
 
 
 def fault_of(file: str, name: str) -> str:
-    path = ROOT / "tests" / "e2e" / file
-    if not path.is_file():
-        return f"there is no tests/e2e/{file}"
-    return "" if not name or f"def {name}(" in path.read_text() else f"tests/e2e/{file} has no {name}"
+    path = next(ROOT.glob(f"tests/e2e/*/{file}"), None)
+    if path is None or not path.is_file():
+        return f"there is no {file} in tests/e2e"
+    return "" if not name or f"def {name}(" in path.read_text() else f"{path.relative_to(ROOT)} has no {name}"
 
 
 def main() -> int:

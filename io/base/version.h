@@ -3,7 +3,7 @@
 namespace patronus {
 
 // Such as "0.3.0". It has a source of its own, so that it stays one string in the development build, where
-// tests/e2e/test_findings.py replaces it.
+// tests/e2e/monitoring/test_findings.py replaces it.
 extern const char* const kProgramVersion;
 
 }  // namespace patronus

@@ -8,6 +8,7 @@ project(patronus_suite LANGUAGES NONE)
 enable_testing()
 get_filename_component(ROOT ${CMAKE_CURRENT_SOURCE_DIR}/../.. ABSOLUTE)
 find_program(PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+set(RUN_E2E ${PYTHON} ${ROOT}/tests/e2e/run.py)
 set(DEV ${ROOT}/build-dev)
 set(SIM ${DEV}/patronus-sim)
 set(RELEASE ${ROOT}/build-release)
@@ -30,7 +31,8 @@ function(suite_test PHASE NAME)
 endfunction()
 
 function(e2e_test NAME FILE)
-  suite_test(waits ${NAME} ${PYTHON} ${ROOT}/tests/e2e/${FILE} ${ARGN})
+  file(GLOB SCRIPT ${ROOT}/tests/e2e/*/${FILE})
+  suite_test(waits ${NAME} ${RUN_E2E} ${SCRIPT} ${ARGN})
 endfunction()
 
 # unit_tests(prefix build-directory options...) adds a test for each file, with the test suites of that file.
@@ -132,7 +134,8 @@ endforeach()
 e2e_test(e2e/package test_package.py MAKE test-package)
 e2e_test(e2e/procedures test_procedures.py MAKE test-package)
 # Every other file, so a new one needs no line here.
-file(GLOB FILES RELATIVE ${ROOT}/tests/e2e ${ROOT}/tests/e2e/test_*.py)
+file(GLOB FILES ${ROOT}/tests/e2e/*/test_*.py)
+list(TRANSFORM FILES REPLACE ".*/" "")
 foreach(FILE ${FILES})
   string(REGEX REPLACE "^test_|\\.py$" "" NAME ${FILE})
   if(NOT TEST e2e/${NAME})
@@ -149,7 +152,7 @@ set(FOR_PRODUCTION MAKE build-nodes ENV PATRONUSD=${RELEASE_NODE} PATRONUSCTL=${
 only_in_full(packages)
 e2e_test(install/tarball full_install.py -k tarball MAKE dist)
 e2e_test(install/debian_package full_install.py -k debian_package MAKE package)
-suite_test(computes install/plain_cmake ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k plain_cmake)
+suite_test(computes install/plain_cmake ${RUN_E2E} ${ROOT}/tests/e2e/deploy/full_install.py -k plain_cmake)
 suite_test(computes install/without_unity ${ROOT}/tests/deploy/without_unity_test.sh)
 suite_test(waits deploy/full_package ${ROOT}/tests/deploy/package_test.sh MAKE package)
 # The packages' programs come from another compiler, with full optimisation.
@@ -158,8 +161,8 @@ foreach(NAME ${FEATURES} fixtures hostile tls redis_scripts restore snapshot sta
 endforeach()
 
 only_in_full(containers)
-suite_test(computes install/newer_debian ${PYTHON} ${ROOT}/tests/e2e/full_install.py -k newer_debian)
-suite_test(computes e2e/full_containers ${PYTHON} ${ROOT}/tests/e2e/full_containers.py)
+suite_test(computes install/newer_debian ${RUN_E2E} ${ROOT}/tests/e2e/deploy/full_install.py -k newer_debian)
+suite_test(computes e2e/full_containers ${RUN_E2E} ${ROOT}/tests/e2e/deploy/full_containers.py)
 
 only_in_full(thread-sanitizer)
 suite_test(computes tsan/storage ${ROOT}/build-tsan/io_storage_tests

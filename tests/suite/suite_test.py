@@ -39,6 +39,10 @@ class Levels(unittest.TestCase):
             if test.values("needs") == ["soak"]:
                 self.assertEqual({word for word in test.command if word.endswith(".py")} - lower, set(), test.name)
 
+    def test_no_two_end_to_end_modules_have_one_name(self):
+        names = [path.name for path in ROOT.glob("tests/e2e/*/*.py")]
+        self.assertCountEqual(names, set(names))
+
     def test_each_case_of_each_script_is_run(self):
         for pattern in ("test_*.py", "full_*.py", "*_test.py"):
             for path in (ROOT / "tests").rglob(pattern):

@@ -1,4 +1,5 @@
-// Prints the encodings of the newest version that these sources speak; tests/e2e/make_fixtures.py keeps them.
+// Prints the encodings of the newest version that these sources speak; tests/e2e/releases/make_fixtures.py
+// keeps them.
 #include <iostream>
 #include <string>
 

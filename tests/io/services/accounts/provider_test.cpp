@@ -1,5 +1,5 @@
-// Single sign-on, against a provider that can be wrong in each way. tests/e2e/test_company_login.py has a
-// real one.
+// Single sign-on, against a provider that can be wrong in each way. tests/e2e/accounts/test_company_login.py
+// has a real one.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -1,5 +1,5 @@
-// The etcd API. Expected answers are those of etcd 3.4.23, without revisions; tests/e2e/test_etcd.py compares
-// more of them with a real one.
+// The etcd API. Expected answers are those of etcd 3.4.23, without revisions; tests/e2e/etcd/test_etcd.py
+// compares more of them with a real one.
 #include <gtest/gtest.h>
 
 #include <regex>

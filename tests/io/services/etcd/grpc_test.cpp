@@ -1,5 +1,5 @@
-// etcd's API over gRPC: what only this encoding has. tests/e2e/test_etcd_differential.py compares it with
-// etcd.
+// etcd's API over gRPC: what only this encoding has. tests/e2e/etcd/test_etcd_differential.py compares it
+// with etcd.
 #include <gtest/gtest.h>
 
 #include <set>

@@ -1,0 +1,66 @@
+"""The files for Compose are valid, also for docker-compose 1.29, and fit the other files. That the containers work is shown by
+full_containers.py."""
+
+from __future__ import annotations
+
+import subprocess
+from typing import Any
+
+import yaml
+
+from case import Case, main
+from cluster import ROOT, clean_environment
+
+COMPOSE = ROOT / "deploy" / "compose"
+STYLE = "{extends: default, rules: {line-length: {max: 130}, document-start: disable}}"
+
+
+class ComposeFiles(Case):
+    def services(self, *arguments: str, **settings: str) -> dict[str, Any]:
+        done = subprocess.run(["docker-compose", *arguments, "config"], cwd=COMPOSE, env=clean_environment(settings),
+                              capture_output=True, text=True, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        found: dict[str, Any] = yaml.safe_load(done.stdout)["services"]
+        return found
+
+    def test_style(self) -> None:
+        done = subprocess.run(["yamllint", "--strict", "-d", STYLE, str(COMPOSE)], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_files_that_are_mounted_exist(self) -> None:
+        mounted = [volume.split(":")[0] for one in self.services("--profile", "monitoring", "--profile", "postgres").values()
+                   for volume in one.get("volumes", ()) if volume.startswith("/")]
+        self.assertIn(str(ROOT / "deploy/haproxy/haproxy.cfg"), mounted)
+        self.assertIn(str(ROOT / "deploy/haproxy/postgres.cfg"), mounted)
+        self.assertEqual([path for path in mounted if not (ROOT / path).exists()], [])
+
+    def test_a_fourth_node_is_as_the_others(self) -> None:
+        one_file = self.services()
+        services = self.services("-f", "compose.yml", "-f", "fourth-node.yml")
+        # What docker-compose sees changed it makes again, and HAProxy's clients would notice.
+        self.assertEqual({name: services[name] for name in one_file}, one_file)
+        for kind in ("dashboard", "litestream"):
+            third, fourth = ({name: value for name, value in services[f"{kind}{number}"].items()
+                              if name != "depends_on"} for number in (3, 4))
+            expected = yaml.safe_load(yaml.safe_dump(third).replace("dashboard3", "dashboard4").replace("dashboard-3", "dashboard-4"))
+            if kind == "dashboard":
+                expected["environment"]["PATRONUS_PEERS"] = third["environment"]["PATRONUS_PEERS"]
+                expected["environment"]["PATRONUS_FOUNDING_NODES"] = "0"
+            self.assertEqual(fourth, expected)
+
+    def test_all_nodes_tell_the_dashboard_the_command_of_the_readme(self) -> None:
+        services = self.services("-f", "compose.yml", "-f", "fourth-node.yml", "-f", "replicas.yml")
+        (told,) = {one["environment"].get("PATRONUS_CTL_COMMAND") for one in services.values() if one.get("command") == ["patronusd"]}
+        self.assertIn(f"\n{told} status\n", (COMPOSE / "README.md").read_text())
+
+    def test_settings(self) -> None:
+        services = self.services("--profile", "postgres", PATRONUS_HOST="www.example.org", PATRONUS_HTTPS="8443")
+        self.assertIn("--host=www.example.org", services["certificates"]["command"])
+        self.assertEqual(services["haproxy"]["environment"]["FRONT_CERT"], "/etc/patronus/tls/www.example.org.pem")
+        # Clients come in by HAProxy; all else is for this machine alone.
+        published = [port for one in services.values() for port in one.get("ports", ())]
+        self.assertEqual([port for port in published if not str(port).startswith("127.0.0.1:")], [{"published": 8443, "target": 8443}])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,86 @@
+"""deploy/kubernetes without a cluster: whether an API server would take it, and whether its parts belong together.
+full_kubernetes.py runs it."""
+
+from __future__ import annotations
+
+import base64
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
+from case import Case, main
+from manifests import SOURCE, Kustomization, check, find, provide_kubectl, secrets
+from programs import require_program
+
+
+def setUpModule() -> None:
+    provide_kubectl()
+
+
+class Manifests(Case):
+    def setUp(self) -> None:
+        self.directory = Path(tempfile.mkdtemp(prefix="patronus-kubernetes-"))
+        self.addCleanup(shutil.rmtree, self.directory)
+        self.kustomization = Kustomization(self.directory)
+
+    def test_an_api_server_would_take_them(self) -> None:
+        plain = self.kustomization.render()
+        check(plain)
+        self.kustomization.use(["backup", "ingress"])
+        everything = self.kustomization.render()
+        check(everything)
+        self.assertEqual(find(plain, "Service")["spec"]["type"], "LoadBalancer")
+        self.assertEqual(find(everything, "Service")["spec"]["type"], "ClusterIP")
+        backend = find(everything, "Ingress")["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]
+        ports = find(everything, "Service", backend["name"])["spec"]["ports"]
+        self.assertIn(backend["port"]["name"], [port["name"] for port in ports])
+        authority = find(everything, "Service")["metadata"]["annotations"]["haproxy.org/server-ca"]
+        self.assertIn("tls.crt", secrets(everything)[authority.removeprefix("patronus/")])
+        self.saw(f"{len(plain)} objects, with both components {len(everything)}")
+
+    def test_they_belong_together(self) -> None:
+        manifests = self.kustomization.render()
+        stateful = find(manifests, "StatefulSet")["spec"]
+        labels = stateful["template"]["metadata"]["labels"]
+        self.assertEqual(stateful["serviceName"], "dashboard-nodes")
+        self.assertEqual(stateful["updateStrategy"], {"type": "OnDelete"})
+        ports = {port["name"] for port in stateful["template"]["spec"]["containers"][0]["ports"]}
+        for name in ("dashboard", "dashboard-nodes"):
+            service = find(manifests, "Service", name)["spec"]
+            self.assertLessEqual(service["selector"].items(), labels.items())
+            self.assertLessEqual({port["targetPort"] for port in service["ports"]}, ports)
+        self.assertEqual(find(manifests, "PodDisruptionBudget")["spec"]["selector"]["matchLabels"], labels)
+        for name, data in secrets(manifests).items():
+            self.assertNotIn(b"".join((self.directory / "authority/ca.key").read_bytes().split()),
+                             b"".join(b"".join(base64.b64decode(value).split()) for value in data.values()),
+                             f"{name} holds the authority's key")
+        self.saw(f"{', '.join(sorted(secrets(manifests)))}: without the authority's key")
+
+    def test_prometheus_takes_what_the_readme_says(self) -> None:
+        configuration = self.directory / "prometheus.yml"
+        configuration.write_text((SOURCE / "README.md").read_text().split("```yaml\n")[1].split("```")[0])
+        done = subprocess.run(["promtool", "check", "config", "--syntax-only", str(configuration)], capture_output=True, text=True,
+                              timeout=60)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.saw("promtool finds no fault")
+
+    def test_the_update_script_explains_its_usage(self) -> None:
+        """Its PATH has no kubectl, so it reaches no cluster."""
+        programs = self.directory / "programs"
+        programs.mkdir()
+        for name in ("bash", "cat"):
+            (programs / name).symlink_to(require_program(name))
+        cases = [(["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["--timeout"], 2, "number of seconds"),
+                 (["--timeout=5m"], 2, "number of seconds"), (["--namespace", "--canary"], 2, "--namespace needs a name"),
+                 (["--canary", "--timeout=5", "-n", "patronus"], 1, "kubectl is missing")]
+        for arguments, code, message in cases:
+            done = subprocess.run([str(SOURCE / "update.sh"), *arguments], env={"PATH": str(programs)}, capture_output=True, text=True,
+                                  timeout=60)
+            self.assertEqual(done.returncode, code, f"{arguments}: {done.stderr}")
+            self.assertIn(message, done.stderr if code else done.stdout)
+        self.saw(f"{len(cases)} calls")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,96 @@
+"""patronusctl says what a command will delete or open, and ends when nobody takes its output."""
+
+from __future__ import annotations
+
+import os
+import pty
+import shlex
+import subprocess
+from typing import Any
+
+from case import SharedClusterCase, main
+from certificates import patronusctl
+from cluster import clean_environment
+from operators import ERROR, OK, USAGE
+
+
+class Slips(SharedClusterCase):
+    def run_ctl(self, line: str, **streams: Any) -> subprocess.CompletedProcess[str]:
+        node = self.cluster.nodes[0]
+        settings = {"HOME": str(self.cluster.directory), "PATRONUS_TOKEN": str(node.token), "PATRONUS_ENDPOINTS": f"http://{node.address}"}
+        return subprocess.run([patronusctl(), *shlex.split(line)], env=clean_environment(settings), cwd=self.cluster.directory, text=True,
+                              timeout=60, check=False, stderr=subprocess.PIPE,
+                              **{"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, **streams})
+
+    def said(self, *lines: str) -> str:
+        """All that the last command prints in a script."""
+        for line in lines:
+            done = self.run_ctl(line)
+            self.assertEqual(done.returncode, OK, f"{line}: {done.stderr}")
+        return done.stdout + done.stderr
+
+    def assert_asks(self, line: str, words: str) -> None:
+        """At a terminal it asks, and does nothing after a no. In a script it warns, and goes on."""
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"no\n")
+        done = self.run_ctl(line, stdin=terminal)
+        self.assertEqual(done.returncode, USAGE, done.stdout + done.stderr)
+        self.assertIn(words, done.stdout)
+        self.assertIn("warning: this will " + done.stdout.removesuffix("? type yes: "), self.said(line))
+        self.saw(done.stdout)
+
+    def test_settings_that_delete_keys(self) -> None:
+        for number in range(10):
+            self.assert_status(self.cluster.nodes[0].put("cache", str(number), b"x" * 1_000_000), 201)
+        self.assert_asks("namespace set cache --history 256", "shorten the history")
+        self.assertNotIn("warning", self.said("namespace set cache --eviction expiring --private"))
+        self.assert_asks("config set quota_bytes 16MiB", "delete keys until the 10 keys of the namespace cache")
+        self.assertNotIn("warning", self.said("config rollback"))
+        self.assert_asks("config rollback", "fit into 8")
+        self.said("config unset quota_bytes")
+        self.assert_asks("namespace set cache --quota 256 --eviction oldest", "fit into 256")
+        self.assert_asks("namespace set cache --public", "to all viewers")
+
+    def test_files_that_replace_data(self) -> None:
+        self.said("state put shop k old", "state export shop shop.json", "state put shop k new")
+        self.assert_asks("state import shop shop.json", "replace 1 of the values")
+        self.assert_asks("state export shpo shop.json", "by an empty export")
+        self.said("site add a --endpoint 127.0.0.1:1,fiber,2 --tags x", "site add b", "site set a --tags ''",
+                  "policy add voice --source a --destination b")
+        (self.cluster.directory / "sites.csv").write_text("name,address,interface_type\na,127.0.0.1:2,lte\n")
+        self.assert_asks("site import sites.csv", "removes the line 127.0.0.1:1 (fiber, cost 2); policies that lose a path: voice")
+        self.assert_asks("site set a --remove-endpoint 127.0.0.1:2", "voice")
+
+    def test_access_that_widens_or_stays(self) -> None:
+        self.said("namespace set team-2 --private", "namespace grant team-2 --group ops --access write")
+        self.assertIn("has a grant to write the namespace team-2", self.said("group add ops"))
+        made = self.said("token add app --role operator --redis team")
+        self.assertIn("team-2 exists already", made)
+        self.assertIn("token app", self.said("namespace show team-2"))
+        self.assertIn("keeps the rights of its role operator", self.said("namespace grant team-2 --token app"))
+        self.assert_asks("namespace remove team-2", "all viewers can read")
+        self.assert_asks("token revoke -- " + made.split()[-1], "revoke the token app")
+        self.said("sso set --issuer https://a.example --client-id c --no-client-secret --admit-all")
+        self.assert_asks("sso set --issuer https://b.example --no-client-secret", "admit-all")
+        for line in ("sso set --copy-group b", "sso unset copy-group"):
+            self.said("sso set --copy-group staff=a")
+            self.assert_asks(line, "out of these groups: a")
+        self.said("config set second_factor_roles member,viewer")
+        self.assert_asks("config set second_factor_roles member", "role viewer do without a second factor")
+
+    def test_a_watch_ends_with_its_output(self) -> None:
+        revision = self.cluster.nodes[0].put("watched", "k", b"v").json()["mod_revision"]
+        reader, closed = os.pipe()
+        os.close(reader)
+        with open("/dev/full", "wb") as full, open(closed, "wb") as pipe:
+            for line in (f"state watch watched --from-revision {revision}", "status --watch"):
+                for output, why in ((full, "No space"), (pipe, "Broken pipe")):
+                    done = self.run_ctl(line, stdout=output, restore_signals=False)  # as under systemd, SIGPIPE is ignored
+                    self.assertEqual(done.returncode, ERROR)
+                    self.assertIn(why, done.stderr)
+
+
+if __name__ == "__main__":
+    main()

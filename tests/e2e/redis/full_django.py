@@ -1,0 +1,60 @@
+"""Django with the documented settings, through the real HAProxy: no request finds its user logged out, whichever node dies. For
+make test-full."""
+
+from __future__ import annotations
+
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from case import Case, main
+from offsite import Program, from_conda
+from ports import Ports
+from redis_cluster import RedisCluster
+from test_redis import App
+from waiting import wait_for
+
+
+class Django(App):
+    def __init__(self, url: str, port: int, directory: Path) -> None:
+        python = from_conda("django", "redis-py") / "python"
+        self.port = port
+        self.program = Program([str(python), "-I", str(Path(__file__).with_name("django_app.py")), url, str(port)], {},
+                               directory / "django.log")
+        wait_for("the application in Django to listen", self._listens)
+
+
+class DjangoSessions(Case):
+    def test_nobody_is_logged_out(self) -> None:
+        ports = Ports()
+        self.addCleanup(ports.release)
+        with RedisCluster(ports).start() as cluster, ThreadPoolExecutor(1) as pool:
+            app = Django(cluster.url(cluster.token(["redis"])), ports.take(), cluster.directory)
+            self.addCleanup(app.program.kill)
+            cookie = app.ask("POST", "/login/ada")[2]
+            answers: Counter[int] = Counter()
+            done = threading.Event()
+
+            def browse() -> None:
+                while not done.is_set():
+                    answers[app.ask("GET", "/me", cookie)[0]] += 1
+
+            browsing = pool.submit(browse)
+            try:
+                for node in [*cluster.nodes, *cluster.nodes]:
+                    node.kill()
+                    enough = answers.total() + 20
+                    wait_for("more requests", lambda enough=enough: answers.total() > enough or browsing.done())
+                    node.start()
+                    cluster.wait_ready()
+                    cluster.balancer.wait_all_up()
+            finally:
+                done.set()
+            browsing.result()
+            self.assertEqual(set(answers), {200}, answers)
+        self.saw(f"{answers[200]} requests while each node was killed twice")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,277 @@
+"""Random commands get the same replies from Debian's Redis 7.0 and from a node, and leave the same data.
+REDIS_COMMANDS says how many are sent in each version of the protocol, and REDIS_SEED which."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+from typing import Callable, Optional
+
+from case import Case, main
+from cluster import Cluster
+from offsite import Program
+from ports import Ports
+from programs import require_program
+from redis_grammar import Grammar
+from redis_wire import Reply, Wire, Words
+from waiting import wait_for
+
+COMMANDS = int(os.environ.get("REDIS_COMMANDS", "2500"))
+SEED = int(os.environ.get("REDIS_SEED", "1"))
+ROUND = 1250  # commands, after which the data are compared and deleted
+
+UNORDERED = frozenset(b"keys smembers sdiff sinter sunion hkeys hvals".split())
+PICKS = frozenset(b"spop srandmember hrandfield zrandmember randomkey".split())
+SCANS = frozenset(b"scan hscan sscan zscan".split())
+SUMS = frozenset(b"incrbyfloat hincrbyfloat".split())
+BLOCKING = frozenset(b"blpop brpop brpoplpush blmove blmpop bzpopmin bzpopmax bzmpop xread".split())
+# The error that is allowed in a time, in its unit: the servers don't run a command at the same moment.
+TIMES = {b"ttl": 60, b"expiretime": 60, b"pttl": 60_000, b"pexpiretime": 60_000}
+CONTENTS = {b"string": b"get", b"hash": b"hgetall", b"set": b"smembers", b"list": b"lrange 0 -1",
+            b"zset": b"zrange 0 -1 withscores", b"stream": b"xinfo stream full count 0"}
+
+
+def pairs(flat: list[Reply]) -> list[tuple[Reply, Reply]]:
+    return list(zip(flat[::2], flat[1::2]))
+
+
+def without_tree(reply: Reply) -> Reply:
+    if not isinstance(reply.value, list):
+        return reply
+    return Reply(reply.kind, [part for pair in pairs(reply.value) if not pair[0].value.startswith(b"radix-tree-") for part in pair])
+
+
+def without_negative_zero(reply: Reply) -> Reply:
+    if isinstance(reply.value, list):
+        return Reply(reply.kind, [without_negative_zero(part) for part in reply.value])
+    return Reply(reply.kind, b"0") if reply.value == b"-0" else reply
+
+
+# The known differences, which deploy/docs/redis.md lists: the commands, and what makes Redis's reply that of Patronus. Besides,
+# sums of fractions may differ in their last places (Pair.add), and the grammar has no DUMP, no trimming with ~, no key that
+# can't be stored, no channel of more than 2,048 bytes and no expiry after ten years.
+KNOWN: tuple[tuple[bytes, Callable[[Reply], Reply]], ...] = (
+    (rb"b?z.*|eval", without_negative_zero),
+    (rb"xinfo", without_tree),
+    (rb"object", lambda reply: Reply(":", b"1") if reply.kind == ":" else reply),  # Redis shares small numbers
+)
+
+
+def as_patronus(words: Words, reply: Reply) -> Reply:
+    for names, change in KNOWN:
+        if re.fullmatch(names, words[0]):
+            reply = change(reply)
+    return reply
+
+
+def agree(words: Words, ours: Reply, theirs: Reply) -> bool:
+    name, theirs = words[0], as_patronus(words, theirs)
+    if ours == theirs or ours.kind != theirs.kind or ours.kind == "-":
+        return ours == theirs
+    if name in TIMES:
+        return min(int(ours.value), int(theirs.value)) >= 0 and abs(int(ours.value) - int(theirs.value)) <= TIMES[name]
+    if name == b"hgetall":
+        return sorted(pairs(ours.value)) == sorted(pairs(theirs.value))
+    return name in UNORDERED and sorted(ours.value) == sorted(theirs.value)
+
+
+def shape(reply: Reply) -> object:
+    if isinstance(reply.value, list):
+        return reply.kind, [shape(part) for part in reply.value]
+    return reply if reply.kind == "-" else (reply.kind, reply.value is None)
+
+
+def texts(reply: Reply) -> list[bytes]:
+    if isinstance(reply.value, list):
+        return [text for part in reply.value for text in texts(part)]
+    return [] if reply.value is None else [reply.value]
+
+
+def shown(what: object) -> str:
+    return re.sub(r"(long){2,}", "long…", repr(what))[:400]
+
+
+class Pair:
+    """A connection to each server."""
+
+    def __init__(self, ours: Wire, theirs: Wire) -> None:
+        self.ours, self.theirs = ours, theirs
+        self.mismatches: list[str] = []
+        self.succeeded: set[bytes] = set()
+
+    def both(self, *words: bytes) -> tuple[Reply, Reply]:
+        self.ours.send(words)
+        theirs = self.theirs.ask(*words)
+        if theirs.kind != "-":
+            self.succeeded.add(words[0])
+        return self.ours.read(), theirs
+
+    def expect(self, holds: bool, words: object, ours: object, theirs: object) -> None:
+        if not holds:
+            self.mismatches.append(f"{shown(words)}\n    Patronus: {shown(ours)}\n    Redis:    {shown(theirs)}")
+
+    def run(self, *words: bytes) -> None:
+        ours, theirs = self.both(*words)
+        if "-" not in (ours.kind, theirs.kind) and words[0] in PICKS | SCANS | SUMS:
+            (self.pick if words[0] in PICKS else self.scan if words[0] in SCANS else self.add)(words, ours, theirs)
+        else:
+            self.expect(agree(words, ours, theirs), words, ours, theirs)
+
+    def pick(self, words: Words, ours: Reply, theirs: Reply) -> None:
+        """Redis has what Patronus has picked, and then loses the same members."""
+        name, picked = words[0], texts(ours)
+        self.expect(shape(ours) == shape(theirs), words, ours, theirs)
+        step = 2 if len(words) == 4 else 1
+        if len(words) > 2 and int(words[2]) > 0:
+            self.expect(len(set(picked[::step])) == len(picked[::step]), words, ours, "no member twice")
+        if name == b"spop":
+            if set(picked) != set(texts(theirs)):
+                self.theirs.ask(b"sadd", words[1], *texts(theirs))
+                self.expect(int(self.theirs.ask(b"srem", words[1], *picked).value) == len(picked), words, ours, "other members")
+        elif name == b"randomkey":
+            self.expect(set(picked) <= set(texts(self.theirs.ask(b"keys", b"*"))), words, ours, "other keys")
+        elif picked:
+            look_up = {b"srandmember": b"smismember", b"hrandfield": b"hmget", b"zrandmember": b"zmscore"}[name]
+            found = texts(as_patronus(words, self.theirs.ask(look_up, words[1], *picked[::step])))
+            are_there = b"0" not in found if name == b"srandmember" else len(found) == len(picked) // step
+            self.expect(are_there and (step == 1 or found == picked[1::2]), words, ours, found)
+
+    def scan(self, words: Words, ours: Reply, theirs: Reply) -> None:
+        """Cursors and pages differ, but not what a whole scan finds."""
+        at = 1 if words[0] == b"scan" else 2
+
+        def whole(wire: Wire, page: Reply) -> list[object]:
+            found = list(page.value[1].value)
+            while page.value[0].value != b"0":
+                page = wire.ask(*words[:at], page.value[0].value, *words[at + 1:])
+                found += page.value[1].value
+            found = as_patronus(words, Reply("*", found)).value
+            return [*sorted(set(pairs(found)))] if words[0] in (b"hscan", b"zscan") else [*sorted(set(found))]
+
+        mine, other = whole(self.ours, ours), whole(self.theirs, theirs)
+        self.expect(mine == other, words, mine, other)
+
+    def add(self, words: Words, ours: Reply, theirs: Reply) -> None:
+        """Patronus adds decimal fractions exactly, Redis in binary. Redis goes on with the exact sum."""
+        if ours != theirs:
+            self.expect(ours.kind == theirs.kind and math.isclose(float(ours.value), float(theirs.value), rel_tol=1e-15, abs_tol=1e-15),
+                        words, ours, theirs)
+            self.theirs.ask(*((b"set", words[1], ours.value, b"keepttl") if len(words) == 3 else (b"hset", *words[1:3], ours.value)))
+
+    def transaction(self, commands: list[list[bytes]], end: bytes) -> None:
+        self.run(b"multi")
+        for words in commands:
+            queued = self.both(*words)
+            self.expect(queued[0] == queued[1], ("in MULTI", words), *queued)
+        ours, theirs = self.both(end)
+        if not (isinstance(ours.value, list) and isinstance(theirs.value, list) and len(ours.value) == len(theirs.value)):
+            self.expect(ours == theirs, (end, commands), ours, theirs)
+            return
+        for words, mine, other in zip(commands, ours.value, theirs.value):
+            self.expect(agree(words, mine, other), ("in EXEC", words), mine, other)
+
+    def pipeline(self, commands: list[list[bytes]]) -> None:
+        self.ours.send(*commands)
+        self.theirs.send(*commands)
+        for words in commands:
+            ours, theirs = self.ours.read(), self.theirs.read()
+            self.expect(agree(words, ours, theirs), ("in a pipeline", words), ours, theirs)
+
+    def compare_data(self) -> None:
+        for database in (b"3", b"2", b"1", b"0"):
+            self.run(b"select", database)
+            self.run(b"keys", b"*")
+            for key in texts(self.theirs.ask(b"keys", b"*")):
+                reader = CONTENTS[self.theirs.ask(b"type", key).value].split()
+                reader.insert(2 if reader[0] == b"xinfo" else 1, key)
+                self.run(*reader)
+                self.run(b"pttl", key)
+
+
+def is_promised(words: Words, redis: Optional[Wire]) -> bool:
+    """False if Redis doesn't say what the reply is. Without `redis` the command is one of several, and its key may have any type."""
+    name = words[0]
+    if name in PICKS | SCANS | SUMS and redis is None:
+        return False
+    if name in SCANS:
+        cursor = words[1 if name == b"scan" else 2:][:1]
+        return cursor in ([], [b"0"], [b"x"])
+    if name in (b"sort", b"sort_ro") and b"by" in words[2:-1]:
+        # Texts that are equal stay in any order, and so does a set that isn't sorted.
+        if b"*" in words[words.index(b"by") + 1]:
+            return b"alpha" not in words
+        return redis is not None and redis.ask(b"type", words[1]).value != b"set"
+    # Redis calls an infinite timeout negative, since its conversion overflows.
+    if name in BLOCKING and {b"inf", b"9223372036854775807"} & set(words):
+        return False
+    # The order of members by their names is only defined if all have the same score.
+    if name == b"zadd" and words[1:2] == [b"lex"]:
+        return set(words[2::2]) <= {b"0"}
+    return not (b"lex" in name or b"bylex" in words) or b"lex" in words
+
+
+class Differential(Case):
+    def test_same_replies_and_data(self) -> None:
+        server = require_program("redis-server")
+        ports = Ports()
+        self.addCleanup(ports.release)
+        our_port, their_port = ports.take(), ports.take()
+        cluster = Cluster(size=1)
+        cluster.nodes[0].environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{our_port}"
+        with cluster.start():
+            redis = Program([server, "--bind", "127.0.0.1", "--port", str(their_port), "--save", "", "--hz", "500"], {"LC_ALL": "C"},
+                            cluster.directory / "redis.log", cluster.directory)
+            self.addCleanup(redis.kill)
+            wait_for("Redis to listen", lambda: "Ready to accept" in redis.tail())
+            made = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"})
+            pair = Pair(Wire(our_port), Wire(their_port))
+            self.addCleanup(pair.ours.close)
+            self.addCleanup(pair.theirs.close)
+            version = re.search(rb"redis_version:(\S+)", pair.theirs.ask(b"info", b"server").value)
+            if version is None or not version[1].startswith(b"7.0."):
+                self.skipTest("the replies are those of Redis 7.0, and redis-server is another version")
+            self.assertEqual(pair.ours.ask(b"auth", b"app", made.json()["token"].encode()), Reply("+", b"OK"))
+            grammar = Grammar(SEED)
+            for protocol in (b"2", b"3"):
+                pair.both(b"hello", protocol)
+                for _ in range(math.ceil(COMMANDS / ROUND)):
+                    self._round(grammar, pair)
+        self.assertFalse(bool(pair.mismatches), f"with REDIS_SEED={SEED}:\n" + "\n".join(pair.mismatches[:40]))
+        self.assertGreater(len(pair.succeeded), 130)
+        self.saw(f"{2 * COMMANDS} random commands of {len(pair.succeeded)} names, with the same replies and data as Redis")
+
+    def _round(self, grammar: Grammar, pair: Pair) -> None:
+        """Ends at the first mismatch, since the data may differ from then on."""
+        dice, known = grammar.random, len(pair.mismatches)
+
+        def command(redis: Optional[Wire], may_block: bool = True) -> list[bytes]:
+            while True:
+                words = grammar.command()
+                # A spoiled command might wait for ever, or have a member in the place of a key.
+                is_safe = not (may_block and words[0] in BLOCKING) and all(0 < len(word) <= 2048 for word in words)
+                if dice.random() < 0.2 and is_safe and words[0] != b"eval":
+                    words = grammar.spoiled(words)
+                if is_promised(words, redis):
+                    return words
+
+        for _ in range(ROUND):
+            way = dice.random()
+            if way < 0.04:
+                if dice.random() < 0.3:
+                    pair.run(b"watch", grammar.key("K"), grammar.key("K"))
+                    pair.run(*command(pair.theirs))
+                pair.transaction([command(None, False) for _ in range(dice.randint(0, 6))], b"exec" if way < 0.037 else b"discard")
+            elif way < 0.06:
+                pair.pipeline([command(None) for _ in range(dice.randint(2, 8))])
+            else:
+                pair.run(*command(pair.theirs))
+            if len(pair.mismatches) > known:
+                break
+        else:
+            pair.compare_data()
+        pair.run(b"flushall")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,77 @@
+"""The dashboard's pages work with a node of the release that speaks only cluster version 1."""
+
+from __future__ import annotations
+
+import os
+
+from browser import Browser
+from case import Case, main
+from cluster import ROOT, Cluster
+from pages_data_case import PAGES_FROM_DISK, go, log_in, why_not
+from pages_network_case import NetworkCase
+from releases import programs_of
+
+RELEASE = "20a673b"
+UPGRADE = "This needs cluster version 2: finish the upgrade of all nodes."
+
+
+class Data(Case):
+    def test_the_pages_work_with_a_node_of_the_release(self) -> None:
+        with Cluster(1, tls=True, settings=PAGES_FROM_DISK) as new, Cluster(1, tls=True) as old, Browser() as browser:
+            node = old.nodes[0]
+            node.program = programs_of(RELEASE) / "patronusd"
+            # The browser gets the pages from the new program, and then the old one answers at the same address.
+            new.start()
+            page = browser.open(f"https://{new.nodes[0].address}/#/state")
+            page.wait_text("Log in")
+            new.nodes[0].terminate()
+            node.environment["PATRONUS_NODE_ADDR"] = new.nodes[0].address
+            node.move(new.nodes[0].port, node.peer_port)
+            old.start()
+            keys = [{"op": "put", "key": key, "value": "y"} for key in ["z", *(f"big/{number}" for number in range(250))]]
+            for at in range(0, len(keys), 100):
+                self.assert_status(node.batch("demo", {"then": keys[at:at + 100]}), 200)
+            self.assert_status(node.post("/api/v1/locks/locks/nightly", {"ttl_seconds": 600}), 200)
+            self.assert_status(node.post("/api/v1/tokens", {"name": "old", "role": "viewer"}), 201)
+            log_in(page).wait_text("demo", "251")
+            go(page, "state/demo", "big/", "z\ty")
+            go(page, "locks", "locks/nightly", "upgraded nodes")
+            go(page, "access", "old\tviewer\tall\tunknown")
+            go(page, "backups", "No snapshots")
+            go(page, "settings", "No shared settings yet")
+            go(page, "nodes/n1", "Components")
+            self.assertIn("cluster version 2", why_not(page, "Weight"))
+            self.assertEqual(page.faults(), [])
+
+
+class Network(NetworkCase):
+    """The pages talk to a node that has no alarms, switches, tags, imports or chart library."""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.program = programs_of(RELEASE) / "patronusd"
+        super().setUpClass()
+
+    @classmethod
+    def settings(cls) -> dict[str, str]:
+        return {"PATRONUS_WEB_DIR": os.fspath(ROOT / "io/services/web/pages")}
+
+    def test_pages_work_and_buttons_say_what_needs_the_upgrade(self) -> None:
+        page = self.page
+        go(page, "sites", "Zurich")
+        self.assertEqual([why_not(page, "Import"), why_not(page, "Export")], [UPGRADE, UPGRADE])
+        go(page, f"sites/{self.lisbon}", "Payments")
+        self.assertEqual(why_not(page, "Maintenance"), UPGRADE)
+        page.click("main button:text-is('Edit')")
+        page.wait_text(UPGRADE, selector="dialog")
+        page.fill({"name": "Porto"})
+        page.click("dialog button.main")
+        page.wait_text("Porto", selector="h1")
+        go(page, "map", "Zurich", "Porto")
+        go(page, f"policies/{self.policy}", "The nodes record this once their upgrade is finished.", "The chart library didn't load")
+        self.cut_line("dsl")
+        self.assertNotIn("Nothing.", go(page, "overview", "1 site has a line that is down"))
+
+
+if __name__ == "__main__":
+    main()

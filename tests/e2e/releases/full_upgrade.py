@@ -1,0 +1,223 @@
+"""An earlier release is upgraded, downgraded and upgraded again, node by node, under load of all protocols and with kills."""
+
+from __future__ import annotations
+
+import base64
+import itertools
+import subprocess
+import threading
+from pathlib import Path
+from typing import Callable, Optional
+
+import redis
+from case import main
+from client import Unreachable
+from cluster import Cluster, Node, clean_environment
+from load import Writers, check_stored
+from operators import Ctl, run_at
+from ports import Ports
+from releases import LATEST, ROOT, UPGRADABLE, cluster_version_of, programs_of, source_of, version_of
+from waiting import wait_for
+
+
+class Load(threading.Thread):
+    """Calls `act` with 0, 1, 2, …, at one node after the other, and each number until that succeeds."""
+
+    def __init__(self, nodes: list[Node], act: Callable[[Node, int], bool]) -> None:
+        super().__init__(daemon=True)
+        self.nodes, self.act = nodes, act
+        self.done = 0
+        self.stopping = threading.Event()
+        self.start()
+
+    def run(self) -> None:
+        for node in itertools.cycle(self.nodes):
+            if self.stopping.wait(0.02):
+                return
+            try:
+                self.done += self.act(node, self.done)
+            except (Unreachable, redis.RedisError):
+                pass
+
+    def wait_for_more(self) -> None:
+        wanted = self.done + 5
+        wait_for(f"more of {self.act.__name__}", lambda: not self.is_alive() or self.done >= wanted)
+        assert self.is_alive(), f"{self.act.__name__} has failed"
+
+
+class Clients:
+    """Of Redis, of etcd, and of locks."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.token = cluster.nodes[0].post("/api/v1/tokens", {"name": "load", "role": "operator"}).json()["token"]
+        self.fencing_token = 0
+        self.loads = [Load(cluster.nodes, act) for act in (self.redis_set, self.etcd_put, self.lock)]
+
+    def redis(self, node: Node) -> redis.Redis:
+        port = int(node.environment["PATRONUS_REDIS_ADDR"].split(":")[1])
+        return redis.Redis(port=port, host="127.0.0.1", username="load", password=self.token, socket_timeout=5)
+
+    def redis_set(self, node: Node, number: int) -> bool:
+        with self.redis(node) as client:
+            return bool(client.set(f"key{number}", number, ex=3_600) and client.incr("count") and client.set("brief", 1, px=50))
+
+    @staticmethod
+    def etcd_put(node: Node, number: int) -> bool:
+        lease = node.post("/v3/lease/grant", {"TTL": 3_600})
+        key = base64.b64encode(f"key{number}".encode()).decode()
+        return lease.status == 200 and node.post("/v3/kv/put", {"key": key, "value": key, "lease": lease.json()["ID"]}).status == 200
+
+    def lock(self, node: Node, _number: int) -> bool:
+        held = node.post("/api/v1/locks/jobs/load", {"ttl_seconds": 2})
+        if held.status != 200:
+            return False
+        assert held.json()["fencing_token"] > self.fencing_token
+        self.fencing_token = held.json()["fencing_token"]
+        return node.ask("DELETE", f"/api/v1/locks/jobs/load?fencing_token={self.fencing_token}").status == 204
+
+    def stop(self) -> None:
+        for load in self.loads:
+            load.stopping.set()
+            load.join()
+
+    def check(self, node: Node) -> None:
+        sets, puts, _locks = (load.done for load in self.loads)
+        with self.redis(node) as client:
+            assert client.mget([f"key{number}" for number in range(sets)]) == [str(number).encode() for number in range(sets)]
+            assert int(client.get("count")) >= sets and client.ttl("key0") > 0
+        assert node.list_all("etcd").keys() >= {f"key{number}" for number in range(puts)}
+
+
+def metric(node: Node, name: str) -> float:
+    return next(float(line.split()[1]) for line in node.ask("GET", "/metrics").text().splitlines() if line.startswith(name + " "))
+
+
+class FromLatestRelease(Ctl):
+    release = LATEST
+
+    def setUp(self) -> None:
+        self.old = programs_of(self.release)
+        ports = Ports()
+        self.addCleanup(ports.release)
+        self.cluster = Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"})
+        for node in self.cluster.nodes:
+            node.program = self.old / "patronusd"
+            node.environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{ports.take()}"
+        self.home = self.operator(self.cluster).home
+
+    def replace(self, node: Node, programs: Optional[Path], kills: bool) -> None:
+        if kills:
+            node.kill()
+        else:
+            self.assertEqual(node.terminate(), 0)
+        node.program = programs and programs / "patronusd"
+        node.start()
+        self.cluster.wait_ready()
+        self.writers.wait_for_more(50)
+        for load in self.clients.loads:
+            load.wait_for_more()
+        # Nodes check each checkpoint and snapshot against the hash that the other program computed.
+        self.assertEqual(list(node.data.glob("aside-*")), [])
+
+    def upgrade(self, verb: str) -> tuple[int, str]:
+        said = self.shown(run_at(self.cluster.nodes, self.home, "upgrade", verb, "-o", "json"))
+        return said["cluster_version"], said["state"]
+
+    def wait_compared(self) -> None:
+        index = self.cluster.leader().applied_index()
+        for node in self.cluster.nodes:
+            wait_for(f"{node} to compare its state", lambda: metric(node, "patronus_state_compared_index") > index)
+            self.assertEqual(metric(node, "patronus_state_divergences") + metric(node, "patronus_state_diverged"), 0)
+
+    def old_ctl(self, *arguments: str) -> None:
+        node = self.cluster.nodes[0]
+        settings = {"HOME": str(self.home), "PATRONUS_TOKEN": str(node.token), "PATRONUS_ENDPOINTS": f"http://{node.address}"}
+        self.ok(subprocess.run([str(self.old / "patronusctl"), *arguments], env=clean_environment(settings), capture_output=True,
+                               text=True, check=False))
+
+    def assert_too_late_to_go_back(self, node: Node) -> None:
+        self.assertEqual(node.terminate(), 0)
+        node.program = self.old / "patronusd"
+        node.start()
+        self.assertEqual(node.wait_ended(), 1)
+        node.wait_logged("a later version of patronusd has written")
+        node.program = None
+        node.start()
+
+    def test_members_change_in_a_mixed_cluster(self) -> None:
+        """Nodes of the earlier release believe a new leader, and their own removal, only if other nodes confirm it."""
+        first, second, old = self.cluster.nodes
+        first.program = second.program = None
+        with self.cluster.start() as cluster:
+            added = cluster.new_node("n4")
+            added.token = first.token
+            self.assertEqual(old.terminate(), 0)
+            cluster.nodes.append(added)
+            added.start()
+            cluster.wait_ready()
+            for leader in (added, old, first, old, added):
+                wait_for(f"{leader} to lead", lambda: leader.is_leader() or not first.post(
+                    "/api/v1/admin/force-election", {"target": leader.name}))
+                if not old.alive():
+                    old.start()
+                cluster.wait_ready()
+            old.kill()
+            wait_for("its removal", lambda: first.ask("DELETE", f"/api/v1/cluster/nodes/{old}").status == 200)
+            wait_for("it to be gone", lambda: len(first.status()["nodes"]) == 3)
+            old.start()
+            self.assertEqual(old.wait_ended(), 0)
+        self.saw("a node of the earlier release follows a leader that it doesn't know, leads, and stops after its removal")
+
+    def test_there_and_back_and_there(self) -> None:
+        old_version, new_version = cluster_version_of(source_of(self.release)), cluster_version_of(ROOT)
+        # If no format has changed since the release, there is no version to hold back, and the way back stays open.
+        rises = new_version > old_version
+        mixed, held = ((old_version, state if rises else "done") for state in ("mixed", "held"))
+        with self.cluster.start() as cluster, Writers(cluster, 2) as self.writers:
+            self.clients = Clients(cluster)
+            self.addCleanup(self.clients.stop)
+            first, second, third = cluster.nodes
+            self.replace(third, None, kills=False)
+            self.assertEqual(self.upgrade("hold"), mixed)
+            self.replace(first, None, kills=True)
+            self.replace(second, self.old, kills=True)
+            self.replace(second, None, kills=False)
+            # Each node has applied another part of the log with the earlier program.
+            self.wait_compared()
+            self.replace(cluster.leader(), None, kills=True)
+            wait_for("all to be upgraded", lambda: self.upgrade("status") == held)
+            self.old_ctl("snapshot", "save", str(self.home / "held.snapshot"))
+
+            for node, kills in ((second, True), (first, False), (third, True)):
+                self.replace(node, self.old, kills)
+            self.assertEqual({node["version"] for node in first.status()["nodes"]}, {version_of(source_of(self.release))})
+
+            for node, kills in ((first, True), (second, False), (third, True)):
+                self.replace(node, None, kills)
+            wait_for("all to be upgraded", lambda: self.upgrade("status") == held)
+            self.assertEqual(self.upgrade("finish"), (new_version, "done"))
+            self.wait_compared()
+            self.old_ctl("user", "list")
+
+            if rises:
+                self.assert_too_late_to_go_back(third)
+            else:
+                self.replace(third, self.old, kills=False)
+            self.replace(first, None, kills=True)
+
+            self.clients.stop()
+            writes = self.writers.finish()
+            for node in cluster.nodes:
+                check_stored(node, writes)
+                self.clients.check(node)
+                self.assertEqual(list(node.data.glob("aside-*")), [])
+            self.saw(f"{len(writes)} writes over HTTP, and {[load.done for load in self.clients.loads]} rounds of Redis, etcd and locks; "
+                     f"one login throughout, from {self.release}")
+
+
+class FromOldestRelease(FromLatestRelease):
+    release = UPGRADABLE[0]
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,100 @@
+"""Sites, policies and keys from the command line and from files, as a user of `patronusd --dev` types them."""
+
+from __future__ import annotations
+
+import csv
+import json
+import tempfile
+from pathlib import Path
+
+from case import Case, main
+from dev_node import DevNode, User
+
+
+def many_sites(count):
+    """With the names that spreadsheets like to change."""
+    odd = ["=1+1", "+41 31", "-x", "@SUM(A1)", "007", "1e5", "2024-01-02", "TRUE", "'t Hart", 'a;b,"c"', "תל אביב", "Zürich", "東京"]
+    return [{"name": odd[n] if n < len(odd) else f"Filiale Köln-Süd {n:05}", "tags": [f"region {n % 20}", "shop"][:n % 3],
+             "latitude": None if n % 7 == 0 else round(n * 0.017123 - 85, 6), "longitude": None if n % 7 == 0 else round(n * 0.03 - 170, 6),
+             "endpoints": [{"address": f"127.{line}.{n // 250}.{n % 250 + 1}:9", "interface_type": kind,
+                            "cost_per_gb": n % 5000 * cost / 1e6}
+                           for line, kind, cost in ((1, "fiber", 1), (2, "5g", 250_000))]} for n in range(count)]
+
+
+class SiteFilesCase(Case):
+    def setUp(self):
+        self.user = self.new_user()
+        self.home = self.user.home
+
+    def new_user(self):
+        user = User(Path(self.enterContext(tempfile.TemporaryDirectory(prefix="patronus-e2e-"))))
+        self.enterContext(DevNode(user, environment={"PATRONUS_PROBE_INTERVAL": "0"}))
+        return user
+
+    def refused(self, code, *arguments):
+        done = self.user.run("patronusctl", *arguments)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stderr
+
+    def shown(self, *arguments):
+        return json.loads(self.user.ctl(*arguments, "-o", "json"))
+
+
+class SiteFiles(SiteFilesCase):
+    def test_sites_and_policies_are_named_by_their_names(self):
+        ctl = self.user.ctl
+        ctl("site", "add", "Oslo/1", "--endpoint", "127.0.0.1:1,fiber")
+        ctl("site", "add", "export", "--endpoint", "127.0.0.1:2,fiber,0,5", "--tags", "eu, hub", "--latitude", "46,95", "--longitude", "7")
+        ctl("site", "set", "export", "--name", "Bern", "--endpoint", "127.0.0.1:3,lte", "--maintenance", "2h")
+        bern = self.shown("site", "show", "Bern")
+        self.assertEqual([one["cost_per_gb"] for one in bern["endpoints"]], [0.5, 0])
+        self.assertEqual((bern["tags"], bern["latitude"]), (["eu", "hub"], 46.95))
+        self.assertEqual(self.shown("alarm", "list")["sites_in_maintenance"], 1)
+        self.assertEqual([one["name"] for one in self.shown("site", "list")["items"]], ["Bern", "Oslo/1"])
+        ctl("policy", "add", "voice", "--source", "Bern", "--destination", "Oslo/1", "--max-latency", "80ms", "--max-loss", "1")
+        ctl("policy", "set", "voice", "--max-loss", "none", "--disable")
+        voice = self.shown("policy", "show", "voice")
+        self.assertEqual((voice["max_latency_ms"], voice["max_packet_loss_pct"], voice["enabled"]), (80, None, False))
+        self.assertRegex(ctl("policy", "list"), r"voice +disabled +Bern +Oslo/1")
+        self.assertEqual(len(self.shown("path", "list", "--source", "Bern")["items"]), 2)
+        self.assertEqual(self.shown("site", "probe-key", "Bern")["site"], bern["id"])
+        self.assertIn("policy voice uses this site", self.refused(6, "site", "remove", "Bern"))
+        ctl("policy", "remove", "voice")
+        self.assertIn("would remove", ctl("site", "remove", "Bern", "--dry-run"))
+        ctl("site", "remove", "Bern")
+        self.assertIn("no such site", self.refused(1, "site", "show", "Bern"))
+
+    def test_a_file_is_imported_whole_or_not_at_all(self):
+        (self.home / "sites.json").write_text(json.dumps(many_sites(10_000)))
+        self.assertGreater((self.home / "sites.json").stat().st_size, 2_200_000, "more than other requests may have")
+        self.assertEqual(self.shown("site", "import", "sites.json")["created"], 10_000)
+        self.user.ctl("site", "export", "sites.csv")
+        with (self.home / "sites.csv").open(encoding="utf-8-sig", newline="") as file:
+            rows = list(csv.reader(file))
+        self.assertFalse([row for row in rows if row[0][0] in "=+-@"])
+        rows[1][3], rows[-1][1] = "9", "no address"
+        with (self.home / "edited.csv").open("w", encoding="utf-16", newline="") as file:
+            csv.writer(file, delimiter="\t").writerows(rows)
+        self.assertIn("row 20001, address: 'no address' must be host:port", self.refused(1, "site", "import", "edited.csv"))
+        self.assertIn("0 created, 0 changed, 10000 unchanged", self.user.ctl("site", "import", "sites.csv"))
+
+    def test_a_namespace_goes_through_a_file(self):
+        ctl = self.user.ctl
+        (self.home / "bytes").write_bytes(b"\xff\0" * 600_000)
+        batch = {"then": [{"op": "put", "key": f"k/{n}", "value": "ü"} for n in range(128)]}
+        (self.home / "batch.json").write_text(json.dumps(batch), "utf-16")
+        ctl("api", "POST", "/api/v1/state/shop/batch", "--body", "@batch.json")
+        ctl("state", "put", "shop", "large", "--file", "bytes", "--ttl", "1h")
+        ctl("state", "export", "shop", "shop.json")
+        self.assertEqual(self.shown("state", "import", "copy", "shop.json", "--dry-run")["created"], 129)
+        self.assertEqual(self.shown("state", "import", "copy", "shop.json")["created"], 129)
+        self.assertEqual(self.shown("state", "import", "copy", "shop.json")["unchanged"], 129)
+        copy, original = (self.shown("state", "get", namespace, "large") for namespace in ("copy", "shop"))
+        self.assertTrue(copy["value_base64"] == original["value_base64"] and copy["ttl_seconds"])
+        (self.home / "cut.json").write_bytes((self.home / "shop.json").read_bytes()[:-4])
+        self.assertIn("no whole JSON file", self.refused(1, "state", "import", "other", "cut.json"))
+        self.assertEqual(self.shown("state", "list", "other")["items"], [])
+
+
+if __name__ == "__main__":
+    main()

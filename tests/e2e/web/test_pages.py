@@ -1,0 +1,385 @@
+"""The dashboard in real Chromium, behind the real HAProxy, while nodes die. `-k nodes_die -k screenshots` writes the README's
+screenshots to build/screenshots."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import tempfile
+import time
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Optional
+
+from balanced import BalancedCluster
+from browser import AXE, Browser, Page
+from case import Case, main
+from client import Client, state_path
+from cluster import ADMIN, PASSWORD, ROOT, Node, end_with_parent
+from haproxy import haproxy
+from offsite import Beside, package
+from pages_case import WORKS, PagesCase, log_in
+from ports import Ports
+from waiting import wait_for
+
+SCREENSHOTS = ROOT / "build" / "screenshots"
+ADDRESSES = ["overview", "nodes", "nodes/dashboard1", "history", "map", "sites", "paths", "policies", "state", "state/demo",
+             "state/demo/binary", "backups", "access", "settings"]
+REVERSED = "evil\u202egnp.exe"  # looks like evilexe.png in a browser that is not careful
+MARKUP = "<img src=x onerror=document.title='broken'>"
+LONG = "Regional distribution centre of the north-east, building 4, second floor, rack 17"
+HERE = Path(__file__).parent
+NO_WEBSOCKETS = "window.WebSocket = class { constructor() { throw new Error('blocked'); } }"
+# Another proxy in front, which serves the dashboard below a path.
+PATH_PROXY = """
+defaults
+    mode http
+    timeout connect 5s
+    timeout client 30s
+    timeout server 30s
+listen path
+    bind 127.0.0.1:{port} ssl crt {certificate}
+    http-request return status 404 unless {{ path_beg /patronus/ }}
+    http-request replace-path /patronus/(.*) /\\1
+    http-response replace-header Set-Cookie (.*)[Pp]ath=/api/(.*) \\1path=/patronus/api/\\2
+    server balancer 127.0.0.1:{target} ssl verify none
+"""
+DOCUMENT_BYTES_MAX = 150_000  # of everything that the dashboard loads, compressed
+
+
+class Pages(PagesCase):
+    def _fill_with_hostile_names(self) -> None:
+        """Names and values that are long or hostile."""
+        client = self.cluster.balancer.client()
+        sites: list[str] = []
+        policies: list[str] = []
+        for number, name in enumerate([LONG, MARKUP]):
+            endpoints = [{"address": f"127.0.0.1:{7100 + number}", "interface_type": "fiber"}]
+            sites.append(self.assert_status(client.post("/api/v1/sites", {"name": name, "endpoints": endpoints}), 201).json()["id"])
+            policy = {"name": f"to {number} {MARKUP}", "source_site": self.offices.sites[0], "destination_site": sites[-1]}
+            policies.append(self.assert_status(client.post("/api/v1/policies", policy), 201).json()["id"])
+        for role in ("viewer", "operator"):
+            user = {"name": f"{MARKUP} {REVERSED}", "email": f"{role}@example.org", "role": role, "password": PASSWORD}
+            self.assert_status(client.post("/api/v1/users", user), 201)
+        for key, value in (("binary", bytes(range(256))), ("json", b'{"a": [1, 2]}'), (MARKUP, MARKUP.encode()), (REVERSED, b"text")):
+            self.assert_status(client.ask("PUT", state_path("demo", key), value), 201)
+        for address in [f"policies/{one}" for one in policies] + [f"sites/{one}" for one in sites]:
+            self.addCleanup(client.ask, "DELETE", f"/api/v1/{address}")
+
+    def test_view(self) -> None:
+        page = self.open()
+        script = page.run("document.querySelector('script').src.replace('start.js', 'view.js')")
+        source = (HERE / "view_test.js").read_text()
+        self.assertEqual(page.run(f"import({json.dumps(script)}).then({source.strip()})"), [])
+
+    def test_commands_quote_what_users_have_entered(self) -> None:
+        page = self.open()
+        texts = ["a/b", "a b'; reboot", "$(id) `id` \\", "two\nlines", "\\u{202e}", f"{REVERSED}\u0003'\\"]
+        module = "import(document.querySelector('script').src.replace('start.js', 'ui.js'))"
+        for text, word in zip(texts, page.run(f"{module}.then(ui => {json.dumps(texts)}.map(ui.quoted))")):
+            printed = subprocess.run(["bash", "-c", f"printf %s {word}"], capture_output=True, check=True, env={"LC_ALL": "C.UTF-8"})
+            self.assertEqual(printed.stdout.decode(), text)
+            self.assertNotRegex(word, "[\u0003\u202e]", "a terminal would act on it")
+
+    def test_each_page(self) -> None:
+        self._fill_with_hostile_names()
+        axe = (package(*AXE) / "axe.min.js").read_text()
+        path = self.cluster.nodes[0].ask("GET", "/api/v1/paths?limit=1").json()["items"][0]["id"]
+        looked_at = 0
+        for width, dark in ((1440, False), (390, True)):
+            page = self.open(width, 800, dark)
+            page.run(axe + "; 0")
+            for address in [*ADDRESSES, f"sites/{self.offices.sites[0]}", f"paths/{path}", f"policies/{self.offices.policies[0]}"]:
+                with self.subTest(address=address, width=width, dark=dark):
+                    self.go(page, address)
+                    self.assertLessEqual(page.run("document.documentElement.scrollWidth"), width, "it is wider than the window")
+                    found = page.run("axe.run({resultTypes: ['violations']}).then(found => found.violations.map(one => "
+                                     "`${one.id}: ${one.nodes.map(node => node.html.slice(0, 200)).join(' ')}`))")
+                    self.assertEqual(found, [])
+                    self.assertNotEqual(page.run("document.title"), "broken", "text became markup")
+                    self.assertNotIn("\u202e", page.text(), "a text reverses others")
+                    self.assert_no_faults(page)
+                    looked_at += 1
+        self.saw(f"{looked_at} pages without findings of axe-core")
+        page.run("location.hash = '#/state/%zz'")  # no valid address
+        page.call("reload")
+        page.wait_text("%zz", "A namespace is made of letters")
+
+    def test_nodes_die_with_the_page_open(self) -> None:
+        self.addCleanup(self._restore)
+        page = self.open(1280, 640, dark=True)
+        self.go(page, "sites")
+        self.go(page, "overview")
+        served = self._node_of(page)
+        served.kill()
+        page.wait_text(f"{served.name} is down.", "You are still logged in.", "No other node may fail.", f"# on {served.name}")
+        self._take(page, "node-down")
+        self.go(page, f"nodes/{served.name}")
+        page.wait_text("down for", f"# on {served.name}", "They appear here when it runs again.")
+        self.go(page, "overview")
+        self._start(served)
+        page.wait_text(WORKS)
+        leader = self.cluster.leader()
+        leader.kill()
+        page.wait_text("No other node may fail.", f"# on {leader.name}")
+        second = next(node for node in self.cluster.running() if node is not self._node_of(page))
+        second.kill()
+        page.wait_text("Nobody can write.", leader.name, second.name, "systemctl start patronusd")
+        page.call("click", "text=Transfer leadership", {"force": True})  # else it waits until the button can be used
+        page.wait_text("There is no leader, so nobody can write.")
+        self.go(page, "sites")
+        text = page.wait_text("Nobody can write.", "What to do", "Zurich")  # what was read before stays readable
+        self.assertNotIn("can't check whether you may see this", text)
+        page.wait_text("The nodes can't answer this now. What you see is", "Zurich")
+        self.go(page, "overview")
+        page.call("reload")
+        page.wait_text("Nobody can write.", leader.name, second.name, "systemctl start patronusd")
+        self._start(leader)
+        page.wait_text("No other node may fail.", "Transfer leadership")
+        self._start(second)
+        page.wait_text(WORKS)
+        self.assert_no_faults(page)
+
+    def _node_of(self, page: Page) -> Node:
+        found = re.search(r"page served by (\S+)", page.wait_text("page served by"))
+        assert found is not None
+        return self.cluster.node(found[1])
+
+    def _start(self, *nodes: Node) -> None:
+        for node in nodes:
+            node.start()
+        self.cluster.wait_ready(nodes)
+        if len(self.cluster.running()) == len(self.cluster.nodes):
+            self.cluster.balancer.wait_all_up()
+
+    def _restore(self) -> None:
+        """For the other tests, if this one has failed."""
+        self._start(*(node for node in self.cluster.nodes if not node.alive()))
+
+    def test_no_node_answers(self) -> None:
+        page = self.open()
+        for node in self.cluster.nodes:
+            node.pause()
+        try:
+            page.wait_text("No node answers.")
+            self.assertNotIn("Writes work", page.text(), "old figures look like new ones")
+        finally:
+            for node in self.cluster.nodes:
+                node.resume()
+        page.wait_text(WORKS)
+        self.cluster.balancer.wait_all_up()
+        self.assert_no_faults(page)
+
+    def test_behind_a_proxy_that_adds_a_path(self) -> None:
+        ports = Ports()
+        self.addCleanup(ports.release)
+        port, configuration = ports.take(), self.cluster.directory / "path.cfg"
+        authority = self.cluster.authority
+        assert authority is not None
+        configuration.write_text(PATH_PROXY.format(port=port, target=self.cluster.balancer.port, certificate=authority.directory / "localhost.pem"))
+        proxy = subprocess.Popen([haproxy(), "-db", "-f", str(configuration)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                                 preexec_fn=end_with_parent)
+        self.addCleanup(proxy.wait)
+        self.addCleanup(proxy.terminate)
+        wait_for("the proxy to answer", lambda: Client(port, authority.client_context()).ask("GET", "/patronus/").status == 200)
+        page = self.browser.open(f"https://127.0.0.1:{port}/patronus/")
+        self.addCleanup(page.call, "close")
+        log_in(page)
+        page.call("reload")
+        page.wait_text(WORKS)
+        self.assert_no_faults(page)
+
+    def test_backups_of_all_nodes(self) -> None:
+        page = self.open()
+        first, second, third = self.cluster.nodes
+        ports = Ports()
+        self.addCleanup(ports.release)
+        with ExitStack() as ends:
+            away = ends.enter_context(tempfile.TemporaryDirectory(prefix="patronus-e2e-"))
+            for node in (first, second):
+                ends.callback(Beside(node, f"file://{away}/{node}", ports.take()).kill_all)
+            self.go(page, "backups")
+            page.wait_text(*(f"Off-site copies of {node}" for node in self.cluster.nodes), f"file://{away}/{first}",
+                           f"file://{away}/{second}", "backup run beside it")
+            page.click("text=Back up now")
+            page.click("dialog button.main")
+            done = "Every target has everything written until now."
+            text = page.wait_text(f"{first}: ", f"{second}: ", selector="dialog [role=status]")
+            self.assertEqual((text.count(done), f"{third}: " in text), (2, False), text)
+            page.click("text=Close")
+        page.click("text=Take a snapshot")
+        page.click("dialog button.main")
+        row = page.wait_text("dashboard", selector="tbody tr")
+        page.click("text=Restore…")
+        page.wait_text("Keys, sites and policies become those of", selector="dialog")
+        page.click("text=Cancel")
+        self.assert_no_faults(page)
+        self.saw(f"copies of {first} and {second}, none of {third}, and a snapshot: {' '.join(row.split())}")
+
+    def test_data_that_cannot_be_read_stop_nothing_else(self) -> None:
+        page = self.open()
+        client = self.cluster.balancer.client()
+        last = state_path("drill", "last")
+        before = client.ask("GET", last)
+        self.assert_status(client.ask("PUT", last, b"no JSON"), 200, 201)
+        try:
+            page.call("reload")
+            wait_for("the page to notice it", page.faults)
+            self.go(page, "sites")
+            page.wait_text("Zurich")
+        finally:
+            if before.status == 200:
+                client.ask("PUT", last, before.body)
+            else:
+                client.ask("DELETE", last)
+            page.faults()
+
+    def test_sites_in_a_browser_whose_clock_is_wrong(self) -> None:
+        page = self.open_own()
+        page.run("{ const now = Date.now; Date.now = () => now() + 600_000; } 0")
+        api = "import(document.querySelector('script').src.replace('start.js', 'api.js'))"
+        wait_for("an answer since", lambda: page.run(f"{api}.then(({{ contact }}) => contact.ahead_ms < -500_000)"))
+        self.go(page, "sites")
+        self.assertNotIn("not measured now", page.wait_text("Zurich", "active"))
+        page.call("close")
+
+    def test_a_hidden_tab_raises_no_alarm(self) -> None:
+        page = self.open_own()
+        page.run("Object.defineProperty(document, 'hidden', { value: true }); document.dispatchEvent(new Event('visibilitychange')); 0")
+        # Longer than it takes to call figures old.
+        page.run("new Promise(after => setTimeout(after, 6000))")
+        self.assertNotIn("✗", page.run("document.title"))
+        page.call("close")
+
+    def test_ten_thousand_sites(self) -> None:
+        page = self.open()
+        page.run((HERE / "many_sites.js").read_text())
+        self.go(page, "sites")
+        page.wait_text("10,000 sites")
+        self.assertLess(page.run("document.querySelectorAll('tbody tr').length"), 80)
+        frame_ms = page.call("longest_task", (HERE / "scroll.js").read_text())
+        # A frame is short because it touches few rows.
+        self.assertLess(page.run("window.most_rows"), 80)
+        page.run("scrollTo(0, 1e6)")
+        page.wait_text("Branch 09999")
+        # Rows reuse the elements of others, but never one that has the focus.
+        page.run("document.querySelector('a[title=\"Branch 09999\"]').focus(); scrollTo(0, 0)")
+        page.wait_text("Branch 00002")
+        self.assertFalse(page.run("document.querySelector('tbody').contains(document.activeElement)"))
+        page.call("fill", "input[type=search]", "lte 00123")
+        wait_for("the filter to apply", lambda: page.run("document.querySelectorAll('tbody tr').length") == 1)
+        self.assert_no_faults(page)
+        self.saw(f"the longest frame took {frame_ms:.0f} ms")
+
+    def test_changes_appear_with_and_without_websockets(self) -> None:
+        page = self.open_own()
+        client = self.cluster.balancer.client()
+        reported = ("import(document.querySelector('script').src.replace('start.js', 'state.js'))"
+                    ".then(({ app }) => app.reported.has('sites'))")
+        for has_sockets in (True, False):
+            with self.subTest(has_sockets=has_sockets):
+                if not has_sockets:
+                    page.call("addInitScript", {"content": NO_WEBSOCKETS})
+                    page.call("reload")
+                    page.wait_text(WORKS)
+                wait_for("the state of the WebSockets", lambda: page.run(reported) == has_sockets)
+                self.go(page, "sites")
+                name = f"Reported {has_sockets}"
+                self.assert_status(client.post("/api/v1/sites", {"name": name, "endpoints": []}), 201)
+                began = time.monotonic()
+                page.wait_text(name)
+                self.saw(f"a new site after {time.monotonic() - began:.2f} s")
+                self.go(page, "overview")
+                page.wait_text("never answered")
+                self.assertNotIn("inactive", page.text(), "a site without a responder has not failed")
+        self.assert_no_faults(page)
+
+    def test_first_paint(self) -> None:
+        """It needs the document and its style sheets, and waits for no script, image or response of the API."""
+        page = self.browser.open(self.cluster.balancer.url + "/")
+        self.addCleanup(page.call, "close")
+        page.call("hold_requests_except", r"/$|/(style|data)\.css$")
+        page.call("reload", {"waitUntil": "commit"})
+        paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? null"
+        took_ms = wait_for("the first paint", lambda: page.run(paint))
+        self.assertIn("Asking the cluster", page.text())
+        self.saw(f"the first paint after {took_ms:.0f} ms")
+
+    def test_two_tabs_and_logout(self) -> None:
+        page = self.open_own()
+        refresh = "fetch('api/v1/auth/refresh', {method: 'POST'}).then(answer => answer.status)"
+        self.assertIn(200, page.run(f"Promise.all([{refresh}, {refresh}])"))
+        page.call("reload")
+        page.wait_text(WORKS)
+        api = "import(document.querySelector('script').src.replace('start.js', 'api.js'))"
+        page.run(f"{api}.then(api => {{ api.session.token = 'an outdated one' }})")
+        wait_for("another access token", lambda: page.run(f"{api}.then(api => api.session.token?.length > 100)"))
+        page.wait_text(WORKS)
+        page.click("text=Log out")
+        page.wait_text("Log in", "Password")
+        page.call("reload")
+        page.wait_text("Log in", "Password")
+
+    def test_files(self) -> None:
+        client = self.cluster.nodes[0]
+        page = client.ask("GET", "/")
+        self.assertEqual(page.headers["cache-control"], "no-cache")
+        self.assertIn("default-src 'none'", page.headers["content-security-policy"])
+        self.assertEqual(client.ask("GET", "/", headers={"If-None-Match": page.headers["etag"]}).status, 304)
+        head = client.ask("HEAD", "/")
+        self.assertEqual((head.status, head.body, head.headers["etag"]), (200, b"", page.headers["etag"]))
+        names = [path.name for path in (ROOT / "io/services/web/pages").iterdir() if path.suffix in (".js", ".css")]
+        version = re.findall(r"assets/([0-9a-f]+)/main.js", page.text())[0]
+        for name in names:
+            self.assertIn(f"assets/{version}/{name}", page.text(), "the document must load everything at once")
+        self.assertNotRegex(page.text(), r'(src|href)="(/|http)', "addresses must be relative, for proxies that add a path")
+        self.assertNotIn("chart.min.js", page.text(), "only pages with charts load the library")
+        self.assertIn("Chart.js Contributors", client.ask("GET", f"/assets/{version}/chart.min.js").text(), "its licence notice")
+        names += ["chart.min.js", "icon.svg"]
+        loaded = len(client.ask("GET", "/", headers={"Accept-Encoding": "gzip"}).body)
+        for name in names:
+            plain = self.assert_status(client.ask("GET", f"/assets/{version}/{name}"), 200)
+            packed = client.ask("GET", f"/assets/{version}/{name}", headers={"Accept-Encoding": "br, gzip"})
+            self.assertIn("immutable", plain.headers["cache-control"])
+            self.assertEqual(packed.headers["content-encoding"], "gzip")
+            loaded += len(packed.body)
+        self.assertLess(loaded, DOCUMENT_BYTES_MAX)
+        other = client.ask("GET", "/assets/0123/main.js")
+        self.assertEqual((other.status, other.headers["location"]), (307, f"../{version}/main.js"))
+        self.assert_problem(client.ask("GET", f"/assets/{version}/nothing.js"), 404)
+        self.saw(f"{len(names)} files, {loaded} bytes compressed")
+
+    def test_screenshots(self) -> None:
+        page = self.open(1280, 640)
+        page.wait_text("Leader, last", "5 active", "4 with a path", " ms\t")
+        self._take(page, "overview")
+
+    def _take(self, page: Page, name: str) -> None:
+        SCREENSHOTS.mkdir(parents=True, exist_ok=True)
+        page.screenshot(SCREENSHOTS / f"{name}.png")
+
+
+class FirstStart(Case):
+    def test_the_first_administrator(self) -> None:
+        with BalancedCluster() as cluster, Browser() as browser:
+            for node in cluster.nodes:
+                node.start()
+            cluster.wait_ready()
+            cluster.balancer.start().wait_all_up()
+            token: Optional[str] = wait_for("a setup token", cluster.nodes[0].setup_token)
+            page = browser.open(cluster.balancer.url + "/")
+            page.wait_text("Create the first administrator", "setup_token")
+            page.fill({"token": "a wrong one", "name": "Admin", "email": ADMIN, "password": PASSWORD})
+            page.click("form button.main")
+            page.wait_text("this needs the setup token".capitalize())
+            page.fill({"token": str(token)})
+            began = time.monotonic()
+            page.click("form button.main")
+            page.wait_text(WORKS)
+            self.saw(f"the overview {time.monotonic() - began:.2f} s after the form was sent")
+            self.assertEqual(page.faults(), [])
+
+
+if __name__ == "__main__":
+    main()
