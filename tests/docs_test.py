@@ -139,7 +139,8 @@ def size_faults() -> Iterator[str]:
 
 
 def missing_descriptions() -> Iterator[str]:
-    settings = re.findall(r'^ +\{"([A-Z_]+)", ', (ROOT / "io/contract/settings/config.cpp").read_text(), re.MULTILINE)
+    tables = "".join(path.read_text() for path in (ROOT / "io/contract/settings").glob("*.h"))
+    settings = re.findall(r'^ +\{"([A-Z_]+)",', tables, re.MULTILINE)
     rows = "".join(path.read_text() for path in (ROOT / "io/services").rglob("*.cpp"))
     routes = sorted(set(re.findall(r'\.path = "([^"]+)"', rows)))
     for page, names in (("settings.md", [f"PATRONUS_{name}" for name in settings]), ("http-api.md", routes)):

@@ -12,13 +12,8 @@ inline constexpr Duration kElectionTimeoutMin = 50ms;
 inline constexpr Duration kElectionTimeoutMax = 60s;
 inline constexpr Duration kSessionIdleMin = 2min;  // a session in use must not expire between two touches
 inline constexpr Duration kCheckpointIntervalMin = 100ms;
-inline constexpr Duration kCheckpointIntervalMax = 10min;
 inline constexpr size_t kLogRetainedBytesMin = kMiB;  // the lowest value that an operator can set
 inline constexpr Duration kDatabaseCheckInterval = 60s;
-inline constexpr Duration kDatabaseCheckIntervalMin = 1s;  // for the complete check
-inline constexpr Duration kDatabaseCheckIntervalMax = 24h;
-inline constexpr Duration kProbeIntervalMin = 50ms;
-inline constexpr Duration kProbeIntervalMax = 60s;
 inline constexpr size_t kApplicationHostsMax = 64;
 
 static_assert(kElectionWindowMin <= kElectionTimeoutMin);

@@ -1,10 +1,11 @@
 // Reads which other applications users log in to through this program.
 #include <algorithm>
-#include <variant>
+#include <optional>
 
 #include "io/base/text.h"
+#include "io/base/values/address.h"
 #include "io/base/values/limits.h"
-#include "io/contract/settings/reading.h"
+#include "io/contract/settings/live_settings.h"
 #include "io/protocols/http/syntax.h"
 
 namespace patronus {
@@ -29,29 +30,36 @@ std::optional<std::string> checked_url(std::string_view text) {
 
 }  // namespace
 
-void read_applications(Reading& in, LiveSettings& config) {
-  const std::string url = in.text("PUBLIC_URL", "");
-  const std::optional<std::string> checked = checked_url(url);
-  if (!url.empty() && !checked)
-    in.wrong("PUBLIC_URL", url, "is not the dashboard's URL; use for example https://dashboard.example.org");
-  config.public_url = checked.value_or("");
-  const std::string text = in.text("APP_HOSTS", "");
-  config.application_hosts.clear();
-  if (text.empty()) return;
-  const std::vector<std::string> items = list_items(text);
-  for (const std::string& one : items) {
-    if (const std::optional<std::string> host = host_in_url(one)) config.application_hosts.push_back(*host);
-  }
-  const size_t listed = items.size();
-  if (config.application_hosts.size() != listed || listed > limits::kApplicationHostsMax) {
-    in.wrong("APP_HOSTS", text,
-             "is not a list of hosts; use up to " + std::to_string(limits::kApplicationHostsMax) +
-                 " with commas, without https://, for example app.example.org, wiki.example.org:8443");
-  } else if (url.empty()) {
-    in.wrong("APP_HOSTS", text,
-             "needs the address of the login page too; set PATRONUS_PUBLIC_URL, for example to "
-             "https://dashboard.example.org");
-  }
+SettingMember LiveSettings::url() {
+  const auto read = [this](const std::string& text) {
+    const std::optional<std::string> checked = checked_url(text);
+    // The hosts don't miss a wrong one, so that one mistake gives one error.
+    public_url = checked.value_or(text);
+    return text.empty() || checked
+               ? ""
+               : "is not the dashboard's URL; use for example https://dashboard.example.org";
+  };
+  return {.value = public_url, .read = read};
+}
+
+SettingMember LiveSettings::hosts() {
+  const std::string range = "up to " + std::to_string(limits::kApplicationHostsMax);
+  const auto read = [this, range](const std::string& text) -> std::string {
+    application_hosts.clear();
+    const std::vector<std::string> items = list_items(text);
+    for (const std::string& one : items) {
+      if (const std::optional<std::string> host = host_in_url(one)) application_hosts.push_back(*host);
+    }
+    if (application_hosts.size() != items.size() || items.size() > limits::kApplicationHostsMax)
+      return "is not a list of hosts; use " + range +
+             " with commas, without https://, for example app.example.org, wiki.example.org:8443";
+    if (text.empty() || !public_url.empty()) return "";
+    return "needs the address of the login page too; set PATRONUS_PUBLIC_URL, for example to "
+           "https://dashboard.example.org";
+  };
+  std::string list;
+  for (const std::string& host : application_hosts) list += (list.empty() ? "" : ",") + host;
+  return {list, range, read};
 }
 
 }  // namespace patronus

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -13,6 +14,7 @@
 #include "core/base/time.h"
 #include "core/base/types.h"
 #include "io/base/limits.h"
+#include "io/base/time_text.h"
 #include "io/base/values/address.h"
 #include "io/base/values/limits.h"
 #include "io/contract/settings/live_settings.h"
@@ -39,6 +41,7 @@ struct RestoreSetting {
   NodeId node;       // the node that restores
 };
 
+// The settings of one node, with their rows (setting.h). Those that can change while it runs are in `live`.
 struct Config {
   NodeId node_id;
   bool is_replica = false;
@@ -76,30 +79,174 @@ struct Config {
   uint8_t leader_priority = 0;
   protocol::Version protocol_max = protocol::kNewest;
   bool auto_join = true;  // admit empty nodes that connect
-  std::string data_dir;
+  std::string data_dir = "/data/raft";
   std::string database_path;  // empty if there is no database
   Duration database_check_interval = limits::kDatabaseCheckInterval;
   std::optional<RestoreSetting> restore;
   Duration checkpoint_interval = limits::kCheckpointInterval;
   size_t log_retained_bytes = limits::kLogRetainedBytesMax;
-  Duration request_timeout{};
-  Duration drain_grace{};
+  Duration request_timeout = std::chrono::seconds(10);
+  Duration drain_grace = std::chrono::seconds(3);
   std::string web_directory;  // the dashboard's files; empty for those in the program
   std::string ctl_command;    // how operators run patronusctl, for the commands that the dashboard shows
   OwnSettings live;
+
+  // In the order of the help.
+  SettingTable table() {
+    return setting::joined({identity_rows(), client_rows(), peer_rows(), storage_rows(),
+                            live.values.election_rows(), request_rows(), live.values.service_rows(),
+                            dashboard_rows()});
+  }
+
+ private:
+  std::string other_nodes() const;
+  std::string secret_sizes() const;
+
+  SettingTable identity_rows() {
+    // "." and ".." would change paths of the API and of backups.
+    const auto is_id = [](const std::string& id) { return is_node_id(id) && id != "." && id != ".."; };
+    return {
+        {"NODE_ID", setting::identifier(node_id, is_id, "a node id", "dashboard1"),
+         "this node's name; never its address", "host name"},
+        {"ROLE", setting::unless_empty(setting::either(is_replica, "voter", "replica")),
+         "replica: serves clients and forwards their writes, but never votes, and begins empty at each "
+         "start"},
+        {"ZONE",
+         setting::unless_empty(setting::identifier(zone, is_node_id, "the name of a zone", "eu-west-1a")),
+         "the region, data centre or rack that may fail as a whole, such as eu-west-1a"},
+    };
+  }
+
+  SettingTable client_rows() {
+    const auto port = [](const std::optional<Address>& at) {
+      return setting::shown(at ? at->text() : "off");
+    };
+    const auto count = [](size_t& member) {
+      return setting::unless_empty(setting::number(member, limits::kClientLimitMin, limits::kClientLimitMax));
+    };
+    return {
+        {"NODE_ADDR", setting::shown(listen_https ? listen_https->text() : ""),
+         "where HTTPS is served, once there is a certificate", "0.0.0.0:8443"},
+        {"TLS_CERT", setting::shown(https_tls ? https_tls->certificate.path : ""),
+         "file of the certificate for HTTPS, which patronusctl tls issue makes"},
+        {"TLS_KEY", setting::shown(https_tls ? https_tls->key.path : ""), "file of its key"},
+        {"LISTEN_PLAIN", port(listen_plain),
+         "where plain HTTP is served besides: a loopback address such as 127.0.0.1:8081"},
+        {"REDIS_ADDR", port(listen_redis),
+         "where the Redis protocol is served, with the certificate of HTTPS: such as 0.0.0.0:6379; on a "
+         "loopback address it is plain"},
+        {"REDIS_READS", setting::either(redis_reads_stale, "linearizable", "stale"),
+         "linearizable: a Redis client reads what any other one wrote before; stale: it may miss the latest "
+         "writes, but no node is asked"},
+        {"ETCD_ADDR", port(listen_etcd),
+         "where etcd's gRPC API is served, with the certificate of HTTPS: such as 0.0.0.0:2379; on a "
+         "loopback address also without TLS"},
+        {"HTTP_CONNECTIONS", count(http_connections), "how many connections of HTTP clients this node takes"},
+        {"REDIS_CONNECTIONS", count(redis_connections),
+         "how many connections of Redis clients this node takes"},
+        {"ETCD_CONNECTIONS", count(etcd_connections),
+         "how many connections of etcd's gRPC clients this node takes"},
+        {"HTTP_STREAMS", count(http_streams),
+         "how many event streams and WebSockets this node serves; one user or token can have half"},
+        {"ETCD_STREAMS", count(etcd_streams),
+         "how many gRPC streams of watches this node serves; one user or token can have half"},
+        {"ADVERTISE_ADDR", setting::shown(advertised_api),
+         "host:port under which clients reach this node; the host's name stands for a wildcard",
+         "the address of HTTPS or plain HTTP"},
+    };
+  }
+
+  SettingTable peer_rows() {
+    return {
+        {"PEER_ADDR", setting::shown(peer_address.text()),
+         "where the other nodes reach this one; without TLS 127.0.0.1:7443", "0.0.0.0:7443"},
+        {"PEER_CA", setting::shown(peer_tls ? peer_tls->authority.path : ""),
+         "file of the authority that other nodes' certificates must come from; turns TLS on"},
+        {"PEER_CERT", setting::shown(peer_tls ? peer_tls->certificate.path : ""),
+         "file of the certificate that other nodes are shown", "PATRONUS_TLS_CERT"},
+        {"PEER_KEY", setting::shown(peer_tls ? peer_tls->key.path : ""), "file of its key",
+         "PATRONUS_TLS_KEY"},
+        {"TLS_CRL", setting::shown(revocations ? revocations->path : ""),
+         "file of revoked certificates, signed by that authority: other nodes that show one are refused, and "
+         "clients find the list at /pki/ca.crl"},
+        {"NODE_CA", setting::shown(node_authority ? node_authority->path : ""),
+         "file of the authority that signs certificates for nodes that join with a token: node-ca.pem; one "
+         "node needs it, and the cluster keeps it"},
+        {"PEERS", setting::shown(other_nodes()),
+         "the nodes of the cluster: id=host:port,... or host:port,..., or dns:name:port, each of whose "
+         "addresses is a node's",
+         "none"},
+        {"FOUNDING_NODES", setting::shown(std::to_string(founding_nodes)),
+         "how many nodes must be present and empty to found a cluster; needed with dns:; 0: this one only "
+         "joins",
+         "all peers and itself"},
+        {"LEADER_PRIORITY", setting::priority(leader_priority, limits::kLeaderPriorityMax),
+         "0 to 100: a healthy node with a higher one is handed leadership after a while; equal ones: no "
+         "wish"},
+        {"AUTO_JOIN", setting::on_or_off(auto_join),
+         "whether a node that starts empty and reaches this one is taken into the cluster"},
+        {"PROTOCOL_MAX", setting::shown(std::to_string(protocol_max)),
+         "the cluster's version doesn't rise above this, so an upgrade can be undone; like patronusctl "
+         "upgrade hold",
+         "the newest"},
+        {"CLUSTER_SECRET", setting::shown(secret_sizes()),
+         "32 random bytes in hex or base64url; rather name their file in _FILE. Two, while it is being "
+         "replaced",
+         ""},
+    };
+  }
+
+  SettingTable storage_rows() {
+    const RestoreSetting wanted = restore.value_or(RestoreSetting{});
+    const std::optional<int64_t> restore_ms = parse_time(wanted.at);
+    return {
+        {"DATA_DIR", setting::path(data_dir), "where the log is kept"},
+        {"DB_PATH", setting::shown(database_path.empty() ? "off" : database_path),
+         "the SQLite database that the dashboard's tables are copied to, for Litestream and other readers; "
+         "off: none",
+         "/data/dashboard.db, or in PATRONUS_DATA_DIR if that is set"},
+        {"DB_CHECK_INTERVAL", setting::duration(database_check_interval, "1s", "86400s"),
+         "how often all of that database is checked; header and size are each second"},
+        {"RESTORE", setting::shown(restore_ms ? rfc3339(*restore_ms) : wanted.at),
+         "with an empty data directory, brings back a lost cluster from off site: latest, or a time (RFC "
+         "3339)"},
+        {"RESTORE_FROM", setting::shown(wanted.from), "whose backup that is: <target>/<cluster id>"},
+        {"RESTORE_NODE", setting::shown(wanted.node),
+         "which node does it; the others begin empty and join it",
+         "the lowest id of PATRONUS_PEERS and this node"},
+        {"CHECKPOINT_INTERVAL",
+         setting::duration(checkpoint_interval, format_duration(limits::kCheckpointIntervalMin), "600s"),
+         "the state is written to a checkpoint this long after it changed, or earlier"},
+        {"LOG_RETENTION",
+         setting::size(log_retained_bytes, limits::kLogRetainedBytesMin, limits::kLogRetainedBytesMax),
+         "how much of the log is kept for nodes that are away; one that lacks more is given the whole state"},
+    };
+  }
+
+  SettingTable request_rows() {
+    return {
+        {"REQUEST_TIMEOUT", setting::duration(request_timeout, "10ms", "5m"),
+         "after this a request that can't be decided is answered 503 or 504"},
+        {"DRAIN_GRACE", setting::duration(drain_grace, "0", "5m"),
+         "how long a node that was told to stop still serves, so that balancers see it is leaving"},
+    };
+  }
+
+  SettingTable dashboard_rows() {
+    return {
+        {"CTL_COMMAND", setting::text(ctl_command, "patronusctl"),
+         "how operators run patronusctl in this installation; the dashboard begins its commands with it"},
+        {"WEB_DIR", setting::path(web_directory),
+         "serves the dashboard's files from this directory instead, to change them without a build"},
+    };
+  }
 };
 
-// One setting: PATRONUS_<name> in the environment and the file, --<name in lower case with dashes> as a flag.
-struct Setting {
-  std::string_view name;
-  std::string_view default_text;  // for the help; empty if there is none
-  std::string_view help;
-
-  std::string variable() const { return "PATRONUS_" + std::string(name); }
-  std::string flag() const;
-};
-
-[[nodiscard]] const std::vector<Setting>& settings();
+// The rows with the defaults, for the help and the manual.
+[[nodiscard]] const SettingTable& settings();
+// The variable and the value of each of them. A setting that has no value has an empty one. The cluster
+// secret isn't shown.
+[[nodiscard]] std::vector<std::pair<std::string, std::string>> understood_settings(Config config);
 
 // The configured values, by the setting's name (such as ELECTION_TIMEOUT).
 struct Sources {

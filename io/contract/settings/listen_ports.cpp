@@ -1,9 +1,7 @@
 // Reads the listen addresses and their certificates. HTTPS needs a certificate and a key; listeners for peers
 // also need an authority. Without TLS only loopback addresses are allowed.
-#include <charconv>
 #include <utility>
 
-#include "io/base/text.h"
 #include "io/contract/settings/reading.h"
 
 namespace patronus {
@@ -103,29 +101,6 @@ std::optional<Address> read_client_port(Reading& in, std::string_view name, cons
                        "PATRONUS_TLS_KEY to ") +
                kHowToGetCertificates + ", or use for example 127.0.0.1:" + std::to_string(address->port));
   return std::nullopt;
-}
-
-void read_client_limit(Reading& in, std::string_view name, size_t& limit) {
-  const std::string text = in.text(name, "");
-  if (text.empty()) return;
-  size_t number = 0;
-  const bool is_number =
-      std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
-  if (is_number && number >= limits::kClientLimitMin && number <= limits::kClientLimitMax) {
-    limit = number;
-  } else {
-    in.wrong(name, text,
-             "is not a number from " + std::to_string(limits::kClientLimitMin) + " to " +
-                 std::to_string(limits::kClientLimitMax) + "; write only its digits");
-  }
-}
-
-void read_redis(Reading& in, Config& config) {
-  const std::string reads = ascii_lower(in.text("REDIS_READS", "linearizable"));
-  if (reads != "linearizable" && reads != "stale")
-    in.wrong("REDIS_READS", reads, "is neither; use linearizable or stale");
-  config.redis_reads_stale = reads == "stale";
-  config.listen_redis = read_client_port(in, "REDIS_ADDR", "6379");
 }
 
 // True if TLS between nodes is requested, even if the settings have errors.
@@ -228,12 +203,7 @@ void read_advertised(Reading& in, Config& config) {
 void read_listen_ports(Reading& in, Config& config) {
   read_https(in, config);
   read_plain(in, config);
-  read_client_limit(in, "HTTP_CONNECTIONS", config.http_connections);
-  read_client_limit(in, "REDIS_CONNECTIONS", config.redis_connections);
-  read_client_limit(in, "ETCD_CONNECTIONS", config.etcd_connections);
-  read_client_limit(in, "HTTP_STREAMS", config.http_streams);
-  read_client_limit(in, "ETCD_STREAMS", config.etcd_streams);
-  read_redis(in, config);
+  config.listen_redis = read_client_port(in, "REDIS_ADDR", "6379");
   config.listen_etcd = read_client_port(in, "ETCD_ADDR", "2379");
   read_peer_listen_port(in, config);
   read_revocations(in, config);

@@ -10,6 +10,9 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "io/base/values/duration.h"
+#include "io/base/values/limits.h"
+#include "io/contract/settings/setting.h"
 #include "io/protocols/auth/remote.h"
 
 namespace patronus {
@@ -26,7 +29,59 @@ struct LiveSettings {
   std::string public_url;  // where browsers find the dashboard: https://host, without a slash at the end
   // Other applications that users log in to, as in a URL: in lower case, with the port unless it is 443.
   std::vector<std::string> application_hosts;
+
+  SettingTable table() { return setting::joined({election_rows(), service_rows()}); }
+
+  SettingTable election_rows() {
+    return {
+        {"ELECTION_TIMEOUT",
+         setting::duration(election_timeout, format_duration(limits::kElectionTimeoutMin),
+                           format_duration(limits::kElectionTimeoutMax)),
+         "a leader silent for longer is replaced: 5, 5s, 500ms"},
+        {"HEARTBEAT_INTERVAL", setting::depending_on("ELECTION_TIMEOUT", heartbeat()),
+         "how often a leader is heard; at most a fifth of the election timeout"},
+    };
+  }
+
+  SettingTable service_rows() {
+    const setting::Bound shortest = setting::bound(spell_duration(limits::kSessionIdleMin));
+    const setting::Bound life{session_life, "PATRONUS_SESSION_LIFE"};
+    return {
+        {"PROBE_INTERVAL", setting::duration_or_none(probe_interval, "50ms", "60s"),
+         "each endpoint and path of sites is probed this often: 1, 1s, 500ms; 0: never, nor are verdicts "
+         "given"},
+        {"SESSION_IDLE",
+         setting::depending_on("SESSION_LIFE", setting::duration(session_idle, shortest, life)),
+         "a login that is not used for so long ends"},
+        {"SESSION_LIFE", setting::duration(session_life, shortest, setting::bound("8784h")),
+         "a login ends after this, used or not"},
+        {"TRUSTED_PROXIES", proxies(),
+         "balancers whose X-Forwarded-For is believed: addresses or CIDR blocks with commas"},
+        {"PUBLIC_URL", url(),
+         "where browsers find the dashboard, such as https://dashboard.example.org; needed with "
+         "PATRONUS_APP_HOSTS"},
+        {"APP_HOSTS", setting::depending_on("PUBLIC_URL", hosts()),
+         "hosts of other applications whose users log in here, with commas: app.example.org, "
+         "wiki.example.org:8443"},
+        {"LOG_LEVEL", level(), "debug, info, warn or error"},
+    };
+  }
+
+ private:
+  // The members that have a type of their own.
+  SettingMember heartbeat();
+  SettingMember proxies();
+  SettingMember url();
+  SettingMember hosts();
+  SettingMember level();
 };
+
+// Settings of the cluster that no node can override, besides kQuotaSetting. cluster_config.cpp has their
+// rows.
+inline constexpr std::string_view kLeaderZoneSetting =
+    "leader_zone";  // or leadership would go back and forth
+inline constexpr std::string_view kFactorRolesSetting = "second_factor_roles";  // a list
+inline constexpr std::string_view kScriptsSetting = "redis_scripts";
 
 // By the name that a setting has in the cluster: its variable in lower case, without the prefix.
 using SettingTexts = std::map<std::string, std::string, std::less<>>;
@@ -38,7 +93,7 @@ struct OwnSettings {
 };
 
 // All of them, in a spelling that reads back the same.
-[[nodiscard]] SettingTexts texts_of(const LiveSettings& settings);
+[[nodiscard]] SettingTexts texts_of(LiveSettings settings);
 
 struct SettingError {
   std::string name;
@@ -46,7 +101,7 @@ struct SettingError {
 };
 // Checks the values that the cluster would have, and brings them into the spelling of texts_of(). Other names
 // than those of live settings are left alone.
-[[nodiscard]] std::vector<SettingError> check_cluster_settings(SettingTexts& texts);
+[[nodiscard]] std::vector<SettingError> check_live_settings(SettingTexts& texts);
 
 struct ResolvedSettings {
   LiveSettings values;

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "io/base/text.h"
-#include "io/base/values/duration.h"
 #include "io/base/values/path.h"
 #include "io/base/values/switch.h"
 
@@ -29,13 +28,6 @@ std::string Reading::path(std::string_view name, std::string_view otherwise) {
   if (!parsed.warning.empty()) warn(name, *value, parsed.warning);
   if (!parsed.error.empty()) wrong(name, *value, parsed.error);
   return paths_.emplace(name, std::move(parsed.path)).first->second;
-}
-
-std::optional<Duration> Reading::duration(std::string_view name, std::string_view otherwise) {
-  const std::string value = text(name, otherwise);
-  const std::optional<Duration> duration = parse_duration(value);
-  if (!duration) wrong(name, value, "is not a duration; use for example 5, 5s, 500ms, 1h30m or 7d");
-  return duration;
 }
 
 bool Reading::is_off(std::string_view name) const {

@@ -22,8 +22,6 @@ class Reading {
   }
   // The value as parse_path() returns it. Reports its warning or error, once.
   std::string path(std::string_view name, std::string_view otherwise);
-  // nullopt after an error.
-  std::optional<Duration> duration(std::string_view name, std::string_view otherwise);
   // True if the setting isn't set, is empty, or says off.
   bool is_off(std::string_view name) const;
 
@@ -52,8 +50,5 @@ void read_listen_ports(Reading& in, Config& config);
 // Reads the list of other nodes, or their DNS name.
 void read_peers(Reading& in, Config& config);
 void read_cluster_secret(Reading& in, Config& config);
-// Reads where the dashboard is, and the hosts of other applications.
-void read_applications(Reading& in, LiveSettings& config);
-void read_live_settings(Reading& in, OwnSettings& own);
 
 }  // namespace patronus

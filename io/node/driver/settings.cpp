@@ -54,7 +54,7 @@ void Driver::note_reload(api::ReloadOutcome outcome) {
 void Driver::retune() {
   const NodeContext& node = node_.context();
   const LiveSettings& values = services_.settings.values();
-  const std::string* preferred = node.store.registry().cluster_settings().find(api::kLeaderZoneSetting);
+  const std::string* preferred = node.store.registry().cluster_settings().find(kLeaderZoneSetting);
   const int bonus = preferred != nullptr && *preferred == services_.zone ? limits::kLeaderZonePriority : 0;
   const Retune wanted{values.election_timeout, values.heartbeat_interval,
                       static_cast<uint8_t>(node.boot.leader_priority + bonus),

@@ -24,7 +24,6 @@
 
 namespace patronus {
 
-inline constexpr std::string_view kScriptsSetting = "redis_scripts";
 // Where Redis clients reach each voter, by its id.
 inline constexpr std::string_view kRedisAddressNamespace = "_redis_addresses";
 

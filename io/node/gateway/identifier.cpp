@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/accounts/api_token.h"
+#include "io/contract/settings/live_settings.h"
 #include "io/protocols/auth/api_token_text.h"
 #include "io/protocols/auth/jwt.h"
 #include "io/protocols/auth/recovery_token.h"

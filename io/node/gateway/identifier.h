@@ -48,8 +48,6 @@ class Identifier {
 // that all its tokens have expired.
 [[nodiscard]] bool may_still_verify(const SigningKey& key, int64_t wall_ms);
 
-// Its value is a list of roles.
-inline constexpr std::string_view kFactorRolesSetting = "second_factor_roles";
 // True if the user's role needs a second factor, and the user has none. A provider has rules of its own.
 [[nodiscard]] bool lacks_factor(const User& user, const Registry& registry);
 // The same by this value of the setting.

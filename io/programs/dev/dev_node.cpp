@@ -45,7 +45,7 @@ int report(const std::string& text, int exit_code = kExitError) {
   return exit_code;
 }
 
-std::string flag_of(std::string_view name) { return Setting{name, "", ""}.flag(); }
+std::string flag_of(std::string_view name) { return Setting{name}.flag(); }
 
 std::optional<std::string> refused_flag(const Flags& flags) {
   for (const auto& [name, value] : flags) {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/contract/settings/understood.h"
+#include "io/contract/settings/config.h"
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/server.h"
 #include "io/protocols/auth/openssl_crypto.h"

@@ -18,8 +18,6 @@ namespace patronus::api {
 inline constexpr std::string_view kZoneNamespace = "_zones";
 // The same for the address of its listener for etcd's clients.
 inline constexpr std::string_view kEtcdAddressNamespace = "_etcd_addresses";
-// A setting of the cluster. No node can override it, or nodes would pass leadership back and forth.
-inline constexpr std::string_view kLeaderZoneSetting = "leader_zone";
 
 // Empty if it has none.
 [[nodiscard]] std::string zone_of(const StateView& store, const NodeId& id);

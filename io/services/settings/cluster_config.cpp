@@ -201,7 +201,7 @@ bool would_lack_factor(const StateView& store, const Caller& caller, const Setti
 
 // Also brings the values into their usual spelling.
 std::vector<SettingError> check_settings(SettingTexts& texts, const Registry& registry) {
-  std::vector<SettingError> errors = check_cluster_settings(texts);
+  std::vector<SettingError> errors = check_live_settings(texts);
   if (const auto zone = texts.find(kLeaderZoneSetting); zone != texts.end() && !is_node_id(zone->second))
     errors.push_back({zone->first, "'" + zone->second + "' is not the name of a zone, such as eu-west-1a"});
   if (std::optional<SettingError> error = check_factor_roles(texts)) errors.push_back(std::move(*error));

@@ -52,7 +52,7 @@ class Option {
 
   std::string_view name_;
   std::variant<bool*, std::string*, std::optional<std::string>*, std::vector<std::string>*, int*, int64_t*,
-               uint64_t*, double*>
+               uint64_t*, std::optional<uint64_t>*, double*>
       place_;
   std::string_view help_;
   bool is_required_;

@@ -1,10 +1,9 @@
 // patronusctl config get, set, unset, history, rollback: the settings that the whole cluster shares.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
-#include <memory>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,9 +14,11 @@
 #include "io/base/text.h"
 #include "io/base/values/size.h"
 #include "io/contract/limits.h"
+#include "io/contract/settings/cluster_config.h"
 #include "io/contract/settings/config.h"
-#include "io/contract/settings/live_settings.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/settings.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/keys/consequences.h"
@@ -26,8 +27,10 @@
 namespace patronus::ctl {
 namespace {
 
-constexpr const char* kConfigPath = "/api/v1/cluster/config";
-constexpr const char* kQuotaName = "quota_bytes";
+using contract::ClusterConfig;
+// By the settings' names. nullopt stands for the default.
+using WantedSettings = std::map<std::string, std::optional<std::string>>;
+
 // A node that has just started reports its memory within two seconds.
 constexpr auto kReportPatience = std::chrono::seconds(4);
 
@@ -40,8 +43,8 @@ struct SettingsGiven {
 };
 
 std::set<std::string> shared_names() {
-  std::set<std::string> names{kQuotaName, "leader_zone", "redis_scripts", "second_factor_roles"};
-  for (const auto& [name, text] : texts_of({})) names.insert(name);
+  std::set<std::string> names;
+  for (const contract::SharedSetting& row : contract::shared_settings()) names.insert(row.name);
   return names;
 }
 
@@ -51,285 +54,227 @@ std::string names_with_commas() {
   return text;
 }
 
-// nullopt after it has printed an error.
-std::optional<std::string> shared_name(const std::string& typed) {
-  std::string name = setting_name(typed) == "quota" ? kQuotaName : setting_name(typed);
-  if (shared_names().contains(name)) return name;
-  const bool is_of_node =
-      std::ranges::any_of(settings(), [&](const Setting& one) { return setting_name(one.name) == name; });
-  print_error(is_of_node ? setting_variable(name) + " is set on each node, not for the cluster"
-                         : "the cluster has no setting '" + typed + "'; it has " + names_with_commas());
-  return std::nullopt;
-}
-
-bool is_set(const picojson::value& config, const std::string& name) {
-  return config.contains(name) && !config.get(name).is<picojson::null>();
+const contract::SharedSetting& shared_setting(const std::string& typed) {
+  const std::string name = setting_name(setting_name(typed) == "quota" ? kQuotaSetting : typed);
+  for (const contract::SharedSetting& row : contract::shared_settings()) {
+    if (row.name == name) return row;
+  }
+  if (std::ranges::count(settings(), setting_variable(name), &Setting::variable) > 0)
+    throw Stop{kUsage, setting_variable(name) + " is set on each node, not for the cluster"};
+  throw Stop{kUsage, "the cluster has no setting '" + typed + "'; it has " + names_with_commas()};
 }
 
 // The value that applies, which may be the default; empty if there is none.
-std::string value_in(const picojson::value& config, const std::string& name) {
-  const picojson::value& from =
-      is_set(config, name) || !config.contains("defaults") ? config : config.get("defaults");
-  return is_set(from, name) ? from.get(name).to_str() : "";
+std::string value_in(const ClusterConfig& config, std::string_view name) {
+  return config.value(name).value_or(config.defaults.value(name).value_or(""));
 }
 
 uint64_t bytes_in(const std::string& text) { return static_cast<uint64_t>(exact_number(text).value_or(0)); }
 
 std::string for_people(const std::string& name, const std::string& value) {
   if (value.empty()) return "none";
-  return name == kQuotaName ? rounded_size(bytes_in(value)) : value;
+  return name == kQuotaSetting ? rounded_size(bytes_in(value)) : value;
 }
 
 // The nodes that have a value of their own, which differs.
-std::string overrides_of(const picojson::value& config, const std::string& name) {
+std::string overrides_of(const ClusterConfig& config, const std::string& name) {
   std::string text;
-  for (const picojson::value& one : array_of(config, "overrides")) {
-    if (text_of(one, "name") != name || text_of(one, "value") == value_in(config, name)) continue;
-    text +=
-        (text.empty() ? "" : "; ") + text_of(one, "node") + ": " + for_people(name, text_of(one, "value"));
+  for (const contract::SettingOverride& one : config.overrides) {
+    if (one.name == name && one.value != value_in(config, name))
+      text += (text.empty() ? "" : "; ") + one.node + ": " + for_people(name, one.value);
   }
   return text;
 }
 
-void print_settings(const picojson::value& config, const std::set<std::string>& names) {
+int print_settings(const Cluster& cluster, const Answer<ClusterConfig>& config,
+                   const std::set<std::string>& names) {
+  if (cluster.format() == Format::kJson) return tell(cluster, config, "");
   Table rows;
   for (const std::string& name : names) {
-    const std::string overrides = overrides_of(config, name);
     rows.push_back({name,
-                    for_people(name, value_in(config, name)) + (is_set(config, name) ? "" : " (the default)"),
-                    overrides.empty() ? "-" : overrides});
+                    for_people(name, value_in(*config, name)) + (config->value(name) ? "" : " (the default)"),
+                    shown(overrides_of(*config, name))});
   }
   print_table({"SETTING", "VALUE", "NODES WITH ANOTHER VALUE"}, rows);
-}
-
-int get_settings(Cluster& cluster, const SettingsGiven& given) {
-  const std::optional<std::string> name =
-      given.name.empty() ? std::optional(given.name) : shared_name(given.name);
-  if (!name) return kUsage;
-  const HttpReply reply = cluster.ask(get(kConfigPath));
-  if (reply.status != 200) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-  } else if (name->empty()) {
-    print_settings(json_of(reply), shared_names());
-  } else {
-    print_line(value_in(json_of(reply), *name));
-  }
   return kOk;
 }
 
+int get_settings(Cluster& cluster, const SettingsGiven& given) {
+  const std::string name = given.name.empty() ? "" : shared_setting(given.name).name;
+  const auto config = call(cluster, to(contract::kGetConfig));
+  return name.empty() ? print_settings(cluster, config, shared_names())
+                      : tell(cluster, config, value_in(*config, name));
+}
+
 // Repeats it while the cluster refuses it for a reason that passes.
-HttpReply send_change(Cluster& cluster, const Question& question) {
+Answer<ClusterConfig> send_change(Cluster& cluster, const Question& question) {
   const auto until = std::chrono::steady_clock::now() + kReportPatience;
   while (true) {
     Question attempt = question;
     apply_once(attempt);
     HttpReply reply = cluster.ask(attempt);
-    const std::string code = text_of(json_of(reply), "code");
+    const std::string code = problem_of(reply).code;
     if ((code != "memory_unknown" && code != "changed_meanwhile") || std::chrono::steady_clock::now() > until)
-      return reply;
+      return Answer<ClusterConfig>(successful(std::move(reply)));
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
 }
 
-int print_changed(Cluster& cluster, const HttpReply& reply, const std::set<std::string>& names) {
-  if (reply.status != 200) return explain(reply);
-  const picojson::value config = json_of(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-  } else {
-    print_settings(config, names);
-  }
+int print_changed(const Cluster& cluster, const Answer<ClusterConfig>& config,
+                  const std::set<std::string>& names) {
+  print_settings(cluster, config, names);
   flush_output();
   for (const std::string& name : names) {
-    if (!overrides_of(config, name).empty())
+    if (!overrides_of(*config, name).empty())
       print_warning(setting_variable(name) + " is set on some nodes, and wins there; remove it there for " +
                     name + " to apply");
   }
   return kOk;
 }
 
-// What these values would delete, or no longer protect. null stands for the default.
-Steps losses_by_settings(Cluster& cluster, const picojson::value& before, const picojson::object& values) {
-  picojson::value after = before;
-  for (const auto& [name, value] : values) after.get<picojson::object>()[name] = value;
-  const uint64_t quota = bytes_in(value_in(after, kQuotaName));
-  const bool is_lower = quota >= limits::kQuotaBytesMin && quota < bytes_in(value_in(before, kQuotaName));
+// What these values would delete, or no longer protect.
+Steps losses_by_settings(Cluster& cluster, const ClusterConfig& before, const WantedSettings& values) {
+  ClusterConfig after = before;
+  for (const auto& [name, value] : values) after.set(name, value);
+  const uint64_t quota = bytes_in(value_in(after, kQuotaSetting));
+  const bool is_lower = quota >= limits::kQuotaBytesMin && quota < bytes_in(value_in(before, kQuotaSetting));
   Steps steps = is_lower ? losses_by_quota(cluster, quota) : Steps();
-  const std::vector<std::string> roles = list_items(ascii_lower(value_in(after, "second_factor_roles")));
-  for (const std::string& role : list_items(value_in(before, "second_factor_roles"))) {
+  const std::vector<std::string> roles = list_items(ascii_lower(value_in(after, kFactorRolesSetting)));
+  for (const std::string& role : list_items(value_in(before, kFactorRolesSetting))) {
     if (std::ranges::count(roles, role) == 0)
       steps.push_back("let users with the role " + role + " do without a second factor");
   }
   return steps;
 }
 
-int change_settings(Cluster& cluster, const picojson::object& values) {
-  const HttpReply read = cluster.ask(get(kConfigPath));
-  if (read.status != 200) return explain(read);
-  if (!may_take_steps(cluster, losses_by_settings(cluster, json_of(read), values))) return kUsage;
-  Question question = get(kConfigPath);
-  question.method = "PATCH";
-  question.body = picojson::value(values).serialize();
+int change_settings(Cluster& cluster, const WantedSettings& values) {
+  const auto before = call(cluster, to(contract::kGetConfig));
+  if (!may_take_steps(cluster, losses_by_settings(cluster, *before, values))) return kUsage;
+  contract::ConfigChange change;
   std::set<std::string> names;
-  for (const auto& [name, value] : values) names.insert(name);
-  return print_changed(cluster, send_change(cluster, question), names);
+  for (const auto& [name, value] : values) {
+    change.set(name, value);
+    names.insert(name);
+  }
+  return print_changed(cluster, send_change(cluster, to(contract::kChangeConfig).with(change)), names);
+}
+
+std::optional<std::string> typed_value(const contract::SharedSetting& row, const std::string& text) {
+  if (text.empty() && !row.may_be_empty)
+    throw Stop{kUsage, "the value of " + row.name +
+                           " is empty; for its default, use patronusctl config unset " + row.name};
+  if (row.name != kQuotaSetting) return text;
+  const std::optional<picojson::value> bytes = typed_size(row.name, text);
+  if (!bytes) throw Stop{kUsage};
+  return bytes->is<picojson::null>() ? std::nullopt : std::optional(bytes->to_str());
 }
 
 int set_settings(Cluster& cluster, const SettingsGiven& given) {
   std::vector<std::string> words{given.name, given.value};
   words.insert(words.end(), given.more.begin(), given.more.end());
-  if (words.size() % 2 != 0) {
-    print_error("'" + words.back() +
-                "' has no value; give pairs of NAME VALUE, and a list as one word with commas");
-    return kUsage;
-  }
-  picojson::object values;
+  if (words.size() % 2 != 0)
+    throw Stop{kUsage, "'" + words.back() +
+                           "' has no value; give pairs of NAME VALUE, and a list as one word with commas"};
+  WantedSettings values;
   for (size_t i = 0; i < words.size(); i += 2) {
-    const std::optional<std::string> name = shared_name(words[i]);
-    if (!name) return kUsage;
-    if (words[i + 1].empty() && *name != "trusted_proxies") {
-      print_error("the value of " + *name + " is empty; for its default, use patronusctl config unset " +
-                  *name);
-      return kUsage;
-    }
-    const std::optional<picojson::value> value =
-        *name == kQuotaName ? typed_size(*name, words[i + 1]) : picojson::value(words[i + 1]);
-    if (!value) return kUsage;
-    values[*name] = *value;
+    const contract::SharedSetting& row = shared_setting(words[i]);
+    values[row.name] = typed_value(row, words[i + 1]);
   }
   return change_settings(cluster, values);
 }
 
 int unset_settings(Cluster& cluster, const SettingsGiven& given) {
-  std::vector<std::string> words = given.more;
-  words.push_back(given.name);
-  picojson::object values;
-  for (const std::string& word : words) {
-    const std::optional<std::string> name = shared_name(word);
-    if (!name) return kUsage;
-    values[*name] = picojson::value();
-  }
+  WantedSettings values;
+  for (const std::string& word : given.more) values[shared_setting(word).name] = std::nullopt;
+  values[shared_setting(given.name).name] = std::nullopt;
   return change_settings(cluster, values);
 }
 
-std::string edited_value(const picojson::value& edit, const std::string& side) {
-  return is_set(edit, side) ? for_people(text_of(edit, "name"), text_of(edit, side)) : "the default";
+std::string edited_value(const std::string& name, const std::optional<std::string>& value) {
+  return value ? for_people(name, *value) : "the default";
 }
 
 int show_settings_history(Cluster& cluster) {
-  const HttpReply reply = cluster.ask(get(std::string(kConfigPath) + "/history"));
-  if (reply.status != 200) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
+  const auto history = call(cluster, to(contract::kGetConfigHistory));
   Table rows;
-  const picojson::value history = json_of(reply);
-  for (const picojson::value& change : array_of(history, "changes")) {
+  for (const contract::ConfigVersion& change : history->changes) {
     const std::string version =
-        text_of(change, "version") +
-        (is_set(change, "rolled_back_to") ? " (as " + text_of(change, "rolled_back_to") + ")" : "");
-    for (const picojson::value& edit : array_of(change, "edits")) {
-      rows.push_back({version, text_of(change, "time"),
-                      text_of(change, is_set(change, "user_name") ? "user_name" : "user"),
-                      text_of(edit, "name"), edited_value(edit, "before"), edited_value(edit, "after")});
+        shown(change.version) + (change.rolled_back_to ? " (as " + shown(change.rolled_back_to) + ")" : "");
+    for (const SettingEdit& edit : change.edits) {
+      rows.push_back({version, shown(change.time), change.user_name.empty() ? change.user : change.user_name,
+                      edit.name, edited_value(edit.name, edit.before), edited_value(edit.name, edit.after)});
     }
   }
-  if (rows.empty()) {
-    print_line("no setting of the cluster has been changed");
-  } else {
-    print_table({"VERSION", "TIME", "BY", "SETTING", "BEFORE", "AFTER"}, rows);
-  }
+  if (rows.empty() || cluster.format() == Format::kJson)
+    return tell(cluster, history, "no setting of the cluster has been changed");
+  print_table({"VERSION", "TIME", "BY", "SETTING", "BEFORE", "AFTER"}, rows);
   return kOk;
 }
 
 // Of the settings that were changed later.
-picojson::object values_at(Cluster& cluster, uint64_t version) {
-  picojson::object values;
-  const picojson::value history = json_of(cluster.ask(get(std::string(kConfigPath) + "/history")));
-  for (const picojson::value& change : array_of(history, "changes")) {
-    if (bytes_in(text_of(change, "version")) <= version) break;
-    for (const picojson::value& edit : array_of(change, "edits"))
-      values[text_of(edit, "name")] = edit.get("before");
+WantedSettings values_at(Cluster& cluster, uint64_t version) {
+  WantedSettings values;
+  const auto history = attempt(cluster, to(contract::kGetConfigHistory));
+  for (const contract::ConfigVersion& change : history->changes) {
+    if (change.version <= version) break;
+    for (const SettingEdit& edit : change.edits) values[edit.name] = edit.before;
   }
   return values;
 }
 
 int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
-  const HttpReply read = cluster.ask(get(kConfigPath));
-  if (read.status != 200) return explain(read);
-  const picojson::value before = json_of(read);
-  const uint64_t present = bytes_in(text_of(before, "version"));
-  if (present == 0) {
-    print_error("no setting of the cluster has been changed, so there is nothing to undo");
-    return kError;
-  }
-  const std::string version = std::to_string(given.version.value_or(present - 1));
-  const picojson::object values = values_at(cluster, bytes_in(version));
+  const ClusterConfig before = *call(cluster, to(contract::kGetConfig));
+  if (before.version == 0)
+    throw Stop{kError, "no setting of the cluster has been changed, so there is nothing to undo"};
+  const uint64_t version = given.version.value_or(before.version - 1);
+  const WantedSettings values = values_at(cluster, version);
   const Steps losses = losses_by_settings(cluster, before, values);
   if (given.dry_run) {
-    std::string plan = "give the cluster the settings of version " + version + " instead of those of " +
-                       std::to_string(present);
+    std::string plan = "give the cluster the settings of version " + shown(version) +
+                       " instead of those of " + shown(before.version);
     for (const auto& [name, value] : values)
       plan += "; " + name + " from " + for_people(name, value_in(before, name)) + " to " +
-              (value.is<picojson::null>() ? "the default" : for_people(name, value.to_str()));
+              edited_value(name, value);
     for (const std::string& loss : losses) plan += "; " + loss;
-    print_plan(cluster, plan);
-    return kOk;
+    return print_plan(cluster, plan);
   }
   if (!may_take_steps(cluster, losses)) return kUsage;
-  Question question = get(std::string(kConfigPath) + "/rollback");
-  question.method = "POST";
-  question.body = "{\"version\":" + version + "}";
-  question.headers.push_back("If-Match: \"" + text_of(before, "mod_revision") + "\"");
-  const HttpReply reply = send_change(cluster, question);
+  auto request = to(contract::kRollBackConfig).with({version});
+  request.headers.push_back("If-Match: \"" + shown(before.mod_revision) + "\"");
+  const auto after = send_change(cluster, request);
   std::set<std::string> names = shared_names();
-  std::erase_if(
-      names, [&](const std::string& name) { return text_of(before, name) == text_of(json_of(reply), name); });
-  if (reply.status != 200 || !names.empty() || cluster.format() == Format::kJson)
-    return print_changed(cluster, reply, names);
-  print_line("the settings are those of version " + version + " already");
-  return kOk;
+  std::erase_if(names, [&](const std::string& name) { return before.value(name) == after->value(name); });
+  if (!names.empty()) return print_changed(cluster, after, names);
+  return tell(cluster, after, "the settings are those of version " + shown(version) + " already");
 }
 
 }  // namespace
 
 void add_cluster_config_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<SettingsGiven>();
-  CLI::App* config = app.get_subcommand("config");
-  const auto add_name = [&](CLI::App* verb) {
-    return verb->add_option("NAME", given->name, names_with_commas());
-  };
-  CLI::App* verb =
-      config->add_subcommand("get", "The cluster's settings. With a NAME only its value, for scripts.");
-  add_name(verb);
-  let_do(verb, connection, run, [given](Cluster& cluster) { return get_settings(cluster, *given); });
-  verb = config->add_subcommand(
-      "set",
-      "Changes settings on all nodes while they run. A value that is set on a node wins "
-      "there. A higher quota is refused unless every node has enough memory.");
-  add_name(verb)->required();
-  verb->add_option("VALUE", given->value, "as for the variable of a node; for quota_bytes, 16MiB to 8GiB")
-      ->required();
-  verb->add_option("MORE", given->more, "further pairs of NAME and VALUE; all are changed together, or none");
-  let_do(verb, connection, run, [given](Cluster& cluster) { return set_settings(cluster, *given); });
-  verb = config->add_subcommand("unset", "Gives settings of the cluster their defaults.");
-  add_name(verb)->required();
-  verb->add_option("MORE", given->more, "further names");
-  let_do(verb, connection, run, [given](Cluster& cluster) { return unset_settings(cluster, *given); });
-  let_do(config->add_subcommand("history", "The latest changes of the cluster's settings."), connection, run,
-         show_settings_history);
-  verb = config->add_subcommand("rollback",
-                                "Gives the cluster the settings that it had after an earlier change.");
-  verb->add_option("VERSION", given->version,
-                   "from config history; 0: nothing is set [the one before the last]");
-  verb->add_flag("--dry-run", given->dry_run, "says what would be done, and does nothing");
-  let_do(verb, connection, run, [given](Cluster& cluster) { return roll_back_settings(cluster, *given); });
-  add_secret_commands(app, connection, run);
+  auto& given = top.keep<SettingsGiven>();
+  const Verb config = top.group("config");
+  const std::string names = names_with_commas();
+  const Option name("NAME", given.name, names);
+  config.add("get", "The cluster's settings. With a NAME only its value, for scripts.", {get_settings, given},
+             {name.required(false)});
+  config.add("set",
+             "Changes settings on all nodes while they run. A value that is set on a node wins "
+             "there. A higher quota is refused unless every node has enough memory.",
+             {set_settings, given},
+             {name,
+              {"VALUE", given.value, "as for the variable of a node; for quota_bytes, 16MiB to 8GiB"},
+              Option("MORE", given.more, "further pairs of NAME and VALUE; all are changed together, or none")
+                  .required(false)});
+  config.add("unset", "Gives settings of the cluster their defaults.", {unset_settings, given},
+             {name, Option("MORE", given.more, "further names").required(false)});
+  config.add("history", "The latest changes of the cluster's settings.", show_settings_history);
+  config.add(
+      "rollback", "Gives the cluster the settings that it had after an earlier change.",
+      {roll_back_settings, given},
+      {Option("VERSION", given.version, "from config history; 0: nothing is set [the one before the last]")
+           .required(false),
+       {"--dry-run", given.dry_run, "says what would be done, and does nothing"}});
+  add_secret_commands(top);
 }
 
 }  // namespace patronus::ctl

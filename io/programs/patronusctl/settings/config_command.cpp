@@ -3,13 +3,11 @@
 
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "io/base/json/writer.h"
-#include "io/contract/settings/understood.h"
+#include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/uv/node_settings.h"
 
@@ -22,7 +20,7 @@ void put_lines(json::Writer& out, const char* name, const std::vector<std::strin
   out.end();
 }
 
-int validate_settings(const std::string& file, Format format) {
+int validate_settings(const Connection& connection, const std::string& file) {
   uv::SettingSources sources;
   sources.file = file;
   if (file.empty()) sources.environment = environ;
@@ -30,7 +28,7 @@ int validate_settings(const std::string& file, Format format) {
   const bool is_valid = read.errors.empty();
   Rows values = is_valid ? understood_settings(read.config) : Rows();
   std::erase_if(values, [](const auto& one) { return one.second.empty(); });
-  if (format == Format::kJson) {
+  if (connection.format == Format::kJson) {
     std::string text;
     json::Writer out(text);
     out.begin_object().field("valid", is_valid);
@@ -52,23 +50,16 @@ int validate_settings(const std::string& file, Format format) {
 }  // namespace
 
 void add_config_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Format& format = top.line().connection.format;
-  CLI::App* config = app.add_subcommand("config", "The settings of the cluster, and of a node.");
-  config->require_subcommand(1);
-  auto file = std::make_shared<std::string>();
-  CLI::App* verb = config->add_subcommand(
-      "validate",
-      "Checks a node's settings as patronusd does when it starts, with the certificates and secrets that "
-      "they name. "
-      "Prints them as they are understood, and starts nothing. Run it as the node's user, who must be able "
-      "to read those files. "
-      "Exit code 1 if a node would not start.");
-  verb->add_option("FILE", *file,
-                   "of lines PATRONUS_X=value, such as /etc/patronus/patronusd.conf [the environment]");
-  verb->callback(
-      [file, &format, &run] { run = [file, &format] { return validate_settings(*file, format); }; });
+  auto& file = top.keep<std::string>();
+  const Verb config = top.group("config", "The settings of the cluster, and of a node.");
+  config.add("validate",
+             "Checks a node's settings as patronusd does when it starts, with the certificates and secrets "
+             "that they name. Prints them as they are understood, and starts nothing. Run it as the node's "
+             "user, who must be able to read those files. Exit code 1 if a node would not start.",
+             {validate_settings, file},
+             {Option("FILE", file,
+                     "of lines PATRONUS_X=value, such as /etc/patronus/patronusd.conf [the environment]")
+                  .required(false)});
 }
 
 }  // namespace patronus::ctl

@@ -5,6 +5,6 @@
 
 namespace patronus::ctl {
 
-void add_secret_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_secret_commands(const Verb& top);
 
 }  // namespace patronus::ctl

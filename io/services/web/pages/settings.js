@@ -57,7 +57,7 @@ const edit = (config, name) =>
   ask_live({
     title: `Change ${name}`,
     text: "All nodes use the new value at once, except those that have one of their own.",
-    fields: [{ name, label: MEANINGS[name], value: config[name], hint: `Empty: the default, ${shown(name, config.defaults[name])}` }],
+    fields: [{ name, label: MEANINGS[name] ?? name, value: config[name], hint: `Empty: the default, ${shown(name, config.defaults[name])}` }],
     command: values => `patronusctl config ${values[name] === "" ? `unset ${name}` : `set ${name} ${quoted(String(values[name]))}`}`,
     label: "Save",
     run: async (/** @type {Record<string, string>} */ values) => {
@@ -102,11 +102,11 @@ const edits_of = change =>
 const values_table = config =>
   table(
     "settings",
-    Object.keys(MEANINGS).map(id => ({ id })),
+    Object.keys({ ...MEANINGS, ...config.defaults }).map(id => ({ id })),
     /** @type {{ name: string, class?: string, width?: string, value: (row: { id: string }) => unknown, view?: (row: { id: string }) => unknown }[]} */ ([
       { name: "Setting", width: "16%", value: ({ id }) => id },
       { name: "Value", value: ({ id }) => config[id], view: ({ id }) => value_view(config, id) },
-      { name: "Meaning", class: "wide", width: "32%", value: ({ id }) => MEANINGS[id] },
+      { name: "Meaning", class: "wide", width: "32%", value: ({ id }) => MEANINGS[id] ?? "" },
       {
         name: "Actions",
         class: "end tight",

@@ -354,7 +354,7 @@ TEST(Settings, HaveFlagsAndVariables) {
     EXPECT_EQ(setting.variable(), "PATRONUS_" + std::string(setting.name));
     EXPECT_FALSE(setting.help.empty());
   }
-  EXPECT_EQ((Setting{"ELECTION_TIMEOUT", "", ""}.flag()), "--election-timeout");
+  EXPECT_EQ((Setting{"ELECTION_TIMEOUT"}.flag()), "--election-timeout");
 }
 
 TEST(Duration, HasUnitsAndMeansSecondsWithoutOne) {

@@ -1,0 +1,65 @@
+// The cluster's version, and the weights by which a new program gets few clients at first.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "io/contract/cluster/status.h"
+#include "io/contract/route.h"
+
+namespace patronus::contract {
+
+struct Speaker {
+  std::string id = {};
+  std::string program = {};
+  protocol::Version speaks = 0;  // 0: unknown
+
+  Object table() {
+    return {{"id", id},
+            {"program", program, kOrNull, "Its patronusd. null: the answering node doesn't reach it."},
+            {"speaks", speaks, kOrNull, "The highest cluster version that it can work by."}};
+  }
+};
+
+struct Upgrade {
+  enum class State : uint8_t { kUnknown, kDone, kMixed, kHeld, kRising };
+
+  protocol::Version cluster_version = 0;
+  bool held = false;
+  State state = State::kUnknown;
+  std::vector<Speaker> nodes = {};
+
+  Object table() {
+    return {"Upgrade",
+            {{"cluster_version", cluster_version, "Every program that speaks it can still take part."},
+             {"held", held, "The version doesn't rise by itself."},
+             {"state", state, one_of("done mixed held rising", State::kDone),
+              "done: no node speaks more. mixed: some do, but not all. held: all do. rising: the same "
+              "without a hold."},
+             {"nodes", nodes}}};
+  }
+};
+
+struct WeightChange {
+  uint64_t weight = 0;
+
+  Object table() { return {{"weight", weight, integer(0, kFullWeight)}}; }
+};
+
+struct NodeWeight {
+  std::string node = {};
+  uint64_t weight = 0;
+
+  Object table() {
+    return {"NodeWeight",
+            {{"node", node}, {"weight", weight, "Relative to the other nodes', which have 100."}}};
+  }
+};
+
+constexpr Route<Upgrade> kGetUpgrade{"/api/v1/cluster/upgrade"};
+constexpr Route<Upgrade> kHoldUpgrade{"/api/v1/cluster/upgrade/hold", Method::kPost};
+constexpr Route<Upgrade> kFinishUpgrade{"/api/v1/cluster/upgrade/finish", Method::kPost};
+constexpr Route<NodeWeight> kGetWeight{"/health/weight"};
+constexpr Route<NodeWeight, WeightChange> kPutWeight{"/api/v1/cluster/nodes/{id}/weight", Method::kPut};
+
+}  // namespace patronus::contract

@@ -1,0 +1,109 @@
+#include "io/contract/settings/cluster_config.h"
+
+#include <algorithm>
+
+#include "core/base/number_text.h"
+#include "io/base/text.h"
+#include "io/base/values/size.h"
+#include "io/base/values/switch.h"
+#include "io/contract/limits.h"
+#include "io/contract/settings/live_settings.h"
+
+namespace patronus::contract {
+namespace {
+
+std::string check_quota(std::string& text) {
+  if (!exact_number(text)) text = std::to_string(parse_size(text).value_or(0));
+  const auto bytes = static_cast<uint64_t>(exact_number(text).value_or(0));
+  if (bytes >= limits::kQuotaBytesMin && bytes <= limits::kQuotaBytesMax) return "";
+  return "is " + format_size(limits::kQuotaBytesMin) + " to " + format_size(limits::kQuotaBytesMax);
+}
+
+std::string check_zone(std::string& text) {
+  return is_node_id(text) ? "" : "'" + text + "' is not the name of a zone, such as eu-west-1a";
+}
+
+std::string check_roles(std::string& text) {
+  std::string roles;
+  for (const std::string& role : list_items(ascii_lower(text))) {
+    if (std::ranges::count(list_items("member viewer operator admin"), role) == 0)
+      return "'" + role + "' is no role; use member, viewer, operator or admin, with commas";
+    roles += (roles.empty() ? "" : ",") + role;
+  }
+  text = roles;
+  return "";
+}
+
+std::string check_switch(std::string& text) {
+  const std::optional<bool> is_on = parse_switch(text);
+  text = is_on.value_or(false) ? "on" : "off";
+  return is_on ? "" : "is on or off";
+}
+
+std::vector<SharedSetting> shared_rows() {
+  std::vector<SharedSetting> rows;
+  for (LiveSettings defaults; const Setting& row : defaults.table()) {
+    rows.push_back({setting_name(row.name),
+                    "As the variable of a node, which wins there: " + std::string(row.help) + ".", nullptr,
+                    row.member.value, row.since, row.member.may_be_empty});
+  }
+  std::ranges::sort(rows, {}, &SharedSetting::name);
+  rows.insert(
+      rows.begin(),
+      {{std::string(kQuotaSetting), "For all keys, users and tables.", check_quota},
+       {std::string(kLeaderZoneSetting), "Leadership moves to a healthy voter in this zone.", check_zone},
+       {std::string(kFactorRolesSetting), "Users with these roles need a second factor; with commas.",
+        check_roles},
+       {std::string(kScriptsSetting), "on or off: whether Redis clients may run Lua scripts.", check_switch,
+        "on", protocol::kScriptSwitch}});
+  return rows;
+}
+
+// Unknown names get the place after the last setting, which has no field.
+size_t place_of_setting(std::string_view name) {
+  return static_cast<size_t>(std::ranges::find(shared_settings(), name, &SharedSetting::name) -
+                             shared_settings().begin());
+}
+
+}  // namespace
+
+const std::vector<SharedSetting>& shared_settings() {
+  static const std::vector<SharedSetting> kRows = shared_rows();
+  return kRows;
+}
+
+std::optional<std::string> SharedValues::value(std::string_view name) const {
+  if (name == kQuotaSetting && quota_ && *quota_) return std::to_string(**quota_);
+  return texts_.at(place_of_setting(name)).value_or(std::nullopt);
+}
+
+void SharedValues::set(std::string_view name, const std::optional<std::string>& text) {
+  if (name == kQuotaSetting) {
+    quota_.emplace(exact_number(text.value_or("")));
+  } else if (const size_t place = place_of_setting(name); place < shared_settings().size()) {
+    texts_.at(place).emplace(text);
+  }
+}
+
+Object SharedValues::table_with(std::string_view title, const Schema& of_quota, const Schema& of_texts) {
+  Object made(title);
+  for (const SharedSetting& row : shared_settings()) {
+    const bool is_quota = row.name == kQuotaSetting;
+    made.fields.emplace_back(row.name.c_str(),
+                             is_quota ? BoundMember(quota_) : BoundMember(texts_.at(made.fields.size())),
+                             is_quota ? of_quota : of_texts, row.description.c_str());
+  }
+  return made;
+}
+
+Object ConfigChange::table() {
+  Object made = table_with("", optional(integer(limits::kQuotaBytesMin, limits::kQuotaBytesMax)), kOptional);
+  made.fields.insert(made.fields.end(),
+                     {{"defaults", ignored, kOptional, "Ignored, like the next two."},
+                      {"overrides", ignored, kOptional},
+                      {"version", ignored, optional(kInteger)},
+                      {"mod_revision", ignored, optional(kInteger), "Ignored; use If-Match."}});
+  return made;
+}
+
+}  // namespace patronus::contract

@@ -1,0 +1,116 @@
+// The settings that the whole cluster shares, and their history.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/state/rights/cluster_settings.h"
+#include "io/contract/route.h"
+
+namespace patronus::contract {
+
+struct SharedSetting {
+  std::string name;
+  std::string description;
+  // Brings a text into its usual spelling, or returns what is wrong. Null for a live setting.
+  std::string (*check)(std::string& text) = nullptr;
+  std::string default_text = {};  // unless it depends on the cluster
+  protocol::Version since = 0;
+  bool may_be_empty = false;
+};
+// Those that no node can override, and then the live settings.
+[[nodiscard]] const std::vector<SharedSetting>& shared_settings();
+
+// Has a field for each of those. nullopt stands for the default.
+class SharedValues {
+ public:
+  [[nodiscard]] std::optional<std::string> value(std::string_view name) const;
+  // Ignores a name that this release doesn't know.
+  void set(std::string_view name, const std::optional<std::string>& text);
+
+  Object table() { return table_with("ClusterSettings", {}, {}); }
+
+ protected:
+  Object table_with(std::string_view title, const Schema& of_quota, const Schema& of_texts);
+
+ private:
+  std::optional<std::optional<int64_t>> quota_;
+  std::array<std::optional<std::optional<std::string>>, limits::kSettingsMax> texts_;
+};
+
+// Has only the fields that were set.
+struct ConfigChange : SharedValues {
+  Json ignored = {};  // so that a client can send back what it has read
+
+  Object table();
+};
+
+struct SettingOverride {
+  std::string node = {};
+  std::string name = {};
+  std::string value = {};
+
+  Object table() { return {{"node", node}, {"name", name}, {"value", value}}; }
+};
+
+struct ClusterConfig : SharedValues {
+  SharedValues defaults = {};
+  std::vector<SettingOverride> overrides = {};
+  uint64_t version = 0;
+  Index mod_revision = {};
+
+  Object table() {
+    return {"ClusterConfig",
+            {{"defaults", defaults, "They apply where the value is null."},
+             {"overrides", overrides, "Values that are set on nodes, as far as these have reported."},
+             {"version", version, "Counts the changes."},
+             {"mod_revision", mod_revision, "0 if nothing was ever set."}},
+            &table_of<SharedValues>()};
+  }
+};
+
+struct ConfigRollback {
+  uint64_t version = 0;
+
+  Object table() {
+    return {{"version", version, integer(0), "The settings become what they were after this change."}};
+  }
+};
+
+struct ConfigEdit : SettingEdit {
+  Object table() { return {{"name", name}, {"before", before}, {"after", after}}; }
+};
+
+struct ConfigVersion {
+  uint64_t version = 0;
+  Time time = {};
+  std::string user = {};
+  std::string user_name = {};
+  std::optional<uint64_t> rolled_back_to = {};
+  std::vector<ConfigEdit> edits = {};
+
+  Object table() {
+    return {{"version", version},
+            {"time", time},
+            {"user", user, "The id of a user or token."},
+            {"user_name", user_name, kOrNull, "null if it has been deleted."},
+            {"rolled_back_to", rolled_back_to},
+            {"edits", edits}};
+  }
+};
+
+struct ConfigHistory {
+  std::vector<ConfigVersion> changes = {};
+
+  Object table() { return {{"changes", changes, at_most(limits::kSettingsHistoryMax)}}; }
+};
+
+constexpr Route<ClusterConfig> kGetConfig{"/api/v1/cluster/config"};
+constexpr Route<ClusterConfig, ConfigChange> kChangeConfig{kGetConfig.path, Method::kPatch};
+constexpr Route<ConfigHistory> kGetConfigHistory{"/api/v1/cluster/config/history"};
+constexpr Route<ClusterConfig, ConfigRollback> kRollBackConfig{"/api/v1/cluster/config/rollback",
+                                                               Method::kPost};
+
+}  // namespace patronus::contract

@@ -1,0 +1,50 @@
+// The replacement of the cluster secret. Secrets are named by their fingerprints.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/contract/route.h"
+#include "io/protocols/auth/cluster_secrets.h"
+
+namespace patronus::contract {
+
+struct NodeSecrets {
+  std::string id = {};
+  std::optional<std::vector<std::string>> secrets = {};
+
+  Object table() { return {{"id", id}, {"secrets", secrets, "In its settings. null: it has not reported."}}; }
+};
+
+struct SecretStatus {
+  std::string active = {};
+  std::string previous = {};
+  std::vector<std::string> retired = {};
+  int64_t sites_with_old_keys = 0;
+  std::vector<NodeSecrets> nodes = {};
+
+  Object table() {
+    return {
+        "SecretStatus",
+        {{"active", active, "The fingerprint of the secret that everything new is made with."},
+         {"previous", previous, kOrNull, "It is accepted until it is retired."},
+         {"retired", retired},
+         {"sites_with_old_keys", sites_with_old_keys, "Their probe keys are derived from an earlier secret."},
+         {"nodes", nodes}}};
+  }
+};
+
+struct SecretSwitch {
+  std::string to = {};
+
+  Object table() {
+    return {{"to", to, text(auth::kFingerprintChars), "The fingerprint of a secret that every node has."}};
+  }
+};
+
+constexpr Route<SecretStatus> kGetSecrets{"/api/v1/cluster/secret"};
+constexpr Route<SecretStatus, SecretSwitch> kSwitchSecret{"/api/v1/cluster/secret/switch", Method::kPost};
+constexpr Route<SecretStatus> kRetireSecret{"/api/v1/cluster/secret/retire", Method::kPost};
+
+}  // namespace patronus::contract
