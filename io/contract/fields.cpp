@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "io/base/text.h"
+
 namespace patronus::contract {
 
 namespace {
@@ -78,6 +80,15 @@ void* Object::in(void* body, const Field& field) const {
 Object anchored(Object&& table, const void* sample) {
   table.sample = sample;
   return std::move(table);
+}
+
+Object joined_tables(Object&& first, const Object& second, std::string_view always) {
+  first.name = {};
+  first.fields.insert(first.fields.end(), second.fields.begin(), second.fields.end());
+  for (const std::string& name : list_items(always)) {
+    for (Field& field : first.fields) field.schema.is_optional &= field.name != name;
+  }
+  return std::move(first);
 }
 
 Object as_replacement(Object&& table) {

@@ -59,6 +59,9 @@ struct Object {
 
 // Completes the table that `sample` has returned.
 [[nodiscard]] Object anchored(Object&& table, const void* sample);
+// The fields of both, without a name. The optional ones that `always` lists, separated by spaces, are
+// required.
+[[nodiscard]] Object joined_tables(Object&& first, const Object& second, std::string_view always = {});
 // The table of a request that replaces an object: it may leave out any field.
 [[nodiscard]] Object as_replacement(Object&& table);
 
@@ -85,6 +88,14 @@ template <typename Item>
 struct List {
   std::vector<Item> items = {};
   Object table() { return {{"items", items}}; }
+};
+
+// A page that names no revision.
+template <typename Item>
+struct Slice {
+  std::vector<Item> items = {};
+  std::string cursor = {};
+  Object table() { return {{"items", items}, {"cursor", cursor, kOrNull}}; }
 };
 
 template <typename Item>
