@@ -2,10 +2,11 @@
 
 namespace patronus {
 
-Dispatcher::Dispatcher(api::Services& services, ConnectionTable& table, Listener& listener)
-    : services_(services),
-      gateway_(services.gateway),
-      ports_(services.ports),
+Dispatcher::Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable& table, Listener& listener)
+    : node_(node),
+      subjects_(subjects),
+      gateway_(node.gateway),
+      ports_(node.ports),
       table_(table),
       listener_(listener),
       streams_(gateway_.meter(), [this](ConnId conn) { client_of(conn)->touch(); }) {}
@@ -36,14 +37,9 @@ CallingClient* Dispatcher::client_of(ConnId conn) const {
 
 void Dispatcher::serve(Now now) {
   serve_postponed(now);
-  pursue_restore(now);
+  pursue_job(now);
   for (const ConnId conn : gateway_.watches().update(gateway_.store())) streams_.wake(conn);
-  services_.events.update(gateway_.store(), now, streams_);
-  if (services_.measurements.deadline() <= now.mono) {
-    const Now cluster_time{now.mono, WallTime{gateway_.cluster_stamp(now).wall_ms}};
-    services_.measurements.take(cluster_time, listener_.node_status(), gateway_.store().tables(),
-                                services_.samples, streams_);
-  }
+  subjects_.feed(streams_, now);
   streams_.serve(now, draining_);
   serve_pauses(now);
   if (relays_.deadline() <= now.mono) end_relays(relays_.take_late(now.mono), now);
@@ -53,9 +49,9 @@ void Dispatcher::serve(Now now) {
 Instant Dispatcher::deadline() const {
   if (needs_turn()) return Instant{};
   const Instant relays = relays_.deadline();
-  return std::min({services_.restore.deadline(), streams_.deadline(), relays,
-                   relays == Instant::never() ? relays : next_relay_check_, services_.events.deadline(),
-                   services_.measurements.deadline(), pauses_.all.empty() ? Instant::never() : pauses_.next});
+  return std::min({subjects_.deadline(), streams_.deadline(), relays,
+                   relays == Instant::never() ? relays : next_relay_check_,
+                   pauses_.all.empty() ? Instant::never() : pauses_.next});
 }
 
 }  // namespace patronus

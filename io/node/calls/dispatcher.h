@@ -1,4 +1,4 @@
-// Runs the operations of io/services and io/services/etcd for the servers of HTTP and gRPC, and for other
+// Runs the operations of the services for the servers of HTTP and gRPC, and for other
 // nodes. It checks the caller, calls the handler, and gives that what it needs of the gateway, of other
 // threads and of disks.
 #pragma once
@@ -24,7 +24,8 @@
 #include "io/node/operations/call.h"
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
+#include "io/node/operations/subjects.h"
+#include "io/node/operations/view.h"
 #include "io/node/ports.h"
 #include "io/node/streams/streams.h"
 
@@ -44,7 +45,7 @@ class Dispatcher final : private Gateway::Codec {
   };
 
   // All must outlive it.
-  Dispatcher(api::Services& services, ConnectionTable& table, Listener& listener);
+  Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable& table, Listener& listener);
 
   // The client must live until detach().
   void attach(ConnId conn, CallingClient& client) { clients_.emplace(conn, Attached{&client}); }
@@ -56,6 +57,9 @@ class Dispatcher final : private Gateway::Codec {
   // CallingClient::answer() follows.
   void begin(ConnId conn, http::Request&& request, Now now);
   void begin(ConnId conn, const api::Target& target, api::Rpc&& rpc, const std::string& request_id, Now now);
+  [[nodiscard]] api::Target target_of(const http::Request& request) const {
+    return subjects_.target_of(request);
+  }
   [[nodiscard]] Streams& streams() { return streams_; }
 
   // For requests that a server refuses by itself. `given` is the client's id, if there is one.
@@ -77,7 +81,7 @@ class Dispatcher final : private Gateway::Codec {
   // The link to that node has ended.
   void lost_link(const NodeId& node, Now now);
 
-  // Goes on with what has waited for this turn: reads, streams, pauses and a restore.
+  // Goes on with what has waited for this turn: reads, streams, pauses and the job.
   void serve(Now now);
   // From then on streams and pauses end, so that clients go to other nodes.
   void set_draining(bool draining) { draining_ = draining; }
@@ -173,8 +177,7 @@ class Dispatcher final : private Gateway::Codec {
   bool is_gone(ConnId conn) const;
   // Continues requests whose pause may be over.
   void serve_pauses(Now now);
-  // Continues the current restore, if there is one.
-  void pursue_restore(Now now);
+  void pursue_job(Now now);
 
   // relaying.cpp
   // Passes a request on to the node that it is about.
@@ -184,7 +187,8 @@ class Dispatcher final : private Gateway::Codec {
   void end_relays(const std::vector<Relays::Ended>& ended, Now now);
   void leave_silent_nodes(Now now);
 
-  api::Services& services_;
+  api::View& node_;
+  api::Subjects& subjects_;
   Gateway& gateway_;
   Ports& ports_;
   ConnectionTable& table_;

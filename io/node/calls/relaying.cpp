@@ -21,7 +21,7 @@ void Dispatcher::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, 
     return answer(waiting, api::Problem::not_found("unknown_node", "the cluster has no node '" + node + "'"),
                   now);
   const std::string client =
-      call.caller ? call.caller->user : services_.logins.client_of(call.request, call.remote).limit_key;
+      call.caller ? call.caller->user : node_.client_of(call.request, call.remote).limit_key;
   // A new snapshot may have to wait for a checkpoint, and one that is restored is read first.
   const bool takes_long =
       waiting.target.path().starts_with("/api/v1/snapshots") && !api::is_read(waiting.method);
@@ -47,7 +47,7 @@ void Dispatcher::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, 
     (void)relays_.end(call.id.value, node);
     return answer(
         waiting,
-        unreachable("node " + services_.self + " has no link to node " + node +
+        unreachable("node " + node_.self + " has no link to node " + node +
                     " that can take the request; the node may be down, cut off, or of an earlier version"),
         now);
   }
@@ -65,8 +65,8 @@ void Dispatcher::relayed(const NodeId& from, std::string_view bytes, Now now) {
   auto& asked = std::get<api::RelayedRequest>(*message);
   const std::optional<ConnId> conn = relays_.admit({from, asked.ticket, std::move(asked.caller)});
   if (conn) return begin(*conn, std::move(asked.request), now);
-  const api::Problem busy = api::Problem::unavailable(
-      "busy", "node " + services_.self + " answers too many requests of other nodes");
+  const api::Problem busy =
+      api::Problem::unavailable("busy", "node " + node_.self + " answers too many requests of other nodes");
   (void)listener_.relay(from, api::encode_relayed(api::RelayedResponse{
                                   asked.ticket, api::problem_response(busy, {asked.request_id, {}})}));
 }
@@ -76,7 +76,7 @@ void Dispatcher::answer_relay(const Waiting& waiting, http::Response&& response)
   const std::string bytes = api::encode_relayed(api::RelayedResponse{asker.ticket, std::move(response)});
   if (bytes.size() <= limits::kRelayedBytesMax && listener_.relay(asker.node, bytes)) return;
   api::Problem large = api::Problem::unavailable("response_too_large",
-                                                 "node " + services_.self + " can't send its response of " +
+                                                 "node " + node_.self + " can't send its response of " +
                                                      std::to_string(bytes.size()) + " bytes through node " +
                                                      asker.node + " now; ask it directly")
                            .with_maybe_applied(!api::is_read(waiting.method));
@@ -101,7 +101,7 @@ void Dispatcher::end_relays(const std::vector<Relays::Ended>& ended, Now now) {
     if (MUTANT(kWaitForLostNodes)) continue;
     const Waiting waiting = std::move(waiting_.extract(ticket).mapped());
     answer(waiting,
-           unreachable("node " + node + " did not answer node " + services_.self +
+           unreachable("node " + node + " did not answer node " + node_.self +
                        "; it may be down, cut off, or hang")
                .with_maybe_applied(!api::is_read(waiting.method)),
            now);

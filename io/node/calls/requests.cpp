@@ -11,7 +11,6 @@
 #include "io/node/operations/relay.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/grpc/connection.h"
-#include "io/services/applications/applications.h"
 
 namespace patronus {
 namespace {
@@ -49,11 +48,11 @@ Work work_of_response(const http::Response& response) {
 
 std::string Dispatcher::new_request_id(const std::string* given) {
   if (given != nullptr && is_token(*given)) return *given;
-  return services_.self + "-" + to_hex(next_request_++);
+  return node_.self + "-" + to_hex(next_request_++);
 }
 
 void Dispatcher::begin(ConnId conn, http::Request&& request, Now now) {
-  Waiting waiting{conn, api::find(request), request.method, new_request_id(request.header("x-request-id")),
+  Waiting waiting{conn, target_of(request), request.method, new_request_id(request.header("x-request-id")),
                   now.mono};
   const CallingClient* client = client_of(conn);
   api::Call call{.request = std::move(request),
@@ -95,7 +94,7 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   }
   if (operation.need != api::Need::kNobody && !admit(waiting, call, now)) return;
   if (const std::optional<NodeId> node = api::take_node(operation, call.request);
-      node && *node != services_.self && relays_.asker(call.conn) == nullptr && !MUTANT(kIgnoreNamedNode))
+      node && *node != node_.self && relays_.asker(call.conn) == nullptr && !MUTANT(kIgnoreNamedNode))
     return relay(std::move(waiting), std::move(call), *node, now);
   if (const auto fault = api::parameter_fault(operation, call.request)) return answer(waiting, *fault, now);
   // The request may depend on a recent change that was made through another node, for example that the user
@@ -115,14 +114,14 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
     waiting.reader = {*call.caller, std::string(ns)};
   if (operation.writes) {
     waiting.body_bytes = call.body().size();
-    if (!call.caller) waiting.user = services_.logins.client_of(call.request, call.remote).limit_key;
+    if (!call.caller) waiting.user = node_.client_of(call.request, call.remote).limit_key;
   }
   call.cluster_version = gateway_.store().version();
   if (call.cluster_version < operation.since)
     return take_step(id, std::move(waiting), api::upgrade_pending(), now);
   if (MUTANT(kFailKeyRequests) && operation.path.starts_with("/api/v1/state/"))
     return answer(waiting, http::Response{.status = 500, .headers = {}, .body = {}}, now);
-  api::Step step = operation.handler(services_, call, now);
+  api::Step step = subjects_.handle(operation, call, now);
   // The handler checks further namespaces, such as that of a lock, and their grants may be new as well.
   if (const auto* problem = std::get_if<api::Problem>(&step); problem && problem->status == 403 &&
                                                               !waiting.caught_up &&
@@ -142,9 +141,9 @@ api::Who Dispatcher::identify(const api::Operation& operation, const api::Call& 
     if (auto who = api::identify_in_outage(gateway_, call.request, now)) return *std::move(who);
   }
   if (operation.need != api::Need::kApplication)
-    return api::identify(gateway_, services_.crypto, call.request, call.remote.secure, now, stale_will_do);
-  const std::string host = api::application_host(services_.settings.values(), call.request);
-  return api::identify_at_application(gateway_, services_.crypto, call.request, host, now, stale_will_do);
+    return api::identify(gateway_, node_.crypto, call.request, call.remote.secure, now, stale_will_do);
+  const std::string host = api::application_host(node_.settings.values(), call.request);
+  return api::identify_at_application(gateway_, node_.crypto, call.request, host, now, stale_will_do);
 }
 
 bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
@@ -223,21 +222,19 @@ void Dispatcher::wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRea
 std::optional<api::Step> Dispatcher::redirect(const api::Operation& operation,
                                               const http::Request& request) const {
   const std::string* wanted = request.param("redirect");
-  if (wanted == nullptr || *wanted != "1" || operation.ignores_query ||
-      listener_.leader_id() == services_.self)
+  if (wanted == nullptr || *wanted != "1" || operation.ignores_query || listener_.leader_id() == node_.self)
     return std::nullopt;
   const Status status = listener_.node_status();
   if (status.leader_address.empty())
     return api::Problem::unavailable("no_leader", "no leader is known to redirect to");
   http::Response response;
   response.status = 307;
-  response.headers.push_back(
-      {"Location", services_.redirect_scheme + status.leader_address + request.target});
+  response.headers.push_back({"Location", node_.redirect_scheme + status.leader_address + request.target});
   return response;
 }
 
 void Dispatcher::count_request(std::string_view path, http::Method method, int status, Duration took) {
-  services_.metrics.requests[{path, method_label(method), status}].observe(took);
+  node_.metrics.requests[{path, method_label(method), status}].observe(took);
 }
 
 // Logs failures, and writes that took long: those for which people look for a request's id. Not all of them,

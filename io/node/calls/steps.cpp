@@ -8,7 +8,7 @@
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/node/calls/dispatcher.h"
-#include "io/services/keys/collections.h"
+#include "io/node/operations/record_type.h"
 
 namespace patronus {
 namespace {
@@ -223,7 +223,7 @@ std::optional<Dispatcher::Waiting> Dispatcher::take_waiting(uint64_t id) {
 
 void Dispatcher::answered(RequestId request, const Answer& core_answer, Now now) {
   if (const auto* write = std::get_if<WriteResult>(&core_answer);
-      write && services_.restore.answered(request, *write, now))
+      write && subjects_.job().answered(request, *write, now))
     return;
   const auto* read = std::get_if<ReadResult>(&core_answer);
   if (read == nullptr) return finish(request, core_answer, now);
@@ -300,7 +300,7 @@ void Dispatcher::password_done(auth::PasswordDone&& done, Now now) {
 
 void Dispatcher::snapshot_answered(SnapshotAnswer&& answered, Now now) {
   gateway_.meter().add(limits::kSocketWork + work_of_bytes(answered.bytes.size()));
-  if (services_.restore.snapshot_answered(answered, now)) return;
+  if (subjects_.job().snapshot_answered(answered, now)) return;
   std::optional<Waiting> waiting = take_waiting(answered.ticket);
   if (!waiting) return;
   const auto& then = std::get<std::function<api::Step(SnapshotAnswer&&, Now)>>(waiting->then);
@@ -323,21 +323,21 @@ void Dispatcher::fetched(const WebAnswer& answered, Now now) {
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
 }
 
-void Dispatcher::pursue_restore(Now now) {
-  api::RestoreHandler& restore = services_.restore;
+void Dispatcher::pursue_job(Now now) {
+  api::Job& job = subjects_.job();
   while (true) {
     // Each answer may lead to the next query, and a refused query to an answer.
-    if (std::optional<std::pair<RequestId, http::Response>> done = restore.take_answer()) {
+    if (std::optional<std::pair<RequestId, http::Response>> done = job.take_answer()) {
       if (const std::optional<Waiting> waiting = take_waiting(done->first.value))
         answer(*waiting, std::move(done->second), now);
     }
-    if (const std::optional<std::string> notice = restore.take_notice())
+    if (const std::optional<std::string> notice = job.take_notice())
       ports_.log({NoticeKind::kOperator, *notice});
     const RequestId id{next_request_};
-    if (std::optional<SnapshotQuery> query = restore.next_query(id.value, now)) {
+    if (std::optional<SnapshotQuery> query = job.next_query(id.value, now)) {
       ++next_request_;
-      if (!listener_.query_snapshots(std::move(*query))) restore.refused_query(now);
-    } else if (std::optional<ClientWrite> write = restore.next_write(id, now)) {
+      if (!listener_.query_snapshots(std::move(*query))) job.refused_query(now);
+    } else if (std::optional<ClientWrite> write = job.next_write(id, now)) {
       ++next_request_;
       const Duration patience = write->deadline - now.mono;
       gateway_.submit({this, id}, std::move(*write), now, patience);

@@ -59,14 +59,14 @@ bool Driver::takes_part(const PeerIdentity& peer) const {
 void Driver::on_peer_message(const PeerIdentity& from, Message&& message) {
   if (const auto* failure = std::get_if<LoginFailed>(&message.body)) {
     if (!takes_part(from)) return;
-    services_.logins.failed_elsewhere(*failure, now_);
+    services_.accounts.logins.failed_elsewhere(*failure, now_);
     // Replicas have no links to each other, and a guesser must not get more attempts with each of them.
     if (!from.is_replica || !node_.raft().is_leader()) return;
     for (const auto& [id, replica] : node_.store().replicas().all()) {
       if (id != from.id) links_.send(id, message);
     }
   } else if (const auto* report = std::get_if<NodeReport>(&message.body)) {
-    if (takes_part(from)) services_.reports.heard(from.id, report->json, now_.mono);
+    if (takes_part(from)) services_.cluster.reports.heard(from.id, report->json, now_.mono);
   } else {
     step(PeerMessage{from.id, from.incarnation, std::move(message), from.is_replica});
   }
@@ -81,7 +81,7 @@ void Driver::share_report() {
   const Configuration& configuration = node_.raft().log().configuration();
   if (configuration.empty() || now_.mono < next_report_) return;
   next_report_ = now_.mono + limits::kNodeReportInterval;
-  std::string report = api::own_report(services_, now_);
+  std::string report = api::own_report(services_.cluster, now_);
   if (report.size() > limits::kNodeReportBytesMax) return;
   send_to_all(NodeReport{std::move(report)});
 }
@@ -89,7 +89,7 @@ void Driver::share_report() {
 void Driver::send_to_all(MessageBody&& body) {
   const Message message{node_.raft().hard_state().cluster_id, node_.raft().term(), std::move(body)};
   for (const Member& member : node_.raft().log().configuration().members) {
-    if (member.id != services_.self) links_.send(member.id, message);
+    if (member.id != services_.view.self) links_.send(member.id, message);
   }
   for (const auto& [id, replica] : node_.store().replicas().all()) links_.send(id, message);
 }

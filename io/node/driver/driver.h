@@ -20,12 +20,12 @@
 #include "io/node/http/http_server.h"
 #include "io/node/metrics/metrics.h"
 #include "io/node/metrics/recorder.h"
-#include "io/node/operations/services.h"
 #include "io/node/peers/links.h"
 #include "io/node/ports.h"
 #include "io/services/cluster/node_status.h"
 #include "io/services/etcd/rpc/server.h"
 #include "io/services/redis/server.h"
+#include "io/services/services.h"
 
 namespace patronus {
 
@@ -118,14 +118,14 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   // `list` is the list of revoked certificates in DER form, served at /pki/ca.crl (404 if it is empty). `pem`
   // has all lists in PEM form, for joining nodes.
   void publish_revocations(std::string list, std::string pem) {
-    services_.revocations = std::move(list);
-    services_.revocations_pem = std::move(pem);
+    services_.cluster.revocations = std::move(list);
+    services_.cluster.revocations_pem = std::move(pem);
   }
 
   // This node has a database, which can be copied off site.
-  void expect_backup() { services_.backup.has_database = true; }
+  void expect_backup() { services_.backups.backup.has_database = true; }
   // The latest report of the process that copies this node's database off site.
-  void set_backup(backup::Report&& report) { services_.backup.report = std::move(report); }
+  void set_backup(backup::Report&& report) { services_.backups.backup.report = std::move(report); }
 
   // Values for the process metrics; the owner refreshes them.
   void set_process_figures(const ProcessFigures& figures);
@@ -135,7 +135,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   void sdwan_engine_ran(std::string_view remark);
   // The engine's counters, for metrics, and its samples, for HTTP routes. `samples` must outlive the driver.
   void set_probe_figures(const sdwan::Figures& figures) { metrics_.probes = figures; }
-  void use_samples(const sdwan::Samples& samples) { services_.samples = &samples; }
+  void use_samples(const sdwan::Samples& samples) { services_.network.samples = &samples; }
   // What this node has measured since the last call, for its history. Call it once a second. `loop_delay`:
   // how late the event loop was.
   [[nodiscard]] std::vector<history::Record> take_history(Duration loop_delay);

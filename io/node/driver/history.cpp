@@ -16,7 +16,7 @@ std::vector<history::Record> Driver::take_history(Duration loop_delay) {
   totals.loop_delay = loop_delay;
   const Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};
   return recorder_.take(cluster_time, status_of(node_, now_), totals, node_.store().tables(),
-                        services_.samples);
+                        services_.network.samples);
 }
 
 void Driver::history_answered(const history::Answer& answer) {

@@ -7,6 +7,7 @@
 #include "io/base/limits.h"
 #include "io/node/driver/driver.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/cluster/joins.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
 
@@ -16,13 +17,13 @@ namespace patronus {
 void Driver::keep_signing_key() {
   if (now_.mono < next_key_check_ || !node_.vouches(now_)) return;
   next_key_check_ = now_.mono + limits::kKeyCheckInterval;
-  const bool opens = !services_.logins.keys_are_locked() && !secrets_.lacks_active();
+  const bool opens = !services_.accounts.logins.keys_are_locked() && !secrets_.lacks_active();
   report(ComponentReport{
       "keys", opens,
       opens ? ""
             : "the cluster's signing key can't be opened; PATRONUS_CLUSTER_SECRET is not the cluster's"});
   if (!told_setup_token_) {
-    if (const std::optional<std::string> token = services_.logins.setup_token()) {
+    if (const std::optional<std::string> token = services_.accounts.logins.setup_token()) {
       ports_.log({NoticeKind::kSetupToken,
                   "there is no user yet; make the first administrator with the setup token " + *token});
       told_setup_token_ = true;
@@ -36,12 +37,12 @@ void Driver::keep_signing_key() {
     write_own(std::move(*uses));
   deny_list_version_ = {};
   if (!node_.raft().is_leader()) return;
-  if (std::optional<AddSigningKeyOp> key = services_.logins.missing_key())
+  if (std::optional<AddSigningKeyOp> key = services_.accounts.logins.missing_key())
     write_own(AccountOp{std::move(*key)});
   if (!opens || secrets_.record().previous.empty() || !node_.knows_as_leader()) return;
   // Whoever has the previous secret and a backup knows the signing key, so that is replaced.
   if (!auth::opens_signing_key(secrets_.active(), node_.store().accounts()))
-    write_own(AccountOp{services_.logins.next_key()});
+    write_own(AccountOp{services_.accounts.logins.next_key()});
   if (std::optional<BatchOp> authority = api::rewrapped_authority(node_.store(), secrets_))
     write_own(std::move(*authority));
   if (std::optional<BatchOp> provider = api::rewrapped_client_secret(node_.store(), secrets_))
@@ -55,7 +56,7 @@ void Driver::write_own(WriteOp&& op) {
 // Every node checks this, because the one that has the authority in a file may never become the leader.
 void Driver::keep_node_authority() {
   if (std::optional<BatchOp> authority =
-          api::missing_authority(services_.joins, node_.store(), services_.crypto)) {
+          api::missing_authority(services_.cluster.joins, node_.store(), services_.view.crypto)) {
     write_own(std::move(*authority));
   }
 }
@@ -71,9 +72,10 @@ void Driver::keep_node_key() {
 
 void Driver::keep_placement() {
   const Store& store = node_.store();
-  const NodeId& self = services_.self;
+  const NodeId& self = services_.view.self;
   if (!store.members().is_wanted(self, node_.context().boot.incarnation)) return;
-  std::optional<BatchOp> change = api::missing_record(store, api::kZoneNamespace, self, services_.zone);
+  std::optional<BatchOp> change =
+      api::missing_record(store, api::kZoneNamespace, self, services_.cluster.zone);
   if (!change) change = api::missing_record(store, api::kEtcdAddressNamespace, self, etcd_address_);
   if (!change) change = api::missing_record(store, kRedisAddressNamespace, self, redis_.address());
   if (!change && node_.knows_as_leader()) change = api::outdated_placement(store);

@@ -41,7 +41,7 @@ void Driver::use_settings() {
 void Driver::reload(OwnSettings own, std::vector<auth::ClusterSecret> secrets) {
   now_ = ports_.now();
   secrets_.replace(std::move(secrets), node_.store());
-  services_.logins.try_keys_again();
+  services_.accounts.logins.try_keys_again();
   services_.settings.set_own(std::move(own), node_.store());
   use_settings();
 }
@@ -55,7 +55,8 @@ void Driver::retune() {
   const NodeContext& node = node_.context();
   const LiveSettings& values = services_.settings.values();
   const std::string* preferred = node.store.registry().cluster_settings().find(kLeaderZoneSetting);
-  const int bonus = preferred != nullptr && *preferred == services_.zone ? limits::kLeaderZonePriority : 0;
+  const int bonus =
+      preferred != nullptr && *preferred == services_.cluster.zone ? limits::kLeaderZonePriority : 0;
   const Retune wanted{values.election_timeout, values.heartbeat_interval,
                       static_cast<uint8_t>(node.boot.leader_priority + bonus),
                       api::is_canary(node, node.boot.id)};

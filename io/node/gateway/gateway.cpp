@@ -7,6 +7,7 @@
 #include "core/node/member_reports.h"
 #include "core/state/accounts/api_token.h"
 
+#include "core/node/node.h"
 #include "core/node/requests/charge.h"
 #include "io/base/limits.h"
 #include "io/contract/settings/live_settings.h"
@@ -24,6 +25,7 @@ constexpr uint64_t kPlaceMask = (uint64_t{1} << kPlaceBits) - 1;
 Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core)
     : request_timeout_(options.request_timeout),
       node_(node),
+      store_(node.store()),
       crypto_(crypto),
       core_(core),
       identifier_(node, crypto),
@@ -141,6 +143,17 @@ void Gateway::answered(RequestId request, const Answer& answer, Now now) {
   serve_waiting(now);
   if (asker.codec != nullptr) asker.codec->answered(asker.ticket, answer, now);
 }
+
+Stamp Gateway::cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
+bool Gateway::vouches(Now now) const { return node_.vouches(now); }
+bool Gateway::is_draining() const { return node_.is_draining(); }
+const NodeId& Gateway::self() const { return node_.context().boot.id; }
+const ClusterId& Gateway::cluster_id() const { return node_.raft().hard_state().cluster_id; }
+NodeId Gateway::leader() const { return node_.raft().leader(); }
+Term Gateway::term() const { return node_.raft().term(); }
+Index Gateway::commit() const { return node_.raft().commit(); }
+Duration Gateway::election_timeout() const { return node_.raft().election_timeout(); }
+const Configuration& Gateway::configuration() const { return node_.raft().log().configuration(); }
 
 bool Gateway::is_member(const NodeId& id) const {
   if (store().replicas().all().contains(id)) return true;

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/node/node.h"
 #include "core/node/requests/request.h"
+#include "core/state/state_view.h"
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/credentials.h"
 #include "io/node/gateway/identifier.h"
@@ -101,22 +101,23 @@ class Gateway {
   [[nodiscard]] TokenUses& token_uses() { return token_uses_; }
 
   // What codecs may know of the node.
-  [[nodiscard]] const StateView& store() const { return node_.store(); }
+  [[nodiscard]] const StateView& store() const { return store_; }
   [[nodiscard]] WorkMeter& meter() const { return store().meter(); }
   [[nodiscard]] std::string_view application_of(std::string_view user) const {
     return store().registry().application_of(user);
   }
-  [[nodiscard]] Stamp cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
-  [[nodiscard]] bool vouches(Now now) const { return node_.vouches(now); }
+  [[nodiscard]] Stamp cluster_stamp(Now now) const;
+  [[nodiscard]] bool vouches(Now now) const;
   [[nodiscard]] bool runs_scripts() const;
-  [[nodiscard]] bool is_draining() const { return node_.is_draining(); }
+  [[nodiscard]] bool is_draining() const;
   [[nodiscard]] uint64_t random_word() { return Reader(crypto_.random(sizeof(uint64_t))).u64(); }
-  [[nodiscard]] const NodeId& self() const { return node_.context().boot.id; }
-  [[nodiscard]] const ClusterId& cluster_id() const { return node_.raft().hard_state().cluster_id; }
-  [[nodiscard]] NodeId leader() const { return node_.raft().leader(); }  // empty: none is known
-  [[nodiscard]] Term term() const { return node_.raft().term(); }
-  [[nodiscard]] Index commit() const { return node_.raft().commit(); }
-  [[nodiscard]] Duration election_timeout() const { return node_.raft().election_timeout(); }
+  [[nodiscard]] const NodeId& self() const;
+  [[nodiscard]] const ClusterId& cluster_id() const;
+  [[nodiscard]] NodeId leader() const;  // empty: none is known
+  [[nodiscard]] Term term() const;
+  [[nodiscard]] Index commit() const;
+  [[nodiscard]] Duration election_timeout() const;
+  [[nodiscard]] const Configuration& configuration() const;  // the latest in the log
   // Or a replica.
   [[nodiscard]] bool is_member(const NodeId& id) const;
   [[nodiscard]] bool is_silent(const NodeId& member, Now now) const;
@@ -136,6 +137,7 @@ class Gateway {
 
   const Duration request_timeout_;
   const Node& node_;
+  const StateView& store_;
   auth::Crypto& crypto_;
   Core& core_;
   Identifier identifier_;

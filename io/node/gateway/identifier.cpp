@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/node.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/settings/live_settings.h"
 #include "io/protocols/auth/api_token_text.h"

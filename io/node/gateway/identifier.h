@@ -7,13 +7,15 @@
 #include <string_view>
 #include <variant>
 
-#include "core/node/node.h"
+#include "core/state/state_view.h"
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/credentials.h"
 #include "io/protocols/auth/crypto.h"
 #include "io/protocols/auth/token_cache.h"
 
 namespace patronus {
+
+class Node;
 
 class Identifier {
  public:

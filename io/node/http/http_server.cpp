@@ -42,12 +42,8 @@ void HttpServer::Conn::touch() {
   if (!std::exchange(touched, true)) server.touched_.push_back(place.conn);
 }
 
-HttpServer::HttpServer(api::Services& services, ConnectionTable& table, Dispatcher& dispatcher)
-    : services_(services),
-      gateway_(services.gateway),
-      ports_(services.ports),
-      table_(table),
-      dispatcher_(dispatcher) {}
+HttpServer::HttpServer(api::View& node, ConnectionTable& table, Dispatcher& dispatcher)
+    : node_(node), gateway_(node.gateway), ports_(node.ports), table_(table), dispatcher_(dispatcher) {}
 
 // Connections still arrive after the listener is closed if their TLS handshake had already begun.
 void HttpServer::accept(ConnId conn, const Remote& remote, Now now) {
@@ -143,11 +139,10 @@ void HttpServer::prepare(Now now) {
 
 void HttpServer::sign(http::Response& response, const std::string& request_id) const {
   response.headers.reserve(response.headers.size() + 6);
-  response.headers.push_back({"X-Patronus-Node", services_.self});
-  const NodeId leader = services_.control.leader_id();
+  response.headers.push_back({"X-Patronus-Node", node_.self});
+  const NodeId leader = node_.control.leader_id();
   if (!leader.empty()) response.headers.push_back({"X-Patronus-Leader", leader});
-  response.headers.push_back(
-      {"X-Patronus-Revision", std::to_string(services_.control.applied_index().value)});
+  response.headers.push_back({"X-Patronus-Revision", std::to_string(node_.control.applied_index().value)});
   response.headers.push_back({"X-Request-Id", request_id});
   // Browsers must not guess another type for the content, such as a script.
   response.headers.push_back({"X-Content-Type-Options", "nosniff"});
@@ -158,7 +153,7 @@ void HttpServer::sign(http::Response& response, const std::string& request_id) c
 }
 
 http::Response HttpServer::refuse(const http::Refusal& refusal) {
-  const api::Origin origin{dispatcher_.new_request_id(nullptr), services_.control.leader_id()};
+  const api::Origin origin{dispatcher_.new_request_id(nullptr), node_.control.leader_id()};
   api::Problem problem;
   problem.status = refusal.status;
   problem.code = refusal.code;

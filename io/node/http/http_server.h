@@ -14,7 +14,7 @@
 #include "io/node/clients/connection_table.h"
 #include "io/node/clients/turn.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
+#include "io/node/operations/view.h"
 #include "io/node/ports.h"
 #include "io/protocols/http/connection.h"
 
@@ -23,7 +23,7 @@ namespace patronus {
 class HttpServer final : public ClientServer {
  public:
   // All must outlive the server.
-  HttpServer(api::Services& services, ConnectionTable& table, Dispatcher& dispatcher);
+  HttpServer(api::View& node, ConnectionTable& table, Dispatcher& dispatcher);
 
   void accept(ConnId conn, const Remote& remote, Now now) override;
   void received(ConnId conn, std::string_view bytes, Now now) override;
@@ -95,7 +95,7 @@ class HttpServer final : public ClientServer {
   // Handles the connection's next request, if it has one and may send it now.
   void settle(Conn& one, Now now);
 
-  api::Services& services_;
+  api::View& node_;
   Gateway& gateway_;
   Ports& ports_;
   ConnectionTable& table_;

@@ -36,9 +36,9 @@ std::optional<int64_t> end_of_certificate(std::string_view text) {
 
 std::variant<size_t, http::Response> HttpServer::judge_body(ConnId conn, const http::Request& head) {
   const Now now = ports_.now();
-  const api::Target target = api::find(head);
+  const api::Target target = dispatcher_.target_of(head);
   const api::Origin origin{dispatcher_.new_request_id(head.header("x-request-id")),
-                           services_.control.leader_id()};
+                           node_.control.leader_id()};
   if (std::optional<http::Response> refusal =
           refuse_before_body(*conns_.at(conn), target, head, origin, now)) {
     target.translate(*refusal);
@@ -60,7 +60,7 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
   const api::Operation& operation = *target.operation;
   // Requests without a body, or with a small one, are checked when they have arrived.
   if (api::is_read(head.method) || operation.need < api::Need::kMember) return std::nullopt;
-  api::Who who = api::identify(gateway_, services_.crypto, head, one.from.secure, now, false);
+  api::Who who = api::identify(gateway_, node_.crypto, head, one.from.secure, now, false);
   const std::string* length = head.header("content-length");
   const bool is_small =
       length == nullptr ? head.header("transfer-encoding") == nullptr
@@ -71,7 +71,7 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
     const bool is_verified = not_yet->revision != Index{};
     if (is_verified || is_small) return std::nullopt;
     if (!gateway_.vouches(now)) return api::problem_response(api::cannot_vouch(), origin);
-    who = api::identify(gateway_, services_.crypto, head, one.from.secure, now, true);
+    who = api::identify(gateway_, node_.crypto, head, one.from.secure, now, true);
   }
   if (const auto* problem = std::get_if<api::Problem>(&who)) return api::problem_response(*problem, origin);
   const auto* caller = std::get_if<Caller>(&who);
@@ -83,7 +83,7 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
 // While a proxy sends a client's request body, its connection counts as that client's.
 void HttpServer::count_for_client(Conn& one, const http::Request& head) {
   const auth::Client client =
-      auth::client_of(one.from.ip, head.all("x-forwarded-for"), services_.settings.values().trusted_proxies);
+      auth::client_of(one.from.ip, head.all("x-forwarded-for"), node_.settings.values().trusted_proxies);
   if (client.limit_key == one.place.address) return;
   one.lent = true;
   table_.count_for(one.place, client.limit_key, false);
@@ -95,7 +95,7 @@ void HttpServer::note_balancer_certificate(const std::string& balancer, const ht
   const std::string* text = head.header("x-patronus-certificate-end");
   const std::optional<int64_t> end = text == nullptr ? std::nullopt : end_of_certificate(*text);
   if (!end) return;
-  auto& known = services_.metrics.balancer_certificates;
+  auto& known = node_.metrics.balancer_certificates;
   known[balancer] = {*end, now.mono};
   if (known.size() <= limits::kBalancersMax) return;
   known.erase(std::min_element(known.begin(), known.end(), [](const auto& a, const auto& b) {
@@ -106,8 +106,7 @@ void HttpServer::note_balancer_certificate(const std::string& balancer, const ht
 void HttpServer::count_for_proxy(Conn& one) {
   one.lent = false;
   table_.count_for(one.place,
-                   auth::client_of(one.from.ip, {}, services_.settings.values().trusted_proxies).limit_key,
-                   true);
+                   auth::client_of(one.from.ip, {}, node_.settings.values().trusted_proxies).limit_key, true);
 }
 
 }  // namespace patronus

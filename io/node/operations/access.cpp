@@ -9,6 +9,7 @@
 #include "io/protocols/auth/application_login.h"
 #include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/http/syntax.h"
 
 namespace patronus::api {
 namespace {
@@ -177,6 +178,16 @@ std::optional<Problem> namespace_problem(const Gateway& gateway, const Caller& c
                             "the namespace " + std::string(ns) + " is private, and you have no grant to " +
                                 (action == Action::kWrite ? "write" : "read") +
                                 " it; an administrator gives one with patronusctl namespace grant");
+}
+
+std::string application_host(const LiveSettings& settings, const http::Request& request) {
+  const std::vector<std::string_view> given = request.all("x-forwarded-host");
+  if (given.size() != 1) return {};
+  std::string host(given.front());
+  std::transform(host.begin(), host.end(), host.begin(), http::to_lower);
+  if (host.ends_with(":443")) host.resize(host.size() - 4);
+  const auto& hosts = settings.application_hosts;
+  return std::find(hosts.begin(), hosts.end(), host) == hosts.end() ? std::string() : host;
 }
 
 }  // namespace patronus::api

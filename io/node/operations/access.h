@@ -6,6 +6,7 @@
 #include <string_view>
 #include <variant>
 
+#include "io/contract/settings/live_settings.h"
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/credentials.h"
 #include "io/node/gateway/gateway.h"
@@ -56,5 +57,9 @@ using Who = std::variant<Nobody, Caller, NotYet, Problem>;
 // The operation needs at least Need::kMember.
 [[nodiscard]] UserRole role_of(Need need);
 [[nodiscard]] std::optional<UserRole> role_of(std::string_view text);
+
+// The host of the application that the request is for, as its load balancer says. Empty if it is unknown or
+// not among the settings.
+[[nodiscard]] std::string application_host(const LiveSettings& settings, const http::Request& request);
 
 }  // namespace patronus::api

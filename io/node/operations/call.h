@@ -114,7 +114,7 @@ struct BeginStream {
   std::unique_ptr<Stream> stream;
 };
 
-// The response follows through Dispatcher::pursue_restore(), with the call's id.
+// The response follows through Job::take_answer(), with the call's id.
 struct Later {};
 
 using AnyStep = std::variant<http::Response, Problem, Write, Read, ChangeLeader, HashPassword, AskSnapshots,

@@ -37,13 +37,13 @@ class Document {
  public:
   explicit Document(std::string& text) : out_(text) {}
 
-  void write(std::string_view version) {
+  void write(std::span<const Endpoint> endpoints, std::string_view version) {
     out_.begin_object().field("openapi", "3.1.0").begin_object("info");
     out_.field("title", "Patronus").field("version", version).field("description", kIntroduction);
     out_.begin_object("license").field("name", "Apache-2.0").field("identifier", "Apache-2.0").end().end();
     out_.begin_array("security").begin_object().begin_array("token").end().end().end();
     out_.begin_object("paths");
-    for (const Endpoint& endpoint : endpoints()) {
+    for (const Endpoint& endpoint : endpoints) {
       out_.begin_object(endpoint.path);
       for (const Operation* operation : endpoint.operations) write_operation(endpoint, *operation);
       out_.end();
@@ -274,9 +274,9 @@ std::set<int> errors_of(const Operation& operation) {
   return errors;
 }
 
-std::string openapi_document(std::string_view version) {
+std::string openapi_document(std::span<const Endpoint> endpoints, std::string_view version) {
   std::string text;
-  Document(text).write(version);
+  Document(text).write(endpoints, version);
   return text;
 }
 

@@ -2,14 +2,16 @@
 #pragma once
 
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "io/node/operations/operation.h"
+#include "io/node/operations/operations.h"
 
 namespace patronus::api {
 
-[[nodiscard]] std::string openapi_document(std::string_view version);
+[[nodiscard]] std::string openapi_document(std::span<const Endpoint> endpoints, std::string_view version);
 
 // The statuses of the errors that an operation may return.
 [[nodiscard]] std::set<int> errors_of(const Operation& operation);

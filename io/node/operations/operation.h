@@ -4,10 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <span>
 #include <string_view>
 #include <type_traits>
+#include <typeinfo>
 
 #include "core/base/time.h"
 #include "io/contract/route.h"
@@ -17,10 +19,27 @@
 namespace patronus::api {
 
 struct Call;
-struct Services;
 struct Step;
+struct View;
+
 // Begins an operation. The caller has the role that it needs, and the request has known parameters only.
-using Handler = Step (*)(Services& node, Call& call, Now now);
+struct Handler {
+  Handler() = default;
+  // `Service` is View, or derived from it.
+  template <typename Service>
+  Handler(Step (*function)(Service& node, Call& call, Now now))
+      : service(&typeid(Service)), run([function](View& node, Call& call, Now now) {
+          return function(static_cast<Service&>(node), call, now);
+        }) {}
+
+  template <typename Service>
+  [[nodiscard]] bool takes(const Service&) const {
+    return *service == typeid(Service);
+  }
+
+  const std::type_info* service = nullptr;
+  std::function<Step(View&, Call&, Now)> run;  // only with a view that it takes
+};
 
 // The role that an operation needs. For one on a namespace, kViewer is the right to read that, and kOperator
 // the right to write it.
@@ -111,7 +130,7 @@ struct Operation {
   Content body = {route.body == nullptr ? Schema{} : object(*route.body)};
   std::initializer_list<Result> results = {};
   std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
-  Handler handler = nullptr;
+  Handler handler = {};
   // For clients of another protocol: rewrites the response for a Problem.
   void (*translate)(http::Response&) = nullptr;
 };

@@ -10,112 +10,7 @@
 
 namespace patronus::api {
 
-// Each is in the file of its resource.
-std::span<const Operation> admin_operations();
-std::span<const Operation> alarm_operations();
-std::span<const Operation> application_operations();
-std::span<const Operation> audit_operations();
-std::span<const Operation> backup_operations();
-std::span<const Operation> batch_operations();
-std::span<const Operation> certificate_operations();
-std::span<const Operation> cluster_operations();
-std::span<const Operation> config_operations();
-std::span<const Operation> device_operations();
-std::span<const Operation> etcd_cluster_operations();
-std::span<const Operation> etcd_election_operations();
-std::span<const Operation> etcd_key_operations();
-std::span<const Operation> etcd_lease_operations();
-std::span<const Operation> factor_operations();
-std::span<const Operation> group_operations();
-std::span<const Operation> health_operations();
-std::span<const Operation> history_operations();
-std::span<const Operation> holder_operations();
-std::span<const Operation> import_operations();
-std::span<const Operation> invitation_operations();
-std::span<const Operation> join_operations();
-std::span<const Operation> key_operations();
-std::span<const Operation> lease_operations();
-std::span<const Operation> lock_operations();
-std::span<const Operation> login_operations();
-std::span<const Operation> member_operations();
-std::span<const Operation> namespace_operations();
-std::span<const Operation> page_operations();
-std::span<const Operation> password_operations();
-std::span<const Operation> path_operations();
-std::span<const Operation> policy_operations();
-std::span<const Operation> proof_operations();
-std::span<const Operation> provider_login_operations();
-std::span<const Operation> provider_logout_operations();
-std::span<const Operation> provider_settings_operations();
-std::span<const Operation> provider_check_operations();
-std::span<const Operation> redis_command_operations();
-std::span<const Operation> restore_operations();
-std::span<const Operation> secret_operations();
-std::span<const Operation> session_operations();
-std::span<const Operation> site_operations();
-std::span<const Operation> snapshot_operations();
-std::span<const Operation> socket_operations();
-std::span<const Operation> token_operations();
-std::span<const Operation> upgrade_operations();
-std::span<const Operation> user_operations();
-std::span<const Operation> watch_operations();
-std::span<const Operation> weight_operations();
-
 namespace {
-
-struct Resource {
-  std::string_view tag;  // in openapi.json
-  std::span<const Operation> (*operations)();
-};
-constexpr Resource kResources[] = {{"dashboard", page_operations},
-                                   {"health", health_operations},
-                                   {"health", certificate_operations},
-                                   {"cluster", cluster_operations},
-                                   {"cluster", member_operations},
-                                   {"cluster", join_operations},
-                                   {"cluster", upgrade_operations},
-                                   {"admin", admin_operations},
-                                   {"admin", snapshot_operations},
-                                   {"admin", restore_operations},
-                                   {"admin", backup_operations},
-                                   {"state", key_operations},
-                                   {"state", batch_operations},
-                                   {"state", watch_operations},
-                                   {"streams", socket_operations},
-                                   {"etcd", etcd_key_operations},
-                                   {"etcd", etcd_lease_operations},
-                                   {"etcd", etcd_cluster_operations},
-                                   {"etcd", etcd_election_operations},
-                                   {"state", lease_operations},
-                                   {"state", lock_operations},
-                                   {"auth", login_operations},
-                                   {"auth", password_operations},
-                                   {"auth", session_operations},
-                                   {"users", user_operations},
-                                   {"users", token_operations},
-                                   {"applications", application_operations},
-                                   {"sites", site_operations},
-                                   {"policies", policy_operations},
-                                   {"paths", path_operations},
-                                   {"paths", history_operations},
-                                   {"audit", audit_operations},
-                                   {"namespaces", namespace_operations},
-                                   {"users", group_operations},
-                                   {"cluster", config_operations},
-                                   {"cluster", secret_operations},
-                                   {"cluster", weight_operations},
-                                   {"sites", import_operations},
-                                   {"sites", alarm_operations},
-                                   {"state", holder_operations},
-                                   {"state", redis_command_operations},
-                                   {"users", invitation_operations},
-                                   {"auth", proof_operations},
-                                   {"auth", factor_operations},
-                                   {"auth", device_operations},
-                                   {"sso", provider_settings_operations},
-                                   {"sso", provider_check_operations},
-                                   {"sso", provider_login_operations},
-                                   {"sso", provider_logout_operations}};
 
 constexpr std::string_view kMethodNames[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", ""};
 
@@ -128,29 +23,6 @@ std::vector<std::string_view> segments_of(std::string_view path) {
     path.remove_prefix(segments.back().size());
   }
   return segments;
-}
-
-std::vector<Endpoint> make_endpoints() {
-  std::vector<Endpoint> all;
-  for (const Resource& resource : kResources) {
-    for (const Operation& operation : resource.operations()) {
-      auto at = std::find_if(all.begin(), all.end(),
-                             [&](const Endpoint& one) { return one.path == operation.path; });
-      if (at == all.end())
-        at = all.insert(at, {operation.path, resource.tag, segments_of(operation.path), {}, {}});
-      at->operations.push_back(&operation);
-      at->allow += at->allow.empty() ? "" : ", ";
-      at->allow += kMethodNames[static_cast<size_t>(operation.method)];
-      if (operation.method == http::Method::kGet && operation.has_head) at->allow += ", HEAD";
-    }
-  }
-  const auto parameters = [](const Endpoint& one) {
-    return std::count_if(one.segments.begin(), one.segments.end(),
-                         [](std::string_view segment) { return segment.starts_with('{'); });
-  };
-  std::stable_sort(all.begin(), all.end(),
-                   [&](const Endpoint& a, const Endpoint& b) { return parameters(a) < parameters(b); });
-  return all;
 }
 
 using Segments = std::span<const std::string>;
@@ -166,9 +38,9 @@ bool fits_template(std::span<const std::string_view> wanted, Segments segments) 
 
 // A slash at the end is ignored, unless it may belong to a name, or stand before an empty one: with an unset
 // variable, DELETE /api/v1/auth/sessions/$ID must not end all sessions.
-bool may_end_with_slash(const Endpoint& endpoint, Segments segments) {
+bool may_end_with_slash(std::span<const Endpoint> all, const Endpoint& endpoint, Segments segments) {
   if (endpoint.path.find('{') != std::string_view::npos) return false;
-  return std::none_of(endpoints().begin(), endpoints().end(), [&](const Endpoint& longer) {
+  return std::none_of(all.begin(), all.end(), [&](const Endpoint& longer) {
     return longer.path.ends_with('}') &&
            fits_template(std::span(longer.segments).first(longer.segments.size() - 1), segments);
   });
@@ -207,18 +79,36 @@ const Operation* operation_of(const Endpoint& endpoint, http::Method method) {
 
 }  // namespace
 
-const std::vector<Endpoint>& endpoints() {
-  static const std::vector<Endpoint> kEndpoints = make_endpoints();
-  return kEndpoints;
+std::vector<Endpoint> make_endpoints(std::span<const Resource> resources) {
+  std::vector<Endpoint> all;
+  for (const Resource& resource : resources) {
+    for (const Operation& operation : resource.operations()) {
+      auto at = std::find_if(all.begin(), all.end(),
+                             [&](const Endpoint& one) { return one.path == operation.path; });
+      if (at == all.end())
+        at = all.insert(at, {operation.path, resource.tag, segments_of(operation.path), {}, {}});
+      at->operations.push_back(&operation);
+      at->allow += at->allow.empty() ? "" : ", ";
+      at->allow += kMethodNames[static_cast<size_t>(operation.method)];
+      if (operation.method == http::Method::kGet && operation.has_head) at->allow += ", HEAD";
+    }
+  }
+  const auto parameters = [](const Endpoint& one) {
+    return std::count_if(one.segments.begin(), one.segments.end(),
+                         [](std::string_view segment) { return segment.starts_with('{'); });
+  };
+  std::stable_sort(all.begin(), all.end(),
+                   [&](const Endpoint& a, const Endpoint& b) { return parameters(a) < parameters(b); });
+  return all;
 }
 
-Target find(const http::Request& request) {
+Target find(std::span<const Endpoint> all, const http::Request& request) {
   const std::vector<std::string> usual = segments_of_alias(request.segments);
   const Segments segments = usual.empty() ? request.segments : usual;
   Target refused;
-  for (const Endpoint& endpoint : endpoints()) {
+  for (const Endpoint& endpoint : all) {
     if (!fits_template(endpoint.segments, segments)) continue;
-    if (request.ends_with_slash && !may_end_with_slash(endpoint, segments)) continue;
+    if (request.ends_with_slash && !may_end_with_slash(all, endpoint, segments)) continue;
     const bool is_exact = endpoint.operations.front()->is_exact;
     if (is_exact && !is_spelt_out(endpoint, request)) continue;
     const Operation* operation = operation_of(endpoint, request.method);

@@ -1,8 +1,8 @@
-// The table of all HTTP operations, and which of them a request calls. Each resource has a file with its own;
-// operations.cpp lists those files.
+// The table of HTTP operations, and which of them a request calls.
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,8 +22,12 @@ struct Endpoint {
   std::string allow;  // the Allow header
 };
 
+struct Resource {
+  std::string_view tag;  // in openapi.json
+  std::span<const Operation> (*operations)();
+};
 // Paths with fewer parameters come first, and so match first.
-[[nodiscard]] const std::vector<Endpoint>& endpoints();
+[[nodiscard]] std::vector<Endpoint> make_endpoints(std::span<const Resource> resources);
 
 // What a request calls. `endpoint` is null if the path is unknown, `operation` if the path doesn't take the
 // method.
@@ -40,7 +44,7 @@ struct Target {
   }
 };
 // A key may contain escaped slashes: it is one segment. /ws is also /api/v1/ws, and /v3beta is /v3.
-[[nodiscard]] Target find(const http::Request& request);
+[[nodiscard]] Target find(std::span<const Endpoint> all, const http::Request& request);
 
 // Refuses an unknown path, or a method or header that the path doesn't take. nullopt if the target has an
 // operation that the request may call. `lacks_tls`: as in Remote.

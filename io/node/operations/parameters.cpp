@@ -122,14 +122,4 @@ Step read_for(const http::Request& request, Query&& query, Consistency standard,
   return Read{std::move(read), std::move(then)};
 }
 
-Step read_state(Services& node, Call& call, Consistency standard, Respond respond) {
-  Step step = read_for(call.request, ReachedQuery{}, standard, nullptr);
-  if (auto* read = std::get_if<Read>(&step)) {
-    read->then = [&node, respond, request = std::move(call.request)](const ReadResult& result, Now now) {
-      return respond(node, request, result, now);
-    };
-  }
-  return step;
-}
-
 }  // namespace patronus::api

@@ -5,11 +5,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
 
 #include "io/contract/limits.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operation.h"
-#include "io/node/operations/services.h"
+#include "io/node/operations/view.h"
 
 namespace patronus::api {
 
@@ -82,7 +84,18 @@ struct PageWanted {
 [[nodiscard]] Step read_for(const http::Request& request, Query&& query, Consistency standard,
                             std::function<Step(const ReadResult&, Now)>&& then);
 // Waits until this node's state is as recent as that, then answers from it. Takes the call's request.
-using Respond = Step (*)(Services& node, const http::Request& request, const ReadResult& read, Now now);
-[[nodiscard]] Step read_state(Services& node, Call& call, Consistency standard, Respond respond);
+template <typename Service>
+using Respond = std::type_identity_t<Step (*)(Service& node, const http::Request& request,
+                                              const ReadResult& read, Now now)>;
+template <typename Service>
+[[nodiscard]] Step read_state(Service& node, Call& call, Consistency standard, Respond<Service> respond) {
+  Step step = read_for(call.request, ReachedQuery{}, standard, nullptr);
+  if (auto* read = std::get_if<Read>(&step)) {
+    read->then = [&node, respond, request = std::move(call.request)](const ReadResult& result, Now now) {
+      return respond(node, request, result, now);
+    };
+  }
+  return step;
+}
 
 }  // namespace patronus::api

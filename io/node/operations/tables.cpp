@@ -16,12 +16,6 @@ PageWanted page_in(const http::Request& request) {
   return page_wanted(request, checked_before).value_or(PageWanted{});
 }
 
-Step read_page(Services& node, Call& call, Respond respond) {
-  Problem problem;
-  if (!page_wanted(call.request, problem)) return problem;
-  return read_state(node, call, Consistency::kStale, respond);
-}
-
 Problem no_such(std::string_view what) {
   return Problem::not_found("not_found", "there is no such " + std::string(what));
 }

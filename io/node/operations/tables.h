@@ -100,7 +100,12 @@ class Pager {
 // The page that the request of a Respond function wants. Its handler has checked that with check_page().
 [[nodiscard]] PageWanted page_in(const http::Request& request);
 // Reads a page from this node's tables, which may be stale.
-[[nodiscard]] Step read_page(Services& node, Call& call, Respond respond);
+template <typename Service>
+[[nodiscard]] Step read_page(Service& node, Call& call, Respond<Service> respond) {
+  Problem problem;
+  if (!page_wanted(call.request, problem)) return problem;
+  return read_state(node, call, Consistency::kStale, respond);
+}
 
 [[nodiscard]] inline bool matches(const std::string* wanted, std::string_view is) {
   return wanted == nullptr || *wanted == is;

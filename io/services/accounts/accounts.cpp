@@ -12,6 +12,7 @@
 #include "io/node/gateway/identifier.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/invitation.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -104,10 +105,10 @@ http::Response ended_response(uint64_t ended) {
   return json_response(200, std::move(body));
 }
 
-Step user_result(const Services& node, int status, const WriteResult& result) {
+Step user_result(const AccountService& node, int status, const WriteResult& result) {
   if (result.outcome != Outcome::kOk) return account_problem(result);
-  const User* user = node.node.store().accounts().user(result.id);
-  return user == nullptr ? no_content() : user_response(status, *user, node.node.store().registry());
+  const User* user = node.state.accounts().user(result.id);
+  return user == nullptr ? no_content() : user_response(status, *user, node.state.registry());
 }
 
 Problem no_such_user() { return Problem::not_found("not_found", "there is no such user"); }
@@ -228,7 +229,7 @@ Write AccountWriter::write(AccountOp&& op, UserRole role,
 
 // The body's hash detects another request with the same key, and it is written to the log. These bodies hold
 // passwords, so use a MAC: without the cluster secret it doesn't help to guess them.
-std::variant<AccountWriter, Problem> account_writer(const Services& node, const Call& call) {
+std::variant<AccountWriter, Problem> account_writer(const AccountService& node, const Call& call) {
   AccountWriter writer{call.caller};
   Problem problem;
   const http::Request& request = call.request;
@@ -254,10 +255,10 @@ Step hash_password(std::string&& password, const std::string& client,
 }
 
 // A user who is logged in from the same address doesn't queue behind others who guess the password.
-Step verify_password(Services& node, std::string&& password, const User* user, const Guess& guess,
+Step verify_password(AccountService& node, std::string&& password, const User* user, const Guess& guess,
                      const auth::Client& client, std::function<Step(bool matches, Now)>&& then) {
   const std::vector<Session> sessions =
-      user == nullptr ? std::vector<Session>() : node.node.store().accounts().sessions_of(user->id);
+      user == nullptr ? std::vector<Session>() : node.state.accounts().sessions_of(user->id);
   const bool is_known = std::any_of(sessions.begin(), sessions.end(), [&](const Session& session) {
     return session.address == client.address;
   });

@@ -14,9 +14,9 @@
 #include "io/base/json/writer.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
-#include "io/node/operations/services.h"
 #include "io/protocols/auth/password_rule.h"
 #include "io/protocols/auth/remote.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 
@@ -57,7 +57,7 @@ void put_session(json::Writer& out, const Session& session, std::string_view own
                                                const Stamp& now);
 [[nodiscard]] http::Response ended_response(uint64_t ended);
 // The answer to a write that changed a user: the user as it is now, or 204 if it was deleted meanwhile.
-[[nodiscard]] Step user_result(const Services& node, int status, const WriteResult& result);
+[[nodiscard]] Step user_result(const AccountService& node, int status, const WriteResult& result);
 [[nodiscard]] Problem no_such_user();
 // The error response for a failed write to accounts.
 [[nodiscard]] Problem account_problem(const WriteResult& result);
@@ -95,7 +95,8 @@ struct AccountWriter {
                             std::function<Step(const WriteResult&, Now)>&& then) const;
 };
 // Reads the Idempotency-Key of a caller's request.
-[[nodiscard]] std::variant<AccountWriter, Problem> account_writer(const Services& node, const Call& call);
+[[nodiscard]] std::variant<AccountWriter, Problem> account_writer(const AccountService& node,
+                                                                  const Call& call);
 
 // Hashes a new password on the worker threads. `client`: as in auth::PasswordJob::address.
 [[nodiscard]] Step hash_password(std::string&& password, const std::string& client,
@@ -103,7 +104,7 @@ struct AccountWriter {
 // Verifies a password on the worker threads, after Logins::begin_guess(). `user` is null if there is none;
 // that takes as long, so that the time doesn't reveal which users exist. Logins::end_guess() must follow in
 // `then`.
-[[nodiscard]] Step verify_password(Services& node, std::string&& password, const User* user,
+[[nodiscard]] Step verify_password(AccountService& node, std::string&& password, const User* user,
                                    const Guess& guess, const auth::Client& client,
                                    std::function<Step(bool matches, Now)>&& then);
 

@@ -6,8 +6,8 @@
 #include "core/base/mutant.h"
 #include "io/base/time_text.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
 #include "io/node/operations/tables.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -31,13 +31,13 @@ void put_record(json::Writer& out, const AuditRecord& record) {
       .end();
 }
 
-Step audit_response(Services& node, const http::Request& request, const ReadResult& read, Now) {
+Step audit_response(AccountService& node, const http::Request& request, const ReadResult& read, Now) {
   const PageWanted wanted = page_in(request);
   Page page(wanted, read);
   uint64_t below = UINT64_MAX;
   if (!wanted.after.empty())
     std::from_chars(wanted.after.data(), wanted.after.data() + wanted.after.size(), below);
-  const auto& records = node.node.store().tables().audit();
+  const auto& records = node.state.tables().audit();
   for (auto at = records.rbegin(); at != records.rend(); ++at) {
     const AuditRecord& record = at->second;
     if (record.index.value >= below + (MUTANT(kRepeatLastOfPage) && below != UINT64_MAX ? 1 : 0)) continue;
@@ -49,7 +49,7 @@ Step audit_response(Services& node, const http::Request& request, const ReadResu
   return std::move(page).finish();
 }
 
-Step list_audit(Services& node, Call& call, Now) { return read_page(node, call, audit_response); }
+Step list_audit(AccountService& node, Call& call, Now) { return read_page(node, call, audit_response); }
 
 const Operation kAuditOperations[] = {
     {.path = "/api/v1/audit",

@@ -17,6 +17,7 @@
 #include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/auth/secret.h"
 #include "io/services/accounts/new_sessions.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -47,10 +48,10 @@ std::string code_of_device(std::string_view secret) {
   return code;
 }
 
-std::optional<DeviceLogin> device_login(const Services& node, const std::string& code, Now now) {
-  const std::optional<KeyView> stored = node.node.store().get(kDeviceCodes, code);
+std::optional<DeviceLogin> device_login(const AccountService& node, const std::string& code, Now now) {
+  const std::optional<KeyView> stored = node.state.get(kDeviceCodes, code);
   std::optional<DeviceLogin> login = stored ? deserialized<DeviceLogin>(stored->value) : std::nullopt;
-  if (login && login->challenge.expires_lease_ms <= node.node.cluster_stamp(now).lease_ms) login.reset();
+  if (login && login->challenge.expires_lease_ms <= node.cluster_stamp(now).lease_ms) login.reset();
   return login;
 }
 
@@ -75,11 +76,11 @@ const Object kNewDevice{"",
                          {"url", or_null(kText), "Where to enter it: public_url with /#/device."},
                          {"expires_in", kInteger, "In seconds."}}};
 
-Step begin_device_login(Services& node, Call& call, Now now) {
+Step begin_device_login(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
-  if (auto problem = refuse_version_one(node.node.store())) return std::move(*problem);
-  if (node.node.store().kv().count(kDeviceCodes) >= limits::kDeviceCodesMax)
+  if (auto problem = refuse_version_one(node.state)) return std::move(*problem);
+  if (node.state.kv().count(kDeviceCodes) >= limits::kDeviceCodesMax)
     return Problem::unavailable("busy", "too many logins wait to be confirmed");
   const std::string secret = auth::new_id(node.crypto);
   const std::string code = code_of_device(secret);
@@ -89,7 +90,7 @@ Step begin_device_login(Services& node, Call& call, Now now) {
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
   if (auto problem = node.logins.end_guess(node.control, guess, false, now)) return std::move(*problem);
   const DeviceLogin login{
-      {auth::sha256(secret), node.node.cluster_stamp(now).lease_ms + in_ms(limits::kDeviceCodeLife)},
+      {auth::sha256(secret), node.cluster_stamp(now).lease_ms + in_ms(limits::kDeviceCodeLife)},
       visitor.client.address.substr(0, limits::kSessionAddressBytesMax),
       visitor.agent,
       ""};
@@ -117,7 +118,7 @@ Problem no_such_device() {
 }
 
 template <bool kConfirms>
-Step look_at_device(Services& node, Call& call, Now now) {
+Step look_at_device(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_old_login(node, *call.caller, now)) return std::move(*problem);
   std::variant<std::string, Problem> typed = only_field(call.request, "code");
   if (auto* wrong = std::get_if<Problem>(&typed)) return std::move(*wrong);
@@ -137,7 +138,7 @@ Step look_at_device(Services& node, Call& call, Now now) {
       .finish();
   if (!kConfirms || is_repeated) return json_response(200, std::move(body));
   login->session = call.caller->session;
-  return Write{write_of_device(code, *login, revision_of_key(node.node.store(), kDeviceCodes, code)),
+  return Write{write_of_device(code, *login, revision_of_key(node.state, kDeviceCodes, code)),
                [body](const WriteResult& result, Now) -> Step {
                  if (result.outcome == Outcome::kCompareFailed) return no_such_device();
                  return result.outcome == Outcome::kOk ? Step(json_response(200, body))
@@ -148,7 +149,7 @@ Step look_at_device(Services& node, Call& call, Now now) {
 const Object kDeviceSecret{"", {{"secret", kText}}};
 
 // Wrong secrets aren't counted: nobody can guess one.
-Step finish_device_login(Services& node, Call& call, Now now) {
+Step finish_device_login(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
   std::variant<std::string, Problem> read = only_field(call.request, "secret");
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
@@ -157,7 +158,7 @@ Step finish_device_login(Services& node, Call& call, Now now) {
   if (!login || !auth::equal_secret(login->challenge.id, auth::sha256(secret)))
     return Problem::unauthenticated("login_failed", "the code has expired");
   if (login->session.empty()) return no_content();
-  const Accounts& accounts = node.node.store().accounts();
+  const Accounts& accounts = node.state.accounts();
   const std::string refusal = "the code was used before, or the session that has confirmed it has ended";
   const std::optional<Session> confirming = accounts.session(login->session);
   if (!confirming) return Problem::unauthenticated("login_failed", refusal);

@@ -19,6 +19,7 @@
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/public_keys.h"
 #include "io/services/accounts/proofs.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -32,11 +33,11 @@ const Object kRecoveryCodes{"RecoveryCodes",
                             {{"recovery_codes", list_of(kText),
                               "Shown only here. Empty unless they are new, as with the first factor."}}};
 
-const User& own_user(const Services& node, const Call& call) {
-  return *node.node.store().accounts().user(call.caller->user);
+const User& own_user(const AccountService& node, const Call& call) {
+  return *node.state.accounts().user(call.caller->user);
 }
 
-Step get_factors(Services& node, Call& call, Now) {
+Step get_factors(AccountService& node, Call& call, Now) {
   const Factors& factors = own_user(node, call).login.factors;
   std::string body;
   json::Writer out(body);
@@ -50,8 +51,8 @@ Step get_factors(Services& node, Call& call, Now) {
 }
 
 // Calls `kChange` if the caller may change the own factors.
-template <Handler kChange>
-Step if_fresh(Services& node, Call& call, Now now) {
+template <Step (*kChange)(AccountService&, Call&, Now)>
+Step if_fresh(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_provider_user(own_user(node, call))) return std::move(*problem);
   if (auto problem = refuse_old_login(node, *call.caller, now)) return std::move(*problem);
   return kChange(node, call, now);
@@ -77,7 +78,7 @@ Problem factor_problem(const WriteResult& result) {
 }
 
 // The response can't be kept for an Idempotency-Key, since the log must not have the codes.
-Step write_with_codes(Services& node, const Call& call, ChangeFactorsOp&& op) {
+Step write_with_codes(AccountService& node, const Call& call, ChangeFactorsOp&& op) {
   std::vector<std::string> codes;
   while (codes.size() < limits::kRecoveryCodes) {
     codes.push_back(auth::new_recovery_code(node.crypto));
@@ -123,7 +124,7 @@ const Object kTotpSecret{"",
                           {"uri", kText},
                           {"qr_code", list_of(kText), "Of the URI, as rows in which 1 is dark."}}};
 
-Step make_totp_secret(Services& node, Call& call, Now now) {
+Step make_totp_secret(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   const User& user = own_user(node, call);
   const Challenge challenge = next_challenge(node, now);
@@ -146,14 +147,14 @@ struct TotpBody {
 const Object kNewTotp{"", {{"challenge", kText}, {"code", kText, "The app's present one."}}};
 
 // Wrong codes aren't counted, since this session was told the secret.
-Step add_totp(Services& node, Call& call, Now now) {
+Step add_totp(AccountService& node, Call& call, Now now) {
   std::variant<TotpBody, Problem> read =
       read_body<TotpBody>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, TotpBody& body) {
         body = {in.required_string("challenge"), in.required_string("code")};
       });
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   const auto& body = std::get<TotpBody>(read);
-  const Stamp time = node.node.cluster_stamp(now);
+  const Stamp time = node.cluster_stamp(now);
   const std::optional<Challenge> challenge =
       auth::read_challenge(body.challenge, purpose_of("totp", call), time.lease_ms, node.crypto);
   if (!challenge) return attempt_is_over();
@@ -169,7 +170,7 @@ Step add_totp(Services& node, Call& call, Now now) {
   return write_with_codes(node, call, std::move(op));
 }
 
-Step remove_totp(Services&, Call& call, Now) {
+Step remove_totp(AccountService&, Call& call, Now) {
   ChangeFactorsOp op = change_by(call);
   op.drops_totp = true;
   return write_removal(call, std::move(op));
@@ -177,7 +178,7 @@ Step remove_totp(Services&, Call& call, Now) {
 
 const Object kPasskeyOptions{"", {{"challenge", kText}}, nullptr, true};
 
-Step make_passkey_options(Services& node, Call& call, Now now) {
+Step make_passkey_options(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
@@ -226,7 +227,7 @@ void read_new_passkey(json::Fields& in, PasskeyBody& body) {
     in.error("public_key", "is no key of P-256, Ed25519, or RSA with 2,048 to 4,096 bits");
 }
 
-Step add_passkey(Services& node, Call& call, Now now) {
+Step add_passkey(AccountService& node, Call& call, Now now) {
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
   std::variant<PasskeyBody, Problem> read =
@@ -240,7 +241,7 @@ Step add_passkey(Services& node, Call& call, Now now) {
     return Problem::invalid("invalid_passkey", std::move(*fault));
   const auto& ceremony = std::get<auth::Ceremony>(checked);
   const std::optional<Challenge> challenge = auth::read_challenge(
-      ceremony.challenge, purpose_of("passkey", call), node.node.cluster_stamp(now).lease_ms, node.crypto);
+      ceremony.challenge, purpose_of("passkey", call), node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge) return attempt_is_over();
   body.key.id = ceremony.passkey_id;
   body.key.uses = ceremony.uses;
@@ -250,7 +251,7 @@ Step add_passkey(Services& node, Call& call, Now now) {
   return write_with_codes(node, call, std::move(op));
 }
 
-Step remove_passkey(Services&, Call& call, Now) {
+Step remove_passkey(AccountService&, Call& call, Now) {
   ChangeFactorsOp op = change_by(call);
   op.drops_passkey = json::base64url_decode(call.request.segments[4]).value_or("");
   if (op.drops_passkey.empty() || op.drops_passkey.size() > limits::kPasskeyIdBytesMax)
@@ -258,14 +259,14 @@ Step remove_passkey(Services&, Call& call, Now) {
   return write_removal(call, std::move(op));
 }
 
-Step replace_recovery_codes(Services& node, Call& call, Now) {
+Step replace_recovery_codes(AccountService& node, Call& call, Now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   return write_with_codes(node, call, change_by(call));
 }
 
-Step remove_factors_of_user(Services& node, Call& call, Now now) {
+Step remove_factors_of_user(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_old_login(node, *call.caller, now)) return std::move(*problem);
-  const User* user = node.node.store().accounts().user(call.request.segments[3]);
+  const User* user = node.state.accounts().user(call.request.segments[3]);
   if (user == nullptr) return no_such_user();
   if (auto problem = refuse_provider_user(*user)) return std::move(*problem);
   UpdateUserOp op;

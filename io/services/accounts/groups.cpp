@@ -1,6 +1,4 @@
-// Segment 3 of a path is the group's name.
-#include "io/services/accounts/groups.h"
-
+// Groups of users, which grants and applications can name. Segment 3 of a path is the group's name.
 #include <algorithm>
 #include <set>
 #include <span>
@@ -12,21 +10,16 @@
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "core/state/rights/namespace_settings.h"
+#include "io/contract/accounts/group_name.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/node/operations/tables.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
-
-std::optional<std::string> group_name_fault(std::string_view name) {
-  const bool fits = !name.empty() && name.size() <= limits::kGroupNameBytesMax;
-  if (fits && is_alphanumeric(name, "-_.") && is_alphanumeric(name.substr(0, 1), "")) return std::nullopt;
-  return "a group's name has 1 to " + std::to_string(limits::kGroupNameBytesMax) +
-         " letters, digits, '-', '_' and '.', and begins with a letter or digit";
-}
 
 namespace {
 
@@ -64,8 +57,8 @@ Problem no_such_group(const std::string& name) {
   return Problem::not_found("not_found", "there is no group '" + name + "'");
 }
 
-Step respond_with_groups(Services& node, const http::Request& request, const ReadResult& read, Now) {
-  const StateView& store = node.gateway.store();
+Step respond_with_groups(AccountService& node, const http::Request& request, const ReadResult& read, Now) {
+  const StateView& store = node.state;
   const auto& groups = store.registry().groups();
   PageWanted wanted = page_in(request);
   const auto first = groups.upper_bound(wanted.after);
@@ -85,21 +78,21 @@ Step respond_with_groups(Services& node, const http::Request& request, const Rea
   return std::move(page).finish();
 }
 
-Step list_groups(Services& node, Call& call, Now) {
+Step list_groups(AccountService& node, Call& call, Now) {
   Problem problem;
   if (!page_wanted(call.request, problem)) return problem;
   return read_state(node, call, Consistency::kLinearizable, respond_with_groups);
 }
 
-Step respond_with_group(Services& node, const http::Request& request, const ReadResult&, Now) {
-  const StateView& store = node.gateway.store();
+Step respond_with_group(AccountService& node, const http::Request& request, const ReadResult&, Now) {
+  const StateView& store = node.state;
   const std::string& name = request.segments[3];
   const Group* group = store.registry().group(name);
   if (group == nullptr) return no_such_group(name);
   return group_response(200, store, name, *group, revision_of_key(store, kGroupNamespace, name));
 }
 
-Step get_group(Services& node, Call& call, Now) {
+Step get_group(AccountService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kLinearizable, respond_with_group);
 }
 
@@ -164,8 +157,8 @@ std::variant<NamedGroup, Problem> read_group(const http::Request& request, const
                                                   " groups; delete those that nobody uses");
 }
 
-Step create_group(Services& node, Call& call, Now) {
-  const StateView& store = node.gateway.store();
+Step create_group(AccountService& node, Call& call, Now) {
+  const StateView& store = node.state;
   std::variant<NamedGroup, Problem> body = read_group(call.request, store, nullptr);
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
   const auto& wanted = std::get<NamedGroup>(body);
@@ -179,8 +172,8 @@ Step create_group(Services& node, Call& call, Now) {
                    });
 }
 
-Step replace_group(Services& node, Call& call, Now) {
-  const StateView& store = node.gateway.store();
+Step replace_group(AccountService& node, Call& call, Now) {
+  const StateView& store = node.state;
   const std::string& name = call.request.segments[3];
   if (const auto fault = group_name_fault(name)) return Problem::invalid("invalid_group", *fault);
   std::variant<NamedGroup, Problem> body = read_group(call.request, store, &name);
@@ -193,7 +186,7 @@ Step replace_group(Services& node, Call& call, Now) {
                             });
 }
 
-Step delete_group(Services& node, Call& call, Now) {
+Step delete_group(AccountService& node, Call& call, Now) {
   const std::string& name = call.request.segments[3];
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   if (group_name_fault(name)) return no_such_group(name);
@@ -202,13 +195,12 @@ Step delete_group(Services& node, Call& call, Now) {
   if (!settings_conditions(call.request, expected, problem)) return problem;
   BatchOp op = settings_batch(kGroupNamespace, name, std::nullopt, expected);
   op.compare.insert(op.compare.begin(), {name, CompareTarget::kExists, CompareRelation::kEqual, 1, Blob()});
-  return write_for(call, std::move(op),
-                   [&store = node.gateway.store(), name](const WriteResult& result, Now) -> Step {
-                     if (result.outcome == Outcome::kOk) return no_content();
-                     if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
-                     if (result.failed_compare == 0) return no_such_group(name);
-                     return settings_changed(revision_of_key(store, kGroupNamespace, name));
-                   });
+  return write_for(call, std::move(op), [&store = node.state, name](const WriteResult& result, Now) -> Step {
+    if (result.outcome == Outcome::kOk) return no_content();
+    if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
+    if (result.failed_compare == 0) return no_such_group(name);
+    return settings_changed(revision_of_key(store, kGroupNamespace, name));
+  });
 }
 
 const Operation kGroupOperations[] = {

@@ -13,6 +13,7 @@
 #include "io/protocols/auth/limits.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/services/accounts/accounts.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -44,21 +45,21 @@ void read_invitation_life(json::Fields& in, InvitationBody& body) {
 
 // `op_with` makes the operation that stores the invitation. The response can't be kept for an
 // Idempotency-Key, since the log must not have the token.
-Step issue_invitation(Services& node, const Call& call, const std::string& user_id, int64_t seconds, Now now,
-                      const auto& op_with) {
-  if (node.node.store().version() < protocol::kInvitations) return write_problem(refused(Outcome::kTooOld));
-  const int64_t expires_ms = node.node.cluster_stamp(now).wall_ms + seconds * 1000;
+Step issue_invitation(AccountService& node, const Call& call, const std::string& user_id, int64_t seconds,
+                      Now now, const auto& op_with) {
+  if (node.state.version() < protocol::kInvitations) return write_problem(refused(Outcome::kTooOld));
+  const int64_t expires_ms = node.cluster_stamp(now).wall_ms + seconds * 1000;
   auth::Invitation made = auth::make_invitation(user_id, expires_ms, node.crypto);
   return AccountWriter{call.caller}.write(
       op_with(std::move(made.stored)), UserRole::kAdmin,
       [&node, token = std::move(made.token), expires_ms](const WriteResult& result, Now) -> Step {
         if (result.outcome != Outcome::kOk) return account_problem(result);
-        const User* user = node.node.store().accounts().user(result.id);
+        const User* user = node.state.accounts().user(result.id);
         if (user == nullptr) return no_such_user();
         const std::string& site = node.logins.settings().public_url;
         std::string body;
         json::Writer out(body);
-        put_user(out.begin_object().key("user"), *user, node.node.store().registry());
+        put_user(out.begin_object().key("user"), *user, node.state.registry());
         json::text_or_null(out.field("token", token), "url",
                            site.empty() ? "" : site + "/#/invitation/" + token);
         out.field("expires_at", rfc3339(expires_ms)).finish();
@@ -66,10 +67,10 @@ Step issue_invitation(Services& node, const Call& call, const std::string& user_
       });
 }
 
-Step invite_user(Services& node, Call& call, Now now) {
+Step invite_user(AccountService& node, Call& call, Now now) {
   std::variant<InvitationBody, Problem> read = read_body<InvitationBody>(
       call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, InvitationBody& body) {
-        body.email = required_email(in, node.node.store().accounts());
+        body.email = required_email(in, node.state.accounts());
         body.name = required_name(in);
         body.role = role_in(in, in.required_string("role", {.bytes_min = 1, .bytes_max = 16}));
         read_invitation_life(in, body);
@@ -82,13 +83,13 @@ Step invite_user(Services& node, Call& call, Now now) {
   });
 }
 
-Step invite_again(Services& node, Call& call, Now now) {
+Step invite_again(AccountService& node, Call& call, Now now) {
   std::variant<InvitationBody, Problem> read = InvitationBody{};
   if (!call.request.body.empty())
     read = read_body<InvitationBody>(call.request, limits::kAccountBodyBytesMax, read_invitation_life);
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   const std::string& id = call.request.segments[3];
-  const User* user = node.node.store().accounts().user(id);
+  const User* user = node.state.accounts().user(id);
   if (user == nullptr) return no_such_user();
   // If the response were lost, the caller would have neither a password nor the link.
   if (id == call.caller->user)
@@ -96,7 +97,7 @@ Step invite_again(Services& node, Call& call, Now now) {
   if (std::optional<Problem> problem = refuse_provider_user(*user)) return std::move(*problem);
   if (user->disabled)
     return Problem::conflict("user_disabled", "the user is disabled; enable the user first");
-  if (std::optional<Problem> problem = refuse_last_admin(node.node.store().accounts(), *user))
+  if (std::optional<Problem> problem = refuse_last_admin(node.state.accounts(), *user))
     return std::move(*problem);
   return issue_invitation(node, call, id, std::get<InvitationBody>(read).seconds, now,
                           [&](std::string&& stored) {
@@ -121,7 +122,7 @@ Problem invitation_is_void() {
 }
 
 // Wrong tokens aren't counted like wrong passwords: they cost one hash, and nobody can guess one.
-Step accept_invitation(Services& node, Call& call, Now now) {
+Step accept_invitation(AccountService& node, Call& call, Now now) {
   std::variant<AcceptanceBody, Problem> read = read_body<AcceptanceBody>(
       call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, AcceptanceBody& body) {
         const std::string typed = in.required_string("token", {.bytes_max = limits::kTokenBytesMax});
@@ -130,19 +131,19 @@ Step accept_invitation(Services& node, Call& call, Now now) {
       });
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& [token, password] = std::get<AcceptanceBody>(read);
-  const User* user = node.node.store().accounts().user(auth::invited_user(token));
+  const User* user = node.state.accounts().user(auth::invited_user(token));
   if (user == nullptr || user->disabled || !auth::is_invitation_of(token, user->password, node.crypto))
     return invitation_is_void();
-  if (auth::invitation_end(user->password) <= node.node.cluster_stamp(now).wall_ms)
+  if (auth::invitation_end(user->password) <= node.cluster_stamp(now).wall_ms)
     return unauthorized("this link has expired; ask an administrator for a new one");
-  if (!password) return user_response(200, *user, node.node.store().registry());
+  if (!password) return user_response(200, *user, node.state.registry());
   if (std::optional<Problem> problem = refuse_password(*password, *user)) return std::move(*problem);
   const auto done = [&node](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kPreconditionFailed || result.outcome == Outcome::kUnauthorized)
       return invitation_is_void();
     return user_result(node, 200, result);
   };
-  return hash_password(std::move(*password), node.logins.client_of(call.request, call.remote).limit_key,
+  return hash_password(std::move(*password), node.client_of(call.request, call.remote).limit_key,
                        [op = SetPasswordOp{user->id, {}, user->password_version, {}}, done](
                            std::string&& stored, Now) mutable {
                          op.password = std::move(stored);

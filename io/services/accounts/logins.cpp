@@ -20,6 +20,7 @@
 #include "io/services/accounts/accounts.h"
 #include "io/services/accounts/new_sessions.h"
 #include "io/services/accounts/proofs.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -34,12 +35,8 @@ Problem too_many_failures(Duration wait, bool is_busy) {
 
 }  // namespace
 
-Logins::Logins(const Node& node, auth::Crypto& crypto, const LiveSettings& settings)
-    : node_(node), crypto_(crypto), settings_(settings), keys_(crypto) {}
-
-auth::Client Logins::client_of(const http::Request& request, const Remote& remote) const {
-  return auth::client_of(remote.ip, request.all("x-forwarded-for"), settings_.trusted_proxies);
-}
+Logins::Logins(const Gateway& gateway, auth::Crypto& crypto, const LiveSettings& settings)
+    : gateway_(gateway), crypto_(crypto), settings_(settings), keys_(crypto) {}
 
 std::optional<AddSigningKeyOp> Logins::missing_key() {
   if (accounts().active_key() != nullptr) return std::nullopt;
@@ -49,12 +46,12 @@ std::optional<AddSigningKeyOp> Logins::missing_key() {
 std::string Logins::cluster_bytes() const {
   std::string bytes;
   Writer out(bytes);
-  encode(out, node_.raft().hard_state().cluster_id);
+  encode(out, gateway_.cluster_id());
   return bytes;
 }
 
 std::optional<std::string> Logins::setup_token() const {
-  if (!node_.raft().hard_state().cluster_id || accounts().user_count() > 0) return std::nullopt;
+  if (!gateway_.cluster_id() || accounts().user_count() > 0) return std::nullopt;
   return auth::setup_token(cluster_bytes(), crypto_);
 }
 
@@ -104,8 +101,8 @@ struct Login {
   uint64_t password_version = 0;
 };
 
-Step password_checked(Services& node, const Login& login, bool matches, Now now) {
-  const User* user = node.node.store().accounts().user(login.user_id);
+Step password_checked(AccountService& node, const Login& login, bool matches, Now now) {
+  const User* user = node.state.accounts().user(login.user_id);
   const bool is_right = matches && user != nullptr && !user->disabled;
   if (auto refusal = node.logins.end_guess(node.control, login.guess, is_right, now))
     return std::move(*refusal);
@@ -127,7 +124,7 @@ Step password_checked(Services& node, const Login& login, bool matches, Now now)
   return open_session(node, login.visitor, std::move(op), std::move(refusal));
 }
 
-Step log_in(Services& node, Call& call, Now now) {
+Step log_in(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_other_pages(call.request)) return std::move(*problem);
   std::variant<LoginBody, Problem> read =
       read_body<LoginBody>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, LoginBody& body) {
@@ -140,7 +137,7 @@ Step log_in(Services& node, Call& call, Now now) {
   auto& [email, password, factor] = std::get<LoginBody>(read);
   // Without users no password can be guessed, so this doesn't count as a failure: programs that log in while
   // the cluster is being set up must not have to wait afterwards.
-  const Accounts& accounts = node.node.store().accounts();
+  const Accounts& accounts = node.state.accounts();
   if (accounts.user_count() == 0) {
     return Problem::unauthenticated(
         "login_failed", "there is no user yet; make the first administrator with the setup token");
@@ -205,12 +202,11 @@ struct Cookies {
 };
 
 // The log decides whether the generation is current, so that of two requests only one succeeds.
-Step refresh_with(Services& node, Cookies cookies, Now now) {
+Step refresh_with(AccountService& node, Cookies cookies, Now now) {
   const auth::RefreshToken token = cookies.take();
-  const StateView& store = node.node.store();
-  const int64_t presented =
-      presented_lease_ms(store.accounts().session(token.sid), token.generation, store.base().stamp.lease_ms,
-                         node.node.cluster_stamp(now).lease_ms);
+  const StateView& store = node.state;
+  const int64_t presented = presented_lease_ms(store.accounts().session(token.sid), token.generation,
+                                               store.base().stamp.lease_ms, node.cluster_stamp(now).lease_ms);
   return AccountWriter{}.write(
       RefreshSessionOp{token.sid, token.generation, presented}, UserRole::kViewer,
       [&node, cookies = std::move(cookies)](const WriteResult& result, Now then) -> Step {
@@ -226,12 +222,11 @@ Step refresh_with(Services& node, Cookies cookies, Now now) {
       });
 }
 
-Step refresh(Services& node, Call& call, Now now) {
+Step refresh(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
-  Cookies cookies{
-      refresh_tokens_of(call.request, call.remote.secure, node.node.store().accounts(), node.crypto),
-      call.origin, call.remote.secure};
+  Cookies cookies{refresh_tokens_of(call.request, call.remote.secure, node.state.accounts(), node.crypto),
+                  call.origin, call.remote.secure};
   if (cookies.tokens.empty()) return unauthorized("there is no valid refresh cookie; log in");
   return refresh_with(node, std::move(cookies), now);
 }
@@ -255,13 +250,12 @@ Step end_session_with(EndSessionsOp&& op, Cookies cookies) {
 }
 
 // Continues with the refresh cookie if the token doesn't count, for example when it has expired.
-Step log_out(Services& node, Call& call, Now) {
+Step log_out(AccountService& node, Call& call, Now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   Cookies cookies{{}, call.origin, call.remote.secure};
   if (call.caller) return end_session_with({call.caller->user, call.caller->session, ""}, std::move(cookies));
   if (auto problem = refuse_other_pages(call.request)) return std::move(*problem);
-  cookies.tokens =
-      refresh_tokens_of(call.request, cookies.is_secure, node.node.store().accounts(), node.crypto);
+  cookies.tokens = refresh_tokens_of(call.request, cookies.is_secure, node.state.accounts(), node.crypto);
   if (!cookies.tokens.empty()) {
     EndSessionsOp first{"", cookies.take().sid, ""};
     return end_session_with(std::move(first), std::move(cookies));
@@ -272,10 +266,10 @@ Step log_out(Services& node, Call& call, Now) {
 
 const Object kKeySet{"", {{"keys", list_of(kAnything)}}};
 
-Step get_jwks(Services& node, Call&, Now now) {
+Step get_jwks(AccountService& node, Call&, Now now) {
   std::vector<auth::VerificationKey> keys;
-  const int64_t wall_ms = node.node.cluster_stamp(now).wall_ms;
-  for (const SigningKey& key : node.node.store().accounts().keys()) {
+  const int64_t wall_ms = node.cluster_stamp(now).wall_ms;
+  for (const SigningKey& key : node.state.accounts().keys()) {
     if (may_still_verify(key, wall_ms)) keys.push_back({key.id, key.public_key});
   }
   http::Response response;

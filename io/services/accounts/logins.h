@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/node/node.h"
 #include "io/contract/settings/live_settings.h"
+#include "io/node/gateway/gateway.h"
 #include "io/node/operations/problem.h"
 #include "io/node/ports.h"
 #include "io/protocols/auth/crypto.h"
@@ -27,11 +27,9 @@ struct Guess {
 
 class Logins {
  public:
-  Logins(const Node& node, auth::Crypto& crypto, const LiveSettings& settings);
+  Logins(const Gateway& gateway, auth::Crypto& crypto, const LiveSettings& settings);
 
   [[nodiscard]] const LiveSettings& settings() const { return settings_; }
-  // The client behind the load balancers.
-  [[nodiscard]] auth::Client client_of(const http::Request& request, const Remote& remote) const;
 
   // The first signing key, if the cluster has none. The leader writes it.
   [[nodiscard]] std::optional<AddSigningKeyOp> missing_key();
@@ -62,10 +60,10 @@ class Logins {
   }
 
  private:
-  const Accounts& accounts() const { return node_.store().accounts(); }
+  const Accounts& accounts() const { return gateway_.store().accounts(); }
   std::string cluster_bytes() const;
 
-  const Node& node_;
+  const Gateway& gateway_;
   auth::Crypto& crypto_;
   const LiveSettings& settings_;
   auth::KeyRing keys_;

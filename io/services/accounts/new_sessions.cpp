@@ -14,6 +14,7 @@
 #include "io/protocols/auth/public_keys.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/auth/session_cookie.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -37,8 +38,8 @@ std::string tame(const std::string* text, size_t bytes_max) {
 
 }  // namespace
 
-Visitor visitor_of(const Services& node, const Call& call) {
-  return {node.logins.client_of(call.request, call.remote),
+Visitor visitor_of(const AccountService& node, const Call& call) {
+  return {node.client_of(call.request, call.remote),
           tame(call.request.header("user-agent"), limits::kSessionAgentBytesMax), call.origin.request_id,
           call.remote.secure};
 }
@@ -50,18 +51,18 @@ std::optional<Problem> refuse_other_pages(const http::Request& request) {
   return Problem::forbidden("cross_origin", "a browser may send this only from a page of this server");
 }
 
-std::optional<Problem> refuse_login(Services& node, const http::Request& request) {
+std::optional<Problem> refuse_login(AccountService& node, const http::Request& request) {
   if (auto problem = refuse_other_pages(request)) return problem;
   if (node.logins.signer() != nullptr) return std::nullopt;
   return Problem::unavailable("no_signing_key", "this node has no key to sign tokens with yet");
 }
 
-std::optional<Problem> refuse_old_login(const Services& node, const Caller& caller, Now now) {
-  const StateView& store = node.node.store();
+std::optional<Problem> refuse_old_login(const AccountService& node, const Caller& caller, Now now) {
+  const StateView& store = node.state;
   if (auto problem = refuse_version_one(store)) return problem;
   if (caller.is_program()) return std::nullopt;
   const int64_t age_ms =
-      node.node.cluster_stamp(now).wall_ms - store.accounts().session_view(caller.session)->created_wall_ms;
+      node.cluster_stamp(now).wall_ms - store.accounts().session_view(caller.session)->created_wall_ms;
   if (std::abs(age_ms) <= in_ms(limits::kFreshLogin)) return std::nullopt;
   return Problem::forbidden("fresh_login_required",
                             "this needs a login of the last ten minutes; log in again");
@@ -70,7 +71,7 @@ std::optional<Problem> refuse_old_login(const Services& node, const Caller& call
 Problem session_ended() { return unauthorized("the session has ended; log in again"); }
 
 // Don't log an unknown address: people sometimes type a password into the wrong field.
-Problem login_failed(Services& node, const Visitor& visitor, const User* user, const std::string& why,
+Problem login_failed(AccountService& node, const Visitor& visitor, const User* user, const std::string& why,
                      std::string detail) {
   const std::string who = user == nullptr ? "login" : "login of " + user->email;
   node.ports.log({NoticeKind::kLoginFailed, who + " from " + visitor.client.address + " failed: " + why,
@@ -78,7 +79,7 @@ Problem login_failed(Services& node, const Visitor& visitor, const User* user, c
   return Problem::unauthenticated("login_failed", std::move(detail));
 }
 
-OpenSessionOp session_for(Services& node, const Visitor& visitor, const User& user, LoginProof proof) {
+OpenSessionOp session_for(AccountService& node, const Visitor& visitor, const User& user, LoginProof proof) {
   const LiveSettings& settings = node.logins.settings();
   return {auth::new_id(node.crypto),
           user.id,
@@ -90,32 +91,32 @@ OpenSessionOp session_for(Services& node, const Visitor& visitor, const User& us
           std::move(proof)};
 }
 
-Step open_session(Services& node, const Visitor& visitor, OpenSessionOp&& op, std::string refusal) {
+Step open_session(AccountService& node, const Visitor& visitor, OpenSessionOp&& op, std::string refusal) {
   auto then = [&node, visitor, user = op.user_id, refusal = std::move(refusal)](const WriteResult& result,
                                                                                 Now now) -> Step {
     if (result.outcome == Outcome::kUnauthorized)
-      return login_failed(node, visitor, node.node.store().accounts().user(user), refusal, refusal);
+      return login_failed(node, visitor, node.state.accounts().user(user), refusal, refusal);
     if (result.outcome != Outcome::kOk) return account_problem(result);
     return tokens_response(node, result.id, result.number, visitor.is_secure, now);
   };
   return AccountWriter{}.write(std::move(op), UserRole::kViewer, std::move(then));
 }
 
-Step tokens_response(Services& node, const std::string& session_id, uint64_t generation, bool is_secure,
+Step tokens_response(AccountService& node, const std::string& session_id, uint64_t generation, bool is_secure,
                      Now now) {
-  const Accounts& accounts = node.node.store().accounts();
+  const Accounts& accounts = node.state.accounts();
   const std::optional<Session> session = accounts.session(session_id);
   const User* user = session ? accounts.user(session->user_id) : nullptr;
   const auth::KeyRing::Signer* signer = node.logins.signer();
   if (user == nullptr || signer == nullptr) return session_ended();
-  const int64_t issued = node.node.cluster_stamp(now).wall_ms / 1000;
-  const auth::Claims claims{node.node.raft().hard_state().cluster_id.hex(), user->id, session->id, issued,
+  const int64_t issued = node.cluster_stamp(now).wall_ms / 1000;
+  const auth::Claims claims{node.gateway.cluster_id().hex(), user->id, session->id, issued,
                             issued + kTokenSeconds, std::string(role_text(user->role)),
                             // A node that checks the token must know the session and the signing key.
-                            static_cast<int64_t>(node.node.store().applied().value)};
+                            static_cast<int64_t>(node.state.applied().value)};
   std::string body;
   json::Writer out(body);
-  put_user(out.begin_object().key("user"), *user, node.node.store().registry());
+  put_user(out.begin_object().key("user"), *user, node.state.registry());
   out.field("access_token", auth::sign_token(claims, signer->kid, signer->private_key, node.crypto))
       .field("token_type", "Bearer")
       .field("expires_in", kTokenSeconds)

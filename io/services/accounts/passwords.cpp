@@ -14,6 +14,7 @@
 #include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/auth/secret.h"
 #include "io/services/accounts/accounts.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -27,9 +28,9 @@ std::optional<std::string> credentials(const http::Request& request, std::string
 
 // Refuses a wrong token that was derived from the cluster secret. `what` names it in the log. Wrong tokens
 // are limited like wrong passwords; a right one is never held up, since nobody can guess it.
-Step refuse_token(Services& node, const Call& call, const std::string& email, std::string_view what,
+Step refuse_token(AccountService& node, const Call& call, const std::string& email, std::string_view what,
                   std::string detail, Now now) {
-  const auth::Client client = node.logins.client_of(call.request, call.remote);
+  const auth::Client client = node.client_of(call.request, call.remote);
   const Guess guess{email, client.limit_key};
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
   if (auto problem = node.logins.end_guess(node.control, guess, false, now)) return std::move(*problem);
@@ -45,16 +46,16 @@ struct InitAdminBody {
 };
 const Object kFirstAdmin{"", {{"email", kText}, {"name", kText}, {"password", kText}}};
 
-Step init_admin(Services& node, Call& call, Now now) {
+Step init_admin(AccountService& node, Call& call, Now now) {
   std::variant<InitAdminBody, Problem> read = read_body<InitAdminBody>(
       call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, InitAdminBody& body) {
-        body.email = required_email(in, node.node.store().accounts());
+        body.email = required_email(in, node.state.accounts());
         body.name = required_name(in);
         body.password = new_password(in, "password", {body.email, body.name});
       });
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& body = std::get<InitAdminBody>(read);
-  if (node.node.store().accounts().user_count() > 0) {
+  if (node.state.accounts().user_count() > 0) {
     WriteResult done;
     done.outcome = Outcome::kInitDone;
     return account_problem(done);
@@ -67,7 +68,7 @@ Step init_admin(Services& node, Call& call, Now now) {
                         now);
   }
   CreateUserOp op{auth::new_id(node.crypto), body.email, body.name, UserRole::kAdmin, {}, true};
-  return hash_password(std::move(body.password), node.logins.client_of(call.request, call.remote).limit_key,
+  return hash_password(std::move(body.password), node.client_of(call.request, call.remote).limit_key,
                        [&node, op = std::move(op)](std::string&& stored, Now) mutable {
                          op.password = std::move(stored);
                          return AccountWriter{}.write(std::move(op), UserRole::kAdmin,
@@ -115,12 +116,12 @@ std::optional<Problem> refuse_recovered(const User& user, const RecoverUserBody&
 
 // The token covers the body, and the body names the user's revision, which the new password changes. So a
 // captured request is useless. Without a valid token nobody learns which users exist.
-Step recover_user(Services& node, Call& call, Now now) {
+Step recover_user(AccountService& node, Call& call, Now now) {
   std::variant<RecoverUserBody, Problem> read = read_recover_user(call.request);
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& wanted = std::get<RecoverUserBody>(read);
   const std::optional<std::string> token = credentials(call.request, "recovery");
-  const std::string cluster = node.node.raft().hard_state().cluster_id.hex();
+  const std::string cluster = node.gateway.cluster_id().hex();
   const bool is_right = token && auth::is_authentic(*token, node.crypto, [&](auth::Crypto& one) {
                           return auth::user_recovery_token(cluster, call.request.body, one);
                         });
@@ -130,15 +131,15 @@ Step recover_user(Services& node, Call& call, Now now) {
                         "from the cluster secret: Authorization: Recovery <token>",
                         now);
   }
-  const User* user = user_with_email(node.node.store().accounts(), wanted.email);
+  const User* user = user_with_email(node.state.accounts(), wanted.email);
   if (user == nullptr) return no_such_user();
-  if (!wanted.password) return user_response(200, *user, node.node.store().registry());
+  if (!wanted.password) return user_response(200, *user, node.state.registry());
   if (auto problem = refuse_recovered(*user, wanted)) return std::move(*problem);
   UpdateUserOp op;
   op.id = user->id;
   op.expected = user->mod_revision;
   op.drops_factors = user->login.factors.any();
-  const auth::Client client = node.logins.client_of(call.request, call.remote);
+  const auth::Client client = node.client_of(call.request, call.remote);
   const Notice notice{
       NoticeKind::kOperator,
       "the password of " + user->email + " was replaced with the cluster secret, from " + client.address,
@@ -173,8 +174,8 @@ struct PasswordChange {
   Notice refusal;
 };
 
-Step current_checked(Services& node, PasswordChange change, bool matches, Now now) {
-  const User* user = node.node.store().accounts().user(change.op.user_id);
+Step current_checked(AccountService& node, PasswordChange change, bool matches, Now now) {
+  const User* user = node.state.accounts().user(change.op.user_id);
   const bool is_right = matches && user != nullptr && !user->disabled;
   if (auto refusal = node.logins.end_guess(node.control, change.guess, is_right, now))
     return std::move(*refusal);
@@ -192,8 +193,8 @@ Step current_checked(Services& node, PasswordChange change, bool matches, Now no
       });
 }
 
-Step change_password(Services& node, Call& call, Now now) {
-  const User* user = node.node.store().accounts().user(call.caller->user);
+Step change_password(AccountService& node, Call& call, Now now) {
+  const User* user = node.state.accounts().user(call.caller->user);
   if (auto problem = refuse_provider_user(*user)) return std::move(*problem);
   std::variant<ChangePasswordBody, Problem> read = read_body<ChangePasswordBody>(
       call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, ChangePasswordBody& body) {
@@ -208,10 +209,10 @@ Step change_password(Services& node, Call& call, Now now) {
   const auto& idempotency = std::get<AccountWriter>(writer).idempotency;
   // A repeated request with the same key: return the first answer, since the current password has changed.
   if (idempotency) {
-    if (const std::optional<WriteResult> kept = node.node.store().stored_response(*idempotency))
+    if (const std::optional<WriteResult> kept = node.state.stored_response(*idempotency))
       return change_result(*kept);
   }
-  const auth::Client client = node.logins.client_of(call.request, call.remote);
+  const auth::Client client = node.client_of(call.request, call.remote);
   PasswordChange change{
       {normal_email(user->email), client.limit_key},
       std::get<AccountWriter>(std::move(writer)),

@@ -14,6 +14,7 @@
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/public_keys.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -32,7 +33,7 @@ PasskeyUse read_passkey_use(json::Fields& in) {
 }
 
 // `user` may be null. Without a password, the authenticator must have checked who holds it.
-Judged judge_passkey(Services& node, const User* user, const PasskeyUse& use, bool is_alone, Now now) {
+Judged judge_passkey(AccountService& node, const User* user, const PasskeyUse& use, bool is_alone, Now now) {
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(problem->detail);
   std::variant<auth::Ceremony, std::string> read =
@@ -40,8 +41,8 @@ Judged judge_passkey(Services& node, const User* user, const PasskeyUse& use, bo
                           use.authenticator_data);
   if (auto* fault = std::get_if<std::string>(&read)) return std::move(*fault);
   const auto& ceremony = std::get<auth::Ceremony>(read);
-  std::optional<Challenge> challenge = auth::read_challenge(
-      ceremony.challenge, kPasskeyLogin, node.node.cluster_stamp(now).lease_ms, node.crypto);
+  std::optional<Challenge> challenge =
+      auth::read_challenge(ceremony.challenge, kPasskeyLogin, node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge) return "this attempt has expired; try again";
   const auto has_signed = [&](const Passkey& key) {
     return key.id == use.id && auth::is_signed_by(key.public_key, ceremony.signed_bytes, use.signature);
@@ -54,7 +55,7 @@ Judged judge_passkey(Services& node, const User* user, const PasskeyUse& use, bo
   return LoginProof{LoginProof::Kind::kPasskey, use.id, ceremony.uses, std::move(*challenge)};
 }
 
-Judged judge_code(Services& node, const User& user, const std::string& code, Now now) {
+Judged judge_code(AccountService& node, const User& user, const std::string& code, Now now) {
   const Factors& factors = user.login.factors;
   if (code.size() != kTotpDigits) {
     std::string hash = auth::recovery_code_hash(user.id, code);
@@ -63,14 +64,13 @@ Judged judge_code(Services& node, const User& user, const std::string& code, Now
     return "this is neither the six digits of an app nor a recovery code that is still unused";
   }
   if (!factors.totp) return "this account has no authenticator app; use a passkey or a recovery code";
-  const std::optional<uint64_t> step =
-      auth::totp_step(auth::totp_secret(user.id, factors.totp->seed, node.crypto), code,
-                      node.node.cluster_stamp(now).wall_ms);
+  const std::optional<uint64_t> step = auth::totp_step(
+      auth::totp_secret(user.id, factors.totp->seed, node.crypto), code, node.cluster_stamp(now).wall_ms);
   if (!step) return "the code is wrong or has expired; the clock of the app's device must be right";
   return LoginProof{LoginProof::Kind::kTotp, factors.totp->seed, *step};
 }
 
-std::variant<LoginProof, Problem> counted(Services& node, const Visitor& visitor, const User* user,
+std::variant<LoginProof, Problem> counted(AccountService& node, const Visitor& visitor, const User* user,
                                           const Guess& guess, Now now, const auto& judge) {
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
   Judged judged = judge();
@@ -99,13 +99,13 @@ const Object kLoginMethods{"",
                             {"passkeys", kBoolean},
                             {"provider", or_null(kText), "Its name, for people."}}};
 
-Step get_login_methods(Services& node, Call&, Now) {
+Step get_login_methods(AccountService& node, Call&, Now) {
   const std::string& url = node.logins.settings().public_url;
-  const std::optional<ProviderSetup> setup = provider_setup(node.node.store());
+  const std::optional<ProviderSetup> setup = provider_setup(node.state);
   std::string body;
   json::Writer out(body);
   json::text_or_null(out.begin_object(), "public_url", url);
-  out.field("passkeys", auth::relying_party(url) && node.node.store().version() >= protocol::kCompanyLogin);
+  out.field("passkeys", auth::relying_party(url) && node.state.version() >= protocol::kCompanyLogin);
   json::text_or_null(out, "provider", setup && !url.empty() ? setup->settings.shown_name() : "");
   out.finish();
   return json_response(200, std::move(body));
@@ -113,7 +113,7 @@ Step get_login_methods(Services& node, Call&, Now) {
 
 const Object kPasskeyChallenge{"", {{"challenge", kText, "In base64url."}, {"rpId", kText}}};
 
-Step make_passkey_challenge(Services& node, Call& call, Now now) {
+Step make_passkey_challenge(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
@@ -126,14 +126,14 @@ Step make_passkey_challenge(Services& node, Call& call, Now now) {
   return json_response(200, std::move(body));
 }
 
-Step log_in_by_passkey(Services& node, Call& call, Now now) {
+Step log_in_by_passkey(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
   std::variant<PasskeyUse, Problem> read =
       read_body<PasskeyUse>(call.request, limits::kAccountBodyBytesMax,
                             [](json::Fields& in, PasskeyUse& use) { use = read_passkey_use(in); });
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   const auto& use = std::get<PasskeyUse>(read);
-  const User* user = node.node.store().accounts().user(use.user);
+  const User* user = node.state.accounts().user(use.user);
   const Visitor visitor = visitor_of(node, call);
   std::variant<LoginProof, Problem> proof =
       counted(node, visitor, user,
@@ -185,7 +185,7 @@ SecondFactor read_second_factor(json::Fields& in) {
   return factor;
 }
 
-std::variant<LoginProof, Problem> check_second_factor(Services& node, const Visitor& visitor,
+std::variant<LoginProof, Problem> check_second_factor(AccountService& node, const Visitor& visitor,
                                                       const User& user, const SecondFactor& factor, Now now) {
   if (!user.login.factors.any()) return LoginProof{};
   if (!factor.passkey && factor.code.empty()) return ask_for_factor(user.login.factors);
@@ -204,16 +204,15 @@ std::string why_used(const LoginProof& proof) {
   return "this answer of the passkey was used before, or the passkey has been copied";
 }
 
-std::variant<auth::RelyingParty, Problem> site_of_passkeys(const Services& node) {
+std::variant<auth::RelyingParty, Problem> site_of_passkeys(const AccountService& node) {
   if (std::optional<auth::RelyingParty> site = auth::relying_party(node.logins.settings().public_url))
     return std::move(*site);
   return Problem::conflict("no_public_url",
                            "passkeys need the setting public_url, with a host name and not an IP address");
 }
 
-Challenge next_challenge(Services& node, Now now) {
-  return auth::new_challenge(node.node.cluster_stamp(now).lease_ms + in_ms(limits::kChallengeLife),
-                             node.crypto);
+Challenge next_challenge(AccountService& node, Now now) {
+  return auth::new_challenge(node.cluster_stamp(now).lease_ms + in_ms(limits::kChallengeLife), node.crypto);
 }
 
 std::span<const Operation> proof_operations() { return kProofOperations; }

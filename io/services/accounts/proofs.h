@@ -10,6 +10,7 @@
 #include "io/base/json/fields.h"
 #include "io/protocols/auth/webauthn.h"
 #include "io/services/accounts/new_sessions.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 
@@ -38,15 +39,15 @@ struct SecondFactor {
 [[nodiscard]] std::string required_bytes(json::Fields& in, std::string_view name);
 
 // For a user who has given the right password. Wrong guesses are limited.
-[[nodiscard]] std::variant<LoginProof, Problem> check_second_factor(Services& node, const Visitor& visitor,
-                                                                    const User& user,
+[[nodiscard]] std::variant<LoginProof, Problem> check_second_factor(AccountService& node,
+                                                                    const Visitor& visitor, const User& user,
                                                                     const SecondFactor& factor, Now now);
 // For the user, if the log refuses a proof that was right.
 [[nodiscard]] std::string why_used(const LoginProof& proof);
 
 // An error unless public_url names a site that passkeys can be for.
-[[nodiscard]] std::variant<auth::RelyingParty, Problem> site_of_passkeys(const Services& node);
+[[nodiscard]] std::variant<auth::RelyingParty, Problem> site_of_passkeys(const AccountService& node);
 // A challenge that works for limits::kChallengeLife.
-[[nodiscard]] Challenge next_challenge(Services& node, Now now);
+[[nodiscard]] Challenge next_challenge(AccountService& node, Now now);
 
 }  // namespace patronus::api

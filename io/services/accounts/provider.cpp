@@ -5,9 +5,9 @@
 
 #include "core/base/archive.h"
 #include "io/base/json/fields.h"
-#include "io/node/operations/services.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/oidc/limits.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -20,7 +20,8 @@ struct Discovery {
   std::function<Step(const std::string&)> failed;
 };
 
-Step keys_read(Services& node, Discovery work, oidc::Provider provider, const WebAnswer& answer, Now now) {
+Step keys_read(AccountService& node, Discovery work, oidc::Provider provider, const WebAnswer& answer,
+               Now now) {
   if (answer.status != 200) return work.failed(provider.jwks_uri + " " + oidc::failure_of(answer));
   provider.keys = oidc::read_keys(answer.body);
   if (provider.keys.empty())
@@ -30,7 +31,7 @@ Step keys_read(Services& node, Discovery work, oidc::Provider provider, const We
   return work.then(work.call, now);
 }
 
-Step metadata_read(Services& node, const Discovery& work, const WebAnswer& answer, Now now) {
+Step metadata_read(AccountService& node, const Discovery& work, const WebAnswer& answer, Now now) {
   const oidc::Settings& settings = work.call.setup.settings;
   if (answer.status != 200)
     return work.failed(oidc::metadata_request(settings).url + " " + oidc::failure_of(answer));
@@ -84,8 +85,8 @@ std::optional<BatchOp> rewrapped_client_secret(const StateView& store, auth::Clu
   return provider_batch(*setup, "encrypted with the new cluster secret");
 }
 
-std::variant<ProviderCall, Problem> begin_provider_call(const Services& node, Now now) {
-  std::optional<ProviderSetup> setup = provider_setup(node.node.store());
+std::variant<ProviderCall, Problem> begin_provider_call(const AccountService& node, Now now) {
+  std::optional<ProviderSetup> setup = provider_setup(node.state);
   if (!setup) return Problem::conflict("no_provider", "no provider is set; see patronusctl sso set --help");
   const std::string& site = node.logins.settings().public_url;
   if (site.empty()) {
@@ -105,7 +106,7 @@ Step ask_provider(const ProviderCall& call, WebRequest request, Now now,
   return Fetch{std::move(request), std::move(then)};
 }
 
-Step know_provider(Services& node, ProviderCall call, bool must_read, Now now,
+Step know_provider(AccountService& node, ProviderCall call, bool must_read, Now now,
                    std::function<Step(const ProviderCall&, Now)> then,
                    std::function<Step(const std::string&)> failed) {
   call.known = node.provider;

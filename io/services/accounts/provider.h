@@ -14,6 +14,7 @@
 #include "io/protocols/auth/cluster_secrets.h"
 #include "io/protocols/oidc/provider.h"
 #include "io/protocols/oidc/settings.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 
@@ -54,13 +55,13 @@ struct ProviderCall {
   [[nodiscard]] const oidc::Provider& provider() const { return known->provider; }
 };
 // An error if single sign-on is not set up.
-[[nodiscard]] std::variant<ProviderCall, Problem> begin_provider_call(const Services& node, Now now);
+[[nodiscard]] std::variant<ProviderCall, Problem> begin_provider_call(const AccountService& node, Now now);
 // Through the proxy and with the authority of the settings.
 [[nodiscard]] Step ask_provider(const ProviderCall& call, WebRequest request, Now now,
                                 std::function<Step(const WebAnswer&, Now)> then);
 // Reads the metadata and keys, unless this node has done so recently and `must_read` is false. `then` gets
 // the call with `known`. Otherwise `failed` gets the reason.
-[[nodiscard]] Step know_provider(Services& node, ProviderCall call, bool must_read, Now now,
+[[nodiscard]] Step know_provider(AccountService& node, ProviderCall call, bool must_read, Now now,
                                  std::function<Step(const ProviderCall&, Now)> then,
                                  std::function<Step(const std::string&)> failed);
 // For `failed`. It is no 502 or 503, which load balancers take for a fault of this node.

@@ -10,9 +10,9 @@
 #include "io/base/values/duration.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -29,7 +29,7 @@ struct ProviderCheck {
 };
 using ProviderChecks = std::vector<ProviderCheck>;
 
-http::Response checks_response(const Services& node, const ProviderChecks& checks) {
+http::Response checks_response(const AccountService& node, const ProviderChecks& checks) {
   std::string body;
   json::Writer out(body);
   out.begin_object().field("node", node.self);
@@ -114,7 +114,7 @@ ProviderCheck check_redirect(const ProviderCall& call, const WebAnswer& answer) 
                     oidc::cited(answer.location.substr(call.redirect_uri.size() + 1))};
 }
 
-Step try_client(Services& node, const ProviderCall& call, Now now) {
+Step try_client(AccountService& node, const ProviderCall& call, Now now) {
   const oidc::Settings& settings = call.setup.settings;
   const auto checks = std::make_shared<ProviderChecks>(check_metadata(settings, call.provider()));
   const std::optional<std::string> secret = client_secret(call.setup, node.crypto);
@@ -136,7 +136,7 @@ Step try_client(Services& node, const ProviderCall& call, Now now) {
                       });
 }
 
-Step test_provider(Services& node, Call& request, Now now) {
+Step test_provider(AccountService& node, Call& request, Now now) {
   if (auto problem = no_body(request.request)) return std::move(*problem);
   std::variant<ProviderCall, Problem> call = begin_provider_call(node, now);
   if (auto* problem = std::get_if<Problem>(&call))

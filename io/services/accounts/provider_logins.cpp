@@ -23,6 +23,7 @@
 #include "io/protocols/oidc/admission.h"
 #include "io/protocols/oidc/tokens.h"
 #include "io/services/accounts/provider_users.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -45,7 +46,7 @@ std::string purpose_of_state(const ProviderCall& call, const std::string& cookie
 
 const Object kProviderLocation{"", {{"location", kText}}};
 
-Step begin_provider_login(Services& node, Call& request, Now now) {
+Step begin_provider_login(AccountService& node, Call& request, Now now) {
   if (auto problem = no_body(request.request)) return std::move(*problem);
   if (auto problem = refuse_other_pages(request.request)) return std::move(*problem);
   std::variant<ProviderCall, Problem> begun = begin_provider_call(node, now);
@@ -58,7 +59,7 @@ Step begin_provider_login(Services& node, Call& request, Now now) {
   if (cookie.empty()) cookie = auth::new_id(node.crypto);
   const auto respond = [&node, cookie, prompts = *chooses](const ProviderCall& call, Now then) -> Step {
     const Challenge challenge = auth::new_challenge(
-        node.node.cluster_stamp(then).lease_ms + in_ms(limits::kProviderLoginLife), node.crypto);
+        node.cluster_stamp(then).lease_ms + in_ms(limits::kProviderLoginLife), node.crypto);
     const oidc::Attempt attempt(auth::challenge_text(challenge, purpose_of_state(call, cookie), node.crypto),
                                 cookie, call.redirect_uri);
     std::string body;
@@ -84,7 +85,7 @@ const Object kProviderAnswer{"",
                               {"error", optional(kText)},
                               {"error_description", optional(kText)}}};
 
-Step pass_answer_on(Services&, Call& call, Now) {
+Step pass_answer_on(AccountService&, Call& call, Now) {
   std::string location = "../../../../#/sso?";
   for (const Field& field : kProviderAnswer.fields) {
     if (const std::string* value = call.request.param(field.name))
@@ -114,7 +115,7 @@ void read_provider_answer(json::Fields& in, ProviderAnswer& answer) {
 // Step 3, from its request to the provider's last answer.
 class Redemption : public std::enable_shared_from_this<Redemption> {
  public:
-  Redemption(Services& node, Visitor visitor, oidc::Attempt attempt, Challenge challenge,
+  Redemption(AccountService& node, Visitor visitor, oidc::Attempt attempt, Challenge challenge,
              ProviderAnswer answer)
       : node_(node),
         visitor_(std::move(visitor)),
@@ -160,8 +161,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   Step check(const ProviderCall& call, bool may_read_keys, Now now) {
     oidc::CheckedToken checked = oidc::check_id_token(
         oidc::text_claim(tokens_, "id_token"),
-        {call.provider(), call.setup.settings.client_id, node_.node.cluster_stamp(now).wall_ms},
-        attempt_.nonce);
+        {call.provider(), call.setup.settings.client_id, node_.cluster_stamp(now).wall_ms}, attempt_.nonce);
     if (const auto* fault = std::get_if<oidc::TokenFault>(&checked)) {
       if (!fault->lacks_key || !may_read_keys) return refuse("the provider's ID token " + fault->reason);
       return know_provider(
@@ -188,8 +188,8 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     if (is_refused && oidc::is_complete(call.setup.settings, claims_)) return enter(call);
     if (answer.status != 200) {
       // They also leave out the claim of a user who has lost the last group.
-      const User* user = node_.node.store().accounts().user_of_provider(call.provider().issuer,
-                                                                        oidc::text_claim(claims_, "sub"));
+      const User* user =
+          node_.state.accounts().user_of_provider(call.provider().issuer, oidc::text_claim(claims_, "sub"));
       return turn_away(node_, is_refused ? user : nullptr,
                        provider_failed(call.provider().userinfo_endpoint + " " + oidc::failure_of(answer)));
     }
@@ -203,13 +203,13 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   }
 
   Step enter(const ProviderCall& call) {
-    const std::optional<ProviderSetup> setup = provider_setup(node_.node.store());
+    const std::optional<ProviderSetup> setup = provider_setup(node_.state);
     if (!setup || setup->revision != call.setup.revision)
       return refuse("the settings for the provider have just changed; log in again");
     return enter_by_provider(node_, visitor_, call, claims_, challenge_);
   }
 
-  Services& node_;
+  AccountService& node_;
   Visitor visitor_;
   oidc::Attempt attempt_;
   Challenge challenge_;
@@ -218,7 +218,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   oidc::Claims claims_;
 };
 
-Step finish_provider_login(Services& node, Call& request, Now now) {
+Step finish_provider_login(AccountService& node, Call& request, Now now) {
   if (auto problem = refuse_login(node, request.request)) return std::move(*problem);
   std::variant<ProviderAnswer, Problem> read =
       read_body<ProviderAnswer>(request.request, limits::kAccountBodyBytesMax, read_provider_answer);
@@ -229,7 +229,7 @@ Step finish_provider_login(Services& node, Call& request, Now now) {
   auto& call = std::get<ProviderCall>(begun);
   const std::string cookie = provider_cookie_of(request.request);
   const std::optional<Challenge> challenge = auth::read_challenge(
-      answer.state, purpose_of_state(call, cookie), node.node.cluster_stamp(now).lease_ms, node.crypto);
+      answer.state, purpose_of_state(call, cookie), node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge)
     return Problem::unauthenticated("login_failed", "this login has expired, or began in another browser");
   if (!answer.error.empty() || answer.code.empty())

@@ -12,6 +12,7 @@
 #include "io/protocols/oidc/tokens.h"
 #include "io/services/accounts/new_sessions.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -46,8 +47,8 @@ std::optional<EndSessionsOp> next_to_end(const Accounts& accounts, const std::st
 }
 
 // Looks again after each entry, since one of the sessions may have confirmed another meanwhile.
-Step end_provider_sessions(Services& node, const std::string& issuer, const oidc::Claims& claims) {
-  std::optional<EndSessionsOp> end = next_to_end(node.node.store().accounts(), issuer, claims);
+Step end_provider_sessions(AccountService& node, const std::string& issuer, const oidc::Claims& claims) {
+  std::optional<EndSessionsOp> end = next_to_end(node.state.accounts(), issuer, claims);
   if (!end) return json_response(200, "{}");
   const bool ends_all = end->id.empty();
   return AccountWriter{}.write(std::move(*end), UserRole::kViewer,
@@ -59,10 +60,10 @@ Step end_provider_sessions(Services& node, const std::string& issuer, const oidc
                                });
 }
 
-Step take_logout(Services& node, const ProviderCall& call, const Visitor& from, const std::string& token,
-                 bool may_read_keys, Now now) {
+Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& from,
+                 const std::string& token, bool may_read_keys, Now now) {
   const oidc::CheckedToken checked = oidc::check_logout_token(
-      token, {call.provider(), call.setup.settings.client_id, node.node.cluster_stamp(now).wall_ms});
+      token, {call.provider(), call.setup.settings.client_id, node.cluster_stamp(now).wall_ms});
   const auto* fault = std::get_if<oidc::TokenFault>(&checked);
   if (fault == nullptr)
     return end_provider_sessions(node, call.provider().issuer, std::get<oidc::Claims>(checked));
@@ -86,7 +87,7 @@ Step take_logout(Services& node, const ProviderCall& call, const Visitor& from, 
   return Problem::bad_request("invalid_logout", why);
 }
 
-Step log_out_by_provider(Services& node, Call& request, Now now) {
+Step log_out_by_provider(AccountService& node, Call& request, Now now) {
   std::variant<ProviderCall, Problem> call = begin_provider_call(node, now);
   if (auto* problem = std::get_if<Problem>(&call)) return std::move(*problem);
   return know_provider(

@@ -8,15 +8,15 @@
 #include <variant>
 
 #include "io/base/text.h"
+#include "io/contract/accounts/group_name.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/oidc/limits.h"
-#include "io/services/accounts/groups.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -58,8 +58,8 @@ const Object kProviderSettings{
 const Object kProviderChange{
     "", {{"client_secret", kProviderText, "Empty: the client has none."}}, &kProviderFields};
 
-Step present_provider(const Services& node) {
-  const std::optional<ProviderSetup> setup = provider_setup(node.node.store());
+Step present_provider(const AccountService& node) {
+  const std::optional<ProviderSetup> setup = provider_setup(node.state);
   if (!setup) return Problem::not_found("no_provider", "no provider is set; see patronusctl sso set --help");
   const std::string& site = node.logins.settings().public_url;
   std::string body;
@@ -77,8 +77,8 @@ struct ProviderChange {
   std::string names;  // of the fields that were given
 };
 
-void read_provider_change(Services& node, json::Fields& in, ProviderChange& change) {
-  ProviderSetup& setup = change.setup = provider_setup(node.node.store()).value_or(ProviderSetup{});
+void read_provider_change(AccountService& node, json::Fields& in, ProviderChange& change) {
+  ProviderSetup& setup = change.setup = provider_setup(node.state).value_or(ProviderSetup{});
   const std::string issuer = setup.settings.issuer;
   oidc::read_settings(in, setup.settings);
   for (const std::string& one : setup.settings.copied_groups) {
@@ -108,9 +108,9 @@ std::set<std::string> groups_given_up(const StateView& store, const oidc::Settin
 }
 
 // Takes the provider's users out of these groups, since no login will.
-Step leave_groups(Services& node, const Caller& caller, const std::set<std::string>& names,
+Step leave_groups(AccountService& node, const Caller& caller, const std::set<std::string>& names,
                   const std::function<Step()>& then) {
-  const StateView& store = node.node.store();
+  const StateView& store = node.state;
   for (const std::string& name : names) {
     const Group* present = store.registry().group(name);
     Group group = present == nullptr ? Group{} : *present;
@@ -133,9 +133,9 @@ Step leave_groups(Services& node, const Caller& caller, const std::set<std::stri
 
 // The groups come first, so that a request that fails can be repeated, and again for logins in between. There
 // is no Idempotency-Key, since the log would get a hash of the secret.
-Step write_provider(Services& node, const Caller& caller, const oidc::Settings& wanted, const BatchOp& op,
-                    const std::function<Step()>& respond) {
-  const std::set<std::string> groups = groups_given_up(node.node.store(), wanted);
+Step write_provider(AccountService& node, const Caller& caller, const oidc::Settings& wanted,
+                    const BatchOp& op, const std::function<Step()>& respond) {
+  const std::set<std::string> groups = groups_given_up(node.state, wanted);
   const auto written = [&node, caller, groups, respond](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kCompareFailed)
       return Problem::conflict("changed_meanwhile", "somebody else changed them at the same moment");
@@ -146,8 +146,8 @@ Step write_provider(Services& node, const Caller& caller, const oidc::Settings& 
                       [caller, op, written] { return Write{write_by(caller, op), written}; });
 }
 
-Step change_provider(Services& node, Call& call, Now) {
-  if (auto refusal = refuse_version_one(node.node.store())) return std::move(*refusal);
+Step change_provider(AccountService& node, Call& call, Now) {
+  if (auto refusal = refuse_version_one(node.state)) return std::move(*refusal);
   if (node.crypto.lacks_active())
     return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
   std::variant<ProviderChange, Problem> read = read_body<ProviderChange>(
@@ -156,7 +156,7 @@ Step change_provider(Services& node, Call& call, Now) {
       8 * limits::kProviderListMax);
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& [setup, names] = std::get<ProviderChange>(read);
-  if (setup.settings.email_claim != "email" && node.node.store().version() < protocol::kEmailClaims)
+  if (setup.settings.email_claim != "email" && node.state.version() < protocol::kEmailClaims)
     return write_problem(refused(Outcome::kTooOld));
   const BatchOp op = provider_batch(setup, std::move(names));
   if (op.then.front().value.size() > limits::kProviderSettingsBytesMax)
@@ -164,8 +164,8 @@ Step change_provider(Services& node, Call& call, Now) {
   return write_provider(node, *call.caller, setup.settings, op, [&node] { return present_provider(node); });
 }
 
-Step remove_provider(Services& node, Call& call, Now) {
-  if (!provider_setup(node.node.store())) return no_content();
+Step remove_provider(AccountService& node, Call& call, Now) {
+  if (!provider_setup(node.state)) return no_content();
   return write_provider(node, *call.caller, {},
                         settings_batch(kConfigNamespace, std::string(kProviderKey), {}, {}), no_content);
 }
@@ -178,7 +178,7 @@ const Operation kProviderSettingsOperations[] = {
      .freshness = Freshness::kCaughtUp,
      .results = {{200, "The settings.", object(kProviderSettings), "application/json", {kEtag}}},
      .errors = {404},
-     .handler = [](Services& node, Call&, Now) { return present_provider(node); }},
+     .handler = +[](AccountService& node, Call&, Now) { return present_provider(node); }},
     {.method = http::Method::kPatch,
      .path = "/api/v1/auth/sso",
      .id = "changeSsoSettings",

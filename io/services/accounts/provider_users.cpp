@@ -13,6 +13,7 @@
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/oidc/admission.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -29,7 +30,7 @@ struct Arrival {
   int conflicts = 0;
 };
 
-Problem not_admitted(Services& node, const Visitor& visitor, const User* user, const std::string& why) {
+Problem not_admitted(AccountService& node, const Visitor& visitor, const User* user, const std::string& why) {
   return Problem::forbidden("not_admitted", login_failed(node, visitor, user, why, why).detail);
 }
 
@@ -53,10 +54,10 @@ std::optional<BatchOp> next_group_change(const StateView& store, const Arrival& 
   return std::nullopt;
 }
 
-Step join_groups(Services& node, Arrival arrival) {
-  const User* user = node.node.store().accounts().user(arrival.user_id);
+Step join_groups(AccountService& node, Arrival arrival) {
+  const User* user = node.state.accounts().user(arrival.user_id);
   if (user == nullptr) return no_such_user();
-  if (std::optional<BatchOp> change = next_group_change(node.node.store(), arrival)) {
+  if (std::optional<BatchOp> change = next_group_change(node.state, arrival)) {
     ClientWrite write;
     write.op = std::move(*change);
     return Write{std::move(write), [&node, arrival](const WriteResult& result, Now) mutable -> Step {
@@ -86,16 +87,16 @@ std::optional<UserRole> role_to_set(const oidc::Settings& settings, const oidc::
 
 }  // namespace
 
-Step turn_away(const Services& node, const User* user, Problem refusal) {
-  if (user == nullptr || node.node.store().accounts().sessions_of(user->id).empty()) return refusal;
+Step turn_away(const AccountService& node, const User* user, Problem refusal) {
+  if (user == nullptr || node.state.accounts().sessions_of(user->id).empty()) return refusal;
   return AccountWriter{}.write(EndSessionsOp{user->id, "", ""}, UserRole::kViewer,
                                [refusal](const WriteResult&, Now) { return Step(refusal); });
 }
 
-Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCall& call,
+Step enter_by_provider(AccountService& node, const Visitor& visitor, const ProviderCall& call,
                        const oidc::Claims& claims, const Challenge& challenge) {
   const oidc::Settings& settings = call.setup.settings;
-  const Accounts& accounts = node.node.store().accounts();
+  const Accounts& accounts = node.state.accounts();
   const std::string subject = oidc::text_claim(claims, "sub");
   const User* user = accounts.user_of_provider(call.provider().issuer, subject);
   const std::variant<oidc::Person, std::string> admitted = oidc::admit(settings, call.provider(), claims);
@@ -120,7 +121,7 @@ Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCal
     return join_groups(node, std::move(arrival));
   }
   const auto stored = [&node, arrival, email = op.email](const WriteResult& result, Now) -> Step {
-    const User* unchanged = node.node.store().accounts().user(arrival.user_id);
+    const User* unchanged = node.state.accounts().user(arrival.user_id);
     if (result.outcome == Outcome::kEmailTaken)
       return turn_away(node, unchanged,
                        not_admitted(node, arrival.visitor, unchanged,

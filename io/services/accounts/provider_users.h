@@ -4,14 +4,15 @@
 #include "io/protocols/oidc/claims.h"
 #include "io/services/accounts/new_sessions.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 
 // The provider's latest word also counts for the user's other sessions. `user` may be null.
-[[nodiscard]] Step turn_away(const Services& node, const User* user, Problem refusal);
+[[nodiscard]] Step turn_away(const AccountService& node, const User* user, Problem refusal);
 
 // `claims` are checked, and answer `challenge`.
-[[nodiscard]] Step enter_by_provider(Services& node, const Visitor& visitor, const ProviderCall& call,
+[[nodiscard]] Step enter_by_provider(AccountService& node, const Visitor& visitor, const ProviderCall& call,
                                      const oidc::Claims& claims, const Challenge& challenge);
 
 }  // namespace patronus::api

@@ -4,6 +4,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
 #include "io/services/accounts/accounts.h"
+#include "io/services/accounts/service.h"
 #include "io/services/accounts/tokens.h"
 
 namespace patronus::api {
@@ -14,24 +15,24 @@ const Object kMe{"",
                   {"session", optional(object(kSession))},
                   {"token", optional(object(kToken)), "Of a program, instead of the others."}}};
 
-Step get_me(Services& node, Call& call, Now now) {
+Step get_me(AccountService& node, Call& call, Now now) {
   if (call.caller->is_program()) return own_token(node, *call.caller);
-  const Accounts& accounts = node.node.store().accounts();
+  const Accounts& accounts = node.state.accounts();
   const std::string& session = call.caller->session;
   std::string body;
   json::Writer out(body);
-  put_user(out.begin_object().key("user"), *accounts.user(call.caller->user), node.node.store().registry());
-  put_session(out.key("session"), *accounts.session(session), session, node.node.cluster_stamp(now));
+  put_user(out.begin_object().key("user"), *accounts.user(call.caller->user), node.state.registry());
+  put_session(out.key("session"), *accounts.session(session), session, node.cluster_stamp(now));
   out.finish();
   return json_response(200, std::move(body));
 }
 
-Step list_sessions(Services& node, Call& call, Now now) {
-  return sessions_response(node.node.store().accounts().sessions_of(call.caller->user), call.caller->session,
-                           node.node.cluster_stamp(now));
+Step list_sessions(AccountService& node, Call& call, Now now) {
+  return sessions_response(node.state.accounts().sessions_of(call.caller->user), call.caller->session,
+                           node.cluster_stamp(now));
 }
 
-Step end_other_sessions(Services& node, Call& call, Now) {
+Step end_other_sessions(AccountService& node, Call& call, Now) {
   const Caller& caller = *call.caller;
   const std::string* others = call.request.param("others");
   if (others == nullptr || *others != "1") {
@@ -41,8 +42,7 @@ Step end_other_sessions(Services& node, Call& call, Now) {
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
   const auto& by = std::get<AccountWriter>(writer);
   // The user has no other session, so there is nothing to write.
-  if (!by.idempotency && node.node.store().accounts().sessions_of(caller.user).size() <= 1)
-    return ended_response(0);
+  if (!by.idempotency && node.state.accounts().sessions_of(caller.user).size() <= 1) return ended_response(0);
   return by.write(EndSessionsOp{caller.user, "", caller.session}, UserRole::kViewer,
                   [](const WriteResult& result, Now) -> Step {
                     if (result.outcome != Outcome::kOk) return account_problem(result);
@@ -50,7 +50,7 @@ Step end_other_sessions(Services& node, Call& call, Now) {
                   });
 }
 
-Step end_session(Services& node, Call& call, Now) {
+Step end_session(AccountService& node, Call& call, Now) {
   const Caller& caller = *call.caller;
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
@@ -63,15 +63,15 @@ Step end_session(Services& node, Call& call, Now) {
       });
 }
 
-Step list_sessions_of_user(Services& node, Call& call, Now now) {
-  const Accounts& accounts = node.node.store().accounts();
+Step list_sessions_of_user(AccountService& node, Call& call, Now now) {
+  const Accounts& accounts = node.state.accounts();
   const std::string& id = call.request.segments[3];
   if (accounts.user(id) == nullptr) return no_such_user();
-  return sessions_response(accounts.sessions_of(id), call.caller->session, node.node.cluster_stamp(now));
+  return sessions_response(accounts.sessions_of(id), call.caller->session, node.cluster_stamp(now));
 }
 
-Step end_sessions_of_user(Services& node, Call& call, Now) {
-  const User* user = node.node.store().accounts().user(call.request.segments[3]);
+Step end_sessions_of_user(AccountService& node, Call& call, Now) {
+  const User* user = node.state.accounts().user(call.request.segments[3]);
   if (user == nullptr) return no_such_user();
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);

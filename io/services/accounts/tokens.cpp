@@ -15,6 +15,7 @@
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/auth/api_token_text.h"
+#include "io/services/accounts/service.h"
 #include "io/services/keys/namespace_survey.h"
 
 namespace patronus::api {
@@ -61,13 +62,13 @@ const Object kListedToken{
     &kToken};
 const Object kTokenList{"", {{"items", list_of(kListedToken)}}};
 
-Step list_tokens(Services& node, Call&, Now) {
+Step list_tokens(AccountService& node, Call&, Now) {
   std::string text;
   json::Writer out(text);
   out.begin_object().begin_array("items");
-  for (const auto& [id, token] : node.gateway.store().registry().tokens()) {
+  for (const auto& [id, token] : node.state.registry().tokens()) {
     put_token(out.begin_object(), id, token);
-    time_or_null(out, "last_used_at", node.gateway.token_uses().last(node.gateway.store(), id));
+    time_or_null(out, "last_used_at", node.gateway.token_uses().last(node.state, id));
     out.end();
   }
   out.finish();
@@ -149,26 +150,26 @@ std::variant<NewToken, Problem> read_new_token(const http::Request& request, int
   });
 }
 
-Step create_token(Services& node, Call& call, Now now) {
+Step create_token(AccountService& node, Call& call, Now now) {
   if (call.request.header("idempotency-key") != nullptr) {
     return Problem::bad_request("bad_header",
                                 "Idempotency-Key is not supported here, since a secret is shown only once; "
                                 "if the answer was lost, list "
                                 "the tokens and revoke the new one");
   }
-  const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   std::variant<NewToken, Problem> body = read_new_token(call.request, now_ms);
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  if (node.gateway.store().registry().tokens().size() >= limits::kApiTokensMax) {
+  if (node.state.registry().tokens().size() >= limits::kApiTokensMax) {
     return Problem::conflict("too_many_tokens", "there are " + std::to_string(limits::kApiTokensMax) +
                                                     " tokens; revoke those that nobody uses");
   }
   auto& wanted = std::get<NewToken>(body);
   // A node of version 1 would store such a token, but could not decode it.
   if (wanted.role == UserRole::kMember || !wanted.redis_namespace.empty() || !wanted.etcd_namespace.empty()) {
-    if (const auto refusal = refuse_version_one(node.gateway.store())) return *refusal;
+    if (const auto refusal = refuse_version_one(node.state)) return *refusal;
   }
-  const bool knows_hosts = node.gateway.store().version() >= protocol::kTokenHosts;
+  const bool knows_hosts = node.state.version() >= protocol::kTokenHosts;
   if (wanted.hosts && !knows_hosts) return write_problem(refused(Outcome::kTooOld));
   if (wanted.role == UserRole::kMember && knows_hosts && !wanted.hosts) wanted.hosts.emplace();
   const ApiToken token{std::move(wanted.name),
@@ -181,8 +182,8 @@ Step create_token(Services& node, Call& call, Now now) {
                        std::move(wanted.etcd_namespace),
                        {},
                        std::move(wanted.hosts)};
-  const std::set<std::string> known = overlapping_names(node.gateway.store());
-  for (const std::string& overlap : overlapping_names(node.gateway.store(), token)) {
+  const std::set<std::string> known = overlapping_names(node.state);
+  for (const std::string& overlap : overlapping_names(node.state, token)) {
     if (!known.contains(overlap))
       return Problem::conflict("name_overlaps",
                                overlap + ", so the two would share keys; choose another name");
@@ -197,7 +198,7 @@ Step create_token(Services& node, Call& call, Now now) {
                      json_response(201, std::move(text)));
 }
 
-Step revoke_token(Services&, Call& call, Now) {
+Step revoke_token(AccountService&, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   const std::string& id = call.request.segments[3];
   if (key_fault(id)) return no_such_token();
@@ -208,7 +209,7 @@ const Object kNewCertificate{"",
                              {{"key", text(limits::kKeyNameBytes),
                                "The SHA-256 of its public key's bits, in lower-case hexadecimal."}}};
 
-Step add_certificate(Services& node, Call& call, Now) {
+Step add_certificate(AccountService& node, Call& call, Now) {
   const std::variant<std::string, Problem> body = read_body<std::string>(
       call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, std::string& key) {
         key = in.required_string("key",
@@ -217,7 +218,7 @@ Step add_certificate(Services& node, Call& call, Now) {
           in.error("key", "is not lower-case hexadecimal");
       });
   if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
-  const StateView& store = node.gateway.store();
+  const StateView& store = node.state;
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   const std::string& id = call.request.segments[3];
   const ApiToken* present = store.api_token(id);
@@ -285,8 +286,8 @@ const Operation kTokenOperations[] = {
 
 }  // namespace
 
-Step own_token(const Services& node, const Caller& caller) {
-  const ApiToken* token = node.node.store().api_token(caller.user);
+Step own_token(const AccountService& node, const Caller& caller) {
+  const ApiToken* token = node.state.api_token(caller.user);
   if (token == nullptr) return unauthorized("the token is unknown or was revoked");
   std::string text;
   json::Writer out(text);

@@ -5,7 +5,7 @@
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/schemas.h"
-#include "io/node/operations/services.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 
@@ -25,6 +25,6 @@ inline const Object kToken{
      {"expires_at", or_null(kTime)}}};
 
 // GET /auth/me of a program.
-[[nodiscard]] Step own_token(const Services& node, const Caller& caller);
+[[nodiscard]] Step own_token(const AccountService& node, const Caller& caller);
 
 }  // namespace patronus::api

@@ -9,6 +9,7 @@
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/services/accounts/accounts.h"
+#include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
@@ -26,15 +27,15 @@ std::optional<Problem> refuse_unseen_last_admin(const StateView& store, const Us
 
 const Object kUsers{"", {{"items", list_of(kUser)}, {"cursor", or_null(kText)}}};
 
-Step list_users(Services& node, Call& call, Now) {
+Step list_users(AccountService& node, Call& call, Now) {
   Problem problem;
   const std::optional<PageWanted> page = page_wanted(call.request, problem);
   if (!page) return problem;
   const size_t most = std::min(page->limit, CEILING(kUsersPage, limits::kListItemsMax));
-  std::vector<const User*> users = node.node.store().accounts().users_after(page->after, most + 1);
+  std::vector<const User*> users = node.state.accounts().users_after(page->after, most + 1);
   const bool more = users.size() > most;
   if (more) users.pop_back();
-  return users_response(users, more, node.node.store().registry());
+  return users_response(users, more, node.state.registry());
 }
 
 struct NewUserBody {
@@ -45,10 +46,10 @@ struct NewUserBody {
 };
 const Object kNewUser{"", {{"email", kText}, {"name", kText}, {"role", kRole}, {"password", kText}}};
 
-Step create_user(Services& node, Call& call, Now) {
+Step create_user(AccountService& node, Call& call, Now) {
   std::variant<NewUserBody, Problem> read = read_body<NewUserBody>(
       call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, NewUserBody& body) {
-        body.email = required_email(in, node.node.store().accounts());
+        body.email = required_email(in, node.state.accounts());
         body.name = required_name(in);
         body.role = role_in(in, in.required_string("role", {.bytes_min = 1, .bytes_max = 16}));
         body.password = new_password(in, "password", {body.email, body.name});
@@ -61,16 +62,16 @@ Step create_user(Services& node, Call& call, Now) {
       auth::new_id(node.crypto), std::move(user.email), std::move(user.name), user.role, {}, false};
   const auto created = [&node](const WriteResult& result, Now) { return user_result(node, 201, result); };
   return hash_password(
-      std::move(user.password), node.logins.client_of(call.request, call.remote).limit_key,
+      std::move(user.password), node.client_of(call.request, call.remote).limit_key,
       [op = std::move(op), by = std::get<AccountWriter>(writer), created](std::string&& stored, Now) mutable {
         op.password = std::move(stored);
         return by.write(std::move(op), UserRole::kAdmin, created);
       });
 }
 
-Step get_user(Services& node, Call& call, Now) {
-  const User* user = node.node.store().accounts().user(call.request.segments[3]);
-  return user == nullptr ? Step(no_such_user()) : user_response(200, *user, node.node.store().registry());
+Step get_user(AccountService& node, Call& call, Now) {
+  const User* user = node.state.accounts().user(call.request.segments[3]);
+  return user == nullptr ? Step(no_such_user()) : user_response(200, *user, node.state.registry());
 }
 
 struct UserChangesBody {
@@ -108,23 +109,22 @@ std::variant<UserChangesBody, Problem> read_user_changes(const http::Request& re
       });
 }
 
-Step change_user(Services& node, Call& call, Now) {
+Step change_user(AccountService& node, Call& call, Now) {
   const std::string& id = call.request.segments[3];
-  const User* user = node.node.store().accounts().user(id);
+  const User* user = node.state.accounts().user(id);
   if (user == nullptr) return no_such_user();
   Problem problem;
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  std::variant<UserChangesBody, Problem> read =
-      read_user_changes(call.request, *user, node.node.store().accounts());
+  std::variant<UserChangesBody, Problem> read = read_user_changes(call.request, *user, node.state.accounts());
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& changes = std::get<UserChangesBody>(read);
   if (auto refusal = changes.password ? refuse_provider_user(*user) : std::nullopt)
     return std::move(*refusal);
   if (changes.disabled == true || changes.role.value_or(UserRole::kAdmin) != UserRole::kAdmin) {
-    if (auto last = refuse_unseen_last_admin(node.node.store(), *user)) return std::move(*last);
+    if (auto last = refuse_unseen_last_admin(node.state, *user)) return std::move(*last);
   }
   UpdateUserOp op{id,           std::move(changes.email), std::move(changes.name),
                   changes.role, changes.disabled,         std::nullopt,
@@ -132,19 +132,18 @@ Step change_user(Services& node, Call& call, Now) {
   const auto changed = [&node](const WriteResult& result, Now) { return user_result(node, 200, result); };
   const auto& by = std::get<AccountWriter>(writer);
   if (!changes.password) return by.write(std::move(op), UserRole::kAdmin, changed);
-  return hash_password(std::move(*changes.password),
-                       node.logins.client_of(call.request, call.remote).limit_key,
+  return hash_password(std::move(*changes.password), node.client_of(call.request, call.remote).limit_key,
                        [op = std::move(op), by, changed](std::string&& stored, Now) mutable {
                          op.password = std::move(stored);
                          return by.write(std::move(op), UserRole::kAdmin, changed);
                        });
 }
 
-Step delete_user(Services& node, Call& call, Now) {
+Step delete_user(AccountService& node, Call& call, Now) {
   const std::string& id = call.request.segments[3];
   // A repeated deletion with the same key gets its first answer, which the log knows.
   const bool may_be_done = call.request.header("idempotency-key") != nullptr;
-  const User* user = node.node.store().accounts().user(id);
+  const User* user = node.state.accounts().user(id);
   if (user == nullptr && !may_be_done) return no_such_user();
   Problem problem;
   Expected expected;
@@ -152,7 +151,7 @@ Step delete_user(Services& node, Call& call, Now) {
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
   if (user != nullptr) {
-    if (auto last = refuse_unseen_last_admin(node.node.store(), *user)) return std::move(*last);
+    if (auto last = refuse_unseen_last_admin(node.state, *user)) return std::move(*last);
   }
   return std::get<AccountWriter>(writer).write(
       DeleteUserOp{id, expected}, UserRole::kAdmin, [](const WriteResult& result, Now) -> Step {
@@ -160,7 +159,7 @@ Step delete_user(Services& node, Call& call, Now) {
       });
 }
 
-Step rotate_keys(Services& node, Call& call, Now) {
+Step rotate_keys(AccountService& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   std::variant<AccountWriter, Problem> writer = account_writer(node, call);
   if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);

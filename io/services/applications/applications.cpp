@@ -1,5 +1,6 @@
-#include "io/services/applications/applications.h"
-
+// Login for other applications. Their load balancers ask GET /auth/check about each request, and send
+// browsers to the dashboard if nobody is logged in. io/protocols/auth/application_login.h describes the way
+// back.
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -10,30 +11,20 @@
 #include "io/base/json/writer.h"
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
+#include "io/contract/accounts/group_name.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
+#include "io/node/operations/view.h"
 #include "io/protocols/auth/application_login.h"
 #include "io/protocols/auth/cookies.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/http/syntax.h"
-#include "io/services/accounts/groups.h"
 
 namespace patronus::api {
-std::string application_host(const LiveSettings& settings, const http::Request& request) {
-  const std::vector<std::string_view> given = request.all("x-forwarded-host");
-  if (given.size() != 1) return {};
-  std::string host(given.front());
-  std::transform(host.begin(), host.end(), host.begin(), http::to_lower);
-  if (host.ends_with(":443")) host.resize(host.size() - 4);
-  const auto& hosts = settings.application_hosts;
-  return std::find(hosts.begin(), hosts.end(), host) == hosts.end() ? std::string() : host;
-}
-
 namespace {
 
 // Holds the ids of used codes, each with the id of the request that logged in with it. The value is empty if
@@ -133,7 +124,7 @@ bool opens_page(const http::Request& request) {
 }
 
 // Load balancers pass a refusal on to the client. A person gets a page.
-Step refusal(const Services& node, const http::Request& request, const Problem& problem) {
+Step refusal(const View& node, const http::Request& request, const Problem& problem) {
   if (!opens_page(request)) return problem;
   std::string detail;
   for (const char c : problem.detail) detail += c == '<' ? "&lt;" : c == '&' ? "&amp;" : std::string(1, c);
@@ -199,7 +190,7 @@ http::Response identity(const StateView& store, const http::Request& request, co
 // Only a browser that opens a page gets the cookie with which a login begins. That tells load balancers when
 // to redirect; scripts and programs can't log in, and need the 401. The page also redirects, for load
 // balancers that pass it on as it is.
-http::Response ask_to_log_in(const Services& node, const Call& call) {
+http::Response ask_to_log_in(const View& node, const Call& call) {
   const http::Request& request = call.request;
   const LiveSettings& settings = node.settings.values();
   const std::string host = application_host(settings, request);
@@ -233,7 +224,7 @@ http::Response ask_to_log_in(const Services& node, const Call& call) {
 
 // A cookie of the previous cluster secret ends when that is retired. The login page replaces it without
 // asking the user.
-bool has_outdated_cookie(Services& node, const http::Request& request) {
+bool has_outdated_cookie(View& node, const http::Request& request) {
   if (node.crypto.record().previous.empty() || !opens_page(request)) return false;
   const std::string host = application_host(node.settings.values(), request);
   return auth::application_sessions_of(request, host, node.crypto.active()).empty() &&
@@ -247,7 +238,7 @@ bool may_pass_at_host(const StateView& store, const Caller& caller, const http::
   return given.size() == 1 && std::ranges::count(*token->hosts, host_in_url(given.front()).value_or("")) > 0;
 }
 
-Step check(Services& node, Call& call, Now) {
+Step check(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   const std::string* role = request.param("role");
   const std::optional<UserRole> least = role == nullptr ? UserRole::kMember : role_of(*role);
@@ -276,15 +267,15 @@ Step check(Services& node, Call& call, Now) {
         Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(*least)) +
                                             "; you have " + std::string(role_text(call.caller->role))));
   }
-  if (!may_pass_at_host(node.node.store(), *call.caller, request))
+  if (!may_pass_at_host(node.state, *call.caller, request))
     return Problem::forbidden(
         "forbidden", "this token doesn't name this application's host; see patronusctl token add --host");
-  if (group != nullptr && !node.node.store().registry().is_in_group(call.caller->user, *group))
+  if (group != nullptr && !node.state.registry().is_in_group(call.caller->user, *group))
     return refusal(node, request, Problem::forbidden("forbidden", "this is only for the group " + *group));
   if (is_from_another_host(node.settings.values(), request))
     return refusal(node, request,
                    Problem::forbidden("cross_origin", "pages of other hosts can't use this login"));
-  return identity(node.node.store(), request, *call.caller);
+  return identity(node.state, request, *call.caller);
 }
 
 struct CodeBody {
@@ -297,7 +288,7 @@ const Object kLoginReturn{"",
 const Object kLoginCode{"", {{"location", kText}}};
 
 // From the dashboard of a user who is logged in.
-Step make_code(Services& node, Call& call, Now now) {
+Step make_code(View& node, Call& call, Now now) {
   std::variant<CodeBody, Problem> read =
       read_body<CodeBody>(call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, CodeBody& body) {
         body.challenge = in.required_string("challenge", {.bytes_max = limits::kAccountBodyBytesMax});
@@ -309,7 +300,7 @@ Step make_code(Services& node, Call& call, Now now) {
       });
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   const auto& [challenge, url] = std::get<CodeBody>(read);
-  const int64_t expires_ms = node.node.cluster_stamp(now).lease_ms + in_ms(limits::kLoginCodeLife);
+  const int64_t expires_ms = node.cluster_stamp(now).lease_ms + in_ms(limits::kLoginCodeLife);
   const std::string code = auth::make_login_code(
       {call.caller->session, auth::new_id(node.crypto), challenge, expires_ms}, url, node.crypto);
   const size_t path = url.find('/', kSecure.size());
@@ -324,7 +315,7 @@ Step make_code(Services& node, Call& call, Now now) {
 
 // The write that uses up a code. If a node dies before it answers, the load balancer repeats the request,
 // with the same id, at another one. `began_here`: this browser began the login.
-Step use_code(const Services& node, const std::string& code, const std::string& request_id, bool began_here,
+Step use_code(const View& node, const std::string& code, const std::string& request_id, bool began_here,
               http::Response&& response) {
   BatchOp op{std::string(kUsedCodes), {}, {}, std::nullopt};
   if (!MUTANT(kUseCodesTwice))
@@ -338,7 +329,7 @@ Step use_code(const Services& node, const std::string& code, const std::string& 
       std::move(write),
       [&node, code, request_id, response = std::move(response)](const WriteResult& result, Now) -> Step {
         if (result.outcome == Outcome::kCompareFailed) {
-          const std::optional<KeyView> used = node.node.store().get(kUsedCodes, code);
+          const std::optional<KeyView> used = node.state.get(kUsedCodes, code);
           const bool is_repeated = used && used->value == request_id;
           return is_repeated ? response : useless_code();
         }
@@ -347,7 +338,7 @@ Step use_code(const Services& node, const std::string& code, const std::string& 
 }
 
 // At the application's host: exchanges a code for the application's cookie.
-Step exchange_code(Services& node, Call& call, Now now) {
+Step exchange_code(View& node, Call& call, Now now) {
   const http::Request& request = call.request;
   const std::string host = application_host(node.settings.values(), request);
   if (host.empty()) {
@@ -364,9 +355,8 @@ Step exchange_code(Services& node, Call& call, Now now) {
   const std::optional<auth::LoginCode> code = is_applications(node.settings.values(), url)
                                                   ? auth::read_login_code(*text, url, node.crypto)
                                                   : std::nullopt;
-  const std::optional<Session> session =
-      code ? node.node.store().accounts().session(code->sid) : std::nullopt;
-  const Stamp time = node.node.cluster_stamp(now);
+  const std::optional<Session> session = code ? node.state.accounts().session(code->sid) : std::nullopt;
+  const Stamp time = node.cluster_stamp(now);
   if (!session || is_over(*session, time) || code->expires_lease_ms <= time.lease_ms) return useless_code();
   // Another browser uses up the code too. Otherwise an attacker who began the login could find it in a log.
   const std::optional<std::string> attempt = auth::attempt_of(request);
@@ -383,7 +373,7 @@ Step exchange_code(Services& node, Call& call, Now now) {
     response.headers.push_back(
         {"Set-Cookie",
          cookie_text(auth::kApplicationCookie, auth::make_application_cookie(session->id, host, node.crypto),
-                     node.logins.settings().session_life)});
+                     node.settings.values().session_life)});
   }
   return use_code(node, code->id, call.origin.request_id, began_here, std::move(response));
 }

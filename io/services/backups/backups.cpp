@@ -9,6 +9,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/services/backups/offsite/limits.h"
+#include "io/services/backups/service.h"
 
 namespace patronus::api {
 namespace {
@@ -178,11 +179,11 @@ const Object kBackupStatus{
      {"now", object(kLastCopy)},
      {"verify", object(kBackupRequest)}}};
 
-Step get_backup_status(Services& node, Call&, Now now) {
+Step get_backup_status(BackupService& node, Call&, Now now) {
   return backup_status_response(node.backup, node.self, now.wall.unix_ms);
 }
 
-Step request_backup(Services& node, BackupTask task, Now now) {
+Step request_backup(BackupService& node, BackupTask task, Now now) {
   std::variant<backup::Requests, Problem> asked =
       ask_backup(task, node.backup, node.backup_requests, node.control.applied_index(), now.wall.unix_ms);
   if (auto* refused = std::get_if<Problem>(&asked)) return std::move(*refused);
@@ -198,13 +199,15 @@ Step request_backup(Services& node, BackupTask task, Now now) {
   return json_response(202, std::move(body));
 }
 
-Step back_up_now(Services& node, Call&, Now now) {
+Step back_up_now(BackupService& node, Call&, Now now) {
   Step step = request_backup(node, BackupTask::kCopy, now);
   if (std::holds_alternative<http::Response>(step)) node.control.hurry_copies();
   return step;
 }
 
-Step verify_backup(Services& node, Call&, Now now) { return request_backup(node, BackupTask::kVerify, now); }
+Step verify_backup(BackupService& node, Call&, Now now) {
+  return request_backup(node, BackupTask::kVerify, now);
+}
 
 const Operation kBackupOperations[] = {
     {.path = "/api/v1/backup/status",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/node/node.h"
 #include "io/base/json/writer.h"
 #include "io/base/time_text.h"
 #include "io/contract/limits.h"
@@ -10,8 +11,8 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
 #include "io/protocols/auth/refresh_token.h"
+#include "io/services/backups/service.h"
 
 namespace patronus::api {
 namespace {
@@ -386,9 +387,9 @@ const Object kRestorePlan{
      {"restores_settings", kBoolean, "Of namespaces that have none. False until an upgrade is finished."},
      {"sessions_end", kInteger}}};
 
-Step get_restore(Services& node, Call&, Now) { return node.restore.show(); }
+Step get_restore(BackupService& node, Call&, Now) { return node.restore.show(); }
 
-Step begin_restore(Services& node, Call& call, Now now) {
+Step begin_restore(BackupService& node, Call& call, Now now) {
   if (auto refused = node.restore.begin(call.id, call.request, *call.caller, call.origin, now))
     return std::move(*refused);
   return Later{};

@@ -1,8 +1,7 @@
 // Restores a snapshot that this node keeps into the running cluster: takes the request, checks the file, runs
 // the restore (io/services/backups/restore_run.h) and reports its progress and result.
 //
-// One restore at a time. After each call and at deadline(), the owner asks for the next query and the next
-// write.
+// One restore at a time.
 #pragma once
 
 #include <cstdint>
@@ -11,17 +10,21 @@
 #include <string>
 #include <utility>
 
-#include "core/node/node.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/problem.h"
+#include "io/node/operations/subjects.h"
 #include "io/protocols/auth/crypto.h"
 #include "io/protocols/http/message.h"
 #include "io/services/backups/restore_run.h"
 #include "io/storage/snapshot/snapshot_file.h"
 
+namespace patronus {
+class Node;
+}
+
 namespace patronus::api {
 
-class RestoreHandler {
+class RestoreHandler final : public Job {
  public:
   RestoreHandler(const Node& node, auth::Crypto& crypto) : node_(node), crypto_(crypto) {}
 
@@ -32,19 +35,13 @@ class RestoreHandler {
   // GET: the progress of the current restore, or the result of the last one, on any node.
   [[nodiscard]] http::Response show() const;
 
-  // The next query about the snapshot's file, with this ticket. snapshot_answered() must follow, or
-  // refused_query() if too many queries are waiting.
-  [[nodiscard]] std::optional<SnapshotQuery> next_query(uint64_t ticket, Now now);
-  void refused_query(Now now);
-  // Returns false if the ticket is not from this handler.
-  bool snapshot_answered(SnapshotAnswer& answer, Now now);
-  // The next write for the core, with this request id. answered() must follow.
-  [[nodiscard]] std::optional<ClientWrite> next_write(RequestId request, Now now);
-  bool answered(RequestId request, const WriteResult& result, Now now);
-
-  [[nodiscard]] std::optional<std::pair<RequestId, http::Response>> take_answer();
-  // A log line for the operator when a restore has started or ended.
-  [[nodiscard]] std::optional<std::string> take_notice() { return std::exchange(notice_, std::nullopt); }
+  std::optional<SnapshotQuery> next_query(uint64_t ticket, Now now) override;
+  void refused_query(Now now) override;
+  bool snapshot_answered(SnapshotAnswer& answer, Now now) override;
+  std::optional<ClientWrite> next_write(RequestId request, Now now) override;
+  bool answered(RequestId request, const WriteResult& result, Now now) override;
+  std::optional<std::pair<RequestId, http::Response>> take_answer() override;
+  std::optional<std::string> take_notice() override { return std::exchange(notice_, std::nullopt); }
   Instant deadline() const;
 
  private:

@@ -6,6 +6,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/services/backups/service.h"
 #include "io/storage/snapshot/limits.h"
 
 namespace patronus::api {
@@ -91,7 +92,7 @@ namespace {
 
 const Object kSnapshots{"", {{"items", list_of(kSnapshot)}}};
 
-Step list_snapshots(Services&, Call&, Now) {
+Step list_snapshots(BackupService&, Call&, Now) {
   return AskSnapshots{SnapshotQuery{}, [](SnapshotAnswer&& answer, Now) -> Step {
                         if (!answer.failure.empty()) return snapshot_failed(std::move(answer.failure));
                         std::string body;
@@ -103,20 +104,20 @@ Step list_snapshots(Services&, Call&, Now) {
                       }};
 }
 
-Step make_snapshot(Services&, Call& call, Now) {
+Step make_snapshot(BackupService&, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return AskSnapshots{std::nullopt,
                       [](SnapshotAnswer&& answer, Now) { return made_response(std::move(answer)); }};
 }
 
-Step get_part(Services&, Call& call, Now) {
+Step get_part(BackupService&, Call& call, Now) {
   std::variant<SnapshotQuery, Problem> query = part_query(call.request);
   if (auto* wrong = std::get_if<Problem>(&query)) return std::move(*wrong);
   return AskSnapshots{std::get<SnapshotQuery>(std::move(query)),
                       [](SnapshotAnswer&& answer, Now) { return part_response(std::move(answer)); }};
 }
 
-Step put_part(Services&, Call& call, Now) {
+Step put_part(BackupService&, Call& call, Now) {
   std::variant<SnapshotQuery, Problem> query = part_query(call.request);
   if (auto* wrong = std::get_if<Problem>(&query)) return std::move(*wrong);
   return AskSnapshots{std::get<SnapshotQuery>(std::move(query)),

@@ -9,6 +9,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/services/cluster/recovery.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 namespace {
@@ -51,7 +52,7 @@ const Object kNextLeader{"", {{"target", optional(or_null(kText)), "A node's id.
 const Object kElection{
     "", {{"old_leader", kText}, {"new_leader", kText}, {"term", kInteger}, {"took_ms", kInteger}}};
 
-Step force_election(Services&, Call& call, Now) {
+Step force_election(ClusterService&, Call& call, Now) {
   ClientTransfer transfer;
   transfer.by = "user " + call.caller->user;
   if (!call.request.body.empty()) {
@@ -79,7 +80,7 @@ Step force_election(Services&, Call& call, Now) {
 
 const Object kDrainState{"", {{"node", kText}, {"draining", kBoolean}, {"until", optional(kText)}}};
 
-Step set_draining(Services& node, const Call& call, bool on) {
+Step set_draining(ClusterService& node, const Call& call, bool on) {
   if (!node.control.drain_for_operator(on, "user " + call.caller->user)) {
     return Problem::conflict(
         "stopping",
@@ -95,7 +96,7 @@ Step set_draining(Services& node, const Call& call, bool on) {
 }
 
 // The last node that accepts new clients drains only with ?force=1.
-Step drain(Services& node, Call& call, Now) {
+Step drain(ClusterService& node, Call& call, Now) {
   Problem problem;
   const std::optional<bool> force = flag(call.request, "force", problem);
   if (!force) return problem;
@@ -116,7 +117,7 @@ Step drain(Services& node, Call& call, Now) {
   return refusal;
 }
 
-Step undrain(Services& node, Call& call, Now) {
+Step undrain(ClusterService& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return set_draining(node, call, false);
 }
@@ -136,7 +137,7 @@ const Object kRecoveryInfo{
 const Object kRecoveryRequest{"", {{"cluster_id", kText}, {"last_term", kInteger}, {"last_index", kInteger}}};
 
 // Without a majority no user can be authenticated, so this needs a token made with the cluster secret.
-Step recover(Services& node, Call& call, Now) {
+Step recover(ClusterService& node, Call& call, Now) {
   const RecoveryInfo info = node.control.recovery_info();
   if (const auto problem = refuse_recovery(call.request, node.self, info, node.crypto)) return *problem;
   if (!is_read(call.request.method)) node.control.force_new_cluster();

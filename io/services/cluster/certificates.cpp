@@ -1,8 +1,9 @@
 // What clients need to trust the nodes' certificates.
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
 #include "io/services/cluster/join_records.h"
+#include "io/services/cluster/joins.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 namespace {
@@ -17,15 +18,15 @@ http::Response public_file(std::string media_type, const std::string& bytes) {
 }
 
 // For clients whose certificate refers to this URL (RFC 5280 section 4.2.1.13, RFC 2585 section 4.2).
-Step get_revocations(Services& node, Call&, Now) {
+Step get_revocations(ClusterService& node, Call&, Now) {
   if (!node.revocations.empty()) return public_file("application/pkix-crl", node.revocations);
   return Problem::not_found(
       "no_revocation_list",
       "this node has no list of revoked certificates; PATRONUS_TLS_CRL would name its file");
 }
 
-Step get_roots(Services& node, Call&, Now) {
-  const std::optional<StoredAuthority> authority = stored_authority(node.node.store());
+Step get_roots(ClusterService& node, Call&, Now) {
+  const std::optional<StoredAuthority> authority = stored_authority(node.state);
   if (authority) return public_file("application/x-pem-file", authority->roots);
   return Problem::not_found("no_node_authority", no_node_authority().detail);
 }

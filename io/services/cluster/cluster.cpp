@@ -4,6 +4,7 @@
 #include <ranges>
 #include <vector>
 
+#include "core/state/members/divergences.h"
 #include "io/base/time_text.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/call.h"
@@ -13,6 +14,7 @@
 #include "io/node/operations/settings_keys.h"
 #include "io/services/cluster/exports.h"
 #include "io/services/cluster/placement.h"
+#include "io/services/cluster/service.h"
 #include "io/services/keys/namespace_survey.h"
 #include "io/services/sdwan/alarms.h"
 
@@ -150,7 +152,7 @@ void put_zones(json::Writer& out, const Status& status, const StateView& store) 
 
 // Everybody may know the cluster's id, its leader, whether it accepts writes and whether all is well. The
 // list of nodes needs a viewer.
-std::string cluster_json(const Services& node, bool in_full, Now now) {
+std::string cluster_json(const ClusterService& node, bool in_full, Now now) {
   const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
@@ -178,13 +180,13 @@ std::string cluster_json(const Services& node, bool in_full, Now now) {
   }
   out.field("quorum", status.quorum);
   out.field("failure_tolerance", status.failure_tolerance);
-  put_zones(out, status, node.gateway.store());
+  put_zones(out, status, node.state);
   if (!node.crypto.record().previous.empty()) out.field("previous_secret_accepted", true);
   out.field("commit_index", status.commit.value).field("applied_index", status.applied.value);
   out.field("state_bytes", uint64_t{status.state_bytes}).field("state_quota_bytes", status.state_quota_bytes);
   if (!status.responses_refused_to.empty()) out.field("keyed_writes_refused_to", status.responses_refused_to);
-  put_namespace_survey(out, node.gateway.store());
-  put_exports(out, node.gateway.store(), node.gateway.cluster_stamp(now));
+  put_namespace_survey(out, node.state);
+  put_exports(out, node.state, node.cluster_stamp(now));
   out.begin_array("nodes");
   for (const NodeView& view : all_nodes(node, status, now)) {
     put_node(out, view);
@@ -194,7 +196,7 @@ std::string cluster_json(const Services& node, bool in_full, Now now) {
   return body;
 }
 
-Step get_status(Services& node, Call& call, Now now) {
+Step get_status(ClusterService& node, Call& call, Now now) {
   // If this node can't check the token now, return what is public.
   if (call.unknown && call.unknown->status != 503) return *call.unknown;
   return json_response(
@@ -244,7 +246,7 @@ uint64_t time_off(const LeaderChange& before, const LeaderChange& change) {
   return static_cast<uint64_t>(std::max<int64_t>(wall - lease, 0));
 }
 
-Step get_history(Services& node, Call& call, Now) {
+Step get_history(ClusterService& node, Call& call, Now) {
   return read_for(call.request, HistoryQuery{}, Consistency::kStale, [&node](const ReadResult& read, Now) {
     std::string body;
     json::Writer out(body);
@@ -268,7 +270,7 @@ Step get_history(Services& node, Call& call, Now) {
       out.end();
     }
     out.end().field("total", read.history.total).field("revision", read.revision.value);
-    put_divergences(out, node.node.store());
+    put_divergences(out, node.state);
     out.finish();
     return json_response(200, std::move(body));
   });
@@ -290,9 +292,9 @@ const Object kFinding{
       "It is about sites or policies (/api/v1/alarms). Its severity is ok, since the cluster is well."}}};
 const Object kFindings{"", {{"findings", list_of(kFinding)}}};
 
-Step get_findings(Services& node, Call&, Now now) {
+Step get_findings(ClusterService& node, Call&, Now now) {
   return findings_response(node.self, cluster_json(node, true, now), all_reports(node, now), now.wall.unix_ms,
-                           alarm_findings(node, now));
+                           alarm_findings(node.network, now));
 }
 
 const Operation kClusterOperations[] = {

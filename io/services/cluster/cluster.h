@@ -7,8 +7,8 @@
 
 #include "io/base/json/writer.h"
 #include "io/node/operations/schemas.h"
-#include "io/node/operations/services.h"
 #include "io/services/cluster/node_status.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 
@@ -46,13 +46,13 @@ inline const Object kNode{
 void put_node(json::Writer& out, const NodeView& node);
 
 // What this node says about its own health to the others (node_reports.h).
-[[nodiscard]] std::string own_report(const Services& node, Now now);
+[[nodiscard]] std::string own_report(const ClusterService& node, Now now);
 // That, and what the others have said lately.
-[[nodiscard]] std::map<NodeId, picojson::value> all_reports(const Services& node, Now now);
+[[nodiscard]] std::map<NodeId, picojson::value> all_reports(const ClusterService& node, Now now);
 // The same, and for each replica that this node doesn't hear, the part of its report that the leader passes
 // on.
-[[nodiscard]] std::map<NodeId, picojson::value> reports_with_replicas(const Services& node, Now now);
+[[nodiscard]] std::map<NodeId, picojson::value> reports_with_replicas(const ClusterService& node, Now now);
 // The members and then the replicas, with what only their reports tell.
-[[nodiscard]] std::vector<NodeView> all_nodes(const Services& node, const Status& status, Now now);
+[[nodiscard]] std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status, Now now);
 
 }  // namespace patronus::api

@@ -9,8 +9,9 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
 #include "io/services/cluster/node_reports.h"
+#include "io/services/cluster/service.h"
+#include "io/services/endpoints.h"
 #include "io/services/keys/namespace_survey.h"
 #include "io/services/sdwan/alarms.h"
 
@@ -27,7 +28,7 @@ const Object kHealth{"",
                       {"health", optional(one_of("true false")),
                        "On the port for gRPC, as in etcd. There, false has the status 503."}}};
 
-Step get_health(Services& node, Call& call, Now) {
+Step get_health(ClusterService& node, Call& call, Now) {
   const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
@@ -41,7 +42,7 @@ Step get_health(Services& node, Call& call, Now) {
 
 const Object kLive{"", {{"status", one_of("live")}, {"node", kText}}};
 
-Step get_live(Services& node, Call&, Now) {
+Step get_live(ClusterService& node, Call&, Now) {
   std::string body;
   json::Writer(body).begin_object().field("status", "live").field("node", node.self).finish();
   return json_response(200, std::move(body));
@@ -50,7 +51,7 @@ Step get_live(Services& node, Call&, Now) {
 const Object kReady{
     "", {{"status", one_of("ready unready draining")}, {"node", kText}, {"components", list_of(kComponent)}}};
 
-Step get_ready(Services& node, Call& call, Now) {
+Step get_ready(ClusterService& node, Call& call, Now) {
   const Status status = node.control.node_status();
   const std::string* exclude = call.request.param("exclude");
   const auto excluded = [&](const ComponentView& component) {
@@ -81,7 +82,7 @@ Step get_ready(Services& node, Call& call, Now) {
 
 const Object kLeader{"", {{"is_leader", kBoolean}, {"leader", or_null(kText)}}};
 
-Step get_leader(Services& node, Call&, Now) {
+Step get_leader(ClusterService& node, Call&, Now) {
   const Status status = node.control.node_status();
   const bool leads = status.role == "leader";
   std::string body;
@@ -92,22 +93,22 @@ Step get_leader(Services& node, Call&, Now) {
   return json_response(leads ? 200 : 503, std::move(body));
 }
 
-Step get_metrics(Services& node, Call&, Now now) {
+Step get_metrics(ClusterService& node, Call&, Now now) {
   std::erase_if(node.metrics.balancer_certificates,
                 [&](const auto& one) { return now.mono - one.second.said_at > limits::kBalancerKept; });
   http::Response response;
   response.headers.push_back({"Content-Type", "text/plain; version=0.0.4; charset=utf-8"});
-  response.body = render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(),
-                                 node.version, backup_figures(node.backup, now.wall.unix_ms),
-                                 measured_namespaces(node.gateway.store())) +
-                  network_metrics(node, now);
+  response.body =
+      render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(), node.version,
+                     backup_figures(node.backup, now.wall.unix_ms), measured_namespaces(node.state)) +
+      network_metrics(node.network, now);
   return response;
 }
 
 const Object kOpenApi{"", {{"openapi", kText}}, nullptr, true};
 
-Step get_openapi(Services& node, Call&, Now) {
-  if (node.openapi.empty()) node.openapi = openapi_document(node.version);
+Step get_openapi(ClusterService& node, Call&, Now) {
+  if (node.openapi.empty()) node.openapi = openapi_document(endpoints(), node.version);
   http::Response response = json_response(200, node.openapi);
   response.headers.push_back({"Cache-Control", "public, max-age=60"});
   return response;

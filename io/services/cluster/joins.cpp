@@ -14,13 +14,13 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
 #include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/renewal_token.h"
 #include "io/protocols/auth/secret.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/placement.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 Problem no_node_authority() {
@@ -90,14 +90,14 @@ std::variant<RenewalBody, Problem> read_renewal(const http::Request& request) {
 }
 
 // A running node would conflict with the new one. A node that is down may be replaced.
-std::optional<Problem> refuse_name(const std::string& id, const Services& node) {
+std::optional<Problem> refuse_name(const std::string& id, const ClusterService& node) {
   const Status status = node.control.node_status();
   const auto same = std::find_if(status.nodes.begin(), status.nodes.end(),
                                  [&](const NodeView& one) { return one.id == id; });
   if (same == status.nodes.end() || !same->healthy) return std::nullopt;
   // A machine that has lost its power counts as up for an election timeout, and the leader's report of that
   // may take a while to get here.
-  const auto noticed = std::chrono::ceil<std::chrono::seconds>(2 * node.node.raft().election_timeout());
+  const auto noticed = std::chrono::ceil<std::chrono::seconds>(2 * node.gateway.election_timeout());
   return Problem::conflict("node_is_up",
                            "the cluster has a node " + id + ", which is up; choose another name with --node")
       .with_retry_after(noticed.count());
@@ -105,13 +105,13 @@ std::optional<Problem> refuse_name(const std::string& id, const Services& node) 
 
 const Object kJoinToken{"", {{"token", kText}, {"expires_at", kTime}}};
 
-Step create_join_token(Services& node, Call& call, Now now) {
+Step create_join_token(ClusterService& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const StateView& store = node.node.store();
+  const StateView& store = node.state;
   const std::optional<StoredAuthority> authority = stored_authority(store);
-  const Configuration& configuration = node.node.raft().log().configuration();
+  const Configuration& configuration = node.gateway.configuration();
   if (!authority || configuration.empty()) return no_node_authority();
-  const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   BatchOp op = batch();
   size_t valid = 0;
   for (const auto& [key, token] : stored_tokens(store)) {
@@ -158,11 +158,11 @@ const Object kJoined{
      {"nodes", optional(list_of(kMachine)), "For a load balancer: where clients reach them."}}};
 
 // Everything a machine needs. `joins`: it has nothing yet, so a node gets the cluster secret.
-std::variant<http::Response, Problem> issue(const Services& node, auth::NodeIssuer::Asked&& asked, bool joins,
-                                            Now now) {
+std::variant<http::Response, Problem> issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked,
+                                            bool joins, Now now) {
   const JoinSettings& settings = node.joins;
-  const std::optional<StoredAuthority> authority = stored_authority(node.node.store());
-  const Configuration& configuration = node.node.raft().log().configuration();
+  const std::optional<StoredAuthority> authority = stored_authority(node.state);
+  const Configuration& configuration = node.gateway.configuration();
   if (!authority || configuration.empty() || !settings.issuer) return no_node_authority();
   std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kKeyPlace);
   if (!key) {
@@ -174,8 +174,8 @@ std::variant<http::Response, Problem> issue(const Services& node, auth::NodeIssu
   asked.authority = authority->certificate;
   asked.key = std::move(*key);
   // After a restart, the cluster's time stands where the log ends until there is a leader.
-  const int64_t wall_ms = node.node.cluster_stamp(now).wall_ms;
-  asked.now = (node.node.vouches(now) ? wall_ms : std::max(wall_ms, now.wall.unix_ms)) / 1000;
+  const int64_t wall_ms = node.cluster_stamp(now).wall_ms;
+  asked.now = (node.gateway.vouches(now) ? wall_ms : std::max(wall_ms, now.wall.unix_ms)) / 1000;
   const auto issued = settings.issuer->issue(asked);
   auth::wipe(asked.key);
   if (const auto* why = std::get_if<std::string>(&issued))
@@ -201,8 +201,7 @@ std::variant<http::Response, Problem> issue(const Services& node, auth::NodeIssu
     if (member.id == asked.node) continue;
     const std::string& address = is_node ? member.peer_address : member.api_address;
     out.begin_object().field("id", member.id).field("address", address);
-    if (const std::string zone = zone_of(node.node.store(), member.id); !zone.empty())
-      out.field("zone", zone);
+    if (const std::string zone = zone_of(node.state, member.id); !zone.empty()) out.field("zone", zone);
     out.end();
   }
   out.finish();
@@ -214,7 +213,7 @@ Step issued_or_problem(std::variant<http::Response, Problem>&& issued) {
 }
 
 // A node that renews its certificate proves with the cluster secret that it is a member.
-Step renew_node(const Services& node, const http::Request& request, std::string_view token, Now now) {
+Step renew_node(const ClusterService& node, const http::Request& request, std::string_view token, Now now) {
   if (!auth::is_authentic(token, node.crypto,
                           [&](auth::Crypto& one) { return auth::renewal_token(request.body, one); }))
     return Problem::unauthenticated("invalid_renewal", "this was not made with the cluster's secret");
@@ -222,7 +221,7 @@ Step renew_node(const Services& node, const http::Request& request, std::string_
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
   const auto& wanted = std::get<JoinBody>(body);
   // A removed node still has the secret.
-  if (node.node.store().members().wanted(wanted.id) == nullptr)
+  if (node.state.members().wanted(wanted.id) == nullptr)
     return Problem::unauthenticated("invalid_renewal",
                                     "node " + wanted.id + " does not belong to the cluster");
   return issued_or_problem(issue(node, {{}, {}, wanted.request, wanted.id, wanted.names, 0}, false, now));
@@ -230,7 +229,7 @@ Step renew_node(const Services& node, const http::Request& request, std::string_
 
 // For its own certificate a node needs no leader: there is none while all certificates are expired. It can
 // sign only what its machine could sign anyway, with the secret and the data directory.
-Step renew_own(Services& node, Call& call, Now now) {
+Step renew_own(ClusterService& node, Call& call, Now now) {
   const std::string* header = call.request.header("authorization");
   const auto token = header == nullptr ? std::nullopt : auth::credentials_of(*header, "renewal");
   const std::variant<JoinBody, Problem> body = read_join(call.request);
@@ -242,14 +241,14 @@ Step renew_own(Services& node, Call& call, Now now) {
 }
 
 // A load balancer proves that it has the key of its present certificate.
-Step renew_balancer(const Services& node, const http::Request& request, Now now) {
+Step renew_balancer(const ClusterService& node, const http::Request& request, Now now) {
   const std::variant<RenewalBody, Problem> body = read_renewal(request);
-  const std::optional<StoredAuthority> authority = stored_authority(node.node.store());
+  const std::optional<StoredAuthority> authority = stored_authority(node.state);
   // Without a token, only this request is possible.
   if (std::holds_alternative<Problem>(body) || !authority || !node.joins.issuer) return invalid_token();
   const auto& given = std::get<RenewalBody>(body);
   auto names = node.joins.issuer->check({authority->certificate, given.certificate, given.request,
-                                         node.revocations_pem, node.node.cluster_stamp(now).wall_ms / 1000});
+                                         node.revocations_pem, node.cluster_stamp(now).wall_ms / 1000});
   if (const auto* why = std::get_if<std::string>(&names)) {
     return Problem::unauthenticated(
         "invalid_renewal",
@@ -261,10 +260,10 @@ Step renew_balancer(const Services& node, const http::Request& request, Now now)
 }
 
 // A repeated request gets another certificate for the same key.
-Step join_with_token(Services& node, const http::Request& request, const std::string& secret, Now now) {
+Step join_with_token(ClusterService& node, const http::Request& request, const std::string& secret, Now now) {
   const std::string id = auth::join_token_id(secret, node.crypto);
-  const std::optional<StoredToken> token = stored_token(node.node.store(), id);
-  if (!token || token->expires_ms <= node.node.cluster_stamp(now).wall_ms) return invalid_token();
+  const std::optional<StoredToken> token = stored_token(node.state, id);
+  if (!token || token->expires_ms <= node.cluster_stamp(now).wall_ms) return invalid_token();
   std::variant<JoinBody, Problem> body = read_join(request);
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
   const auto& wanted = std::get<JoinBody>(body);
@@ -288,12 +287,12 @@ Step join_with_token(Services& node, const http::Request& request, const std::st
                  if (result.outcome == Outcome::kOk) return response;
                  if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
                  // The same request may have come through another node a moment ago.
-                 const std::optional<StoredToken> used = stored_token(node.node.store(), id);
+                 const std::optional<StoredToken> used = stored_token(node.state, id);
                  return used && used->used_by == used_by ? Step(response) : invalid_token();
                }};
 }
 
-Step join(Services& node, Call& call, Now now) {
+Step join(ClusterService& node, Call& call, Now now) {
   const http::Request& request = call.request;
   // The answer contains the cluster secret.
   if (!call.remote.secure) {

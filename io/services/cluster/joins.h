@@ -6,7 +6,7 @@
 
 #include <optional>
 
-#include "core/node/node.h"
+#include "core/state/state_view.h"
 #include "io/node/operations/problem.h"
 #include "io/protocols/auth/cluster_secrets.h"
 #include "io/services/cluster/join_settings.h"

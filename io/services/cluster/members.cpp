@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/node/node.h"
 #include "io/base/values/address.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -11,13 +12,14 @@
 #include "io/node/operations/responses.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/node_keys.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 namespace {
 
 const Object kNodes{"", {{"leader", or_null(kText)}, {"term", kInteger}, {"nodes", list_of(kNode)}}};
 
-Step list_nodes(Services& node, Call&, Now now) {
+Step list_nodes(ClusterService& node, Call&, Now now) {
   const Status status = node.control.node_status();
   std::string body;
   json::Writer out(body);
@@ -71,7 +73,7 @@ const Object kNodeReport{
      {"backup_problem", or_null(kText)}}};
 const Object kNodeWithReport{"", {{"report", or_null(object(kNodeReport))}}, &kNode};
 
-Step get_node(Services& node, Call& call, Now now) {
+Step get_node(ClusterService& node, Call& call, Now now) {
   const std::string& id = call.request.segments[4];
   const std::vector<NodeView> nodes = all_nodes(node, node.control.node_status(), now);
   const auto at = std::ranges::find(nodes, id, &NodeView::id);
@@ -126,12 +128,12 @@ Step change_result(const NodeChange& change, const WriteResult& result) {
 }
 
 // A dry run has the same errors, and changes nothing.
-Step change_member(Services& node, const Call& call, Now now, MemberOp&& op, const NodeChange& change) {
+Step change_member(ClusterService& node, const Call& call, Now now, MemberOp&& op, const NodeChange& change) {
   Step step = write_for(call, MemberOp(op),
                         [change](const WriteResult& result, Now) { return change_result(change, result); });
   if (!change.is_dry_run || std::holds_alternative<Problem>(step)) return step;
   WriteResult result;
-  result.outcome = node.node.try_member_op(now, op);
+  result.outcome = node.core.try_member_op(now, op);
   return change_result(change, result);
 }
 
@@ -141,7 +143,7 @@ struct NodeBody {
 };
 const Object kNewNode{"", {{"id", kText}, {"address", kText, "host:port where the other nodes reach it."}}};
 
-Step add_node(Services& node, Call& call, Now now) {
+Step add_node(ClusterService& node, Call& call, Now now) {
   std::variant<NodeBody, Problem> body =
       read_body<NodeBody>(call.request, limits::kOperatorBodyBytesMax, [](json::Fields& in, NodeBody& read) {
         read.id = in.required_string("id", {.bytes_max = limits::kOperatorBodyBytesMax});
@@ -170,9 +172,9 @@ std::variant<std::string, Problem> node_id_of(const http::Request& request) {
 
 // The node is removed first, so that a removal that is refused revokes nothing. It may have been removed
 // before.
-Step remove_and_revoke(Services& node, const Call& call, Now now, const RemoveNodeOp& op,
+Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const RemoveNodeOp& op,
                        const NodeChange& change) {
-  const StateView& store = node.node.store();
+  const StateView& store = node.state;
   const bool is_wanted = store.members().wanted(op.id) != nullptr;
   if (store.version() < protocol::kRefusals) return write_problem(refused(Outcome::kTooOld));
   if (!revoke_node_keys(store, op.id)) {
@@ -196,7 +198,7 @@ Step remove_and_revoke(Services& node, const Call& call, Now now, const RemoveNo
       });
 }
 
-Step remove_node(Services& node, Call& call, Now now) {
+Step remove_node(ClusterService& node, Call& call, Now now) {
   Problem problem;
   std::variant<std::string, Problem> id = node_id_of(call.request);
   if (auto* wrong = std::get_if<Problem>(&id)) return std::move(*wrong);
@@ -210,7 +212,7 @@ Step remove_node(Services& node, Call& call, Now now) {
                  : change_member(node, call, now, op, change);
 }
 
-Step reinit_node(Services& node, Call& call, Now now) {
+Step reinit_node(ClusterService& node, Call& call, Now now) {
   Problem problem;
   std::variant<std::string, Problem> id = node_id_of(call.request);
   if (auto* wrong = std::get_if<Problem>(&id)) return std::move(*wrong);

@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/node.h"
 #include "core/raft/quorum.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/node_keys.h"

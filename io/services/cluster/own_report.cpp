@@ -8,8 +8,10 @@
 
 #include "core/base/hash.h"
 #include "core/base/number_text.h"
+#include "core/node/node.h"
 #include "io/base/json/members.h"
 #include "io/services/cluster/cluster.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 namespace {
@@ -31,9 +33,9 @@ void put_traffic(json::Writer& out, const Metrics& metrics) {
   out.end().end();
 }
 
-OwnHealth own_health(const Services& node, Now now) {
+OwnHealth own_health(const ClusterService& node, Now now) {
   const ProcessFigures figures = node.control.process_figures();
-  OwnHealth health{components_of(node.node, now), {}, figures.revocations_end};
+  OwnHealth health{components_of(node.core, now), {}, figures.revocations_end};
   for (const auto& [name, end] : figures.certificates_end) health.certificate_ends.push_back(end);
   if (figures.disk) {
     health.disk = findings::DiskRoom{figures.disk->free_bytes, figures.disk->size_bytes};
@@ -51,9 +53,9 @@ uint64_t count_in(const picojson::value& report, const std::string& name) {
 }
 
 // Replicas have no links to each other, so the leader passes on what they need to know.
-void put_replicas(json::Writer& out, const Services& node, Now now) {
+void put_replicas(json::Writer& out, const ClusterService& node, Now now) {
   constexpr size_t kBytesMax = 160;  // of each
-  const auto& replicas = node.node.store().replicas().all();
+  const auto& replicas = node.state.replicas().all();
   if (replicas.size() < 2 || node.control.leader_id() != node.self) return;
   out.begin_object("replicas");
   for (const auto& [id, report] : node.reports.valid(node.self, "", now.mono)) {
@@ -71,34 +73,34 @@ void put_replicas(json::Writer& out, const Services& node, Now now) {
 
 }  // namespace
 
-std::string own_report(const Services& node, Now now) {
-  const Index applied = node.node.store().applied();
+std::string own_report(const ClusterService& node, Now now) {
+  const Index applied = node.state.applied();
   std::string text;
   json::Writer out(text);
   write_health(out.begin_object(), own_health(node, now));
   if (!node.zone.empty()) out.field("zone", node.zone);
-  if (node.node.context().boot.is_replica) out.field("replica", true);
-  if (node.node.is_draining()) out.field("draining", true);
+  if (node.core.context().boot.is_replica) out.field("replica", true);
+  if (node.core.is_draining()) out.field("draining", true);
   out.field("applied_index", applied.value);
-  out.field("lag_entries", std::max(node.node.raft().leader_commit(), applied).value - applied.value);
-  out.field("compared_index", node.node.comparison().standing(node.self).at.value);
-  out.field("process", to_hex(hash64("process", node.node.context().boot.seed)));
+  out.field("lag_entries", std::max(node.core.raft().leader_commit(), applied).value - applied.value);
+  out.field("compared_index", node.core.comparison().standing(node.self).at.value);
+  out.field("process", to_hex(hash64("process", node.core.context().boot.seed)));
   put_traffic(out, node.metrics);
   put_replicas(out, node, now);
   if (node.metrics.probes && node.metrics.probes->is_cut_off) out.field("probes_cut_off", true);
   if (!node.control.process_figures().confines_scripts && node.gateway.runs_scripts() &&
-      node.gateway.store().kv().count(kRedisAddressNamespace) > 0)
+      node.state.kv().count(kRedisAddressNamespace) > 0)
     out.field("scripts_unconfined", true);
   out.begin_array("secrets");
   for (const std::string& fingerprint : node.crypto.fingerprints()) out.value(fingerprint);
   out.end();
   if (node.crypto.has_retired()) out.field("has_retired_secret", true);
-  node.settings.write_report(out, node.node.store());
+  node.settings.write_report(out, node.state);
   out.finish();
   return text;
 }
 
-std::map<NodeId, picojson::value> all_reports(const Services& node, Now now) {
+std::map<NodeId, picojson::value> all_reports(const ClusterService& node, Now now) {
   std::map<NodeId, picojson::value> reports = node.reports.valid(node.self, own_report(node, now), now.mono);
   // A replica that has left is of no interest.
   std::erase_if(reports, [&](const auto& one) {
@@ -108,7 +110,7 @@ std::map<NodeId, picojson::value> all_reports(const Services& node, Now now) {
   return reports;
 }
 
-std::map<NodeId, picojson::value> reports_with_replicas(const Services& node, Now now) {
+std::map<NodeId, picojson::value> reports_with_replicas(const ClusterService& node, Now now) {
   std::map<NodeId, picojson::value> reports = all_reports(node, now);
   const auto leader = reports.find(node.control.leader_id());
   if (leader == reports.end() || json::text_of(leader->second, "replicas") == "-") return reports;
@@ -120,7 +122,7 @@ std::map<NodeId, picojson::value> reports_with_replicas(const Services& node, No
   return reports;
 }
 
-std::vector<NodeView> all_nodes(const Services& node, const Status& status, Now now) {
+std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status, Now now) {
   std::vector<NodeView> nodes = status.nodes;
   nodes.insert(nodes.end(), status.replicas.begin(), status.replicas.end());
   if (status.replicas.empty() && std::ranges::none_of(nodes, &NodeView::is_canary)) return nodes;

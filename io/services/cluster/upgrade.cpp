@@ -7,13 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/node/node.h"
 #include "core/node/upgrade.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 namespace {
@@ -82,30 +83,30 @@ Step upgrade_response(const NodeContext& node) {
   return json_response(200, std::move(body));
 }
 
-Step set_hold(Services& node, const Call& call, bool holds) {
+Step set_hold(ClusterService& node, const Call& call, bool holds) {
   return write_for(call, hold_version(holds), [&node](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kQuotaExceeded)
       return Problem::insufficient_storage("quota_exceeded",
                                            "the state's quota has no room for the hold; delete a key, or "
                                            "start a node with PATRONUS_PROTOCOL_MAX=" +
-                                               std::to_string(node.node.store().version()));
+                                               std::to_string(node.state.version()));
     if (result.outcome != Outcome::kOk) return write_problem(result);
-    return upgrade_response(node.node.context());
+    return upgrade_response(node.core.context());
   });
 }
 
-Step get_upgrade(Services& node, Call&, Now) { return upgrade_response(node.node.context()); }
+Step get_upgrade(ClusterService& node, Call&, Now) { return upgrade_response(node.core.context()); }
 
-Step hold_upgrade(Services& node, Call& call, Now) {
+Step hold_upgrade(ClusterService& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return set_hold(node, call, true);
 }
 
 // The hold stays if the version can't rise now. Otherwise it would rise later, when nobody expects it.
-Step finish_upgrade(Services& node, Call& call, Now) {
+Step finish_upgrade(ClusterService& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const std::vector<Speaker> all = speakers_of(node.node.context());
-  const protocol::Version version = node.node.store().version();
+  const std::vector<Speaker> all = speakers_of(node.core.context());
+  const protocol::Version version = node.state.version();
   std::string lacking;
   for (const Speaker& one : all) {
     if (one.speaks > version) continue;

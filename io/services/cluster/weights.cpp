@@ -12,6 +12,7 @@
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/services/cluster/placement.h"
+#include "io/services/cluster/service.h"
 
 namespace patronus::api {
 namespace {
@@ -26,11 +27,11 @@ http::Response weight_response(const NodeId& id, uint64_t weight) {
   return json_response(200, std::move(body));
 }
 
-Step get_weight(Services& node, Call& call, Now) {
+Step get_weight(ClusterService& node, Call& call, Now) {
   const std::string* named = call.request.param("of");
   const NodeId& id = named != nullptr ? *named : node.self;
   if (!is_node_id(id)) return Problem::bad_request("bad_parameter", "of is the id of a node");
-  const uint8_t weight = weight_of(node.gateway.store(), id);
+  const uint8_t weight = weight_of(node.state, id);
   Problem problem;
   const std::optional<bool> for_agent = flag(call.request, "agent", problem);
   if (!for_agent) return problem;
@@ -43,8 +44,8 @@ Step get_weight(Services& node, Call& call, Now) {
   return line;
 }
 
-Step set_weight(Services& node, Call& call, Now) {
-  const StateView& store = node.gateway.store();
+Step set_weight(ClusterService& node, Call& call, Now) {
+  const StateView& store = node.state;
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   std::variant<int64_t, Problem> body = read_body<int64_t>(
       call.request, limits::kOperatorBodyBytesMax,

@@ -14,11 +14,11 @@ constexpr size_t kUsualResponseBytes = 256;
 
 }  // namespace
 
-Client::Client(api::Services& services, const api::Call& call)
-    : node(&services),
+Client::Client(api::View& view, const api::Call& call)
+    : node(&view),
       encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson),
       caller(call.caller.value_or(Caller{})),
-      ns(services.gateway.etcd_namespace(caller)) {}
+      ns(view.gateway.etcd_namespace(caller)) {}
 
 Header Client::header(Index revision) const {
   return {node->gateway.cluster_id().words[0], number_of(node->self), revision, node->gateway.term()};
@@ -76,7 +76,7 @@ api::Step read_then(Consistency consistency, std::function<api::Step(Now)>&& ans
                    [answer = std::move(answer)](const ReadResult&, Now now) { return answer(now); }};
 }
 
-LeaseId new_lease(api::Services& node) {
+LeaseId new_lease(api::View& node) {
   return LeaseId{api::new_lease(node.crypto).value & uint64_t{INT64_MAX}};
 }
 

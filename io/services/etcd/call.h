@@ -12,7 +12,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/schemas.h"
-#include "io/node/operations/services.h"
+#include "io/node/operations/view.h"
 #include "io/services/etcd/errors.h"
 #include "io/services/etcd/message.h"
 #include "io/services/etcd/responses.h"
@@ -67,7 +67,7 @@ using PutResult = std::function<void(Out& out, const WriteResult& result)>;
 
 // Who asks, and how they are answered.
 struct Client {
-  Client(api::Services& services, const api::Call& call);
+  Client(api::View& view, const api::Call& call);
 
   [[nodiscard]] const StateView& store() const { return node->gateway.store(); }
   [[nodiscard]] bool may(Action action) const {
@@ -83,7 +83,7 @@ struct Client {
   [[nodiscard]] ClientWrite write(BatchOp&& batch) const;
   [[nodiscard]] api::Step run(BatchOp&& batch, PutResult&& put) const;
 
-  api::Services* node;
+  api::View* node;
   Encoding encoding;
   Caller caller;  // empty if the operation needs none
   std::string ns;
@@ -94,6 +94,6 @@ struct Client {
 // Waits until this node's state is recent enough, then answers from it.
 [[nodiscard]] api::Step read_then(Consistency consistency, std::function<api::Step(Now)>&& answer);
 // etcd's clients expect a positive number.
-[[nodiscard]] LeaseId new_lease(api::Services& node);
+[[nodiscard]] LeaseId new_lease(api::View& node);
 
 }  // namespace patronus::etcd

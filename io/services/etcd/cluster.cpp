@@ -16,14 +16,14 @@ namespace {
 // for progress.
 constexpr std::string_view kVersion = "3.5.24";
 
-api::Step version(api::Services&, api::Call&, Now) {
+api::Step version(api::View&, api::Call&, Now) {
   std::string body;
   json::Writer(body).begin_object().field("etcdserver", kVersion).field("etcdcluster", kVersion).finish();
   return api::json_response(200, std::move(body));
 }
 
 // The password is the secret of a program's token, and so is the token that this returns.
-api::Step authenticate(api::Services& node, api::Call& call, Now now) {
+api::Step authenticate(api::View& node, api::Call& call, Now now) {
   using Credentials = std::pair<std::string, std::string>;
   const std::variant<Credentials, Error> read = understand<Credentials>(call, [](const Message& in) {
     return Credentials{in.text({1, "name"}), std::string(trimmed(in.text({2, "password"})))};
@@ -40,14 +40,14 @@ api::Step authenticate(api::Services& node, api::Call& call, Now now) {
 }
 
 // Those of the listener that the client has used. A node may have none for gRPC.
-std::vector<std::string> urls_of(const api::Services& node, const api::Call& call, const NodeView& member) {
+std::vector<std::string> urls_of(const api::View& node, const api::Call& call, const NodeView& member) {
   if (!call.rpc) return {node.redirect_scheme + member.address};
-  const std::string address = api::etcd_address_of(node.gateway.store(), member.id);
+  const std::string address = api::etcd_address_of(node.state, member.id);
   if (address.empty()) return {};
   return {(call.remote.secure ? "https://" : "http://") + address};
 }
 
-api::Step list_members(api::Services& node, api::Call& call, Now) {
+api::Step list_members(api::View& node, api::Call& call, Now) {
   std::vector<NodeView> members = node.control.node_status().nodes;
   std::erase_if(members, [](const NodeView& member) { return member.address.empty(); });
   return Client(node, call).respond([&](Out& out) {
@@ -60,8 +60,8 @@ api::Step list_members(api::Services& node, api::Call& call, Now) {
   });
 }
 
-api::Step status(api::Services& node, api::Call& call, Now) {
-  const StateView& store = node.gateway.store();
+api::Step status(api::View& node, api::Call& call, Now) {
+  const StateView& store = node.state;
   return Client(node, call).respond([&](Out& out) {
     out.text({2, "version"}, kVersion);
     out.number({3, "dbSize"}, store.bytes());
@@ -74,7 +74,7 @@ api::Step status(api::Services& node, api::Call& call, Now) {
 }
 
 // The only alarm is that of a full quota. It ends by itself.
-api::Step alarm(api::Services& node, api::Call& call, Now) {
+api::Step alarm(api::View& node, api::Call& call, Now) {
   enum Action : uint8_t { kGet, kActivate };
   const std::variant<size_t, Error> action = understand<size_t>(
       call, [](const Message& in) { return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"}); });
@@ -82,7 +82,7 @@ api::Step alarm(api::Services& node, api::Call& call, Now) {
   if (std::get<size_t>(action) == kActivate)
     return error_response(error(Code::kInvalidArgument, "only a full quota raises an alarm"));
   std::vector<uint64_t> alarmed;
-  if (std::get<size_t>(action) == kGet && node.gateway.store().rooms().ordinary < limits::kKiB)
+  if (std::get<size_t>(action) == kGet && node.state.rooms().ordinary < limits::kKiB)
     alarmed = {number_of(node.self)};
   return Client(node, call).respond([&](Out& out) {
     out.messages({2, "alarms"}, alarmed, [&](uint64_t member) {
@@ -92,7 +92,7 @@ api::Step alarm(api::Services& node, api::Call& call, Now) {
   });
 }
 
-api::Step defragment(api::Services& node, api::Call& call, Now) {
+api::Step defragment(api::View& node, api::Call& call, Now) {
   return Client(node, call).respond([](Out&) {});
 }
 

@@ -200,7 +200,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
 };
 
 template <bool kIsLock>
-api::Step compete(api::Services& node, api::Call& call, Now) {
+api::Step compete(api::View& node, api::Call& call, Now) {
   std::variant<Place, Error> place = understand<Place>(call, [](const Message& in) {
     return Place{.name = in.bytes(kElectionName),
                  .lease = read_lease(in, 2),
@@ -210,7 +210,7 @@ api::Step compete(api::Services& node, api::Call& call, Now) {
   return std::make_shared<Candidate>(Client(node, call), std::get<Place>(std::move(place)), kIsLock)->begin();
 }
 
-api::Step unlock(api::Services& node, api::Call& call, Now) {
+api::Step unlock(api::View& node, api::Call& call, Now) {
   const std::variant<Place, Error> read =
       understand<Place>(call, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
@@ -231,7 +231,7 @@ std::variant<Place, Error> read_leader(const Message& in) {
   return place;
 }
 
-api::Step proclaim(api::Services& node, api::Call& call, Now) {
+api::Step proclaim(api::View& node, api::Call& call, Now) {
   const std::variant<Place, Error> read = understand<Place>(call, read_leader);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& place = std::get<Place>(read);
@@ -244,7 +244,7 @@ api::Step proclaim(api::Services& node, api::Call& call, Now) {
                     }};
 }
 
-api::Step resign(api::Services& node, api::Call& call, Now) {
+api::Step resign(api::View& node, api::Call& call, Now) {
   const std::variant<Place, Error> read = understand<Place>(call, read_leader);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& place = std::get<Place>(read);
@@ -327,7 +327,7 @@ api::Step observe_from(const Client& client, ConnId conn, const Queue& queue,
 }
 
 template <bool kObserves>
-api::Step leader(api::Services& node, api::Call& call, Now) {
+api::Step leader(api::View& node, api::Call& call, Now) {
   const std::variant<std::string, Error> name =
       understand<std::string>(call, [](const Message& in) { return in.bytes(kElectionName); });
   if (const auto* error = std::get_if<Error>(&name)) return error_response(*error);

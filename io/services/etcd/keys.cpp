@@ -13,7 +13,7 @@
 namespace patronus::etcd {
 namespace {
 
-api::Step range(api::Services& node, api::Call& call, Now) {
+api::Step range(api::View& node, api::Call& call, Now) {
   std::variant<RangeRequest, Error> read = understand<RangeRequest>(call, read_range);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& request = std::get<RangeRequest>(read);
@@ -28,7 +28,7 @@ api::Step range(api::Services& node, api::Call& call, Now) {
       });
 }
 
-api::Step put(api::Services& node, api::Call& call, Now) {
+api::Step put(api::View& node, api::Call& call, Now) {
   std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_put);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
   return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
@@ -36,7 +36,7 @@ api::Step put(api::Services& node, api::Call& call, Now) {
   });
 }
 
-api::Step delete_range(api::Services& node, api::Call& call, Now) {
+api::Step delete_range(api::View& node, api::Call& call, Now) {
   std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_deletion);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
   return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
@@ -61,7 +61,7 @@ api::Step read_past_and_run(const Client& client, TxnRequest&& request) {
   });
 }
 
-api::Step txn(api::Services& node, api::Call& call, Now) {
+api::Step txn(api::View& node, api::Call& call, Now) {
   std::variant<TxnRequest, Error> read = understand<TxnRequest>(call, read_txn);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& request = std::get<TxnRequest>(read);
@@ -80,7 +80,7 @@ api::Step pretend_to_compact(const Client& client, Index revision) {
   });
 }
 
-api::Step compact(api::Services& node, api::Call& call, Now) {
+api::Step compact(api::View& node, api::Call& call, Now) {
   const std::variant<int64_t, Error> wanted =
       understand<int64_t>(call, [](const Message& in) { return in.integer({1, "revision"}); });
   if (const auto* error = std::get_if<Error>(&wanted)) return error_response(*error);

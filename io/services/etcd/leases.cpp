@@ -30,7 +30,7 @@ LeaseId read_id(const Message& in, uint32_t number) {
   return LeaseId{static_cast<uint64_t>(in.integer({number, "ID"}))};
 }
 
-api::Step grant(api::Services& node, api::Call& call, Now) {
+api::Step grant(api::View& node, api::Call& call, Now) {
   const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
       call, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
@@ -53,7 +53,7 @@ api::Step grant(api::Services& node, api::Call& call, Now) {
       }};
 }
 
-api::Step revoke(api::Services& node, api::Call& call, Now) {
+api::Step revoke(api::View& node, api::Call& call, Now) {
   const std::variant<LeaseId, Error> read =
       understand<LeaseId>(call, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
@@ -84,7 +84,7 @@ api::Step renew_next(const Client& client, std::deque<LeaseId> leases, std::stri
                     }};
 }
 
-api::Step keep_alive(api::Services& node, api::Call& call, Now) {
+api::Step keep_alive(api::View& node, api::Call& call, Now) {
   const std::variant<std::vector<LeaseId>, Error> read =
       understand_all<LeaseId>(call, Call::kStream, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
@@ -92,7 +92,7 @@ api::Step keep_alive(api::Services& node, api::Call& call, Now) {
   return renew_next(Client(node, call), {leases.begin(), leases.end()}, "");
 }
 
-api::Step time_to_live(api::Services& node, api::Call& call, Now) {
+api::Step time_to_live(api::View& node, api::Call& call, Now) {
   const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
       call, [](const Message& in) { return LeaseRequest{read_id(in, 1), 0, in.boolean({2, "keys"})}; });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
@@ -114,7 +114,7 @@ api::Step time_to_live(api::Services& node, api::Call& call, Now) {
       });
 }
 
-api::Step list(api::Services& node, api::Call& call, Now) {
+api::Step list(api::View& node, api::Call& call, Now) {
   return read_then(Consistency::kLinearizable, [client = Client(node, call)](Now) -> api::Step {
     std::vector<LeaseId> leases;
     const bool is_complete = client.store().kv().for_each(

@@ -239,7 +239,7 @@ class WatchesOfClient final : public Stream {
 
 }  // namespace
 
-api::Step watch(api::Services& node, api::Call& call, Now now) {
+api::Step watch(api::View& node, api::Call& call, Now now) {
   const Client client(node, call);
   // python-etcd3 never resumes a watch, and fails at a response without events.
   auto stream =

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "io/node/operations/call.h"
-#include "io/node/operations/services.h"
+#include "io/node/operations/view.h"
 
 namespace patronus::etcd {
 
-[[nodiscard]] api::Step watch(api::Services& node, api::Call& call, Now now);
+[[nodiscard]] api::Step watch(api::View& node, api::Call& call, Now now);
 
 }  // namespace patronus::etcd

@@ -266,7 +266,7 @@ std::string results_json(const StateView& store, std::string_view ns, const Writ
   return body;
 }
 
-Step run_batch(Services& node, Call& call, Now) {
+Step run_batch(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   const Caller& caller = *call.caller;
   if (const auto fault = refuse_namespace(request)) return *fault;
@@ -286,7 +286,7 @@ Step run_batch(Services& node, Call& call, Now) {
   auto respond = [&node, ns = request.segments[3], compares = std::move(compares)](const WriteResult& result,
                                                                                    Now) -> Step {
     if (result.outcome != Outcome::kOk) return batch_problem(compares, result);
-    return json_response(200, results_json(node.gateway.store(), ns, result));
+    return json_response(200, results_json(node.state, ns, result));
   };
   return Write{std::move(write), std::move(respond)};
 }

@@ -11,20 +11,13 @@
 #include "core/state/redis/values.h"
 #include "io/base/json/base64.h"
 #include "io/contract/limits.h"
+#include "io/node/operations/record_type.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/http/syntax.h"
 #include "io/services/keys/key_json.h"
 
 namespace patronus::api {
 namespace {
-
-ValueType apparent_type(const Record& record) {
-  if (!record.value.view().empty()) return ValueType::kBytes;
-  for (uint8_t number = 1; number <= static_cast<uint8_t>(kLastValueType); ++number) {
-    if (record.content_type == content_type_of(ValueType{number})) return ValueType{number};
-  }
-  return ValueType::kBytes;
-}
 
 // A cursor has the beginning of the next row's key, since a member may be too long for a URL, and how many
 // earlier rows begin alike.
@@ -75,8 +68,6 @@ void put_element(json::Writer& out, ValueType type, const Tree::Entry& row) {
 }
 
 }  // namespace
-
-bool may_be_collection(const Record& record) { return apparent_type(record) != ValueType::kBytes; }
 
 KeyView typed_view(const StateView& store, std::string_view ns, std::string_view key, const Record& record) {
   KeyView one = view_of(key, record);

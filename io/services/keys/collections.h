@@ -13,8 +13,6 @@
 
 namespace patronus::api {
 
-// A Record has no type. A collection has such a record, but a client can write one too.
-[[nodiscard]] bool may_be_collection(const Record& record);
 // Like view_of(), with the type but not the size of a collection.
 [[nodiscard]] KeyView typed_view(const StateView& store, std::string_view ns, std::string_view key,
                                  const Record& record);

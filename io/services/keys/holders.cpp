@@ -124,9 +124,9 @@ Step list_system_keys(const StateView& store, const http::Request& request, std:
   return json_response(200, std::move(body));
 }
 
-Step list_all_locks(Services& node, Call& call, Now now) {
-  const StateView& store = node.gateway.store();
-  const Stamp stamp = node.gateway.cluster_stamp(now);
+Step list_all_locks(View& node, Call& call, Now now) {
+  const StateView& store = node.state;
+  const Stamp stamp = node.cluster_stamp(now);
   // The name of kLastTokenKey is empty, like the first cursor.
   return list_system_keys(
       store, call.request, kLockNamespace,
@@ -134,9 +134,9 @@ Step list_all_locks(Services& node, Call& call, Now now) {
       [&](json::Writer& out, const std::string& lock) { put_lock_of_cluster(out, store, lock, stamp); });
 }
 
-Step list_all_leases(Services& node, Call& call, Now now) {
-  const StateView& store = node.gateway.store();
-  const Stamp stamp = node.gateway.cluster_stamp(now);
+Step list_all_leases(View& node, Call& call, Now now) {
+  const StateView& store = node.state;
+  const Stamp stamp = node.cluster_stamp(now);
   return list_system_keys(
       store, call.request, kLeaseNamespace, [](std::string_view key) { return key; },
       [&](json::Writer& out, const std::string& text) {

@@ -10,6 +10,7 @@
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
+#include "io/node/operations/record_type.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/http/syntax.h"
@@ -104,7 +105,7 @@ std::variant<KeysAt, Problem> past_keys(const StateView& store, const std::strin
                                         std::to_string(revision.value) + "; read the present again");
 }
 
-Step get_key(Services& node, Call& call, Now) {
+Step get_key(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
   Problem problem;
@@ -116,7 +117,7 @@ Step get_key(Services& node, Call& call, Now) {
   const std::optional<PageWanted> page = page_wanted(request, problem);
   if (!page) return problem;
   const auto show = [&node, ns, page = *page, with_meta = *meta](const KeyView& one, int64_t lease_ms) {
-    return one.is_collection() ? collection_response(node.gateway.store(), ns, one, page, lease_ms)
+    return one.is_collection() ? collection_response(node.state, ns, one, page, lease_ms)
                                : Step(key_response(one, with_meta, lease_ms));
   };
   if (!*revision) {
@@ -124,13 +125,13 @@ Step get_key(Services& node, Call& call, Now) {
                     [&node, ns, key, show](const ReadResult& read, Now) -> Step {
                       if (!read.record) return key_not_found(key);
                       const std::optional<KeyView> one = may_be_collection(*read.record)
-                                                             ? node.gateway.store().get(ns, key)
+                                                             ? node.state.get(ns, key)
                                                              : view_of(key, *read.record);
                       return one ? show(*one, read.lease_ms) : key_not_found(key);
                     });
   }
   const auto respond = [&node, ns, key, at = *revision, show](const ReadResult& read, Now) {
-    std::variant<KeysAt, Problem> keys = past_keys(node.gateway.store(), ns, {key}, at);
+    std::variant<KeysAt, Problem> keys = past_keys(node.state, ns, {key}, at);
     if (auto* wrong = std::get_if<Problem>(&keys)) return Step(std::move(*wrong));
     Step step = key_not_found(key);
     std::get<KeysAt>(keys).for_each(1, [&](const KeyView& one) {
@@ -222,7 +223,7 @@ Step put_result(const std::string& key, const WriteResult& result) {
   return response;
 }
 
-Step put_key(Services& node, Call& call, Now) {
+Step put_key(View& node, Call& call, Now) {
   http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
   const std::optional<int64_t> ttl = ttl_ms(request);
@@ -271,7 +272,7 @@ Step delete_result(const std::string& key, const WriteResult& result) {
   return no_content();
 }
 
-Step delete_key(Services& node, Call& call, Now) {
+Step delete_key(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
   Problem problem;
@@ -311,7 +312,7 @@ const Object kNamespace{"", {{"namespace", kText}, {"keys", kInteger}}};
 const Object kNamespaces{
     "", {{"items", list_of(kNamespace)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
-Step list_namespaces(Services& node, Call& call, Now) {
+Step list_namespaces(View& node, Call& call, Now) {
   Problem problem;
   std::optional<PageWanted> wanted = page_wanted(call.request, problem);
   if (!wanted) return problem;
@@ -332,7 +333,7 @@ Step list_namespaces(Services& node, Call& call, Now) {
   return read_for(call.request, ReachedQuery{}, Consistency::kStale, respond);
 }
 
-Step list_keys(Services& node, Call& call, Now) {
+Step list_keys(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_namespace(request)) return *fault;
   Problem problem;
@@ -356,7 +357,7 @@ Step list_keys(Services& node, Call& call, Now) {
   };
   const auto respond = [&node, query = std::move(query), at = *revision, life](const ReadResult& read,
                                                                                Now) -> Step {
-    const StateView& state = node.gateway.store();
+    const StateView& state = node.state;
     if (!at)
       return list_response(state, query.ns, state.list(query), read.revision, query.keys_only, life(read));
     const ListRange bounds(query);

@@ -60,14 +60,14 @@ const Object kLease{"Lease",
                      {"expires_at", kTime, "Later if the cluster has no leader for some time."}}};
 const Object kNewLease{"", {{"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax)}}};
 
-Step lease_response(const Services& node, LeaseId id, int status, Now now) {
-  const std::optional<LeaseView> lease = node.gateway.store().leases().lease(id);
+Step lease_response(const View& node, LeaseId id, int status, Now now) {
+  const std::optional<LeaseView> lease = node.state.leases().lease(id);
   if (!lease) {
     WriteResult ended;
     ended.outcome = Outcome::kNoSuchLease;
     return lease_problem(ended);
   }
-  const Stamp stamp = node.gateway.cluster_stamp(now);
+  const Stamp stamp = node.cluster_stamp(now);
   std::string text;
   json::Writer out(text);
   out.begin_object()
@@ -78,13 +78,13 @@ Step lease_response(const Services& node, LeaseId id, int status, Now now) {
   return json_response(status, std::move(text));
 }
 
-Step get_lease(Services& node, Call& call, Now now) {
+Step get_lease(View& node, Call& call, Now now) {
   Problem problem;
   const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
   return id ? lease_response(node, *id, 200, now) : Step(problem);
 }
 
-Step grant_lease(Services& node, Call& call, Now) {
+Step grant_lease(View& node, Call& call, Now) {
   const std::variant<int64_t, Problem> ttl_ms =
       read_body<int64_t>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, int64_t& ttl) {
         ttl = in.required_int("ttl_seconds", 1, limits::kKeyTtlSecondsMax) * 1000;
@@ -99,7 +99,7 @@ Step grant_lease(Services& node, Call& call, Now) {
                    });
 }
 
-Step renew_lease(Services& node, Call& call, Now) {
+Step renew_lease(View& node, Call& call, Now) {
   Problem problem;
   const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
   if (!id) return problem;
@@ -111,7 +111,7 @@ Step renew_lease(Services& node, Call& call, Now) {
                    });
 }
 
-Step end_lease(Services&, Call& call, Now) {
+Step end_lease(View&, Call& call, Now) {
   Problem problem;
   const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
   if (!id) return problem;

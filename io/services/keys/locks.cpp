@@ -29,7 +29,7 @@ const Object kHeldLock{
 // A client's request for a lock, until it is answered.
 class LockRequest : public std::enable_shared_from_this<LockRequest> {
  public:
-  LockRequest(const Services& node, std::string lock, const Caller& caller, LeaseId lease, bool has_new_lease,
+  LockRequest(const View& node, std::string lock, const Caller& caller, LeaseId lease, bool has_new_lease,
               Instant until)
       : node_(node),
         lock_(std::move(lock)),
@@ -123,7 +123,7 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
     return Problem::conflict("lock_held", "another client holds the lock" + place).with_retry();
   }
 
-  const Services& node_;
+  const View& node_;
   const std::string lock_;
   const Caller caller_;
   const LeaseId lease_;
@@ -154,7 +154,7 @@ std::optional<std::string> lock_of(const Gateway& gateway, const Call& call, Pro
                                                                           : std::nullopt;
 }
 
-Step acquire_lock(Services& node, Call& call, Now now) {
+Step acquire_lock(View& node, Call& call, Now now) {
   Problem problem;
   std::optional<std::string> lock = lock_of(node.gateway, call, problem);
   if (!lock) return problem;
@@ -205,7 +205,7 @@ std::variant<LockToRelease, Problem> read_release(const http::Request& request) 
   return wanted;
 }
 
-Step release_lock(Services& node, Call& call, Now) {
+Step release_lock(View& node, Call& call, Now) {
   Problem problem;
   std::optional<std::string> lock = lock_of(node.gateway, call, problem);
   if (!lock) return problem;
@@ -230,7 +230,7 @@ const Object kListedLock{"",
                           {"waiting", kInteger, "How many clients wait for it."}}};
 const Object kLocks{"", {{"items", list_of(kListedLock)}, {"cursor", or_null(kText)}}};
 
-Step list_locks(Services& node, Call& call, Now) {
+Step list_locks(View& node, Call& call, Now) {
   const std::string& ns = call.request.segments[3];
   if (const std::optional<std::string> fault = namespace_fault(ns))
     return Problem::invalid("invalid_namespace", *fault);
@@ -239,7 +239,7 @@ Step list_locks(Services& node, Call& call, Now) {
   if (!page) return problem;
   const std::optional<std::string> after = json::base64url_decode(page->after);
   if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
-  const std::vector<LockView> locks = node.gateway.store().leases().locks(ns, *after, page->limit + 1);
+  const std::vector<LockView> locks = node.state.leases().locks(ns, *after, page->limit + 1);
   std::string text;
   json::Writer out(text);
   out.begin_object().begin_array("items");

@@ -11,13 +11,13 @@
 #include "core/base/limits.h"
 #include "core/state/rights/namespace_settings.h"
 #include "io/base/values/size.h"
+#include "io/contract/accounts/group_name.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/node/operations/tables.h"
-#include "io/services/accounts/groups.h"
 #include "io/services/keys/key_json.h"
 
 namespace patronus::api {
@@ -134,7 +134,7 @@ http::Response namespace_page(const Gateway& gateway, const Caller& caller, cons
   return std::move(page).finish();
 }
 
-Step list_namespace_objects(Services& node, Call& call, Now) {
+Step list_namespace_objects(View& node, Call& call, Now) {
   Problem problem;
   const std::optional<PageWanted> wanted = page_wanted(call.request, problem);
   if (!wanted) return problem;
@@ -144,11 +144,11 @@ Step list_namespace_objects(Services& node, Call& call, Now) {
                   });
 }
 
-Step get_namespace(Services& node, Call& call, Now) {
+Step get_namespace(View& node, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
                   [&node, caller = *call.caller, name = call.request.segments[3]](const ReadResult&, Now) {
-                    const StateView& store = node.gateway.store();
+                    const StateView& store = node.state;
                     return namespace_response(200, store, present_view(store, name, caller));
                   });
 }
@@ -220,8 +220,8 @@ std::variant<NamespaceSettings, Problem> read_namespace_settings(const http::Req
   return read_body<NamespaceSettings>(request, limits::kHttpBodyBytesMax, read, 8 * limits::kGrantsMax);
 }
 
-Step set_namespace(Services& node, Call& call, Now) {
-  const StateView& store = node.gateway.store();
+Step set_namespace(View& node, Call& call, Now) {
+  const StateView& store = node.state;
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   std::variant<NamespaceSettings, Problem> body = read_namespace_settings(call.request, store);
@@ -243,7 +243,7 @@ Step set_namespace(Services& node, Call& call, Now) {
                             });
 }
 
-Step delete_namespace(Services&, Call& call, Now) {
+Step delete_namespace(View&, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   Problem problem;
@@ -258,7 +258,7 @@ Step delete_namespace(Services&, Call& call, Now) {
   });
 }
 
-Step clear_namespace(Services&, Call& call, Now) {
+Step clear_namespace(View&, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return write_for(call, ClearOp{call.request.segments[3]}, [](const WriteResult& result, Now) -> Step {

@@ -132,7 +132,7 @@ std::string read_units(const StateView& store, const redis::Context& context,
   return replies;
 }
 
-Step read_by_commands(Services& node, Call& call, Now) {
+Step read_by_commands(View& node, Call& call, Now) {
   auto units = units_in(call.request, false);
   if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
   auto respond = [&gateway = node.gateway, ns = call.request.segments[3], caller = *call.caller,
@@ -169,11 +169,11 @@ Step write_units(protocol::Version version, const Caller& caller, RedisOp op, in
   return Write{std::move(write), std::move(go_on)};
 }
 
-Step write_by_commands(Services& node, Call& call, Now) {
+Step write_by_commands(View& node, Call& call, Now) {
   auto units = units_in(call.request, true);
   if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
   RedisOp op{.application = call.request.segments[3], .units = std::get<0>(std::move(units))};
-  return write_units(node.gateway.store().version(), *call.caller, std::move(op), 0);
+  return write_units(node.state.version(), *call.caller, std::move(op), 0);
 }
 
 constexpr std::string_view kRespDescription =

@@ -15,7 +15,7 @@
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
-#include "io/node/operations/services.h"
+#include "io/node/operations/view.h"
 #include "io/node/streams/watches.h"
 #include "io/services/keys/key_json.h"
 
@@ -194,7 +194,7 @@ class EventFormat final : public WatchFormat {
   std::string compacted(Index revision) const override { return compacted_event(revision); }
 };
 
-Step begin_watch(Services& node, const Call& call, std::variant<WatchList, Problem>&& read, Now now) {
+Step begin_watch(View& node, const Call& call, std::variant<WatchList, Problem>&& read, Now now) {
   if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
   auto& watched = std::get<WatchList>(read);
   if (!node.gateway.watches().has_room(call.caller->user, watched.all.size())) return too_many_watches();
@@ -207,13 +207,13 @@ Step begin_watch(Services& node, const Call& call, std::variant<WatchList, Probl
                                                    now, std::make_unique<EventFormat>())};
 }
 
-Step watch_keys(Services& node, Call& call, Now now) {
-  const StateView& store = node.gateway.store();
+Step watch_keys(View& node, Call& call, Now now) {
+  const StateView& store = node.state;
   return begin_watch(node, call, understand_watch(call.request, store.change_log(), store.applied()), now);
 }
 
-Step watch_lists(Services& node, Call& call, Now now) {
-  const StateView& store = node.gateway.store();
+Step watch_lists(View& node, Call& call, Now now) {
+  const StateView& store = node.state;
   const auto check = [&](std::string_view ns) {
     return namespace_problem(node.gateway, *call.caller, Action::kRead, ns);
   };

@@ -11,18 +11,18 @@
 #include "io/node/operations/responses.h"
 #include "io/node/probes/alarms.h"
 #include "io/node/probes/limits.h"
-#include "io/services/cluster/cluster.h"
+#include "io/services/sdwan/service.h"
 
 namespace patronus::api {
 namespace {
 
-sdwan::Alarms current_alarms(const Services& node, Now now) {
-  const Tables& tables = node.node.store().tables();
+sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
+  const Tables& tables = node.state.tables();
   if (tables.sites().empty()) return {};
   node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kCopiedRowWork);
   const NodeId leader = node.control.leader_id();
-  const bool is_cut_off = json::is_true(all_reports(node, now)[leader], "probes_cut_off");
-  return sdwan::find_alarms(tables, node.node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId());
+  const bool is_cut_off = node.is_cut_off(leader, now);
+  return sdwan::find_alarms(tables, node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId());
 }
 
 const Object kNamedEntity{"", {{"id", kText}, {"name", kText}}};
@@ -60,7 +60,7 @@ void put_alarm(json::Writer& out, const sdwan::Alarm& alarm) {
   out.end().field("policy_count", alarm.policies.size()).end();
 }
 
-Step list_alarms(Services& node, Call& call, Now now) {
+Step list_alarms(SdwanService& node, Call& call, Now now) {
   Problem problem;
   const std::optional<PageWanted> page = page_wanted(call.request, problem);
   if (!page) return problem;
@@ -89,12 +89,12 @@ const Operation kAlarmOperations[] = {
 
 }  // namespace
 
-std::vector<findings::Finding> alarm_findings(const Services& node, Now now) {
+std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now) {
   const std::vector<sdwan::Alarm> alarms = current_alarms(node, now).all;
   std::vector<findings::Finding> found;
   const auto has_result = [](const auto& path) { return path.second.has_value(); };
   if (node.settings.values().probe_interval == Duration{0} &&
-      std::ranges::any_of(node.node.store().tables().paths(), has_result)) {
+      std::ranges::any_of(node.state.tables().paths(), has_result)) {
     found.push_back({findings::Severity::kOk, "probes_off", "",
                      "probe_interval is 0, so sites and paths show their last results, however old those are",
                      "give it a time such as 1s to measure them again", "", false, "warning"});
@@ -116,12 +116,12 @@ std::vector<findings::Finding> alarm_findings(const Services& node, Now now) {
   return found;
 }
 
-const std::string& network_metrics(Services& node, Now now) {
+const std::string& network_metrics(SdwanService& node, Now now) {
   auto& [text, until] = node.network_metrics;
   if (now.mono < until) return text;
   until = now.mono + std::chrono::seconds(1);
-  text = render_network_metrics(node.node.store().tables(), current_alarms(node, now),
-                                node.node.cluster_stamp(now).wall_ms);
+  text =
+      render_network_metrics(node.state.tables(), current_alarms(node, now), node.cluster_stamp(now).wall_ms);
   return text;
 }
 

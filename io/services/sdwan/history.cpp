@@ -8,6 +8,7 @@
 #include "io/base/time_text.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
+#include "io/services/sdwan/service.h"
 #include "io/storage/history/thinning.h"
 
 namespace patronus::api {
@@ -115,9 +116,9 @@ const Object kTimeseries{"",
                           {"samples", list_of(kNodeSample)},
                           {"others", list_of(kPeer), "The other nodes, as this one sees them."}}};
 
-Step get_timeseries(Services& node, Call& call, Now now) {
+Step get_timeseries(SdwanService& node, Call& call, Now now) {
   std::variant<history::Query, Problem> understood =
-      history_query(call.request, node.node.cluster_stamp(now).wall_ms);
+      history_query(call.request, node.cluster_stamp(now).wall_ms);
   if (auto* wrong = std::get_if<Problem>(&understood)) return std::move(*wrong);
   auto& query = std::get<history::Query>(understood);
   query.tracks = {std::string(history::kNodeTrack), std::string(history::kPeerTracks)};

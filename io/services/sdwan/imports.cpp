@@ -12,9 +12,9 @@
 #include "core/state/tables/table_changes.h"
 #include "io/base/unicode.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/auth/refresh_token.h"
+#include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"
 #include "io/services/sdwan/table_files.h"
 
@@ -159,22 +159,22 @@ std::optional<Problem> fit_into_entry(Op& op, const ImportPlan<Fields>& plan) {
 }
 
 template <typename Op, typename Rows>
-Step import_file(Services& node, const Call& call, const std::string& what, const Rows& present,
+Step import_file(SdwanService& node, const Call& call, const std::string& what, const Rows& present,
                  TableFile<Op> file) {
   Problem problem;
   const std::optional<bool> is_dry_run = flag(call.request, "dry_run", problem);
   if (!is_dry_run) return problem;
   if (!file.errors.empty()) return file_problem(std::move(file.errors));
-  if (node.node.store().version() < protocol::kSiteDetails) return write_problem(refused(Outcome::kTooOld));
+  if (node.state.version() < protocol::kSiteDetails) return write_problem(refused(Outcome::kTooOld));
   file.op.id = auth::new_id(node.crypto);
-  auto plan = node.node.store().tables().plan(file.op);
+  auto plan = node.state.tables().plan(file.op);
   if (plan.outcome != Outcome::kOk) return table_problem(what, refused(plan.outcome));
   note_similar_names(present, plan, file.notes);
   const auto harmless = std::ranges::stable_partition(plan.steps, [](const auto& step) {
     return step.before != nullptr && removes_something(step.before->fields, step.fields);
   });
   ImportReport report{*is_dry_run, file.op.rows.size(), harmless.begin() - plan.steps.begin(),
-                      changes_of(node.node.store().tables(), plan), std::move(file.notes)};
+                      changes_of(node.state.tables(), plan), std::move(file.notes)};
   if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
   // With a key, the log may have the response to an earlier attempt.
   if (*is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
@@ -187,12 +187,12 @@ Step import_file(Services& node, const Call& call, const std::string& what, cons
                    });
 }
 
-Step import_sites(Services& node, Call& call, Now) {
-  const Tables& tables = node.node.store().tables();
+Step import_sites(SdwanService& node, Call& call, Now) {
+  const Tables& tables = node.state.tables();
   TableFile<ImportSitesOp> file = read_sites_file(call.request.body);
   for (ImportedSite& site : file.op.rows) {
     const Site* before = tables.site_by_name(site.name());
-    for (const json::FieldError& error : fit_to_cluster(site.fields, before, node.node.store().version()))
+    for (const json::FieldError& error : fit_to_cluster(site.fields, before, node.state.version()))
       file.errors.push_back({"site '" + site.name() + "', address:", error.reason});
     // The same file must not move traffic away from these when it is imported again.
     for (SiteEndpoint& line : site.fields.endpoints) {
@@ -206,18 +206,18 @@ Step import_sites(Services& node, Call& call, Now) {
   return import_file(node, call, "site", tables.sites(), std::move(file));
 }
 
-Step import_policies(Services& node, Call& call, Now) {
-  const Tables& tables = node.node.store().tables();
+Step import_policies(SdwanService& node, Call& call, Now) {
+  const Tables& tables = node.state.tables();
   return import_file(node, call, "policy", tables.policies(), read_policies_file(call.request.body, tables));
 }
 
-Step export_response(Services& node, const http::Request& request, const ReadResult&, Now) {
+Step export_response(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
   const std::string* given = request.param("format");
   const std::string format = given == nullptr ? "json" : *given;
   if (format != "csv" && format != "json")
     return Problem::bad_request("bad_parameter", "format is csv or json, not '" + format + "'");
   const std::string& table = request.segments[2];
-  const Tables& tables = node.node.store().tables();
+  const Tables& tables = node.state.tables();
   const bool as_json = format == "json";
   http::Response response;
   response.body = table == "sites" ? sites_file(tables, as_json) : policies_file(tables, as_json);
@@ -227,7 +227,7 @@ Step export_response(Services& node, const http::Request& request, const ReadRes
   return response;
 }
 
-Step export_table(Services& node, Call& call, Now) {
+Step export_table(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kLinearizable, export_response);
 }
 

@@ -7,11 +7,11 @@
 #include "io/base/time_text.h"
 #include "io/node/metrics/recorder.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
 #include "io/node/operations/tables.h"
 #include "io/node/probes/limits.h"
 #include "io/node/probes/site_health.h"
 #include "io/services/sdwan/history.h"
+#include "io/services/sdwan/service.h"
 
 namespace patronus::api {
 namespace {
@@ -50,11 +50,11 @@ void put_path(json::Writer& out, const PathKey& key, const std::optional<PathSta
 }
 
 // A path's id doesn't show its position, so search for the cursor. The number of paths is small enough.
-Step paths_response(Services& node, const http::Request& request, const ReadResult& read, Now) {
+Step paths_response(SdwanService& node, const http::Request& request, const ReadResult& read, Now) {
   const PageWanted wanted = page_in(request);
   Page page(wanted, read);
   bool is_past_cursor = wanted.after.empty();
-  for (const auto& [key, state] : node.node.store().tables().paths()) {
+  for (const auto& [key, state] : node.state.tables().paths()) {
     node.gateway.meter().add(limits::kRedisFindWork);
     std::string id = path_id(key);
     if (!is_past_cursor) {
@@ -73,7 +73,7 @@ Step paths_response(Services& node, const http::Request& request, const ReadResu
   return std::move(page).finish();
 }
 
-Step list_paths(Services& node, Call& call, Now) {
+Step list_paths(SdwanService& node, Call& call, Now) {
   const std::string* status = call.request.param("status");
   if (status != nullptr && *status != "up" && *status != "degraded" && *status != "down")
     return Problem::bad_request("bad_parameter", "status is up, degraded or down, not '" + *status + "'");
@@ -85,10 +85,10 @@ auto path_of(const Tables& tables, const std::string& id) {
                       [&](const auto& one) { return path_id(one.first) == id; });
 }
 
-Step get_path(Services& node, Call& call, Now) {
+Step get_path(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kLinearizable,
-                    [](Services& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
-                      const Tables& tables = now_node.node.store().tables();
+                    [](SdwanService& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
+                      const Tables& tables = now_node.state.tables();
                       const auto path = path_of(tables, request.segments[3]);
                       if (path == tables.paths().end()) return no_such("path");
                       std::string body;
@@ -141,13 +141,13 @@ void put_sample(json::Writer& out, const sdwan::Sample& sample) {
       .end();
 }
 
-Step samples_response(Services& node, const http::Request& request, const ReadResult&, Now now) {
+Step samples_response(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
   const std::string& id = request.segments[3];
-  const Tables& tables = node.node.store().tables();
+  const Tables& tables = node.state.tables();
   const auto path = path_of(tables, id);
   if (path == tables.paths().end()) return no_such("path");
   const int64_t since_ms =
-      node.node.cluster_stamp(now).wall_ms - minutes_of(request).value_or(kMinutesDefault) * 60'000;
+      node.cluster_stamp(now).wall_ms - minutes_of(request).value_or(kMinutesDefault) * 60'000;
   std::string body;
   json::Writer out(body);
   out.begin_object().field("path", id).begin_array("samples");
@@ -159,12 +159,12 @@ Step samples_response(Services& node, const http::Request& request, const ReadRe
   return json_response(200, std::move(body));
 }
 
-Step get_past_samples(Services& node, const Call& call, Now now) {
+Step get_past_samples(SdwanService& node, const Call& call, Now now) {
   const std::string& id = call.request.segments[3];
-  const auto& paths = node.node.store().tables().paths();
-  const auto path = path_of(node.node.store().tables(), id);
+  const auto& paths = node.state.tables().paths();
+  const auto path = path_of(node.state.tables(), id);
   if (path == paths.end()) return no_such("path");
-  const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   std::variant<history::Query, Problem> understood = history_query(call.request, now_ms);
   if (auto* wrong = std::get_if<Problem>(&understood)) return std::move(*wrong);
   auto& query = std::get<history::Query>(understood);
@@ -184,7 +184,7 @@ Step get_past_samples(Services& node, const Call& call, Now now) {
                     }};
 }
 
-Step get_samples(Services& node, Call& call, Now now) {
+Step get_samples(SdwanService& node, Call& call, Now now) {
   if (wants_history(call.request)) return get_past_samples(node, call, now);
   if (!minutes_of(call.request)) {
     return Problem::bad_request("bad_parameter", "minutes is a whole number from 1 to " +
@@ -246,8 +246,8 @@ void put_path_counts(json::Writer& out, const Tables& tables) {
   mean("mean_score", static_cast<double>(score));
 }
 
-Step summary_response(Services& node, const http::Request&, const ReadResult& read, Now) {
-  const Tables& tables = node.node.store().tables();
+Step summary_response(SdwanService& node, const http::Request&, const ReadResult& read, Now) {
+  const Tables& tables = node.state.tables();
   node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kRedisFindWork);
   std::array<size_t, 3> sites{};  // active, degraded, inactive
   size_t reachable = 0;
@@ -269,7 +269,7 @@ Step summary_response(Services& node, const http::Request&, const ReadResult& re
   return json_response(200, std::move(body));
 }
 
-Step get_summary(Services& node, Call& call, Now) {
+Step get_summary(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kStale, summary_response);
 }
 

@@ -7,10 +7,10 @@
 #include "core/state/tables/path_selection.h"
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/services/sdwan/policy_json.h"
+#include "io/services/sdwan/service.h"
 
 namespace patronus::api {
 namespace {
@@ -57,10 +57,11 @@ http::Response policy_response(const Tables& tables, const Policy& policy) {
   return object_response(200, std::move(body), policy.mod_revision);
 }
 
-Step list_policies(Services& node, Call& call, Now) {
+Step list_policies(SdwanService& node, Call& call, Now) {
   return read_page(
-      node, call, [](Services& now_node, const http::Request& request, const ReadResult& read, Now) -> Step {
-        const Tables& tables = now_node.node.store().tables();
+      node, call,
+      [](SdwanService& now_node, const http::Request& request, const ReadResult& read, Now) -> Step {
+        const Tables& tables = now_node.state.tables();
         const PageWanted wanted = page_in(request);
         Page page(wanted, read);
         for (auto at = tables.policies().upper_bound(wanted.after); at != tables.policies().end(); ++at) {
@@ -70,10 +71,10 @@ Step list_policies(Services& node, Call& call, Now) {
       });
 }
 
-Step get_policy(Services& node, Call& call, Now) {
+Step get_policy(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kLinearizable,
-                    [](Services& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
-                      const Tables& tables = now_node.node.store().tables();
+                    [](SdwanService& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
+                      const Tables& tables = now_node.state.tables();
                       const Policy* policy = tables.policy(request.segments[3]);
                       return policy == nullptr ? Step(no_such("policy")) : policy_response(tables, *policy);
                     });
@@ -111,8 +112,8 @@ void put_switch(json::Writer& out, const PathSwitch& one) {
   out.end();
 }
 
-Step switches_response(Services& node, const http::Request& request, const ReadResult&, Now now) {
-  const Tables& tables = node.node.store().tables();
+Step switches_response(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
+  const Tables& tables = node.state.tables();
   if (tables.policy(request.segments[3]) == nullptr) return no_such("policy");
   const Selection none;
   const Selection* known = tables.selection(request.segments[3]);
@@ -124,7 +125,7 @@ Step switches_response(Services& node, const http::Request& request, const ReadR
   out.end().field("total", selection.switch_count).begin_object("within_limits_pct");
   for (const auto& [name, days] : {std::pair("day", 1), std::pair("week", 7), std::pair("month", 30)}) {
     const std::optional<double> share =
-        selection.share_within(int64_t{days} * 24, node.node.cluster_stamp(now).wall_ms);
+        selection.share_within(int64_t{days} * 24, node.cluster_stamp(now).wall_ms);
     // Rounded down, so that only a policy without any outage has 100.
     if (share) out.field(name, std::floor(*share * 1e5) / 1e3);
     if (!share) out.key(name).null();
@@ -134,7 +135,7 @@ Step switches_response(Services& node, const http::Request& request, const ReadR
   return json_response(200, std::move(body));
 }
 
-Step get_switches(Services& node, Call& call, Now) {
+Step get_switches(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kStale, switches_response);
 }
 
@@ -154,7 +155,7 @@ void read_policy(json::Fields& in, PolicyFields& policy) {
 }
 
 // Creates a policy, or replaces one. A new one has a fresh id.
-Step put_policy_as(Services& node, const Call& call, std::string id, bool create) {
+Step put_policy_as(SdwanService& node, const Call& call, std::string id, bool create) {
   Problem problem;
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
@@ -164,22 +165,22 @@ Step put_policy_as(Services& node, const Call& call, std::string id, bool create
   PutPolicyOp op{std::move(id), create, std::get<PolicyFields>(std::move(body)), expected};
   return write_for(call, TableOp{std::move(op)}, [&node](const WriteResult& result, Now) -> Step {
     if (result.outcome != Outcome::kOk) return table_problem("policy", result);
-    const Tables& tables = node.node.store().tables();
+    const Tables& tables = node.state.tables();
     const Policy* policy = tables.policy(result.id);
     return put_response(result, "/api/v1/policies/",
                         policy == nullptr ? std::nullopt : std::optional(policy_response(tables, *policy)));
   });
 }
 
-Step create_policy(Services& node, Call& call, Now) {
+Step create_policy(SdwanService& node, Call& call, Now) {
   return put_policy_as(node, call, auth::new_id(node.crypto), true);
 }
 
-Step change_policy(Services& node, Call& call, Now) {
+Step change_policy(SdwanService& node, Call& call, Now) {
   return put_policy_as(node, call, call.request.segments[3], false);
 }
 
-Step delete_policy(Services&, Call& call, Now) {
+Step delete_policy(SdwanService&, Call& call, Now) {
   Problem problem;
   Expected expected;
   if (const auto unexpected = no_body(call.request)) return *unexpected;

@@ -7,11 +7,11 @@
 #include "io/base/unicode.h"
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
 #include "io/node/operations/tables.h"
 #include "io/node/probes/probe_key.h"
 #include "io/node/probes/site_health.h"
 #include "io/protocols/auth/refresh_token.h"
+#include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"
 
 namespace patronus::api {
@@ -77,10 +77,11 @@ http::Response site_response(const Tables& tables, const Site& site) {
   return object_response(200, std::move(body), site.mod_revision);
 }
 
-Step list_sites(Services& node, Call& call, Now) {
+Step list_sites(SdwanService& node, Call& call, Now) {
   return read_page(
-      node, call, [](Services& now_node, const http::Request& request, const ReadResult& read, Now) -> Step {
-        const Tables& tables = now_node.node.store().tables();
+      node, call,
+      [](SdwanService& now_node, const http::Request& request, const ReadResult& read, Now) -> Step {
+        const Tables& tables = now_node.state.tables();
         const PageWanted wanted = page_in(request);
         Page page(wanted, read);
         if (const std::string* name = request.param("name")) {
@@ -96,10 +97,10 @@ Step list_sites(Services& node, Call& call, Now) {
       });
 }
 
-Step get_site(Services& node, Call& call, Now) {
+Step get_site(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kLinearizable,
-                    [](Services& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
-                      const Tables& tables = now_node.node.store().tables();
+                    [](SdwanService& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
+                      const Tables& tables = now_node.state.tables();
                       const Site* site = tables.site(request.segments[3]);
                       return site == nullptr ? Step(no_such("site")) : site_response(tables, *site);
                     });
@@ -107,10 +108,10 @@ Step get_site(Services& node, Call& call, Now) {
 
 const Object kProbeKey{"", {{"site", kText}, {"key_generation", kInteger}, {"key", kText, "In base64url."}}};
 
-Step get_probe_key(Services& node, Call& call, Now) {
+Step get_probe_key(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kLinearizable,
-                    [](Services& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
-                      const Site* site = now_node.node.store().tables().site(request.segments[3]);
+                    [](SdwanService& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
+                      const Site* site = now_node.state.tables().site(request.segments[3]);
                       if (site == nullptr) return no_such("site");
                       return json_response(200, sdwan::probe_key_answer(*site, now_node.crypto));
                     });
@@ -168,40 +169,39 @@ void read_site(json::Fields& in, ImportedSite& site, const StateView& store, con
 }
 
 // Creates a site, or replaces one. A new one has a fresh id.
-Step put_site_as(Services& node, const Call& call, std::string id, bool create, Now now) {
+Step put_site_as(SdwanService& node, const Call& call, std::string id, bool create, Now now) {
   Problem problem;
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
-  const int64_t now_ms = node.node.cluster_stamp(now).wall_ms;
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   std::variant<ImportedSite, Problem> body =
       read_body<ImportedSite>(call.request, kTableBodyBytesMax, [&](json::Fields& in, ImportedSite& site) {
-        read_site(in, site, node.node.store(), node.node.store().tables().site(id), now_ms);
+        read_site(in, site, node.state, node.state.tables().site(id), now_ms);
       });
   if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
   auto& [fields, details] = std::get<ImportedSite>(body);
   // No site has details yet, so a request that only removes them needs no upgrade.
-  if (node.node.store().version() < protocol::kSiteDetails && details.applied_to({}) == SiteDetails{})
-    details = {};
+  if (node.state.version() < protocol::kSiteDetails && details.applied_to({}) == SiteDetails{}) details = {};
   PutSiteOp op{std::move(id), create, std::move(fields), expected, std::move(details)};
   if (create && op.fields.key_generation == 0) op.fields.key_generation = 1;
   return write_for(call, TableOp{std::move(op)}, [&node](const WriteResult& result, Now) -> Step {
     if (result.outcome != Outcome::kOk) return table_problem("site", result);
-    const Tables& tables = node.node.store().tables();
+    const Tables& tables = node.state.tables();
     const Site* site = tables.site(result.id);
     return put_response(result, "/api/v1/sites/",
                         site == nullptr ? std::nullopt : std::optional(site_response(tables, *site)));
   });
 }
 
-Step create_site(Services& node, Call& call, Now now) {
+Step create_site(SdwanService& node, Call& call, Now now) {
   return put_site_as(node, call, auth::new_id(node.crypto), true, now);
 }
 
-Step change_site(Services& node, Call& call, Now now) {
+Step change_site(SdwanService& node, Call& call, Now now) {
   return put_site_as(node, call, call.request.segments[3], false, now);
 }
 
-Step delete_site(Services&, Call& call, Now) {
+Step delete_site(SdwanService&, Call& call, Now) {
   Problem problem;
   Expected expected;
   if (const auto unexpected = no_body(call.request)) return *unexpected;

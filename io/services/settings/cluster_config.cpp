@@ -26,6 +26,7 @@
 #include "io/node/operations/tables.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/placement.h"
+#include "io/services/settings/service.h"
 
 namespace patronus::api {
 namespace {
@@ -120,8 +121,8 @@ SettingTexts default_settings(const SettingTexts& present) {
   return defaults;
 }
 
-http::Response present_config(const Services& node, Now now) {
-  const StateView& store = node.gateway.store();
+http::Response present_config(const SettingsService& node, Now now) {
+  const StateView& store = node.state;
   const SettingTexts texts = cluster_texts(store);
   const Index revision = revision_of_key(store, kConfigNamespace, kClusterSettingsKey);
   std::string body;
@@ -129,7 +130,7 @@ http::Response present_config(const Services& node, Now now) {
   put_settings(out.begin_object(), texts);
   put_settings(out.begin_object("defaults"), default_settings(texts));
   out.end().begin_array("overrides");
-  for (const auto& [id, report] : all_reports(node, now)) {
+  for (const auto& [id, report] : all_reports(node.cluster, now)) {
     if (!report.contains("own_settings") || !report.get("own_settings").is<picojson::object>()) continue;
     for (const auto& [name, value] : report.get("own_settings").get<picojson::object>())
       out.begin_object().field("node", id).field("name", name).field("value", value.to_str()).end();
@@ -139,7 +140,7 @@ http::Response present_config(const Services& node, Now now) {
   return object_response(200, std::move(body), revision);
 }
 
-Step get_config(Services& node, Call& call, Now) {
+Step get_config(SettingsService& node, Call& call, Now) {
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
                   [&node](const ReadResult&, Now now) { return present_config(node, now); });
 }
@@ -157,16 +158,15 @@ bool was_quota(const StateView& store, uint64_t quota) {
 }
 
 // Why some member may be unable to hold this quota; nullopt if all have reported that they can.
-std::optional<Problem> refuse_higher_quota(const Services& node, uint64_t quota, Now now) {
-  const uint64_t needed =
-      limits::kNodeMemory.needed_for(quota + history_budgets(node.gateway.store().registry()));
-  const std::map<NodeId, picojson::value> reports = all_reports(node, now);
+std::optional<Problem> refuse_higher_quota(const SettingsService& node, uint64_t quota, Now now) {
+  const uint64_t needed = limits::kNodeMemory.needed_for(quota + history_budgets(node.state.registry()));
+  const std::map<NodeId, picojson::value> reports = all_reports(node.cluster, now);
   for (const auto& [id, report] : reports) {
     const std::optional<findings::NodeMemory> memory = findings::memory_in(report);
     if (const auto shortage = memory ? findings::memory_shortage(id, *memory, quota, needed) : std::nullopt)
       return Problem::conflict("not_enough_memory", shortage->text + "; " + shortage->remedy);
   }
-  for (const Member& member : node.node.raft().log().configuration().members) {
+  for (const Member& member : node.gateway.configuration().members) {
     const auto report = reports.find(member.id);
     if (report != reports.end() && findings::memory_in(report->second)) continue;
     return Problem::conflict(
@@ -251,13 +251,13 @@ std::string settings_after(ClusterSettings settings, const SettingTexts& wanted,
   return serialized(settings);
 }
 
-Step submit_settings(Services& node, const Call& call, std::string value, Index present, Expected expected) {
+Step submit_settings(SettingsService& node, const Call& call, std::string value, Index present,
+                     Expected expected) {
   BatchOp op = settings_batch(kConfigNamespace, std::string(kClusterSettingsKey), std::move(value), present);
   return write_for(call, std::move(op), [&node, expected](const WriteResult& result, Now then) -> Step {
     if (result.outcome == Outcome::kOk) return present_config(node, then);
     if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
-    if (expected)
-      return settings_changed(revision_of_key(node.gateway.store(), kConfigNamespace, kClusterSettingsKey));
+    if (expected) return settings_changed(revision_of_key(node.state, kConfigNamespace, kClusterSettingsKey));
     return Problem::conflict("changed_meanwhile",
                              "somebody else changed the settings at the same moment, so this request changed "
                              "nothing; send it again, with another Idempotency-Key if it had one");
@@ -265,9 +265,9 @@ Step submit_settings(Services& node, const Call& call, std::string value, Index 
 }
 
 // The values were checked against the present ones, so the write counts only if those are still there.
-Step write_settings(Services& node, const Call& call, Now now, SettingTexts wanted,
+Step write_settings(SettingsService& node, const Call& call, Now now, SettingTexts wanted,
                     std::optional<uint64_t> rolled_back_to) {
-  const StateView& store = node.gateway.store();
+  const StateView& store = node.state;
   Problem problem;
   Expected expected;
   if (!settings_conditions(call.request, expected, problem)) return problem;
@@ -289,7 +289,7 @@ Step write_settings(Services& node, const Call& call, Now now, SettingTexts want
         .with_errors(fields);
   if (wanted.contains(kScriptsSetting) && store.version() < protocol::kScriptSwitch)
     return write_problem(refused(Outcome::kTooOld));
-  SettingsChange change{0, node.node.cluster_stamp(now).wall_ms, call.caller->user, rolled_back_to,
+  SettingsChange change{0, node.cluster_stamp(now).wall_ms, call.caller->user, rolled_back_to,
                         edits_between(cluster_texts(store), wanted)};
   if (change.edits.empty()) return present_config(node, now);
   if (const uint64_t quota = quota_in(wanted).value_or(default_quota());
@@ -314,8 +314,8 @@ std::optional<std::string> setting_text(const picojson::value& value) {
   return items;
 }
 
-Step change_config(Services& node, Call& call, Now now) {
-  const StateView& store = node.gateway.store();
+Step change_config(SettingsService& node, Call& call, Now now) {
+  const StateView& store = node.state;
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   const auto read = [&](json::Fields& in, SettingTexts& texts) {
     texts = cluster_texts(store);
@@ -338,8 +338,8 @@ Step change_config(Services& node, Call& call, Now now) {
   return write_settings(node, call, now, std::move(std::get<SettingTexts>(wanted)), std::nullopt);
 }
 
-Step roll_back_config(Services& node, Call& call, Now now) {
-  const StateView& store = node.gateway.store();
+Step roll_back_config(SettingsService& node, Call& call, Now now) {
+  const StateView& store = node.state;
   if (const auto refusal = refuse_version_one(store)) return *refusal;
   std::variant<int64_t, Problem> body =
       read_body<int64_t>(call.request, limits::kOperatorBodyBytesMax,
@@ -386,9 +386,9 @@ void put_change(json::Writer& out, const SettingsChange& change, const StateView
   out.end().end();
 }
 
-Step get_config_history(Services& node, Call& call, Now) {
+Step get_config_history(SettingsService& node, Call& call, Now) {
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, [&node](const ReadResult&, Now) {
-    const StateView& store = node.gateway.store();
+    const StateView& store = node.state;
     std::string body;
     json::Writer out(body);
     out.begin_object().begin_array("changes");

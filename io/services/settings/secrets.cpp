@@ -19,6 +19,7 @@
 #include "io/services/accounts/provider.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/joins.h"
+#include "io/services/settings/service.h"
 
 namespace patronus::api {
 namespace {
@@ -37,12 +38,12 @@ const Object kSecretSwitch{"", {{"to", kText, "The fingerprint of a secret that 
 using Fingerprints = std::optional<std::vector<std::string>>;
 
 // Of all members and replicas.
-std::map<NodeId, Fingerprints> secrets_of_nodes(const Services& node, Now now) {
-  const StateView& store = node.gateway.store();
+std::map<NodeId, Fingerprints> secrets_of_nodes(const SettingsService& node, Now now) {
+  const StateView& store = node.state;
   std::map<NodeId, Fingerprints> all;
   for (const Member& member : store.members().configuration().members) all[member.id];
   for (const auto& [id, replica] : store.replicas().all()) all[id];
-  for (const auto& [id, report] : reports_with_replicas(node, now)) {
+  for (const auto& [id, report] : reports_with_replicas(node.cluster, now)) {
     if (!all.contains(id)) continue;
     std::vector<std::string>& names = all[id].emplace();
     for (const picojson::value& one : json::array_of(report, "secrets")) names.push_back(one.to_str());
@@ -65,11 +66,11 @@ void put_fingerprints(json::Writer& out, std::string_view name, const Fingerprin
   out.end();
 }
 
-http::Response secret_status(Services& node, Now now) {
+http::Response secret_status(SettingsService& node, Now now) {
   const SecretRecord& record = node.crypto.record();
-  const auto old_keys = std::ranges::count_if(
-      probe_inputs_of(node.gateway.store()),
-      [&](const std::string& input) { return node.crypto.uses_kept_key(auth::kProbeLabel, input); });
+  const auto old_keys = std::ranges::count_if(probe_inputs_of(node.state), [&](const std::string& input) {
+    return node.crypto.uses_kept_key(auth::kProbeLabel, input);
+  });
   std::string body;
   json::Writer out(body);
   out.begin_object().field("active", record.active);
@@ -84,8 +85,8 @@ http::Response secret_status(Services& node, Now now) {
   return json_response(200, std::move(body));
 }
 
-Step write_record(Services& node, const Call& call, const SecretRecord& record) {
-  const Index present = revision_of_key(node.gateway.store(), kConfigNamespace, kSecretKey);
+Step write_record(SettingsService& node, const Call& call, const SecretRecord& record) {
+  const Index present = revision_of_key(node.state, kConfigNamespace, kSecretKey);
   return write_for(
       call, settings_batch(kConfigNamespace, std::string(kSecretKey), serialized(record), present),
       [&node](const WriteResult& result, Now now) -> Step {
@@ -97,8 +98,8 @@ Step write_record(Services& node, const Call& call, const SecretRecord& record) 
       });
 }
 
-std::optional<Problem> refuse_without_secret(Services& node) {
-  if (const auto refusal = refuse_version_one(node.gateway.store())) return refusal;
+std::optional<Problem> refuse_without_secret(SettingsService& node) {
+  if (const auto refusal = refuse_version_one(node.state)) return refusal;
   if (!node.crypto.lacks_active() && node.logins.signer() != nullptr) return std::nullopt;
   return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
 }
@@ -110,7 +111,7 @@ Problem lacks_secret(const NodeId& id, const std::string& fingerprint) {
       .with_retry();
 }
 
-std::optional<Problem> refuse_switch(Services& node, const std::string& to, Now now) {
+std::optional<Problem> refuse_switch(SettingsService& node, const std::string& to, Now now) {
   const SecretRecord& record = node.crypto.record();
   if (!record.previous.empty())
     return Problem::conflict(
@@ -131,7 +132,7 @@ std::optional<Problem> refuse_switch(Services& node, const std::string& to, Now 
   return Problem::unavailable("secret_missing", "node " + node.self + " doesn't have the secret " + to);
 }
 
-Step switch_secret(Services& node, Call& call, Now now) {
+Step switch_secret(SettingsService& node, Call& call, Now now) {
   if (const auto refusal = refuse_without_secret(node)) return *refusal;
   std::variant<std::string, Problem> body = read_body<std::string>(
       call.request, limits::kOperatorBodyBytesMax, [](json::Fields& in, std::string& to) {
@@ -141,19 +142,18 @@ Step switch_secret(Services& node, Call& call, Now now) {
   const auto& to = std::get<std::string>(body);
   if (to == node.crypto.record().active) return secret_status(node, now);
   if (const auto refusal = refuse_switch(node, to, now)) return *refusal;
-  const std::optional<SecretRecord> record =
-      node.crypto.switched_to(to, probe_inputs_of(node.gateway.store()));
+  const std::optional<SecretRecord> record = node.crypto.switched_to(to, probe_inputs_of(node.state));
   if (!record)
     return Problem::conflict("too_many_old_keys",
                              "the sites' probe keys are of too many earlier secrets; replace them first");
   return write_record(node, call, *record);
 }
 
-Step retire_secret(Services& node, Call& call, Now now) {
+Step retire_secret(SettingsService& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   if (const auto refusal = refuse_without_secret(node)) return *refusal;
   if (node.crypto.record().previous.empty()) return secret_status(node, now);
-  const StateView& store = node.gateway.store();
+  const StateView& store = node.state;
   if (!auth::opens_signing_key(node.crypto.active(), store.accounts()) ||
       rewrapped_authority(store, node.crypto) || rewrapped_client_secret(store, node.crypto))
     return Problem::conflict("still_in_use",
@@ -175,7 +175,7 @@ const Operation kSecretOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .results = {{200, "Their fingerprints.", object(kSecretStatus)}},
-     .handler = [](Services& node, Call&, Now now) -> Step { return secret_status(node, now); }},
+     .handler = +[](SettingsService& node, Call&, Now now) -> Step { return secret_status(node, now); }},
     {.method = http::Method::kPost,
      .path = "/api/v1/cluster/secret/switch",
      .id = "switchSecret",

@@ -1,14 +1,14 @@
 // The dashboard: its document and the files that it loads (io/services/web).
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/services.h"
+#include "io/services/web/service.h"
 
 namespace patronus::api {
 namespace {
 
-Step get_document(Services& node, Call& call, Now) { return node.pages.document(call.request); }
+Step get_document(WebService& node, Call& call, Now) { return node.pages.document(call.request); }
 
-Step get_asset(Services& node, Call& call, Now) {
+Step get_asset(WebService& node, Call& call, Now) {
   if (std::optional<http::Response> asset = node.pages.asset(call.request)) return std::move(*asset);
   return Problem::not_found("no_such_path", "the dashboard has no such file");
 }

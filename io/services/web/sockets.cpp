@@ -11,7 +11,6 @@
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/services.h"
 #include "io/node/streams/events.h"
 #include "io/node/streams/measurements.h"
 #include "io/protocols/auth/refresh_token.h"
@@ -19,6 +18,7 @@
 #include "io/protocols/auth/socket_ticket.h"
 #include "io/protocols/http/syntax.h"
 #include "io/protocols/websocket/handshake.h"
+#include "io/services/web/service.h"
 
 namespace patronus::api {
 namespace {
@@ -28,7 +28,7 @@ constexpr std::string_view kUsedTickets = "_socket-tickets";
 
 using Source = std::function<std::unique_ptr<MessageSource>(const Caller& caller, Now now)>;
 
-Step begin_socket(Services& node, const Caller& caller, http::Response&& response, const Source& source,
+Step begin_socket(WebService& node, const Caller& caller, http::Response&& response, const Source& source,
                   Now now) {
   if (!includes(caller.role, UserRole::kViewer))
     return Problem::forbidden("forbidden", "this needs the role viewer; you have member");
@@ -38,15 +38,16 @@ Step begin_socket(Services& node, const Caller& caller, http::Response&& respons
 }
 
 // The user for whom the ticket was made; nullopt if it is wrong or too old.
-std::optional<Caller> holder_of(const Services& node, const auth::SocketTicket& ticket, Now now) {
-  if (ticket.expires_lease_ms <= node.gateway.cluster_stamp(now).lease_ms) return std::nullopt;
+std::optional<Caller> holder_of(const WebService& node, const auth::SocketTicket& ticket, Now now) {
+  if (ticket.expires_lease_ms <= node.cluster_stamp(now).lease_ms) return std::nullopt;
   Identification who = node.gateway.identify(shown::Sessions{{&ticket.sid, 1}}, now, true);
   auto* caller = std::get_if<Caller>(&who);
   return caller == nullptr ? std::nullopt : std::optional(std::move(*caller));
 }
 
 // Uses up the ticket, and then begins.
-Step use_ticket(Services& node, const std::string& text, http::Response&& response, Source source, Now now) {
+Step use_ticket(WebService& node, const std::string& text, http::Response&& response, Source source,
+                Now now) {
   const Problem useless =
       Problem::unauthenticated("bad_ticket", "the ticket is wrong, was used, or is older than 30 seconds");
   const std::optional<auth::SocketTicket> ticket = auth::read_socket_ticket(text, node.crypto);
@@ -67,7 +68,7 @@ Step use_ticket(Services& node, const std::string& text, http::Response&& respon
                }};
 }
 
-Step open_socket(Services& node, const Call& call, Source source, Now now) {
+Step open_socket(WebService& node, const Call& call, Source source, Now now) {
   const http::Request& request = call.request;
   std::variant<http::Response, http::Refusal> accepted = websocket::accept(request);
   if (const auto* refusal = std::get_if<http::Refusal>(&accepted)) {
@@ -89,7 +90,7 @@ Step open_socket(Services& node, const Call& call, Source source, Now now) {
   return begin_socket(node, *call.caller, std::move(response), source, now);
 }
 
-Step open_measurements(Services& node, Call& call, Now now) {
+Step open_measurements(WebService& node, Call& call, Now now) {
   return open_socket(
       node, call,
       [&node, conn = call.conn](const Caller&, Now) {
@@ -98,7 +99,7 @@ Step open_measurements(Services& node, Call& call, Now now) {
       now);
 }
 
-Step open_events(Services& node, Call& call, Now now) {
+Step open_events(WebService& node, Call& call, Now now) {
   std::optional<Index> seen;
   if (const std::string* from = call.request.param("from_revision")) {
     const std::optional<uint64_t> first = http::parse_number(*from);
@@ -110,14 +111,14 @@ Step open_events(Services& node, Call& call, Now now) {
   return open_socket(
       node, call,
       [&node, conn = call.conn, seen](const Caller& caller, Now then) {
-        return std::make_unique<EventReader>(conn, seen, caller.role == UserRole::kAdmin,
-                                             node.gateway.store(), then, node.events);
+        return std::make_unique<EventReader>(conn, seen, caller.role == UserRole::kAdmin, node.state, then,
+                                             node.events);
       },
       now);
 }
 
-Step make_ticket(Services& node, Call& call, Now now) {
-  const int64_t expires_ms = node.gateway.cluster_stamp(now).lease_ms + in_ms(limits::kSocketTicketLife);
+Step make_ticket(WebService& node, Call& call, Now now) {
+  const int64_t expires_ms = node.cluster_stamp(now).lease_ms + in_ms(limits::kSocketTicketLife);
   const std::string ticket =
       auth::make_socket_ticket({call.caller->session, auth::new_id(node.crypto), expires_ms}, node.crypto);
   std::string text;

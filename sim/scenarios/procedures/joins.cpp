@@ -12,6 +12,7 @@
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/renewal_token.h"
 #include "io/services/cluster/join_records.h"
+#include "io/services/cluster/joins.h"
 #include "sim/scenarios/procedures/apart.h"
 #include "sim/world/sim_crypto.h"
 #include "sim/world/sim_issuer.h"

@@ -16,6 +16,7 @@
 #include "io/base/json/json.h"
 #include "io/node/http/http_server.h"
 #include "io/protocols/auth/jwt.h"
+#include "io/services/services.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/io/node/driver/idle_ports.h"
@@ -79,7 +80,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
         dispatcher_.fetched(answer, node.now());
       });
     };
-    write(services_.logins.missing_key().value());
+    write(services_.accounts.logins.missing_key().value());
     if (!has_admin) return;
     write(CreateUserOp{"u", "u@example.org", "U", UserRole::kAdmin, hashed("correct horse battery"), false});
     write(OpenSessionOp{"s", "u", 1, kHourMs, kHourMs, "", ""});
@@ -95,7 +96,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   }
   static std::string hashed(const std::string& password) { return "hashed " + password; }
   std::string token_of(const std::string& user, const std::string& session, const std::string& role) {
-    const auth::KeyRing::Signer* signer = services().logins.signer();
+    const auth::KeyRing::Signer* signer = services().accounts.logins.signer();
     const int64_t now = (*node).cluster_stamp(node.now()).wall_ms / 1000;
     return auth::sign_token({LoneNode::kCluster.hex(), user, session, now, now + 60, role, 1}, signer->kid,
                             signer->private_key, crypto);
@@ -290,8 +291,8 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   Gateway gateway_{{std::chrono::seconds(1)}, *node, crypto, *this};
   api::Services services_;
   ConnectionTable table_;
-  Dispatcher dispatcher_{services_, table_, *this};
-  HttpServer server_{services_, table_, dispatcher_};
+  Dispatcher dispatcher_{services_.view, services_, table_, *this};
+  HttpServer server_{services_.view, table_, dispatcher_};
 };
 
 }  // namespace patronus::test

@@ -11,6 +11,8 @@
 #include "io/protocols/auth/recovery_token.h"
 #include "io/protocols/auth/renewal_token.h"
 #include "io/services/cluster/join_records.h"
+#include "io/services/cluster/joins.h"
+#include "io/services/endpoints.h"
 #include "sim/workload/authenticator.h"
 #include "tests/io/services/accounts/fake_provider.h"
 #include "tests/io/services/contract.h"
@@ -32,7 +34,8 @@ void Contract::check_node() {
   check("jwks", "GET /.well-known/jwks.json", 200);
   check("revokedCertificates", "GET /pki/ca.crl", 404);
   ASSERT_EQ(
-      api_.node.write(*missing_authority(api_.services().joins, (*api_.node).store(), api_.crypto))->outcome,
+      api_.node.write(*missing_authority(api_.services().cluster.joins, (*api_.node).store(), api_.crypto))
+          ->outcome,
       Outcome::kOk);
   check("authorities", "GET /pki/ca.crt", 200);
 }

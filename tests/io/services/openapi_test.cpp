@@ -7,6 +7,7 @@
 
 #include "io/base/json/json.h"
 #include "io/node/operations/operations.h"
+#include "io/services/endpoints.h"
 
 namespace patronus::api::openapi_test {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 class OpenApi : public ::testing::Test {
  protected:
   OpenApi()
-      : parsed(json::parse(openapi_document("1.2"),
+      : parsed(json::parse(openapi_document(endpoints(), "1.2"),
                            {.bytes_max = 1 << 20, .depth_max = 40, .members_max = 20'000})) {
     EXPECT_TRUE(std::holds_alternative<picojson::value>(parsed));
   }

@@ -1,5 +1,6 @@
 // Requests find their operations by the paths and methods in the table.
 #include "io/node/operations/operations.h"
+#include "io/services/endpoints.h"
 
 #include <gtest/gtest.h>
 
@@ -24,7 +25,7 @@ http::Request request(http::Method method, std::string_view path) {
 }
 
 std::string id_of(const http::Request& request) {
-  const Target target = find(request);
+  const Target target = find(endpoints(), request);
   return target.operation == nullptr ? "none" : std::string(target.operation->id);
 }
 
@@ -34,7 +35,7 @@ TEST(Operations, SomePathsHaveAnotherName) {
     EXPECT_NE(id, "none");
     EXPECT_EQ(id, id_of(request(http::Method::kGet, std::string("/api/v1/ws/") + name)));
   }
-  EXPECT_EQ(find(request(http::Method::kPost, "/v3beta/kv/put")).path(), "/v3/kv/put");
+  EXPECT_EQ(find(endpoints(), request(http::Method::kPost, "/v3beta/kv/put")).path(), "/v3/kv/put");
 }
 
 TEST(Operations, ASlashAtTheEndIsIgnoredWhereNoNameCanBeMissing) {
@@ -54,14 +55,15 @@ TEST(Operations, EachPathLeadsToItsOperations) {
     for (size_t at = path.find('{'); at != std::string::npos; at = path.find('{'))
       path.replace(at, path.find('}') - at + 1, "anything");
     for (const Operation* operation : endpoint.operations) {
-      EXPECT_EQ(find(request(operation->method, path)).operation, operation) << path;
+      EXPECT_EQ(find(endpoints(), request(operation->method, path)).operation, operation) << path;
       EXPECT_TRUE(ids.insert(operation->id).second) << operation->id << " is not unique";
-      EXPECT_NE(operation->handler, nullptr) << operation->id;
+      EXPECT_NE(operation->handler.run, nullptr) << operation->id;
     }
-    EXPECT_EQ(find(request(http::Method::kGet, path + "/more/than/that")).endpoint, nullptr) << path;
+    EXPECT_EQ(find(endpoints(), request(http::Method::kGet, path + "/more/than/that")).endpoint, nullptr)
+        << path;
   }
   for (const char* path : {"/api/v1", "/nothing"})
-    EXPECT_EQ(find(request(http::Method::kGet, path)).endpoint, nullptr);
+    EXPECT_EQ(find(endpoints(), request(http::Method::kGet, path)).endpoint, nullptr);
 }
 
 TEST(Operations, OtherMethodsAreRefused) {
@@ -78,7 +80,8 @@ TEST(Operations, KeysMayHaveTheNamesOfPaths) {
   const std::string batch = "/api/v1/state/app/batch";
   EXPECT_EQ(id_of(request(http::Method::kPost, batch)), "batch");
   EXPECT_EQ(id_of(request(http::Method::kPut, batch)), "putKey");
-  EXPECT_EQ(find(request(http::Method::kPatch, batch)).path(), "/api/v1/state/{namespace}/{key}");
+  EXPECT_EQ(find(endpoints(), request(http::Method::kPatch, batch)).path(),
+            "/api/v1/state/{namespace}/{key}");
   const std::string watch = "/api/v1/state/app/watch";
   EXPECT_EQ(id_of(request(http::Method::kGet, watch)), "watchKeys");
   EXPECT_EQ(id_of(request(http::Method::kPut, watch)), "putKey");

@@ -17,6 +17,8 @@
 #include "io/protocols/auth/recovery_token.h"
 #include "io/protocols/auth/renewal_token.h"
 #include "io/services/cluster/join_records.h"
+#include "io/services/cluster/joins.h"
+#include "io/services/endpoints.h"
 #include "tests/io/services/callers.h"
 #include "tests/io/services/cluster/fake_issuer.h"
 #include "tests/io/services/route_details.h"
@@ -91,7 +93,7 @@ class Stage {
     api.recovery = {test::LoneNode::kCluster, Term{1}, Index{9}, Index{9}, 1, true, true, true, {}};
     backup::Report report;
     report.at_ms = api.node.now().wall.unix_ms;
-    api.services().backup = {true, report};
+    api.services().backups.backup = {true, report};
   }
 
   ApiAnswer ask(const Request& request, const std::string& headers, const std::string& secret = {}) {
@@ -129,8 +131,8 @@ class Stage {
           "https://app.example.org/", api.crypto);
     }
     if (route != "POST /api/v1/cluster/join" && route != "POST /api/v1/cluster/renewal") return {};
-    EXPECT_TRUE(
-        api.node.write(missing_authority(api.services().joins, (*api.node).store(), api.crypto).value()));
+    EXPECT_TRUE(api.node.write(
+        missing_authority(api.services().cluster.joins, (*api.node).store(), api.crypto).value()));
     if (route == "POST /api/v1/cluster/renewal") return auth::renewal_token(body, api.crypto);
     const std::string invitation =
         api.ask("POST /api/v1/cluster/join-tokens", "", "Authorization: Bearer " + admin + "\r\n")

@@ -10,6 +10,7 @@
 
 #include "io/node/operations/operations.h"
 #include "io/protocols/http/target.h"
+#include "io/services/endpoints.h"
 
 namespace patronus::relay_test {
 namespace {
@@ -84,11 +85,11 @@ TEST(Relay, TruncatedMessagesAreRefused) {
 
 TEST(Relay, OnlyRoutesAboutOneNodeTakeItsName) {
   http::Request drain = request("POST", "/api/v1/admin/drain?node=b&node=c&other=1");
-  EXPECT_EQ(api::take_node(*api::find(drain).operation, drain), "b");
+  EXPECT_EQ(api::take_node(*api::find(api::endpoints(), drain).operation, drain), "b");
   EXPECT_EQ(drain.query.size(), 1U);
-  EXPECT_FALSE(api::take_node(*api::find(drain).operation, drain));
+  EXPECT_FALSE(api::take_node(*api::find(api::endpoints(), drain).operation, drain));
   http::Request sites = request("GET", "/api/v1/sites?node=b");
-  EXPECT_FALSE(api::take_node(*api::find(sites).operation, sites));
+  EXPECT_FALSE(api::take_node(*api::find(api::endpoints(), sites).operation, sites));
   EXPECT_EQ(sites.query.size(), 1U) << "an unknown parameter is refused";
 }
 

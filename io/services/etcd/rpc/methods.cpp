@@ -1,4 +1,5 @@
 #include "io/services/etcd/rpc/methods.h"
+#include "io/services/endpoints.h"
 
 #include <algorithm>
 #include <utility>

@@ -10,6 +10,7 @@
 #include "io/node/operations/relay.h"
 #include "io/protocols/auth/jwt.h"
 #include "io/protocols/auth/key_ring.h"
+#include "io/services/services.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/io/node/driver/idle_ports.h"
@@ -114,8 +115,8 @@ class HttpServerTest : public ::testing::Test, private Dispatcher::Listener, pri
   Gateway gateway_{{std::chrono::seconds(1)}, *node_, crypto_, *this};
   api::Services services_{{"a", "1"}, *node_, gateway_, crypto_, wire_, *this, metrics_};
   ConnectionTable table_{{}, wire_, metrics_};
-  Dispatcher dispatcher_{services_, table_, *this};
-  HttpServer server_{services_, table_, dispatcher_};
+  Dispatcher dispatcher_{services_.view, services_, table_, *this};
+  HttpServer server_{services_.view, table_, dispatcher_};
   std::string token_;
   std::optional<RequestId> asked_;
   std::vector<RequestId> writes_;

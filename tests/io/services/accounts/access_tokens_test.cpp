@@ -16,7 +16,7 @@ namespace {
 TEST(AccessToken, EachClaimIsCheckedEvenIfTheSignatureIsRight) {
   test::ApiNode api;
   api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "stored", false});
-  const auth::KeyRing::Signer key = *api.services().logins.signer();
+  const auth::KeyRing::Signer key = *api.services().accounts.logins.signer();
   const auto status = [&](const auth::Claims& claims, const std::string& kid,
                           const std::string& private_key) {
     api.token = auth::sign_token(claims, kid, private_key, api.crypto);

@@ -150,10 +150,10 @@ TEST_F(BrowserSessions, ASessionShowsItsBrowserAndLastsAWeek) {
 
 // The key may have been stolen.
 TEST_F(BrowserSessions, AReplacedKeySignsNothingAFewSecondsAfterTheRotation) {
-  const auth::KeyRing::Signer old = *api_.services().logins.signer();
+  const auth::KeyRing::Signer old = *api_.services().accounts.logins.signer();
   EXPECT_EQ(as_admin("POST /api/v1/keys/rotate").status, 204);
   const picojson::value record = as_admin("GET /api/v1/audit?action=key.rotate&user=u").json().get("items");
-  EXPECT_EQ(json::text_of(record.get(0), "object"), api_.services().logins.signer()->kid);
+  EXPECT_EQ(json::text_of(record.get(0), "object"), api_.services().accounts.logins.signer()->kid);
   const int64_t now = (*api_.node).cluster_stamp(api_.node.now()).wall_ms / 1000;
   for (int i = 0; i < 20; ++i) api_.node.pass(std::chrono::milliseconds(400));
   for (const auto& [issued, status] : {std::pair{now, 200}, {now + 8, 401}}) {

@@ -237,7 +237,7 @@ TEST_F(SecondFactors, AnAppOutlivesTheClusterSecret) {
   EXPECT_TRUE(api_.node.write(
       BatchOp{"_config", {}, {{StepKind::kPut, "secret", Blob(serialized(record)), ""}}, {}}));
   api_.crypto.follow(store);
-  api_.write(api_.services().logins.next_key());
+  api_.write(api_.services().accounts.logins.next_key());
   api_.crypto.replace(sim::sim_secrets({"next"}, 3), store);
   EXPECT_EQ(log_in(code()).status, 200);
 }

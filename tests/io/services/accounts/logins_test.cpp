@@ -298,7 +298,7 @@ TEST(SetupTest, EarlierGuessesDoNotDelayTheSetupToken) {
     EXPECT_EQ(api.ask("POST /api/v1/auth/login", R"({"email":"u@example.org","password":"x"})").status, 401);
   for (uint32_t i = 0; i < limits::kLoginFailuresPerUser; ++i) EXPECT_EQ(init("wrong"), 401);
   EXPECT_EQ(init("wrong"), 429);
-  EXPECT_EQ(init(api.services().logins.setup_token().value()), 201);
+  EXPECT_EQ(init(api.services().accounts.logins.setup_token().value()), 201);
 }
 
 // Recovery of a password with the cluster secret.

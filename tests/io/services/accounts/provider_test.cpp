@@ -299,7 +299,7 @@ TEST_F(Sso, TheSecretOutlivesTheClusterSecret) {
     api_.crypto.follow(store);
   };
   store_record(api_.crypto.switched_to(api_.crypto.fingerprints().back(), {}).value());
-  api_.write(api_.services().logins.next_key());
+  api_.write(api_.services().accounts.logins.next_key());
   EXPECT_EQ(api_.ask("POST /api/v1/cluster/secret/retire").outcome(), "409 still_in_use");
   EXPECT_TRUE(api_.node.write(rewrapped_client_secret(store, api_.crypto).value()));
   EXPECT_EQ(api_.ask("POST /api/v1/cluster/secret/retire").status, 200);

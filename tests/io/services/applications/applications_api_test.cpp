@@ -1,6 +1,4 @@
 // Logins at other applications: what their load balancers are told, and where browsers may be sent.
-#include "io/services/applications/applications.h"
-
 #include <gtest/gtest.h>
 
 #include <string>

@@ -20,7 +20,7 @@ Step force_election(test::ApiNode& api, const std::string& body) {
   call.request.headers = {{"content-type", "application/json"}};
   call.request.body = body;
   call.caller = Caller{"u", "s", UserRole::kOperator};
-  return find(call.request).operation->handler(api.services(), call, api.node.now());
+  return api.services().handle(*api.services().target_of(call.request).operation, call, api.node.now());
 }
 
 TEST(ForceElection, AcceptsATargetOrNone) {

@@ -122,7 +122,7 @@ TEST_F(ClusterApi, TheReportOfAnotherNodeCountsForAWhile) {
     return api_.ask("GET /api/v1/cluster/nodes/b").json().get("report").serialize();
   };
   const auto report_after = [&](const std::string& text, Duration age) {
-    api_.services().reports.heard("b", text, api_.node.now().mono - age);
+    api_.services().cluster.reports.heard("b", text, api_.node.now().mono - age);
     return report();
   };
   EXPECT_EQ(report(), "null");
@@ -183,13 +183,13 @@ TEST_F(ClusterApi, ADrainingNodeClosesConnectionsAndBeginsNoWatch) {
 
 TEST_F(ClusterApi, TheLatestListOfRevokedCertificatesIsPublic) {
   for (const char* list : {"the first list", "a second list"}) {
-    api_.services().revocations = list;
+    api_.services().cluster.revocations = list;
     const ApiAnswer response = api_.ask("GET /pki/ca.crl");
     EXPECT_EQ(response.body, list);
     EXPECT_EQ(response.header("Content-Type"), "application/pkix-crl");
     EXPECT_EQ(response.header("Cache-Control"), "public, max-age=300");
   }
-  api_.services().revocations.clear();
+  api_.services().cluster.revocations.clear();
   EXPECT_EQ(api_.ask("GET /pki/ca.crl").outcome(), "404 no_revocation_list");
 }
 

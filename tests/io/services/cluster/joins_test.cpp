@@ -29,11 +29,11 @@ class JoinsTest : public ::testing::Test {
     return missing_authority(settings, (*node_).store(), api_.crypto);
   }
   void install() {
-    std::optional<BatchOp> op = missing(api_.services().joins);
+    std::optional<BatchOp> op = missing(api_.services().cluster.joins);
     ASSERT_TRUE(op);
     ASSERT_EQ(node_.write(std::move(*op))->outcome, Outcome::kOk);
-    ASSERT_FALSE(missing(api_.services().joins)) << "it is in the state now";
-    api_.services().revocations_pem = "lists";
+    ASSERT_FALSE(missing(api_.services().cluster.joins)) << "it is in the state now";
+    api_.services().cluster.revocations_pem = "lists";
   }
 
   ApiAnswer make_token() {

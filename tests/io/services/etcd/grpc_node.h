@@ -30,7 +30,7 @@ class GrpcNode : public ::testing::Test {
 
   explicit GrpcNode(const ClientLimits& clients = {})
       : api({}, true, protocol::kNewest, clients),
-        server(api.services().gateway, api.services().ports, api.table(), api.dispatcher(),
+        server(api.services().view.gateway, api.services().view.ports, api.table(), api.dispatcher(),
                api.http_server()) {}
 
   Peer& connect(const Remote& remote = {"192.0.2.7"}, uint32_t window = INT32_MAX) {

@@ -8,6 +8,7 @@
 
 #include "io/protocols/grpc/limits.h"
 #include "io/protocols/grpc/protobuf.h"
+#include "io/services/endpoints.h"
 #include "io/services/etcd/limits.h"
 #include "io/services/etcd/rpc/methods.h"
 #include "tests/io/services/etcd/grpc_node.h"

@@ -45,7 +45,7 @@ TEST(HoldersApi, ATokensUseIsWrittenOnceInFiveMinutes) {
   api.token = created.text("token");
   EXPECT_NE(last_use(), "-");
   const Store& store = (*api.node).store();
-  TokenUses& uses = api.services().gateway.token_uses();
+  TokenUses& uses = api.services().view.gateway.token_uses();
   const int64_t used_ms = uses.last(store, created.text("id"));
   ASSERT_EQ(api.node.write(uses.take_write(store, used_ms).value()).value().outcome, Outcome::kOk);
   EXPECT_EQ(TokenUses().last(store, created.text("id")), used_ms) << "as another node sees it";

@@ -139,7 +139,7 @@ TEST_F(AlarmsApi, AreFindingsThatLeaveTheClustersHealthAlone) {
 }
 
 TEST_F(AlarmsApi, ALeaderThatHearsNoSiteIsAnAlarm) {
-  api_.services().metrics.probes = sdwan::Figures{.is_cut_off = true};
+  api_.services().view.metrics.probes = sdwan::Figures{.is_cut_off = true};
   ASSERT_EQ(alarms().size(), 1U);
   EXPECT_TRUE(alarms().front().starts_with("critical probes_cut_off: the leader "));
 }

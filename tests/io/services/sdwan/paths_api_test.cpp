@@ -186,7 +186,7 @@ struct TwoSamples : sdwan::Samples {
 
 TEST_F(PathsApi, SamplesAreShownForTheMinutesThatAreAskedFor) {
   const TwoSamples samples;
-  api_.services().samples = &samples;
+  api_.services().network.samples = &samples;
   const int64_t now_ms = (*api_.node).cluster_stamp(api_.node.now()).wall_ms;
   for (const auto& [query, minutes] : {std::pair{"", 10}, {"?minutes=1", 1}, {"?minutes=60", 60}}) {
     const picojson::value shown = get("paths/" + path_id(path(1)) + "/metrics" + query).get("samples");
@@ -194,7 +194,7 @@ TEST_F(PathsApi, SamplesAreShownForTheMinutesThatAreAskedFor) {
               rfc3339(now_ms - int64_t{minutes} * 60'000) + " 12.5 0.25 2.5 77 ");
     EXPECT_EQ(members(shown.get(1), {"latency_ms", "jitter_ms", "packet_loss_pct"}), "- - 100 ");
   }
-  api_.services().samples = nullptr;
+  api_.services().network.samples = nullptr;
 }
 
 // Otherwise clients that write all the time would keep verdicts out of the log.

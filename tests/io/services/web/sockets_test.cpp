@@ -180,7 +180,7 @@ TEST_F(SocketsTest, PingsAndTheLastFrameAreAnswered) {
     EXPECT_EQ(api_.output(conn), "\x8a\x02hi");
     api_.receive(conn, last);
     EXPECT_EQ(api_.output(conn), close);
-    EXPECT_EQ(api_.services().metrics.http_connections, 0U);
+    EXPECT_EQ(api_.services().view.metrics.http_connections, 0U);
   }
 }
 
@@ -189,7 +189,7 @@ TEST_F(SocketsTest, EndWhenTheNodeStops) {
   api_.dispatcher().set_draining(true);
   EXPECT_TRUE(has(messages(conn), "\x03\xf4this node stops"));
   for (int i = 0; i < 2; ++i) (void)messages(conn);
-  EXPECT_EQ(api_.services().metrics.http_connections, 0U);
+  EXPECT_EQ(api_.services().view.metrics.http_connections, 0U);
 }
 
 TEST_F(SocketsTest, EndWithTheirSession) {

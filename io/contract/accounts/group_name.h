@@ -1,4 +1,4 @@
-// Groups of users, which grants and applications can name.
+// The names of groups of users.
 #pragma once
 
 #include <optional>

@@ -1,0 +1,18 @@
+// What the handlers of accounts use and keep.
+#pragma once
+
+#include <memory>
+
+#include "io/node/operations/view.h"
+#include "io/services/accounts/logins.h"
+
+namespace patronus::api {
+
+struct KnownProvider;
+
+struct AccountService : View {
+  Logins logins{gateway, crypto, settings.values()};
+  std::shared_ptr<const KnownProvider> provider = {};  // null until a login needs it
+};
+
+}  // namespace patronus::api

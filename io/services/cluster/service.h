@@ -1,0 +1,29 @@
+// What the handlers of the cluster's members and health use and keep.
+#pragma once
+
+#include <string>
+
+#include "io/node/operations/view.h"
+#include "io/services/backups/backups.h"
+#include "io/services/cluster/join_settings.h"
+#include "io/services/cluster/node_reports.h"
+
+namespace patronus::api {
+
+struct SdwanService;
+
+struct ClusterService : View {
+  const Node& core;
+  const BackupView& backup;
+  SdwanService& network;
+  std::string version;
+  JoinSettings joins;
+  std::string zone;         // this node's; empty if it has none
+  std::string ctl_command;  // Config::ctl_command
+  NodeReports reports = {};
+  std::string revocations = {};      // the list of revoked certificates in DER form; empty: none
+  std::string revocations_pem = {};  // all lists in PEM form
+  std::string openapi = {};          // openapi_document(), once somebody has asked for it
+};
+
+}  // namespace patronus::api

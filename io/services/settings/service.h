@@ -1,0 +1,15 @@
+// What the handlers of the cluster's settings and secret use and keep.
+#pragma once
+
+#include "io/node/operations/view.h"
+#include "io/services/accounts/logins.h"
+#include "io/services/cluster/service.h"
+
+namespace patronus::api {
+
+struct SettingsService : View {
+  const ClusterService& cluster;
+  Logins& logins;
+};
+
+}  // namespace patronus::api

@@ -1,0 +1,17 @@
+// What the handlers of the dashboard use and keep.
+#pragma once
+
+#include "io/node/operations/view.h"
+#include "io/node/streams/events.h"
+#include "io/node/streams/measurements.h"
+#include "io/services/web/pages.h"
+
+namespace patronus::api {
+
+struct WebService : View {
+  web::Pages pages;
+  Events events = {};
+  Measurements measurements = {};
+};
+
+}  // namespace patronus::api
