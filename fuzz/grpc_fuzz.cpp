@@ -11,7 +11,7 @@
 #include "io/protocols/grpc/client.h"
 #include "io/protocols/grpc/protobuf.h"
 #include "io/services/etcd/rpc/methods.h"
-#include "tests/io/node/driver/served.h"
+#include "tests/io/programs/driver/served.h"
 
 namespace {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "io/node/probes/probe_key.h"
-#include "tests/io/node/probes/probe_world.h"
+#include "io/services/sdwan/probes/probe_key.h"
+#include "tests/io/services/sdwan/probes/probe_world.h"
 
 namespace {
 

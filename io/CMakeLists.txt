@@ -59,11 +59,12 @@ patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_
 # ---- node
 patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
 patronus_library(peer node/peers/session PUBLIC patronus_core)
-patronus_library(sdwan node/probes/* PUBLIC patronus_contract)
-patronus_library(gateway node/clients/* node/gateway/* node/metrics/* node/streams/* node/version_one/*
-  PRIVATE lib::prometheus-cpp PUBLIC patronus_grpc patronus_history patronus_sdwan patronus_websocket)
+patronus_library(io_node node/*/* WITHOUT "scripts/[a-z_]+|peers/session"
+  PRIVATE lib::prometheus-cpp PUBLIC patronus_contract patronus_grpc patronus_history patronus_peer patronus_snapshot patronus_websocket)
 
 # ---- services
+patronus_library(sdwan services/sdwan/probes/* PUBLIC patronus_contract)
+
 # The dashboard's files, built into the program.
 set(WEB ${CMAKE_CURRENT_SOURCE_DIR}/services/web)
 file(GLOB PAGES CONFIGURE_DEPENDS ${WEB}/pages/*)
@@ -72,13 +73,11 @@ add_custom_command(OUTPUT embedded_pages.inc
     -DCHARTJS=${chartjs_MODULE} -DESBUILD=${esbuild_PROGRAM} -P ${WEB}/embed.cmake
   DEPENDS ${PAGES} ${chartjs_MODULE} ${WEB}/embed.cmake VERBATIM)
 
-patronus_library(api node/operations/* services/* services/*/* WITHOUT "redis/[a-z_]+"
-  PRIVATE lib::qrencode PUBLIC patronus_gateway patronus_offsite patronus_redis patronus_sheets patronus_snapshot)
-target_sources(patronus_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
-target_include_directories(patronus_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-patronus_library(redis_server services/redis/* PUBLIC patronus_gateway patronus_redis)
-patronus_library(driver node/calls/* node/driver/* node/http/* node/peers/* services/etcd/rpc/* WITHOUT "peers/session"
-  PUBLIC patronus_api patronus_peer patronus_redis_server)
+patronus_library(services services/* services/*/* services/etcd/rpc/* WITHOUT "redis/[a-z_]+"
+  PRIVATE lib::prometheus-cpp lib::qrencode PUBLIC patronus_io_node patronus_offsite patronus_redis patronus_sdwan patronus_sheets)
+target_sources(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
+target_include_directories(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+patronus_library(redis_server services/redis/* PUBLIC patronus_io_node patronus_redis)
 
 # Off-site backup: the protocol between node and backup process; then the backup process and restore.
 set(OFFSITE services/backups/offsite)
@@ -87,6 +86,8 @@ patronus_library(backup ${OFFSITE}/* WITHOUT "child|mailbox|restore_at_start"
   PRIVATE OpenSSL::Crypto PUBLIC patronus_archive patronus_offsite patronus_peer patronus_tls)
 
 # ---- programs
+patronus_library(driver programs/driver/* PUBLIC patronus_redis_server patronus_services)
+
 # patronusctl uses the event loop too, and checks the settings and certificates of a node.
 patronus_library(loop programs/uv/line_writer programs/uv/loop programs/uv/name_look_up programs/uv/own_addresses programs/uv/udp
   programs/uv/watchdog PUBLIC lib::libuv patronus_sdwan)
@@ -118,11 +119,12 @@ endfunction()
 patronus_program(patronusd programs/patronusd.cpp patronus_heap patronus_uv patronus_dev)
 patronus_program(patronusctl programs/patronusctl/main.cpp patronus_ctl)
 
-patronus_header_set(driver_headers ${STANDARD_HEADERS} io/node/driver/driver.h io/node/operations/body.h io/node/operations/call.h io/base/json/writer.h LIBRARIES lib::picojson)
+# Without core/node/node.h, so that a change there compiles few of the services again.
+patronus_header_set(service_headers ${STANDARD_HEADERS} io/node/operations/view.h io/node/operations/body.h io/node/operations/call.h io/base/json/writer.h LIBRARIES lib::picojson)
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} <CLI/CLI.hpp> io/programs/patronusctl/client/commands.h io/programs/patronusctl/client/verbs.h LIBRARIES lib::picojson lib::cli11)
 patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_contract patronus_node_settings patronus_offsite patronus_dev)
 patronus_precompile(standard_headers patronus_archive patronus_curl patronus_targets)
-patronus_precompile(node_headers patronus_gateway patronus_redis_server patronus_history patronus_peer patronus_snapshot patronus_storage patronus_backup)
-patronus_precompile(driver_headers patronus_api patronus_driver patronus_uv patronusd_main)
+patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage)
+patronus_precompile(service_headers patronus_io_node patronus_services patronus_redis_server patronus_backup patronus_driver patronus_uv patronusd_main)
 patronus_precompile(ctl_headers patronus_ctl patronusctl_main)

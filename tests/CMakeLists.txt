@@ -14,7 +14,7 @@ endif()
 set(TEST_HEADERS ${STANDARD_HEADERS} <gtest/gtest.h> <rapidcheck.h> <rapidcheck/gtest.h>)
 set(TEST_LIBRARIES GTest::gtest_main rapidcheck rapidcheck_gtest)
 patronus_header_set(test_headers ${TEST_HEADERS} LIBRARIES ${TEST_LIBRARIES})
-patronus_header_set(test_driver_headers ${TEST_HEADERS} io/node/driver/driver.h LIBRARIES ${TEST_LIBRARIES} lib::picojson)
+patronus_header_set(test_driver_headers ${TEST_HEADERS} io/programs/driver/driver.h LIBRARIES ${TEST_LIBRARIES} lib::picojson)
 
 # patronus_tests(folder header-set libraries...). tests/ has the folders of core/, io/ and sim/.
 function(patronus_tests FOLDER HEADERS)
@@ -47,7 +47,7 @@ patronus_tests(io/storage test_driver_headers patronus_archive patronus_loop)
 patronus_tests(io/contract test_headers patronus_contract)
 patronus_tests(io/node test_driver_headers ${SERVED})
 patronus_tests(io/services test_driver_headers ${SERVED} patronus_backup patronus_sim_authenticator patronus_sim_grpc)
-patronus_tests(io/programs test_driver_headers patronus_uv patronus_ctl)
+patronus_tests(io/programs test_driver_headers ${SERVED} patronus_uv patronus_ctl)
 patronus_tests(sim test_driver_headers patronus_simulation)
 
 # For end-to-end tests of nodes whose state is wrong, and for fixtures.

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
-#include "io/node/driver/driver.h"
+#include "io/programs/driver/driver.h"
 #include "io/storage/snapshot/snapshot_reading.h"
 #include "sim/checkers/replay.h"
 #include "sim/world/database.h"

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "core/base/hash.h"
-#include "io/node/probes/probe.h"
-#include "io/node/probes/probe_key.h"
-#include "io/node/probes/responder.h"
+#include "io/services/sdwan/probes/probe.h"
+#include "io/services/sdwan/probes/probe_key.h"
+#include "io/services/sdwan/probes/responder.h"
 #include "sim/workload/http_text.h"
 #include "sim/world/sim_issuer.h"
 

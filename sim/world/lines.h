@@ -13,7 +13,7 @@
 
 #include "core/state/tables/tables.h"
 #include "io/node/ports.h"
-#include "io/node/probes/udp_address.h"
+#include "io/services/sdwan/probes/udp_address.h"
 #include "sim/world/events.h"
 #include "sim/world/network.h"
 #include "sim/world/profile.h"

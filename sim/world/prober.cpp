@@ -1,6 +1,6 @@
 #include "sim/world/prober.h"
 
-#include "io/node/probes/limits.h"
+#include "io/services/sdwan/probes/limits.h"
 #include "sim/world/sim_issuer.h"
 
 namespace patronus::sim {

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-#include "io/node/driver/driver.h"
-#include "io/node/probes/engine.h"
+#include "io/programs/driver/driver.h"
+#include "io/services/sdwan/probes/engine.h"
 #include "sim/world/events.h"
 #include "sim/world/lines.h"
 #include "sim/world/sim_crypto.h"

@@ -24,7 +24,7 @@ MAY_KNOW = {
 }
 # The folders of io that use the network or start processes. The simulator may include the others: they do no I/O, or are the
 # storage, whose files it compares with its own disks. It may also include all limits.
-NOT_FOR_SIM = {"archive", "curl", "programs", "offsite", "tls"}
+NOT_FOR_SIM = {"archive", "curl", "dev", "offsite", "patronusctl", "tls", "uv"}
 INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^>"]+)[>"]')
 FORBIDDEN_WORDS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device|unordered_\w+|"
                              r"thread|mutex|printf|fopen)\b")

@@ -14,7 +14,7 @@
 
 #include "core/base/time.h"
 #include "io/contract/cluster/status.h"
-#include "io/node/probes/figures.h"
+#include "io/node/metrics/probe_figures.h"
 
 namespace patronus {
 

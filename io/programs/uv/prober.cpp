@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "io/node/probes/limits.h"
 #include "io/programs/uv/log.h"
+#include "io/services/sdwan/probes/limits.h"
 
 namespace patronus::uv {
 

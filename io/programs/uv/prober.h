@@ -7,12 +7,12 @@
 #include <string>
 #include <string_view>
 
-#include "io/node/driver/driver.h"
-#include "io/node/probes/engine.h"
-#include "io/node/probes/limits.h"
+#include "io/programs/driver/driver.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/name_look_up.h"
 #include "io/programs/uv/udp.h"
+#include "io/services/sdwan/probes/engine.h"
+#include "io/services/sdwan/probes/limits.h"
 
 namespace patronus::uv {
 

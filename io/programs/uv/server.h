@@ -6,7 +6,7 @@
 #include <string>
 
 #include "io/contract/settings/config.h"
-#include "io/node/driver/driver.h"
+#include "io/programs/driver/driver.h"
 #include "io/programs/uv/address_book.h"
 #include "io/programs/uv/backup_mailbox.h"
 #include "io/programs/uv/certificate_reloader.h"

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <utility>
 
-#include "io/node/probes/limits.h"
+#include "io/services/sdwan/probes/limits.h"
 
 namespace patronus::uv {
 namespace {

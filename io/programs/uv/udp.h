@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "io/base/values/address.h"
-#include "io/node/probes/udp_address.h"
+#include "io/services/sdwan/probes/udp_address.h"
 
 namespace patronus::uv {
 

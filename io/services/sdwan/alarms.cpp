@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "io/base/json/members.h"
-#include "io/node/metrics/network.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/probes/alarms.h"
-#include "io/node/probes/limits.h"
+#include "io/services/sdwan/network_metrics.h"
+#include "io/services/sdwan/probes/alarms.h"
+#include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "io/base/time_text.h"
-#include "io/node/metrics/recorder.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
-#include "io/node/probes/limits.h"
-#include "io/node/probes/site_health.h"
 #include "io/services/sdwan/history.h"
+#include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/site_health.h"
+#include "io/services/sdwan/recorder.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {

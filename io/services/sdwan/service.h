@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "io/node/operations/view.h"
-#include "io/node/probes/samples.h"
+#include "io/services/sdwan/probes/samples.h"
 
 namespace patronus::api {
 

@@ -8,9 +8,9 @@
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
-#include "io/node/probes/probe_key.h"
-#include "io/node/probes/site_health.h"
 #include "io/protocols/auth/refresh_token.h"
+#include "io/services/sdwan/probes/probe_key.h"
+#include "io/services/sdwan/probes/site_health.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"
 

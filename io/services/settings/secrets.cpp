@@ -14,11 +14,11 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/node/probes/probe_key.h"
 #include "io/protocols/auth/key_ring.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/joins.h"
+#include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/settings/service.h"
 
 namespace patronus::api {

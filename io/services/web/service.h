@@ -2,8 +2,8 @@
 #pragma once
 
 #include "io/node/operations/view.h"
-#include "io/node/streams/events.h"
-#include "io/node/streams/measurements.h"
+#include "io/services/web/events.h"
+#include "io/services/web/measurements.h"
 #include "io/services/web/pages.h"
 
 namespace patronus::api {

@@ -11,13 +11,13 @@
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
-#include "io/node/streams/events.h"
-#include "io/node/streams/measurements.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/auth/session_cookie.h"
 #include "io/protocols/auth/socket_ticket.h"
 #include "io/protocols/http/syntax.h"
 #include "io/protocols/websocket/handshake.h"
+#include "io/services/web/events.h"
+#include "io/services/web/measurements.h"
 #include "io/services/web/service.h"
 
 namespace patronus::api {

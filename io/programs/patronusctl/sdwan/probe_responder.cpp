@@ -16,9 +16,6 @@
 #include "io/base/json/writer.h"
 #include "io/base/random_word.h"
 #include "io/base/values/duration.h"
-#include "io/node/probes/limits.h"
-#include "io/node/probes/probe_key.h"
-#include "io/node/probes/responder.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/sdwan/simulated_line.h"
@@ -26,6 +23,9 @@
 #include "io/programs/uv/name_look_up.h"
 #include "io/programs/uv/udp.h"
 #include "io/protocols/auth/secret.h"
+#include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/probe_key.h"
+#include "io/services/sdwan/probes/responder.h"
 
 namespace patronus::ctl {
 namespace {

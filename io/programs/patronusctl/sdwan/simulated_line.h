@@ -10,7 +10,7 @@
 
 #include "core/base/random.h"
 #include "core/base/time.h"
-#include "io/node/probes/udp_address.h"
+#include "io/services/sdwan/probes/udp_address.h"
 
 namespace patronus::ctl {
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "tests/io/node/driver/idle_ports.h"
+#include "tests/io/node/idle_ports.h"
 
 namespace patronus::connection_table_test {
 namespace {

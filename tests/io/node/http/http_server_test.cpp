@@ -13,7 +13,7 @@
 #include "io/services/services.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
-#include "tests/io/node/driver/idle_ports.h"
+#include "tests/io/node/idle_ports.h"
 
 namespace patronus::http_server_test {
 namespace {

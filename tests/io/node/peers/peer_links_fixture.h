@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "io/node/peers/links.h"
-#include "tests/io/node/driver/idle_ports.h"
+#include "tests/io/node/idle_ports.h"
 
 namespace patronus::test {
 

@@ -16,7 +16,7 @@
 #include "sim/world/script_process.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
-#include "tests/io/node/driver/idle_ports.h"
+#include "tests/io/node/idle_ports.h"
 
 namespace patronus::redis::fixture {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "io/base/json/members.h"
-#include "io/node/probes/alarms.h"
-#include "io/node/probes/limits.h"
+#include "io/services/sdwan/probes/alarms.h"
+#include "io/services/sdwan/probes/limits.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::alarms_api_test {

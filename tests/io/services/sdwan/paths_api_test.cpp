@@ -6,7 +6,7 @@
 
 #include "io/base/json/members.h"
 #include "io/base/time_text.h"
-#include "io/node/probes/probe_key.h"
+#include "io/services/sdwan/probes/probe_key.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::paths_api_test {

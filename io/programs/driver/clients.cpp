@@ -1,0 +1,99 @@
+// How the driver reacts to clients that take too much: it reports a shortage in the node's health. And what
+// it tells the other nodes for their clients: failed logins, and this node's own health.
+#include <utility>
+
+#include "core/base/limits.h"
+#include "io/base/limits.h"
+#include "io/contract/limits.h"
+#include "io/programs/driver/driver.h"
+#include "io/services/cluster/cluster.h"
+
+namespace patronus {
+namespace {
+
+std::string holder_of(const ConnectionTable::Shortage& shortage, const StateView& state) {
+  const std::string& name = shortage.application;
+  if (name.empty()) return "a client at " + shortage.address + " that has not logged in";
+  if (const ApiToken* token = state.api_token(name)) return "the token " + token->name;
+  return (state.accounts().user(name) != nullptr ? "the user " : "the application ") + name;
+}
+
+}  // namespace
+
+// Shown in /health/ready?verbose; the node stays ready.
+void Driver::follow_shortage() {
+  std::string shortage;
+  if (const ConnectionTable::Shortage* latest = clients_.shortage(now_.mono))
+    shortage = latest->limit + std::string(kBeforeClientName) + holder_of(*latest, node_.store());
+  if (process_.max_fds > 0 && process_.open_fds + limits::kDescriptorsSpare > process_.max_fds) {
+    shortage = std::to_string(static_cast<uint64_t>(process_.open_fds)) + " of " +
+               std::to_string(static_cast<uint64_t>(process_.max_fds)) +
+               " files that the process may have open are open; raise the limit (ulimit -n, LimitNOFILE=)";
+  }
+  if (shortage == shortage_) return;
+  shortage_ = shortage;
+  report(ComponentReport{"clients", shortage.empty(), shortage});
+}
+
+void Driver::set_process_figures(const ProcessFigures& figures) {
+  now_ = ports_.now();
+  process_ = figures;
+  follow_shortage();
+}
+
+void Driver::script_said(uint64_t process, std::string&& message) {
+  now_ = ports_.now();
+  step(ScriptSaid{process, std::move(message)});
+}
+
+void Driver::scripts_ended(uint64_t process, std::string why) {
+  now_ = ports_.now();
+  step(ScriptsEnded{process, std::move(why)});
+}
+
+bool Driver::takes_part(const PeerIdentity& peer) const {
+  return peer.is_replica ? node_.store().replicas().find(peer.id, peer.incarnation) != nullptr
+                         : node_.raft().is_member(peer.id, peer.incarnation);
+}
+
+void Driver::on_peer_message(const PeerIdentity& from, Message&& message) {
+  if (const auto* failure = std::get_if<LoginFailed>(&message.body)) {
+    if (!takes_part(from)) return;
+    services_.accounts.logins.failed_elsewhere(*failure, now_);
+    // Replicas have no links to each other, and a guesser must not get more attempts with each of them.
+    if (!from.is_replica || !node_.raft().is_leader()) return;
+    for (const auto& [id, replica] : node_.store().replicas().all()) {
+      if (id != from.id) links_.send(id, message);
+    }
+  } else if (const auto* report = std::get_if<NodeReport>(&message.body)) {
+    if (takes_part(from)) services_.cluster.reports.heard(from.id, report->json, now_.mono);
+  } else {
+    step(PeerMessage{from.id, from.incarnation, std::move(message), from.is_replica});
+  }
+}
+
+void Driver::on_relayed(const PeerIdentity& from, std::string_view bytes) {
+  if (takes_part(from)) dispatcher_.relayed(from.id, bytes, now_);
+}
+
+// Without a deadline of its own: a node that has peers wakes for heartbeats anyway.
+void Driver::share_report() {
+  const Configuration& configuration = node_.raft().log().configuration();
+  if (configuration.empty() || now_.mono < next_report_) return;
+  next_report_ = now_.mono + limits::kNodeReportInterval;
+  std::string report = api::own_report(services_.cluster, now_);
+  if (report.size() > limits::kNodeReportBytesMax) return;
+  send_to_all(NodeReport{std::move(report)});
+}
+
+void Driver::send_to_all(MessageBody&& body) {
+  const Message message{node_.raft().hard_state().cluster_id, node_.raft().term(), std::move(body)};
+  for (const Member& member : node_.raft().log().configuration().members) {
+    if (member.id != services_.view.self) links_.send(member.id, message);
+  }
+  for (const auto& [id, replica] : node_.store().replicas().all()) links_.send(id, message);
+}
+
+void Driver::share_login_failure(LoginFailed&& failure) { send_to_all(std::move(failure)); }
+
+}  // namespace patronus

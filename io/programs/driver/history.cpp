@@ -1,0 +1,27 @@
+// What the driver measures for the node's history.
+#include "io/programs/driver/driver.h"
+
+namespace patronus {
+
+std::vector<history::Record> Driver::take_history(Duration loop_delay) {
+  now_ = ports_.now();
+  history::Recorder::Totals totals;
+  for (const auto& [labels, durations] : metrics_.requests) {
+    totals.requests += durations.count();
+    if (is_monitoring(std::get<0>(labels)) || waits_by_design(std::get<0>(labels))) continue;
+    totals.timed_requests += durations.count();
+    totals.request_seconds += durations.sum_seconds();
+  }
+  totals.cpu_seconds = process_.cpu_seconds;
+  totals.loop_delay = loop_delay;
+  const Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};
+  return recorder_.take(cluster_time, status_of(node_, now_), totals, node_.store().tables(),
+                        services_.network.samples);
+}
+
+void Driver::history_answered(const history::Answer& answer) {
+  now_ = ports_.now();
+  dispatcher_.history_answered(answer, now_);
+}
+
+}  // namespace patronus

@@ -1,0 +1,66 @@
+// Keeps all parts of the node at the settings and secrets that count.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "io/programs/driver/driver.h"
+#include "io/services/cluster/placement.h"
+
+namespace patronus {
+
+// It runs after each event, before the effects: a response may depend on what the same step has applied.
+void Driver::follow_config() {
+  const Store& store = node_.store();
+  const SigningKey* key = store.accounts().active_key();
+  if (config_changes_ == store.registry().config_changes() && (key == nullptr || key->id == signing_key_))
+    return;
+  config_changes_ = store.registry().config_changes();
+  if (key != nullptr) signing_key_ = key->id;
+  secrets_.follow(store);
+  services_.settings.follow(store);
+  use_settings();
+}
+
+void Driver::use_settings() {
+  next_key_check_ = now_.mono;
+  const LiveSettings& values = services_.settings.values();
+  SettingTexts texts = texts_of(values);
+  if (texts == settings_told_) return;
+  std::string changes;
+  for (const auto& [name, text] : texts) {
+    if (settings_told_.at(name) != text)
+      changes.append(changes.empty() ? "" : ", ").append(name + "=" + text);
+  }
+  settings_told_ = std::move(texts);
+  clients_.trust(values.trusted_proxies);
+  ports_.settings_changed(values);
+  ports_.log({NoticeKind::kSettings, "this node works with " + changes});
+}
+
+void Driver::reload(OwnSettings own, std::vector<auth::ClusterSecret> secrets) {
+  now_ = ports_.now();
+  secrets_.replace(std::move(secrets), node_.store());
+  services_.accounts.logins.try_keys_again();
+  services_.settings.set_own(std::move(own), node_.store());
+  use_settings();
+}
+
+void Driver::note_reload(api::ReloadOutcome outcome) {
+  services_.settings.note_reload(std::move(outcome));
+  next_report_ = Instant{};
+}
+
+void Driver::retune() {
+  const NodeContext& node = node_.context();
+  const LiveSettings& values = services_.settings.values();
+  const std::string* preferred = node.store.registry().cluster_settings().find(kLeaderZoneSetting);
+  const int bonus =
+      preferred != nullptr && *preferred == services_.cluster.zone ? limits::kLeaderZonePriority : 0;
+  const Retune wanted{values.election_timeout, values.heartbeat_interval,
+                      static_cast<uint8_t>(node.boot.leader_priority + bonus),
+                      api::is_canary(node, node.boot.id)};
+  if (std::exchange(tuned_, wanted) != wanted) step(wanted);
+}
+
+}  // namespace patronus

@@ -1,0 +1,165 @@
+#include "io/services/sdwan/network_metrics.h"
+
+#include <prometheus/client_metric.h>
+#include <prometheus/metric_family.h>
+#include <prometheus/metric_type.h>
+#include <prometheus/text_serializer.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/state/tables/path_selection.h"
+#include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/site_health.h"
+
+namespace patronus {
+namespace {
+
+class NetworkMetrics {
+ public:
+  using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+  NetworkMetrics(const Tables& tables, int64_t now_wall_ms) : tables_(tables), now_wall_ms_(now_wall_ms) {}
+
+  void add_alarms(const std::vector<sdwan::Alarm>& alarms) {
+    for (const char* severity : {"critical", "warning"}) {
+      const auto count = std::ranges::count(alarms, std::string_view(severity), &sdwan::Alarm::severity);
+      add("patronus_alarms", "Alarms of the network", {{"severity", severity}}, static_cast<double>(count));
+    }
+    for (const sdwan::Alarm* alarm : chosen("alarms", alarms, [](const auto&) { return true; })) {
+      const Policy* policy = alarm->policy();
+      add("patronus_alarm", "Policies that have no usable path for this cause; missing without the alarm",
+          {{"code", std::string(alarm->code)},
+           {"severity", std::string(alarm->severity())},
+           {"site", alarm->site == nullptr ? "" : alarm->site->fields.name},
+           {"site_id", alarm->site == nullptr ? "" : alarm->site->id},
+           {"line", alarm->line == nullptr ? "" : line_of(*alarm->site, alarm->line->address)},
+           {"policy", policy == nullptr ? "" : policy->fields.name},
+           {"policy_id", policy == nullptr ? "" : policy->id}},
+          static_cast<double>(alarm->policies.size()));
+    }
+  }
+
+  void add_sites() {
+    const auto has_problem = [&](const auto& row) {
+      return sdwan::health_of(tables_, row.second).status != "active";
+    };
+    for (const auto* row : chosen("sites", tables_.sites(), has_problem)) {
+      const Site& site = row->second;
+      const sdwan::SiteHealth health = sdwan::health_of(tables_, site);
+      const Labels labels{{"site", site.fields.name}};
+      add("patronus_site_endpoints", "Endpoints of the site", labels,
+          static_cast<double>(site.fields.endpoints.size()));
+      if (health.since_wall_ms != 0) {
+        add("patronus_site_endpoints_reachable", "Those that answer; missing until they were probed", labels,
+            static_cast<double>(health.reachable));
+      }
+      add("patronus_site_in_maintenance", "1 during the site's maintenance window", labels,
+          site.fields.details.is_in_maintenance(now_wall_ms_) ? 1 : 0);
+    }
+  }
+
+  void add_paths() {
+    const auto has_problem = [](const auto& row) {
+      return row.second && row.second->verdict.status != PathStatus::kUp;
+    };
+    for (const auto* row : chosen("paths", tables_.paths(), has_problem)) {
+      if (row->second) add_path(row->second->verdict);
+    }
+  }
+
+  void add_policies() {
+    const auto has_problem = [&](const auto& row) {
+      return survey_paths(tables_, row.second).compliance == Compliance::kOutside;
+    };
+    for (const auto* row : chosen("policies", tables_.policies(), has_problem)) {
+      const Labels labels{{"policy", row->second.fields.name}};
+      const Compliance compliance = survey_paths(tables_, row->second).compliance;
+      if (compliance != Compliance::kUnmeasured) {
+        add("patronus_policy_within_limits",
+            "1 if the policy has a usable path; missing while it isn't measured", labels,
+            compliance == Compliance::kWithin ? 1 : 0);
+      }
+      if (const Selection* selection = tables_.selection(row->first)) {
+        add("patronus_policy_switches_total", "Changes of the policy's path", labels,
+            static_cast<double>(selection->switch_count));
+      }
+    }
+  }
+
+  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
+
+ private:
+  void add(std::string_view name, const char* help, Labels labels, double value) {
+    auto family = std::ranges::find(families_, name, &prometheus::MetricFamily::name);
+    if (family == families_.end()) {
+      const auto type =
+          name.ends_with("_total") ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge;
+      family = families_.insert(family, {std::string(name), help, type, {}});
+    }
+    prometheus::ClientMetric& metric = family->metric.emplace_back();
+    metric.label = std::move(labels);
+    metric.gauge.value = metric.counter.value = value;
+  }
+
+  // Also adds the number of those that are left out.
+  template <typename Rows, typename Test>
+  std::vector<const typename Rows::value_type*> chosen(const char* kind, const Rows& rows,
+                                                       const Test& has_problem) {
+    std::vector<const typename Rows::value_type*> all;
+    all.reserve(rows.size());
+    for (const auto& row : rows) all.push_back(&row);
+    if (all.size() > limits::kMeasuredObjects) {
+      std::ranges::stable_partition(all, [&](const auto* row) { return has_problem(*row); });
+      all.resize(limits::kMeasuredObjects);
+    }
+    add("patronus_network_unlisted", "Those that have no metrics of their own", {{"kind", kind}},
+        static_cast<double>(rows.size() - all.size()));
+    return all;
+  }
+
+  // The kind of the line. The second one of a kind is "fiber#2".
+  static std::string line_of(const Site& site, const std::string& address) {
+    const std::vector<SiteEndpoint>& lines = site.fields.endpoints;
+    const auto own = std::ranges::find(lines, address, &SiteEndpoint::address);
+    const auto before =
+        std::ranges::count(lines.begin(), own, own->interface_type, &SiteEndpoint::interface_type);
+    return own->interface_type + (before == 0 ? "" : "#" + std::to_string(before + 1));
+  }
+
+  void add_path(const PathVerdict& path) {
+    const Site& source = *tables_.site(path.key.source_site);
+    const Site& destination = *tables_.site(path.key.destination_site);
+    const Labels labels{{"source", source.fields.name},
+                        {"source_line", line_of(source, path.key.source_endpoint)},
+                        {"destination", destination.fields.name},
+                        {"destination_line", line_of(destination, path.key.destination_endpoint)}};
+    add("patronus_path_up", "1 unless the path is down", labels, path.status == PathStatus::kDown ? 0 : 1);
+    add("patronus_path_loss_ratio", "Share of its probes that are lost", labels, path.loss_ppm / 1e6);
+    add("patronus_path_score", "Its quality for calls, 0 to 100", labels, path.score);
+    if (path.status == PathStatus::kDown) return;
+    add("patronus_path_latency_seconds", "Its round trip; missing while it is down", labels,
+        path.latency_us / 1e6);
+    add("patronus_path_jitter_seconds", "Its jitter; missing while it is down", labels, path.jitter_us / 1e6);
+  }
+
+  const Tables& tables_;
+  int64_t now_wall_ms_;
+  std::vector<prometheus::MetricFamily> families_;
+};
+
+}  // namespace
+
+std::string render_network_metrics(const Tables& tables, const sdwan::Alarms& alarms, int64_t now_wall_ms) {
+  NetworkMetrics metrics(tables, now_wall_ms);
+  metrics.add_alarms(alarms.all);
+  metrics.add_sites();
+  metrics.add_paths();
+  metrics.add_policies();
+  return metrics.text();
+}
+
+}  // namespace patronus

@@ -1,0 +1,137 @@
+// The SD-WAN engine, which runs on every node. It probes every endpoint of every site, and every path of
+// enabled policies, once per interval, spread evenly, and stores the results. On the leader it also proposes
+// verdicts. It has no socket and no clock; its owner implements World.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/state/tables/tables.h"
+#include "io/base/values/address.h"
+#include "io/node/metrics/probe_figures.h"
+#include "io/protocols/auth/crypto.h"
+#include "io/protocols/auth/hmac.h"
+#include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/names.h"
+#include "io/services/sdwan/probes/pace.h"
+#include "io/services/sdwan/probes/probe.h"
+#include "io/services/sdwan/probes/samples.h"
+#include "io/services/sdwan/probes/targets.h"
+#include "io/services/sdwan/probes/udp_address.h"
+#include "io/services/sdwan/probes/under_way.h"
+#include "io/services/sdwan/probes/verdicts.h"
+
+namespace patronus::sdwan {
+
+class World {
+ public:
+  virtual ~World() = default;
+
+  virtual Now now() = 0;
+  [[nodiscard]] virtual Sent send(const UdpAddress& to, std::string_view datagram) = 0;
+  // Answered by Engine::looked_up() with the same slot, which is below kProbeLookUpsMax.
+  virtual void look_up(size_t slot, const Address& name) = 0;
+  // Calls Engine::wake() at this time at the latest. Replaces the time requested before.
+  virtual void wake_at(Instant at) = 0;
+
+  virtual const Tables& tables() const = 0;
+  // True if this node leads, has applied all committed entries, and every member understands verdicts.
+  virtual bool may_propose() const = 0;
+  virtual void propose(VerdictsOp&& verdicts) = 0;
+  // Called every second while the engine runs. `remark` is text for people, usually empty.
+  virtual void turned(const std::string& remark) = 0;
+};
+
+struct EngineOptions {
+  Duration interval{};  // 0: no probes
+  bool v4 = true;       // whether IPv4 and IPv6 addresses can be reached
+  bool v6 = true;
+};
+
+class Engine final : public Samples {
+ public:
+  Engine(EngineOptions options, auth::Crypto& crypto, World& world);
+
+  void start();
+  const EngineOptions& options() const { return options_; }
+  // It takes effect with the next wake-up, within a second.
+  void set_options(EngineOptions options);
+  void derive_keys_again() { targets_.forget_keys(); }
+  void wake();
+  void received(std::string_view datagram);
+  void looked_up(size_t slot, const NameAnswer& answer);
+
+  const Figures& figures() const { return figures_; }
+
+  // Samples:
+  std::optional<Sample> latest(const EndpointKey& endpoint) const override;
+  std::optional<Sample> latest(const PathKey& path) const override;
+  std::vector<Sample> since(const EndpointKey& endpoint, WallTime from) const override;
+  std::vector<Sample> since(const PathKey& path, WallTime from) const override;
+
+ private:
+  // Quick probes of a target that may be down, kQuickProbeSpacing apart.
+  struct QuickProbes {
+    std::shared_ptr<Target> target;
+    Instant next;
+    size_t left = limits::kQuickProbes;
+  };
+
+  // engine.cpp
+  Duration interval() const;
+  void send_due(Now now);
+  void send_quick(Instant now);
+  void probe(const std::shared_ptr<Target>& target, Now now);
+  std::string datagram_of(const Target& target, SentProbe& sent);
+  Instant next_turn(Instant now);
+
+  // engine_outcomes.cpp
+  void on_answer(SentProbe& probe, std::string_view datagram, Now now);
+  void on_path_answer(SentProbe& probe, std::string_view datagram, Now now);
+  // Classifies an answer that matches no probe.
+  void on_stray(const probe::Head& head, std::string_view datagram);
+  // The probe got no valid answer. `is_heard`: the first site's responder has sent something.
+  void missed(const std::shared_ptr<Target>& target, Instant sent, bool is_heard, Now now);
+  bool is_of_far_site(const SentProbe& probe, std::string_view answer);
+  void judge(const std::shared_ptr<Target>& target, bool answered, Instant sent);
+  void keep_sample(Target& target, Now now);
+  void heard(Now now);
+  void look_for_cut_off(Instant now);
+
+  // engine_verdicts.cpp
+  void each_second(Now now);
+  void propose_verdicts(Now now);
+  std::optional<PathFinding> finding_of(const Target& path) const;
+  void count();
+  std::string remark() const;
+
+  EngineOptions options_;
+  auth::Crypto& crypto_;
+  World& world_;
+  auth::HmacSha256 hmac_;
+  Names names_;
+  Targets targets_;
+  ProbesUnderWay under_way_;
+  VerdictKeeper keeper_;
+  Figures figures_;
+  Pace pace_{limits::kProbesPerSecond};
+  Pace quick_pace_{limits::kQuickProbesPerSecond};
+  std::deque<QuickProbes> quick_;  // ordered by time
+  bool has_turned_ = false;        // an endpoint or path changed since verdicts were last considered
+  size_t cursor_ = 0;              // the next target to probe
+  size_t scan_cursor_ = 0;         // the next target to check for verdicts
+  Instant next_probe_;
+  Instant next_second_;
+  Instant wanted_;       // the wake-up time that was requested
+  Instant last_heard_;   // when the last authentic answer arrived
+  Instant judged_from_;  // results of probes sent before that are ignored
+  bool is_cut_off_ = false;
+};
+
+}  // namespace patronus::sdwan
