@@ -1,6 +1,5 @@
 // Redis commands over HTTP, so that `patronusctl redis` needs neither the Redis port nor a token for it.
 // Segment 3 of a path is the namespace. Bodies are in version 2 of the Redis protocol.
-#include <charconv>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,33 +17,22 @@
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/protocols/resp/tokens.h"
 #include "io/services/keys/key_json.h"
 
 namespace patronus::api {
 namespace {
 
 constexpr std::string_view kRespType = "application/x-resp";
-constexpr std::string_view kRespLineEnd = "\r\n";
-
-// Removes a line such as *3 or $12.
-std::optional<size_t> take_resp_size(std::string_view& text, char mark) {
-  if (!text.starts_with(mark)) return std::nullopt;
-  size_t size = 0;
-  const auto [end, fault] = std::from_chars(text.data() + 1, text.data() + text.size(), size);
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
-  if (fault != std::errc() || !text.starts_with(kRespLineEnd)) return std::nullopt;
-  text.remove_prefix(kRespLineEnd.size());
-  return size;
-}
 
 // Removes an array of strings. Empty if it is malformed.
 std::vector<std::string_view> take_resp_words(std::string_view& text) {
   std::vector<std::string_view> words;
-  for (size_t left = take_resp_size(text, '*').value_or(0); left > 0; --left) {
-    const std::optional<size_t> size = take_resp_size(text, '$');
-    if (!size || *size > text.size() || !text.substr(*size).starts_with(kRespLineEnd)) return {};
-    words.push_back(text.substr(0, *size));
-    text.remove_prefix(*size + kRespLineEnd.size());
+  const resp::Token head = resp::take_token(text);
+  for (int64_t left = head.type == '*' ? head.number : 0; left > 0; --left) {
+    const resp::Token word = resp::take_token(text);
+    if (word.type != '$') return {};
+    words.push_back(word.text);
   }
   return words;
 }
@@ -104,12 +92,12 @@ http::Response resp_response(std::string replies) {
 
 // The client gets the place as its cursor, so it can continue on any node.
 void append_scan(std::string& replies, std::string_view reply, const redis::ScanPlace& place) {
-  (void)take_resp_size(reply, '*');
-  const size_t cursor_bytes = take_resp_size(reply, '$').value_or(0);
+  (void)resp::take_token(reply);  // the array's head
+  (void)resp::take_token(reply);  // the cursor
   redis::ReplyWriter out(replies, 2);
   out.array(2);
   out.text(">" + place.after);
-  out.raw(reply.substr(cursor_bytes + kRespLineEnd.size()));
+  out.raw(reply);
 }
 
 std::string read_units(const StateView& store, const redis::Context& context,
