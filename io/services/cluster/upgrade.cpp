@@ -9,6 +9,7 @@
 
 #include "core/node/node.h"
 #include "core/node/upgrade.h"
+#include "io/contract/cluster/upgrade.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
@@ -19,24 +20,7 @@
 namespace patronus::api {
 namespace {
 
-const Object kUpgradeNode{
-    "",
-    {{"id", kText},
-     {"program", or_null(kText), "Its patronusd. null: the answering node doesn't reach it."},
-     {"speaks", or_null(kInteger), "The highest cluster version that it can work by."}}};
-const Object kUpgrade{"Upgrade",
-                      {{"cluster_version", kInteger, "Every program that speaks it can still take part."},
-                       {"held", kBoolean, "The version doesn't rise by itself."},
-                       {"state", one_of("done mixed held rising"),
-                        "done: no node speaks more. mixed: some do, but not all. held: all do. rising: the "
-                        "same without a hold."},
-                       {"nodes", list_of(kUpgradeNode)}}};
-
-struct Speaker {
-  NodeId id;
-  std::string program;
-  protocol::Version speaks = 0;  // 0: unknown
-};
+using contract::Speaker;
 
 std::vector<Speaker> speakers_of(const NodeContext& node) {
   std::vector<Speaker> all;
@@ -63,24 +47,11 @@ Step upgrade_response(const NodeContext& node) {
   const std::vector<Speaker> all = speakers_of(node);
   const protocol::Version version = node.store.version();
   const bool is_held = node.store.is_version_held();
-  const char* const all_speak_more = is_held ? "held" : "rising";
-  const char* const some_speak_more = spoken_by_all(node) > version ? all_speak_more : "mixed";
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("cluster_version", uint64_t{version}).field("held", is_held);
-  out.field("state", highest_of(all) > version ? some_speak_more : "done").begin_array("nodes");
-  for (const Speaker& one : all) {
-    json::text_or_null(out.begin_object().field("id", one.id), "program", one.program);
-    out.key("speaks");
-    if (one.speaks == 0) {
-      out.null();
-    } else {
-      out.value(uint64_t{one.speaks});
-    }
-    out.end();
-  }
-  out.finish();
-  return json_response(200, std::move(body));
+  using State = contract::Upgrade::State;
+  const State all_speak_more = is_held ? State::kHeld : State::kRising;
+  const State some_speak_more = spoken_by_all(node) > version ? all_speak_more : State::kMixed;
+  return respond_with(
+      contract::Upgrade{version, is_held, highest_of(all) > version ? some_speak_more : State::kDone, all});
 }
 
 Step set_hold(ClusterService& node, const Call& call, bool holds) {
@@ -120,31 +91,29 @@ Step finish_upgrade(ClusterService& node, Call& call, Now) {
 }
 
 const Operation kUpgradeOperations[] = {
-    {.path = "/api/v1/cluster/upgrade",
+    {.route = contract::kGetUpgrade,
      .id = "upgrade",
      .summary = "The cluster's version, and what each node speaks",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "As this node sees it.", object(kUpgrade)}},
+     .results = {{200, "As this node sees it.", object<contract::Upgrade>()}},
      .handler = get_upgrade},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/upgrade/hold",
+    {.route = contract::kHoldUpgrade,
      .id = "holdUpgrade",
      .summary = "Keeps the cluster at its version, so that every node can be downgraded",
      .need = Need::kAdmin,
      .writes = true,
-     .results = {{200, "Held, at the version in the answer.", object(kUpgrade)}},
+     .results = {{200, "Held, at the version in the answer.", object<contract::Upgrade>()}},
      .handler = hold_upgrade},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/upgrade/finish",
+    {.route = contract::kFinishUpgrade,
      .id = "finishUpgrade",
      .summary = "Ends the hold, so that the version rises; that can't be undone",
      .description = "409 if a node runs an earlier program or can't be reached; the hold then stays.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "The hold has ended. The version rises a moment later.", object(kUpgrade)}},
+     .results = {{200, "The hold has ended. The version rises a moment later.", object<contract::Upgrade>()}},
      .errors = {409},
      .handler = finish_upgrade},
 };

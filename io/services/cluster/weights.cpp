@@ -4,8 +4,8 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 
+#include "io/contract/cluster/upgrade.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
@@ -17,16 +17,6 @@
 namespace patronus::api {
 namespace {
 
-const Object kWeightChange{"", {{"weight", integer(0, kFullWeight)}}};
-const Object kNodeWeight{
-    "NodeWeight", {{"node", kText}, {"weight", kInteger, "Relative to the other nodes', which have 100."}}};
-
-http::Response weight_response(const NodeId& id, uint64_t weight) {
-  std::string body;
-  json::Writer(body).begin_object().field("node", id).field("weight", weight).finish();
-  return json_response(200, std::move(body));
-}
-
 Step get_weight(ClusterService& node, Call& call, Now) {
   const std::string* named = call.request.param("of");
   const NodeId& id = named != nullptr ? *named : node.self;
@@ -35,7 +25,7 @@ Step get_weight(ClusterService& node, Call& call, Now) {
   Problem problem;
   const std::optional<bool> for_agent = flag(call.request, "agent", problem);
   if (!for_agent) return problem;
-  if (!*for_agent) return weight_response(id, weight);
+  if (!*for_agent) return respond_with(contract::NodeWeight{id, weight});
   // With the weight 0 alone, HAProxy would still send the clients that stick to the node.
   http::Response line;
   line.body = weight == 0 ? "down #its weight is 0\n" : "up " + std::to_string(weight) + "%\n";
@@ -46,12 +36,9 @@ Step get_weight(ClusterService& node, Call& call, Now) {
 
 Step set_weight(ClusterService& node, Call& call, Now) {
   const StateView& store = node.state;
-  if (const auto refusal = refuse_version_one(store)) return *refusal;
-  std::variant<int64_t, Problem> body = read_body<int64_t>(
-      call.request, limits::kOperatorBodyBytesMax,
-      [](json::Fields& in, int64_t& weight) { weight = in.required_int("weight", 0, kFullWeight); });
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  const auto weight = static_cast<uint64_t>(std::get<int64_t>(body));
+  contract::WeightChange body;
+  if (auto problem = read_into(body, call, nullptr, {limits::kOperatorBodyBytesMax})) return *problem;
+  const uint64_t weight = body.weight;
   const NodeId& id = call.request.segments[4];
   const auto& wanted = store.members().wanted();
   if (!wanted.contains(id))
@@ -62,31 +49,31 @@ Step set_weight(ClusterService& node, Call& call, Now) {
   if (weight == 0 && !others_serve)
     return Problem::conflict("last_weight",
                              "no node would get clients any more; give another one a weight first");
-  return write_settings_key(store, call, kConfigNamespace, std::string(kWeightKeyPrefix) + id,
-                            weight == kFullWeight ? std::nullopt : std::optional(std::to_string(weight)),
-                            [id, weight](const Record&) { return weight_response(id, weight); });
+  return write_settings_key(
+      store, call, kConfigNamespace, std::string(kWeightKeyPrefix) + id,
+      weight == kFullWeight ? std::nullopt : std::optional(std::to_string(weight)),
+      [id, weight](const Record&) { return respond_with(contract::NodeWeight{id, weight}); });
 }
 
 const Operation kWeightOperations[] = {
-    {.path = "/health/weight",
+    {.route = contract::kGetWeight,
      .id = "weight",
      .summary = "A node's share of the clients, for load balancers",
      .query = {{"of", kText, "The id of a node. Without it: the node that responds."},
                {"agent", kFlag,
                 "1: instead of an HTTP response, only the line that HAProxy's agent-check reads."}},
-     .results = {{200, "As this node knows it.", object(kNodeWeight)}},
+     .results = {{200, "As this node knows it.", object<contract::NodeWeight>()}},
      .handler = get_weight},
-    {.method = http::Method::kPut,
-     .path = "/api/v1/cluster/nodes/{id}/weight",
+    {.route = contract::kPutWeight,
      .id = "setNodeWeight",
      .summary = "Sets a voter's share of the clients",
      .description = "With 0, load balancers also take away the clients that stick to it. It still votes.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .body = {object(kWeightChange)},
-     .results = {{200, "Set.", object(kNodeWeight)}},
+     .results = {{200, "Set.", object<contract::NodeWeight>()}},
      .errors = {404, 409},
      .handler = set_weight},
 };

@@ -5,11 +5,11 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "io/base/json/members.h"
 #include "io/contract/limits.h"
+#include "io/contract/settings/secrets.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
@@ -23,17 +23,6 @@
 
 namespace patronus::api {
 namespace {
-
-const Object kNodeSecrets{
-    "", {{"id", kText}, {"secrets", or_null(list_of(kText)), "In its settings. null: it has not reported."}}};
-const Object kSecretStatus{
-    "SecretStatus",
-    {{"active", kText, "The fingerprint of the secret that everything new is made with."},
-     {"previous", or_null(kText), "It is accepted until it is retired."},
-     {"retired", list_of(kText)},
-     {"sites_with_old_keys", kInteger, "Their probe keys are derived from an earlier secret."},
-     {"nodes", list_of(kNodeSecrets)}}};
-const Object kSecretSwitch{"", {{"to", kText, "The fingerprint of a secret that every node has."}}};
 
 using Fingerprints = std::optional<std::vector<std::string>>;
 
@@ -59,30 +48,14 @@ std::vector<std::string> probe_inputs_of(const StateView& store) {
   return inputs;
 }
 
-void put_fingerprints(json::Writer& out, std::string_view name, const Fingerprints& all) {
-  if (!all) return void(out.key(name).null());
-  out.begin_array(name);
-  for (const std::string& one : *all) out.value(one);
-  out.end();
-}
-
 http::Response secret_status(SettingsService& node, Now now) {
   const SecretRecord& record = node.crypto.record();
   const auto old_keys = std::ranges::count_if(probe_inputs_of(node.state), [&](const std::string& input) {
     return node.crypto.uses_kept_key(auth::kProbeLabel, input);
   });
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("active", record.active);
-  json::text_or_null(out, "previous", record.previous);
-  put_fingerprints(out, "retired", record.retired);
-  out.field("sites_with_old_keys", static_cast<uint64_t>(old_keys)).begin_array("nodes");
-  for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
-    put_fingerprints(out.begin_object().field("id", id), "secrets", secrets);
-    out.end();
-  }
-  out.finish();
-  return json_response(200, std::move(body));
+  contract::SecretStatus status{record.active, record.previous, record.retired, old_keys};
+  for (auto& [id, secrets] : secrets_of_nodes(node, now)) status.nodes.push_back({id, std::move(secrets)});
+  return respond_with(status);
 }
 
 Step write_record(SettingsService& node, const Call& call, const SecretRecord& record) {
@@ -99,7 +72,6 @@ Step write_record(SettingsService& node, const Call& call, const SecretRecord& r
 }
 
 std::optional<Problem> refuse_without_secret(SettingsService& node) {
-  if (const auto refusal = refuse_version_one(node.state)) return refusal;
   if (!node.crypto.lacks_active() && node.logins.signer() != nullptr) return std::nullopt;
   return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
 }
@@ -134,15 +106,11 @@ std::optional<Problem> refuse_switch(SettingsService& node, const std::string& t
 
 Step switch_secret(SettingsService& node, Call& call, Now now) {
   if (const auto refusal = refuse_without_secret(node)) return *refusal;
-  std::variant<std::string, Problem> body = read_body<std::string>(
-      call.request, limits::kOperatorBodyBytesMax, [](json::Fields& in, std::string& to) {
-        to = in.required_string("to", {.bytes_max = auth::kFingerprintChars});
-      });
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  const auto& to = std::get<std::string>(body);
-  if (to == node.crypto.record().active) return secret_status(node, now);
-  if (const auto refusal = refuse_switch(node, to, now)) return *refusal;
-  const std::optional<SecretRecord> record = node.crypto.switched_to(to, probe_inputs_of(node.state));
+  contract::SecretSwitch body;
+  if (auto problem = read_into(body, call, nullptr, {limits::kOperatorBodyBytesMax})) return *problem;
+  if (body.to == node.crypto.record().active) return secret_status(node, now);
+  if (const auto refusal = refuse_switch(node, body.to, now)) return *refusal;
+  const std::optional<SecretRecord> record = node.crypto.switched_to(body.to, probe_inputs_of(node.state));
   if (!record)
     return Problem::conflict("too_many_old_keys",
                              "the sites' probe keys are of too many earlier secrets; replace them first");
@@ -169,35 +137,34 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
 }
 
 const Operation kSecretOperations[] = {
-    {.path = "/api/v1/cluster/secret",
+    {.route = contract::kGetSecrets,
      .id = "secretStatus",
      .summary = "Which cluster secrets count, and which ones the nodes have",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "Their fingerprints.", object(kSecretStatus)}},
+     .results = {{200, "Their fingerprints.", object<contract::SecretStatus>()}},
      .handler = +[](SettingsService& node, Call&, Now now) -> Step { return secret_status(node, now); }},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/secret/switch",
+    {.route = contract::kSwitchSecret,
      .id = "switchSecret",
      .summary = "Makes another cluster secret the active one; the previous one is still accepted",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .body = {object(kSecretSwitch)},
-     .results = {{200, "It is active.", object(kSecretStatus)}},
+     .results = {{200, "It is active.", object<contract::SecretStatus>()}},
      .errors = {409},
      .handler = switch_secret},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/secret/retire",
+    {.route = contract::kRetireSecret,
      .id = "retireSecret",
      .summary = "Stops accepting the previous cluster secret",
      .description = "Sessions that were not refreshed since the switch can't be refreshed any more.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "Only the active one is accepted.", object(kSecretStatus)}},
+     .results = {{200, "Only the active one is accepted.", object<contract::SecretStatus>()}},
      .errors = {409},
      .handler = retire_secret},
 };

@@ -19,7 +19,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/calls.h"
-#include "io/programs/patronusctl/client/settings.h"
+#include "io/programs/patronusctl/client/field_options.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/keys/consequences.h"
 #include "io/programs/patronusctl/settings/secret_commands.h"
@@ -164,9 +164,8 @@ std::optional<std::string> typed_value(const contract::SharedSetting& row, const
     throw Stop{kUsage, "the value of " + row.name +
                            " is empty; for its default, use patronusctl config unset " + row.name};
   if (row.name != kQuotaSetting) return text;
-  const std::optional<picojson::value> bytes = typed_size(row.name, text);
-  if (!bytes) throw Stop{kUsage};
-  return bytes->is<picojson::null>() ? std::nullopt : std::optional(bytes->to_str());
+  const picojson::value bytes = size_given(row.name, text);
+  return bytes.is<picojson::null>() ? std::nullopt : std::optional(bytes.to_str());
 }
 
 int set_settings(Cluster& cluster, const SettingsGiven& given) {
