@@ -1,92 +1,95 @@
 #!/usr/bin/env python3
-"""The folders of io don't include each other in a circle. A folder within another counts as one of its own, and so does each
-file directly in io, with its header. And the code for clients' keys knows the gateway, not the node."""
+"""Each layer of io includes only lower ones, and the folders within a layer don't include each other in a circle. Few services see
+the node, and the code for clients' keys knows only the gateway."""
 
 import collections
+import graphlib
 import pathlib
 import re
 import sys
 from typing import Iterator
 
+LAYERS = ["base", "protocols", "storage", "contract", "node", "services", "programs"]
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
-# Folders and files that serve clients' keys, and what they leave to the gateway.
-BEHIND_GATEWAY = re.compile(r"io/(calls/|redis/|etcd/|http/server/|streams/|api/(keys|key_json|batches|leases|locks|watch)\.)")
+NODE = pathlib.Path("core/node/node.h")
+SOURCES_WITH_NODE_MAX = 15  # in io/services
+# Folders and files that serve clients' keys and streams, and what they leave to the gateway.
+BEHIND_GATEWAY = re.compile(r"io/node/(calls|http|streams)/|io/services/(redis/|etcd/|web/|keys/(keys|key_json|batches|leases|locks|watch)\.)")
 GATEWAYS_OWN = {
-    "sees the node": re.compile(r'"core/node/node\.h"|\bNode[&*]|(node|services)_?\.node\b'),
+    "sees the node": re.compile(r'"core/node/node\.h"|\bNode[&*]|\bClusterService\b'),
     "sees more than a view of the state": re.compile(r'"core/state/store\.h"|\bStore[&*]'),
     "judges a caller's rights": re.compile(r"(\.|->)namespaces\b|\bapi_token\("),
     "names a write's authority": re.compile(r"\bAuthority\{"),
 }
 
-# For each folder, the others that it includes, with the includes that do so.
-Graph = dict[str, dict[str, list[str]]]
-
-
-def folder_of(path: pathlib.Path) -> str:
-    name = path.relative_to(ROOT)
-    return str(name.with_suffix("") if len(name.parts) == 2 else name.parent)
+# For each file, those that it includes. Paths are relative to the project.
+Includes = dict[pathlib.Path, set[pathlib.Path]]
 
 
 def includes_of(path: pathlib.Path) -> Iterator[pathlib.Path]:
     """Names are relative to the project, or to the file that includes them."""
     for name in INCLUDE.findall(path.read_text()):
         beside = path.parent / name
-        yield (beside if beside.exists() else ROOT / name).resolve()
+        yield (beside if beside.exists() else ROOT / name).resolve().relative_to(ROOT)
 
 
-def graph_of(files: list[pathlib.Path]) -> Graph:
-    graph: Graph = {folder_of(path): {} for path in files}
-    known = set(files)
-    for path in files:
-        for target in includes_of(path):
-            if target in known and folder_of(target) != folder_of(path):
-                graph[folder_of(path)].setdefault(folder_of(target), []).append(
-                    f"{path.relative_to(ROOT)} includes {target.relative_to(ROOT)}")
-    return graph
+def includes_in(folder: str) -> Includes:
+    return {path.relative_to(ROOT): set(includes_of(path)) for path in sorted((ROOT / folder).rglob("*")) if path.suffix in (".h", ".cpp")}
 
 
-def shortest_cycle(graph: Graph, start: str) -> list[str]:
-    """The folders from `start` until the one that includes it again; empty if there is none."""
-    ways = collections.deque([[start]])
-    seen = {start}
-    while ways:
-        way = ways.popleft()
-        if start in graph[way[-1]]:
-            return way
-        further = sorted(set(graph[way[-1]]) - seen)
-        seen.update(further)
-        ways.extend(way + [folder] for folder in further)
-    return []
-
-
-def cycles(graph: Graph) -> Iterator[str]:
-    told: set[frozenset[str]] = set()
-    for start in sorted(graph):
-        way = shortest_cycle(graph, start)
-        if not way or frozenset(way) in told:
+def ways_up(files: Includes) -> Iterator[str]:
+    for path, targets in files.items():
+        if path.parts[1] not in LAYERS:
+            yield f"{path} is in none of the layers: {', '.join(LAYERS)}"
             continue
-        told.add(frozenset(way))
-        yield "a cycle: " + " -> ".join(way + [start])
-        for folder, included in zip(way, way[1:] + [start]):
-            yield from ("  " + include for include in graph[folder][included])
+        higher = LAYERS[LAYERS.index(path.parts[1]) + 1:]
+        yield from (f"{path} includes {one} of a higher layer" for one in sorted(targets) if one in files and one.parts[1] in higher)
+
+
+def folder_of(path: pathlib.Path) -> pathlib.Path:
+    """A subfolder counts with its parent. Towards folders, a file directly in a layer counts as one, with its header."""
+    return pathlib.Path(*path.parts[:3]).with_suffix("")
+
+
+def circle(files: Includes) -> Iterator[str]:
+    graph: dict[pathlib.Path, dict[pathlib.Path, str]] = collections.defaultdict(dict)
+    for path, targets in files.items():
+        for target in sorted(targets):
+            is_in_folder = max(len(path.parts), len(target.parts)) > 3
+            if is_in_folder and target.parts[:2] == path.parts[:2] and folder_of(target) != folder_of(path):
+                graph[folder_of(path)][folder_of(target)] = f"{path} includes {target}"
+    try:
+        graphlib.TopologicalSorter(graph).prepare()
+    except graphlib.CycleError as error:
+        way = error.args[1][::-1]
+        yield "a circle: " + "; ".join(graph[folder][included] for folder, included in zip(way, way[1:]))
+
+
+def too_many_with_node(files: Includes) -> Iterator[str]:
+    reaching = {NODE}
+    while more := {path for path, targets in files.items() if targets & reaching} - reaching:
+        reaching |= more
+    sources = sorted(str(path) for path in reaching if path.is_relative_to("io/services") and path.suffix == ".cpp")
+    if len(sources) > SOURCES_WITH_NODE_MAX:
+        yield f"at most {SOURCES_WITH_NODE_MAX} sources of the services may reach {NODE}, but {len(sources)} do: {', '.join(sources)}"
 
 
 def ways_around_gateway(path: pathlib.Path) -> Iterator[str]:
-    name = str(path.relative_to(ROOT))
-    if not BEHIND_GATEWAY.match(name):
+    if not BEHIND_GATEWAY.match(str(path)):
         return
-    for number, line in enumerate(path.read_text().splitlines(), 1):
+    for number, line in enumerate((ROOT / path).read_text().splitlines(), 1):
         for what, pattern in GATEWAYS_OWN.items():
             if found := pattern.search(line.split("//")[0]):
-                yield f"{name}:{number} has {found[0]}, but only the gateway {what}"
+                yield f"{path}:{number} has {found[0]}, but only the gateway {what}"
 
 
 def main() -> int:
-    files = sorted(path for path in (ROOT / "io").rglob("*") if path.suffix in (".h", ".cpp"))
-    graph = graph_of(files)
-    found = [*cycles(graph), *(fault for path in files for fault in ways_around_gateway(path))]
-    print("\n".join(found) or f"{len(graph)} folders of io include each other in one direction only")
+    files = includes_in("io")
+    found = [*ways_up(files), *circle(files), *too_many_with_node(files | includes_in("core")),
+             *(fault for path in files for fault in ways_around_gateway(path))]
+    print("\n".join(found) or f"{len(files)} files of io keep to their layers")
     return 1 if found or not files else 0
 
 
