@@ -54,7 +54,7 @@ std::string how_to_see_more(bool has_leader) {
 }
 
 int explain_diagnostic(Cluster& cluster, const HttpReply& reply) {
-  if (reply.status != 401 || is_true(json_of(cluster.ask_status()), "healthy")) return explain(reply);
+  if (reply.status != 401 || status_of(cluster)->healthy) return explain(reply);
   print_error("not logged in; " + how_to_see_more(false));
   return kNotAllowed;
 }
@@ -65,21 +65,24 @@ Question get(std::string path) {
   return question;
 }
 
+Answer<contract::ClusterStatus> status_of(Cluster& cluster) {
+  return Answer<contract::ClusterStatus>(cluster.ask_status());
+}
+
 void print_stake(Cluster& cluster, const char* when) {
   if (cluster.format() == Format::kJson) return;
-  const HttpReply reply = cluster.ask_status();
-  const picojson::value status = json_of(reply);
-  if (reply.status != 200 || !status.contains("nodes")) return;
+  const auto status = status_of(cluster);
+  if (!status->is_complete()) return;
   size_t well = 0;
   size_t members = 0;
-  for (const picojson::value& node : array_of(status, "nodes")) {
-    if (text_of(node, "role") == "replica") continue;
+  for (const contract::NodeView& node : status->nodes) {
+    if (node.is_replica()) continue;
     ++members;
-    if (text_of(node, "healthy") == "true" && text_of(node, "draining") != "true") ++well;
+    if (node.healthy && !node.draining) ++well;
   }
-  print_line(std::string(when) + ": leader " + text_of(status, "leader") + ", " + std::to_string(well) +
-             " of " + std::to_string(members) + " nodes take part, quorum " + text_of(status, "quorum") +
-             ", failure tolerance " + text_of(status, "failure_tolerance"));
+  print_line(std::string(when) + ": leader " + shown(status->leader) + ", " + shown(well) + " of " +
+             shown(members) + " nodes take part, quorum " + shown(status->quorum) + ", failure tolerance " +
+             shown(status->failure_tolerance));
 }
 
 bool person_agrees(const std::string& step) {
@@ -108,6 +111,14 @@ int print_plan(const Cluster& cluster, std::string_view step) {
   HttpReply plan;
   json::Writer(plan.body).begin_object().field("would", step).finish();
   return tell(cluster, plan, "would " + std::string(step));
+}
+
+void await_status(Cluster& cluster, const std::function<bool(const contract::ClusterStatus&)>& shows_it) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  while (std::chrono::steady_clock::now() < until) {
+    if (const auto status = status_of(cluster); !status->is_complete() || shows_it(*status)) return;
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
 }
 
 void await_status(Cluster& cluster, const std::function<bool(const picojson::value&)>& shows_it) {

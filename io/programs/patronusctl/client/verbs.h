@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "io/contract/cluster/cluster_status.h"
 #include "io/programs/patronusctl/base/parser_fwd.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
@@ -29,6 +30,9 @@ void let_diagnose(CLI::App* verb, const Connection& connection, std::function<in
 
 [[nodiscard]] Question get(std::string path);
 
+// Cluster::ask_status() with its body.
+[[nodiscard]] Answer<contract::ClusterStatus> status_of(Cluster& cluster);
+
 // Prints who leads, how many nodes take part and how many more may fail. For people, before and after a
 // destructive verb.
 void print_stake(Cluster& cluster, const char* when);
@@ -47,6 +51,7 @@ int print_plan(const Cluster& cluster, std::string_view step);
 
 // Waits up to ten seconds until the status shows the change, since nodes learn about it a moment later. Call
 // it before you print the status after a destructive verb.
+void await_status(Cluster& cluster, const std::function<bool(const contract::ClusterStatus&)>& shows_it);
 void await_status(Cluster& cluster, const std::function<bool(const picojson::value&)>& shows_it);
 
 // Prints all items of a paged list as a table, with a row for each. `path` must not have a cursor. Returns an

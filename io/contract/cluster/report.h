@@ -1,0 +1,127 @@
+// What a node says about its own health: to load balancers, and to the other nodes.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/types.h"
+#include "core/node/health/health.h"
+#include "io/contract/route.h"
+
+namespace patronus::contract {
+
+struct ComponentReport : ComponentView {
+  bool excluded = false;
+
+  Object table() {
+    return {"Component",
+            {{"name", name},
+             {"ok", ok},
+             {"reason", reason},
+             {"since", since, kTime},
+             {"excluded", excluded, kOptional, "It doesn't count for this request."},
+             {"tolerated", tolerated, kOptional, "It fails, but the node is ready."},
+             {"code", code, kOptional,
+              "Of the component state: rebuilds, waits, mixed_programs, disputed_before, again or "
+              "no_majority."}}};
+  }
+};
+
+struct NodeTraffic {
+  uint64_t requests = 0;
+  uint64_t errors = 0;
+  std::vector<uint64_t> latency = {};
+
+  Object table() {
+    return {{"requests", requests, "Since its process started, without health checks and metrics."},
+            {"errors", errors, "Of these, with a status from 500 on, except 507."},
+            {"latency", latency,
+             "How many successful ones fell into each bucket of the request histogram. Without those that "
+             "wait by "
+             "design."}};
+  }
+};
+
+// The part of a replica's report that the leader passes on, since replicas have no links to each other.
+struct ShortReport {
+  std::string zone = {};
+  bool draining = false;
+  std::optional<Index> applied_index = {};
+  std::optional<uint64_t> lag_entries = {};
+  std::vector<std::string> secrets = {};
+
+  Object table() {
+    return {{"zone", zone, kOptional},
+            {"draining", draining, kOptional},
+            {"applied_index", applied_index, kOptional},
+            {"lag_entries", lag_entries, kOptional},
+            {"secrets", secrets, kDefaulted, "The fingerprints of the cluster secrets in its settings."}};
+  }
+};
+
+// It travels between nodes of different releases, so a field never changes its meaning.
+struct NodeReport : ShortReport {
+  std::vector<ComponentReport> components = {};
+  std::vector<double> certificate_ends = {};
+  std::optional<double> revocations_end = {};
+  std::optional<double> disk_free_bytes = {};
+  std::optional<double> disk_size_bytes = {};
+  std::string file_system = {};
+  uint64_t memory_bytes = 0;  // 0: unknown
+  bool addresses_limited = false;
+  bool scripts_unconfined = false;
+  bool probes_cut_off = false;
+  bool replica = false;
+  std::map<NodeId, ShortReport> replicas = {};
+  std::optional<Index> compared_index = {};
+  std::string process = {};
+  std::optional<NodeTraffic> traffic = {};
+  bool has_retired_secret = false;
+  std::map<std::string, std::string> own_settings = {};
+  std::optional<std::vector<std::string>> differing_settings = {};
+  std::map<std::string, std::string> ignored_settings = {};
+  std::vector<std::string> needs_restart = {};
+  std::string reload_error = {};
+  std::optional<bool> has_backups = {};
+  std::string backup_problem = {};
+
+  Object table() {
+    return {
+        "",
+        {{"components", components},
+         {"certificate_ends", certificate_ends, "In Unix seconds."},
+         {"revocations_end", revocations_end, kOptional,
+          "When its list of revoked certificates expires, in Unix seconds."},
+         {"disk_free_bytes", disk_free_bytes, kOptional, "Of the disk with the data directory."},
+         {"disk_size_bytes", disk_size_bytes, kOptional},
+         {"file_system", file_system, kOptional, "Of that disk, such as ext4."},
+         {"memory_bytes", memory_bytes, kOptional,
+          "The machine's, or the control group's limit if that is lower."},
+         {"addresses_limited", addresses_limited, kOptional,
+          "It may reserve too few addresses for more than the default quota. Missing otherwise."},
+         {"scripts_unconfined", scripts_unconfined, kOptional,
+          "It would run Lua scripts without seccomp. Missing otherwise."},
+         {"probes_cut_off", probes_cut_off, kOptional},
+         {"replica", replica, kOptional},
+         {"replicas", replicas, kOptional, "Of the leader: a part of each replica's report, by its id."},
+         {"compared_index", compared_index, kOptional,
+          "At which its state was last compared with a majority's."},
+         {"process", process, kOptional, "Differs after each start."},
+         {"traffic", traffic, kOptional},
+         {"has_retired_secret", has_retired_secret, kOptional},
+         {"own_settings", own_settings, kOptional, "The live settings that are set on the node, by name."},
+         {"differing_settings", differing_settings, kOptional,
+          "Those of them that the cluster has set otherwise."},
+         {"ignored_settings", ignored_settings, kOptional,
+          "Why it can't use these settings of the cluster, by name."},
+         {"needs_restart", needs_restart, kOptional, "Variables that had changed when it was reloaded."},
+         {"reload_error", reload_error, kOptional, "Why its last reload changed nothing."},
+         {"has_backups", has_backups, kOptional},
+         {"backup_problem", backup_problem, kOrNull}},
+        &table_of<ShortReport>()};
+  }
+};
+
+}  // namespace patronus::contract
