@@ -25,21 +25,21 @@ struct Json {
 
 struct Binding {
   enum class Kind : uint8_t {
-    kText,
+    kString,
     kJson,
-    kNumber,
-    kBoolean,
+    kDouble,
+    kBool,
     kSigned,
     kUnsigned,
     kEnum,
-    kTime,
+    kUnixMs,
     kObject,
     kOptional,
     kList,
     kMap
   };
-  Kind kind = Kind::kText;
-  // From kBoolean to kTime.
+  Kind kind = Kind::kString;
+  // From kBool to kUnixMs.
   int64_t (*get)(const void* member) = nullptr;
   void (*set)(void* member, int64_t value) = nullptr;
   // kObject
@@ -115,11 +115,11 @@ template <typename T>
 constexpr Binding bind_type() {
   using Kind = Binding::Kind;
   if constexpr (std::is_same_v<T, std::string>) {
-    return {Kind::kText};
+    return {Kind::kString};
   } else if constexpr (std::is_same_v<T, Json>) {
     return {Kind::kJson};
   } else if constexpr (std::is_same_v<T, double>) {
-    return {Kind::kNumber};
+    return {Kind::kDouble};
   } else if constexpr (requires(T body) { body.table(); }) {
     return {.kind = Kind::kObject, .object = table_of<T>};
   } else if constexpr (requires { typename T::mapped_type; }) {
@@ -127,8 +127,8 @@ constexpr Binding bind_type() {
   } else if constexpr (requires { typename T::value_type; }) {
     return bind_container<T>(kBinding<typename T::value_type>);
   } else {
-    return bind_integer<T>(std::is_same_v<T, bool>   ? Kind::kBoolean
-                           : std::is_same_v<T, Time> ? Kind::kTime
+    return bind_integer<T>(std::is_same_v<T, bool>   ? Kind::kBool
+                           : std::is_same_v<T, Time> ? Kind::kUnixMs
                            : std::is_enum_v<T>       ? Kind::kEnum
                            : std::is_signed_v<T>     ? Kind::kSigned
                                                      : Kind::kUnsigned);

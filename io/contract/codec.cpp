@@ -19,9 +19,9 @@ using Kind = Binding::Kind;
 bool is_blank(const Binding& binding, const void* member) {
   if (binding.size != nullptr) return binding.size(member) == 0;
   if (binding.get != nullptr) return binding.get(member) == 0;
-  if (binding.kind == Kind::kNumber) return *static_cast<const double*>(member) == 0;
+  if (binding.kind == Kind::kDouble) return *static_cast<const double*>(member) == 0;
   if (binding.kind == Kind::kJson) return static_cast<const Json*>(member)->text.empty();
-  return binding.kind == Kind::kText && static_cast<const std::string*>(member)->empty();
+  return binding.kind == Kind::kString && static_cast<const std::string*>(member)->empty();
 }
 
 std::optional<int64_t> choice_number(const Schema& schema, const std::string& word) {
@@ -34,16 +34,16 @@ json::Writer& write_value(json::Writer& out, const Schema& schema, const Binding
                           const void* member) {
   if (binding.get != nullptr && schema.format == kTime.format) return out.value(rfc3339(binding.get(member)));
   switch (binding.kind) {
-    case Kind::kText:
+    case Kind::kString:
       return out.value(*static_cast<const std::string*>(member));
     case Kind::kJson:
       return is_blank(binding, member) ? out.null() : out.raw(static_cast<const Json*>(member)->text);
-    case Kind::kNumber:
+    case Kind::kDouble:
       return out.value(*static_cast<const double*>(member));
-    case Kind::kBoolean:
+    case Kind::kBool:
       return out.value(binding.get(member) != 0);
     case Kind::kSigned:
-    case Kind::kTime:
+    case Kind::kUnixMs:
       return out.value(binding.get(member));
     case Kind::kUnsigned:
       return out.value(static_cast<uint64_t>(binding.get(member)));
@@ -72,7 +72,7 @@ json::Writer& write_value(json::Writer& out, const Schema& schema, const Binding
 }
 
 void take_text(const std::string& text, const Schema& schema, const Binding& binding, void* member) {
-  if (binding.kind == Kind::kText) *static_cast<std::string*>(member) = text;
+  if (binding.kind == Kind::kString) *static_cast<std::string*>(member) = text;
   if (binding.set == nullptr || schema.type != Type::kText) return;
   const std::optional<int64_t> number =
       binding.kind == Kind::kEnum ? choice_number(schema, text) : parse_time(text);
@@ -95,11 +95,11 @@ void take_value(const picojson::value& value, const Schema& schema, const Bindin
   } else if (binding.kind == Kind::kMap && value.is<picojson::object>()) {
     for (const auto& [key, one] : value.get<picojson::object>())
       take_value(one, schema, *binding.item, binding.add(member, key));
-  } else if (binding.kind == Kind::kNumber && value.is<double>()) {
+  } else if (binding.kind == Kind::kDouble && value.is<double>()) {
     // get<double>() would turn a stored integer into a double for good.
     *static_cast<double*>(member) =
         value.is<int64_t>() ? static_cast<double>(value.get<int64_t>()) : value.get<double>();
-  } else if (binding.kind == Kind::kBoolean && value.is<bool>()) {
+  } else if (binding.kind == Kind::kBool && value.is<bool>()) {
     binding.set(member, value.get<bool>() ? 1 : 0);
   } else if (binding.set != nullptr && schema.type == Type::kInteger && value.is<int64_t>()) {
     binding.set(member, value.get<int64_t>());

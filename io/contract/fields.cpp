@@ -24,10 +24,10 @@ Schema completed(Schema schema, const Binding& binding) {
       schema.type = Type::kObject;
       if (schema.object == nullptr) schema.object = &kOpen;
       break;
-    case Binding::Kind::kTime:
+    case Binding::Kind::kUnixMs:
       schema.format = kTime.format;
       [[fallthrough]];
-    case Binding::Kind::kText:
+    case Binding::Kind::kString:
     case Binding::Kind::kEnum:
       schema.type = Type::kText;
       break;
@@ -38,10 +38,10 @@ Schema completed(Schema schema, const Binding& binding) {
     case Binding::Kind::kJson:
       if (schema.type == Type::kNone) schema.type = Type::kAny;
       break;
-    case Binding::Kind::kNumber:
+    case Binding::Kind::kDouble:
       schema.type = Type::kNumber;
       break;
-    case Binding::Kind::kBoolean:
+    case Binding::Kind::kBool:
       schema.type = Type::kBoolean;
   }
   return schema;

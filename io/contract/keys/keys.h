@@ -26,7 +26,7 @@ struct AnyBytes {
     return json::is_valid_utf8(bytes) ? AnyBytes{std::string(bytes)} : coded(bytes);
   }
   std::string bytes() const { return text ? *text : json::base64_decode(base64.value_or("")).value_or(""); }
-  std::string shown() const { return text ? *text : "(base64) " + base64.value_or("-"); }
+  std::string shown() const { return base64 ? "(base64) " + *base64 : text.value_or("-"); }
 };
 
 struct KeyContent {

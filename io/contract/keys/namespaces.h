@@ -75,7 +75,7 @@ struct Namespace {
 };
 
 struct ClearedKeys {
-  int64_t deleted = 0;
+  uint64_t deleted = 0;
   Index revision = {};
   Object table() { return {{"deleted", deleted, "The number of keys."}, {"revision", revision}}; }
 };

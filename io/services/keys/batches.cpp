@@ -18,7 +18,6 @@
 #include "io/protocols/http/media_type.h"
 #include "io/services/keys/collections.h"
 #include "io/services/keys/key_json.h"
-#include "io/services/keys/key_schemas.h"
 #include "io/services/keys/leases.h"
 
 namespace patronus::api {
@@ -246,24 +245,24 @@ Problem batch_problem(const std::vector<std::string>& compares, const WriteResul
   }
 }
 
-std::string results_json(const StateView& store, std::string_view ns, const WriteResult& result) {
+contract::BatchResults results_of(const StateView& store, std::string_view ns, const WriteResult& result) {
   static constexpr std::array<std::string_view, 5> kNames{"", "put", "get", "delete", "delete_prefix"};
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("succeeded", result.succeeded).field("revision", result.revision.value);
-  out.begin_array("results");
+  contract::BatchResults all{result.succeeded, result.revision};
   for (const StepResult& step : result.steps) {
-    put_name(out.begin_object().field("op", kNames[static_cast<size_t>(step.kind)]), step.key);
-    if (step.kind == StepKind::kPut && step.record) put_revisions(out, view_of(step.key, *step.record));
-    if (step.kind == StepKind::kGet) out.field("found", step.record.has_value());
-    if (step.kind == StepKind::kGet && step.record)
-      put_content(out, typed_view(store, ns, step.key, *step.record), true);
-    if (step.kind == StepKind::kDelete || step.kind == StepKind::kDeletePrefix)
-      out.field("deleted", step.deleted);
-    out.end();
+    contract::BatchResult one{{contract::AnyBytes::of(step.key)}};
+    if (step.kind == StepKind::kGet) {
+      if (step.record) one = {content_of(typed_view(store, ns, step.key, *step.record), true)};
+      one.found = step.record.has_value();
+    } else if (step.kind != StepKind::kPut) {
+      one.deleted = step.deleted;
+    } else if (step.record) {
+      one = {content_of(view_of(step.key, *step.record), false)};
+      one.content_type.reset();
+    }
+    one.op = kNames[static_cast<size_t>(step.kind)];
+    all.results.push_back(std::move(one));
   }
-  out.finish();
-  return body;
+  return all;
 }
 
 Step run_batch(View& node, Call& call, Now) {
@@ -286,54 +285,14 @@ Step run_batch(View& node, Call& call, Now) {
   auto respond = [&node, ns = request.segments[3], compares = std::move(compares)](const WriteResult& result,
                                                                                    Now) -> Step {
     if (result.outcome != Outcome::kOk) return batch_problem(compares, result);
-    return json_response(200, results_json(node.state, ns, result));
+    return respond_with(results_of(node.state, ns, result));
   };
   return Write{std::move(write), std::move(respond)};
 }
 
-const Object kCompare{"",
-                      {{"key", optional(kText), "For target lock: NAMESPACE/NAME."},
-                       {"key_base64", optional(kText), "Instead of key."},
-                       {"target", one_of("exists version mod_revision value lock")},
-                       {"op", one_of("= != < >")},
-                       {"value", optional(kAnything), "For target lock: the fencing token."},
-                       {"value_base64", optional(kText), "For target value."},
-                       {"content_type", optional(kText)}}};
-const Object kBatchStep{"BatchOperation",
-                        {{"op", one_of("put get delete delete_prefix")},
-                         {"key", optional(kText)},
-                         {"key_base64", optional(kText), "Instead of key."},
-                         {"value", optional(kText)},
-                         {"value_base64", optional(kText)},
-                         {"content_type", optional(kText)},
-                         {"ttl_seconds", optional(integer(1, limits::kKeyTtlSecondsMax)),
-                          "For put: deletes the key after this time."},
-                         {"lease", optional(kText), "For put: deletes the key when this lease ends."}}};
-const Object kBatch{"",
-                    {{"compare", optional(list_of(kCompare, limits::kBatchOpsMax))},
-                     {"then", list_of(kBatchStep, limits::kBatchOpsMax), "If all comparisons hold."},
-                     {"else", optional(list_of(kBatchStep, limits::kBatchOpsMax)),
-                      "Otherwise. Without it a failed comparison is an error (409)."}}};
-const Object kBatchResult{"",
-                          {{"op", one_of("put get delete delete_prefix")},
-                           {"key", optional(kText), "If it is valid UTF-8."},
-                           {"key_base64", optional(kText), "Otherwise."},
-                           {"found", optional(kBoolean), "Of a get."},
-                           {"deleted", optional(kInteger), "How many keys were deleted."},
-                           {"value", optional(kText)},
-                           {"value_base64", optional(kText)},
-                           {"type", optional(kCollectionType), "Of a collection, which has no value."},
-                           {"content_type", optional(kText)},
-                           {"create_revision", optional(kInteger)},
-                           {"mod_revision", optional(kInteger)},
-                           {"version", optional(kInteger)}}};
-const Object kBatchResults{
-    "", {{"succeeded", kBoolean}, {"revision", kInteger}, {"results", list_of(kBatchResult)}}};
-
 const Operation kBatchOperations[] = {
     // Keys may be called "batch" too, so only a POST leads here.
-    {.method = http::Method::kPost,
-     .path = "/api/v1/state/{namespace}/batch",
+    {.route = contract::kRunBatch,
      .id = "batch",
      .summary = "Compares keys, then does all operations or none; up to 128",
      .need = Need::kOperator,
@@ -341,8 +300,8 @@ const Operation kBatchOperations[] = {
      .is_exact = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .body = {.schema = object(kBatch), .is_large = true},
-     .results = {{200, "What was done.", object(kBatchResults)}},
+     .body = {.schema = object<contract::Batch>(), .is_large = true},
+     .results = {{200, "What was done.", object<contract::BatchResults>()}},
      .errors = {404, 409, 412},
      .handler = run_batch},
 };

@@ -37,34 +37,28 @@ std::optional<size_t> element_rank(const Tree& rows, std::string_view cursor) {
   return first + std::min<uint64_t>(*alike, rows.size() - first);
 }
 
-void put_pair(json::Writer& out, std::string_view field, std::string_view value) {
-  put_bytes(out, "field", "field_base64", field);
-  put_bytes(out, "value", "value_base64", value);
-}
-
-void put_element(json::Writer& out, ValueType type, const Tree::Entry& row) {
-  out.begin_object();
+contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
+  using contract::AnyBytes;
+  contract::CollectionElement one;
   if (type == ValueType::kHash) {
     const Collection::Named field = Collection::named(row);
-    put_pair(out, field.name, redis::Field::of(field.payload).value);
+    one.field = AnyBytes::of(field.name);
+    one.value = AnyBytes::of(redis::Field::of(field.payload).value);
   } else if (type == ValueType::kSet) {
-    put_bytes(out, "member", "member_base64", Collection::named(row).name);
+    one.member = AnyBytes::of(Collection::named(row).name);
   } else if (type == ValueType::kSortedSet) {
-    put_bytes(out, "member", "member_base64", row.key.substr(kScoreBytes));
-    out.field("score", redis::real_text(redis::score_in(row.key)));
+    one.member = AnyBytes::of(row.key.substr(kScoreBytes));
+    one.score = redis::real_text(redis::score_in(row.key));
   } else if (type == ValueType::kList) {
-    put_bytes(out, "value", "value_base64", row.value);
+    one.value = AnyBytes::of(row.value);
   } else {
-    out.field("id", redis::id_text(redis::id_in(row.key))).begin_array("fields");
+    one.id = redis::id_text(redis::id_in(row.key));
     redis::Unpacker packed(row.value);
     const redis::Words words = packed.next();
-    for (size_t i = 0; i + 1 < words.size(); i += 2) {
-      put_pair(out.begin_object(), words[i], words[i + 1]);
-      out.end();
-    }
-    out.end();
+    for (size_t i = 0; i + 1 < words.size(); i += 2)
+      one.fields.push_back({AnyBytes::of(words[i]), AnyBytes::of(words[i + 1])});
   }
-  out.end();
+  return one;
 }
 
 }  // namespace
@@ -102,12 +96,9 @@ std::vector<KeyView> typed_views(const StateView& store, std::string_view ns, co
 
 Step collection_response(const StateView& store, std::string_view ns, const KeyView& one,
                          const PageWanted& page, int64_t lease_ms) {
-  std::string body;
-  json::Writer out(body);
-  put_name(out.begin_object(), one.key);
-  put_content(out, one, false);
-  put_life(out, one, lease_ms);
-  std::string cursor;
+  contract::WholeKey body{item_of(one, false, lease_ms)};
+  body.elements.emplace();
+  body.cursor.emplace();
   const std::optional<KeyView> present = store.kv().find(ns, one.key);
   if (present && present->mod_revision == one.mod_revision) {
     const Collection& all = store.kv().elements().of(CollectionHead::of(one.head).id);
@@ -115,20 +106,16 @@ Step collection_response(const StateView& store, std::string_view ns, const KeyV
     const std::optional<size_t> first = element_rank(rows, page.after);
     if (!first) return Problem::bad_request("bad_parameter", "cursor is not one that a collection returned");
     size_t next = *first;
-    out.begin_array("elements");
+    size_t bytes = 0;
+    auto& elements = body.elements->emplace();
     rows.for_each(next, std::min(rows.size(), next + page.limit), false, [&](const Tree::Entry& row) {
-      put_element(out, one.type, row);
+      bytes += contract::to_json(elements.emplace_back(element_of(one.type, row))).size();
       ++next;
-      return body.size() < limits::kElementPageBytes;
+      return bytes < limits::kElementPageBytes;
     });
-    out.end();
-    if (next < rows.size()) cursor = element_cursor(rows, next);
-  } else {
-    out.key("elements").null();
+    if (next < rows.size()) *body.cursor = element_cursor(rows, next);
   }
-  text_or_null(out, "cursor", cursor);
-  out.finish();
-  http::Response response = json_response(200, std::move(body));
+  http::Response response = respond_with(body);
   response.headers.push_back({"ETag", etag(one.mod_revision)});
   response.headers.push_back({std::string(kTypeHeader.name), std::string(type_name(one.type))});
   return response;

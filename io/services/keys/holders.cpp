@@ -9,7 +9,7 @@
 #include "core/state/kv/leases.h"
 #include "core/state/kv/lock_place.h"
 #include "io/base/json/base64.h"
-#include "io/base/time_text.h"
+#include "io/contract/keys/locks.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
@@ -18,43 +18,18 @@
 namespace patronus::api {
 namespace {
 
-const Object kLeaseHolder{
-    "LeaseHolder",
-    {{"lease", kText},
-     {"ttl_seconds", kInteger},
-     {"expires_at", kTime, "Unless it is renewed."},
-     {"created_by", or_null(kText), "The id of a user or token."},
-     {"created_by_name", or_null(kText), "The user's email address, or the token's name."}}};
-const Object kHolding{"", {{"namespace", kText}, {"name", kText}, {"is_lock", kBoolean}}};
-const Object kListedLease{
-    "", {{"holds", list_of(kHolding, limits::kHoldingsShown), "Its first keys and locks."}}, &kLeaseHolder};
-const Object kLeaseList{"", {{"items", list_of(kListedLease)}, {"cursor", or_null(kText)}}};
-const Object kLockOfCluster{"",
-                            {{"namespace", kText},
-                             {"name", kText},
-                             {"fencing_token", or_null(kInteger), "null: nobody has taken it yet."},
-                             {"holder", or_null(object(kLeaseHolder))},
-                             {"waiters", list_of(kLeaseHolder, limits::kHoldingsShown), "The next ones."},
-                             {"waiting", kInteger}}};
-const Object kLockList{"", {{"items", list_of(kLockOfCluster)}, {"cursor", or_null(kText)}}};
-
-// Adds fields to an object.
-void put_lease_holder(json::Writer& out, const StateView& store, LeaseId id, const Stamp& now) {
+contract::LeaseHolder holder_of(const StateView& store, LeaseId id, const Stamp& now) {
   const LeaseView lease = store.leases().lease(id).value_or(LeaseView{});
   const std::string creator = lease.scope ? lease.scope->creator : "";
   const User* user = store.accounts().user(creator);
   const auto token = store.registry().tokens().find(creator);
-  out.field("lease", to_hex(id.value)).field("ttl_seconds", lease.ttl_ms / 1000);
-  out.field("expires_at", rfc3339(now.wall_ms + std::max<int64_t>(lease.expires_lease_ms - now.lease_ms, 0)));
-  json::text_or_null(out, "created_by", creator);
-  json::text_or_null(out, "created_by_name",
-                     user != nullptr                            ? user->email
-                     : token != store.registry().tokens().end() ? token->second.name
-                                                                : std::string());
+  const contract::Time end{now.wall_ms + std::max<int64_t>(lease.expires_lease_ms - now.lease_ms, 0)};
+  const std::string name = token != store.registry().tokens().end() ? token->second.name : "";
+  return {to_hex(id.value), lease.ttl_ms / 1000, end, creator, user != nullptr ? user->email : name};
 }
 
-void put_holdings(json::Writer& out, const Keys& keys, LeaseId id) {
-  out.begin_array("holds");
+std::vector<contract::Holding> holdings_of(const Keys& keys, LeaseId id) {
+  std::vector<contract::Holding> all;
   auto at = keys.attachments().lower_bound({id, "", ""});
   for (size_t i = 0; i < limits::kHoldingsShown && at != keys.attachments().end(); ++i, ++at) {
     const KeyView one = at->item.view();
@@ -64,51 +39,38 @@ void put_holdings(json::Writer& out, const Keys& keys, LeaseId id) {
     const std::string_view ns = is_lock ? namespace_of_lock(one.key) : std::string_view(at->ns);
     const std::string_view name =
         is_lock ? one.key.substr(0, one.key.find(kPlaceSeparator)).substr(ns.size() + 1) : one.key;
-    out.begin_object().field("namespace", ns).field("name", name).field("is_lock", is_lock).end();
+    all.push_back({std::string(ns), std::string(name), is_lock});
   }
-  out.end();
+  return all;
 }
 
-void put_lock_of_cluster(json::Writer& out, const StateView& store, const std::string& lock,
-                         const Stamp& now) {
-  const std::string_view ns = namespace_of_lock(lock);
+contract::LockOfCluster lock_of_cluster(const StateView& store, const std::string& lock, const Stamp& now) {
+  const std::string ns(namespace_of_lock(lock));
   const FencingToken token = store.leases().holder(lock);
-  out.begin_object().field("namespace", ns).field("name", std::string_view(lock).substr(ns.size() + 1));
-  if (!token) out.key("fencing_token").null().key("holder").null();
-  std::vector<LeaseId> waiters;
+  contract::LockOfCluster one{{lock.substr(ns.size() + 1), token.value}, ns};
   const std::string places = lock + kPlaceSeparator;
   const std::string end = end_of_prefix(places);
   store.kv().for_each(kLockNamespace, {places, end}, limits::kLockWaitersShown, [&](const KeyView& place) {
     if (Leases::token_of(place) == token) {
-      put_lease_holder(out.field("fencing_token", token.value).begin_object("holder"), store, place.lease,
-                       now);
-      out.end();
-    } else {
-      waiters.push_back(place.lease);
+      one.holder = holder_of(store, place.lease, now);
+    } else if (one.waiting++ < limits::kHoldingsShown) {
+      one.waiters.push_back(holder_of(store, place.lease, now));
     }
     return true;
   });
-  out.field("waiting", waiters.size()).begin_array("waiters");
-  waiters.resize(std::min(waiters.size(), limits::kHoldingsShown));
-  for (const LeaseId waiter : waiters) {
-    put_lease_holder(out.begin_object(), store, waiter, now);
-    out.end();
-  }
-  out.end().end();
+  return one;
 }
 
-// A page of the keys of a system namespace. `name_of(key)` is the part that names an item; `put` writes one.
-template <typename NameOf, typename Put>
+// A page of the keys of a system namespace. `name_of(key)` is the part that names an item; `show` makes one.
+template <typename NameOf, typename Show>
 Step list_system_keys(const StateView& store, const http::Request& request, std::string_view ns,
-                      const NameOf& name_of, const Put& put) {
+                      const NameOf& name_of, const Show& show) {
   Problem problem;
   const std::optional<PageWanted> page = page_wanted(request, problem);
   if (!page) return problem;
   const std::optional<std::string> after = json::base64url_decode(page->after);
   if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().begin_array("items");
+  contract::Slice<decltype(show(""))> body;
   std::string last = *after;
   size_t count = 0;
   store.kv().for_each(ns, {*after, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
@@ -116,12 +78,11 @@ Step list_system_keys(const StateView& store, const http::Request& request, std:
     if (name == last) return true;
     if (++count > page->limit) return false;
     last = name;
-    put(out, last);
+    body.items.push_back(show(last));
     return true;
   });
-  json::text_or_null(out.end(), "cursor", count > page->limit ? json::base64url_encode(last) : std::string());
-  out.finish();
-  return json_response(200, std::move(body));
+  if (count > page->limit) body.cursor = json::base64url_encode(last);
+  return respond_with(body);
 }
 
 Step list_all_locks(View& node, Call& call, Now now) {
@@ -131,7 +92,7 @@ Step list_all_locks(View& node, Call& call, Now now) {
   return list_system_keys(
       store, call.request, kLockNamespace,
       [](std::string_view key) { return key.substr(0, key.find(kPlaceSeparator)); },
-      [&](json::Writer& out, const std::string& lock) { put_lock_of_cluster(out, store, lock, stamp); });
+      [&](const std::string& lock) { return lock_of_cluster(store, lock, stamp); });
 }
 
 Step list_all_leases(View& node, Call& call, Now now) {
@@ -139,30 +100,28 @@ Step list_all_leases(View& node, Call& call, Now now) {
   const Stamp stamp = node.cluster_stamp(now);
   return list_system_keys(
       store, call.request, kLeaseNamespace, [](std::string_view key) { return key; },
-      [&](json::Writer& out, const std::string& text) {
+      [&](const std::string& text) {
         const LeaseId id = lease_id(text).value_or(LeaseId{});
-        put_lease_holder(out.begin_object(), store, id, stamp);
-        put_holdings(out, store.kv(), id);
-        out.end();
+        return contract::ListedLease{holder_of(store, id, stamp), holdings_of(store.kv(), id)};
       });
 }
 
 const Operation kHolderOperations[] = {
-    {.path = "/api/v1/cluster/locks",
+    {.route = contract::kListAllLocks,
      .id = "allLocks",
      .summary = "The locks of all namespaces, with their holders and waiters",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page.", object(kLockList)}},
+     .results = {{200, "A page.", object<contract::Slice<contract::LockOfCluster>>()}},
      .handler = list_all_locks},
-    {.path = "/api/v1/cluster/leases",
+    {.route = contract::kListAllLeases,
      .id = "allLeases",
      .summary = "All leases, with their creators, keys and locks",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page.", object(kLeaseList)}},
+     .results = {{200, "A page.", object<contract::Slice<contract::ListedLease>>()}},
      .handler = list_all_leases},
 };
 

@@ -4,48 +4,34 @@
 #include <string>
 
 #include "core/state/kv/collection.h"
-#include "io/base/json/base64.h"
-#include "io/base/json/utf8.h"
 
 namespace patronus::api {
 
-void put_bytes(json::Writer& out, std::string_view name, std::string_view coded_name,
-               std::string_view bytes) {
-  if (json::is_valid_utf8(bytes)) {
-    out.field(name, bytes);
-  } else {
-    out.field(coded_name, json::base64_encode(bytes));
-  }
-}
-
-void put_name(json::Writer& out, std::string_view key) { put_bytes(out, "key", "key_base64", key); }
-
-void put_revisions(json::Writer& out, const KeyView& one) {
-  out.field("create_revision", one.create_revision.value)
-      .field("mod_revision", one.mod_revision.value)
-      .field("version", one.version);
-}
-
-void put_content(json::Writer& out, const KeyView& one, bool with_value) {
+contract::KeyContent content_of(const KeyView& one, bool with_value) {
+  contract::KeyContent content{.key = contract::AnyBytes::of(one.key),
+                               .content_type = std::string(one.content_type),
+                               .create_revision = one.create_revision,
+                               .mod_revision = one.mod_revision,
+                               .version = one.version};
   if (one.is_collection()) {
-    out.field("type", type_name(one.type));
-    if (!one.head.empty()) out.field("size", CollectionHead::of(one.head).size);
+    content.type = type_name(one.type);
+    if (!one.head.empty()) content.size = CollectionHead::of(one.head).size;
   } else if (with_value) {
-    put_bytes(out, "value", "value_base64", one.value);
+    content.value = contract::AnyBytes::of(one.value);
   }
-  out.field("content_type", one.content_type);
-  put_revisions(out, one);
+  return content;
 }
 
-void put_life(json::Writer& out, const KeyView& one, int64_t lease_ms) {
-  out.key("ttl_seconds");
-  if (one.expires_lease_ms == 0) {
-    out.null();
-  } else {
-    // Rounded up, so that a key that still exists has at least a second.
-    out.value(std::max<int64_t>((one.expires_lease_ms - lease_ms + 999) / 1000, 1));
-  }
-  json::text_or_null(out, "lease", one.lease ? to_hex(one.lease.value) : std::string());
+contract::KeyItem item_of(const KeyView& one, bool with_value, std::optional<int64_t> lease_ms) {
+  contract::KeyItem item{content_of(one, with_value)};
+  if (!lease_ms) return item;
+  item.ttl_seconds.emplace();
+  item.lease.emplace();
+  // Rounded up, so that a key that still exists has at least a second.
+  if (one.expires_lease_ms != 0)
+    *item.ttl_seconds = std::max<int64_t>((one.expires_lease_ms - *lease_ms + 999) / 1000, 1);
+  if (one.lease) *item.lease = to_hex(one.lease.value);
+  return item;
 }
 
 std::optional<Problem> refuse_namespace(const http::Request& request) {

@@ -17,7 +17,6 @@
 #include "io/services/keys/batches.h"
 #include "io/services/keys/collections.h"
 #include "io/services/keys/key_json.h"
-#include "io/services/keys/key_schemas.h"
 #include "io/services/keys/leases.h"
 
 namespace patronus::api {
@@ -57,20 +56,10 @@ Problem key_problem(const std::string& key, const WriteResult& result) {
   }
 }
 
-std::string record_json(const KeyView& one, int64_t lease_ms) {
-  std::string body;
-  json::Writer out(body);
-  put_name(out.begin_object(), one.key);
-  put_content(out, one, true);
-  put_life(out, one, lease_ms);
-  out.finish();
-  return body;
-}
-
 http::Response key_response(const KeyView& one, bool with_meta, int64_t lease_ms) {
   http::Response response;
   if (with_meta) {
-    response = json_response(200, record_json(one, lease_ms));
+    response = respond_with(item_of(one, true, lease_ms));
   } else {
     response.headers.push_back({"Content-Type", std::string(one.content_type)});
     // Clients choose the content type. A stored page must not run scripts as if it were part of the
@@ -206,21 +195,12 @@ std::optional<int64_t> ttl_ms(const http::Request& request) {
   return static_cast<int64_t>(*seconds) * 1000;
 }
 
-const Object kWritten{
-    "Written",
-    {{"key", kText}, {"create_revision", kInteger}, {"mod_revision", kInteger}, {"version", kInteger}}};
-
 Step put_result(const std::string& key, const WriteResult& result) {
   if (!result.steps.empty()) return put_result(key, result_of_one(result));
   if (result.outcome != Outcome::kOk) return key_problem(key, result);
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("key", key);
-  put_revisions(out, view_of(key, result.record));
-  out.finish();
-  http::Response response = json_response(result.created ? 201 : 200, std::move(body));
-  response.headers.push_back({"ETag", etag(result.record.mod_revision)});
-  return response;
+  const Record& stored = result.record;
+  const contract::WrittenKey body{key, stored.create_revision, stored.mod_revision, stored.version};
+  return object_response(result.created ? 201 : 200, contract::to_json(body), stored.mod_revision);
 }
 
 Step put_key(View& node, Call& call, Now) {
@@ -291,26 +271,14 @@ Step delete_key(View& node, Call& call, Now) {
 // With `lease_ms`, the items say when they end.
 http::Response list_response(const StateView& store, std::string_view ns, const ListPage& page,
                              Index revision, bool keys_only, std::optional<int64_t> lease_ms) {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().begin_array("items");
-  for (const KeyView& one : typed_views(store, ns, page, revision)) {
-    put_name(out.begin_object(), one.key);
-    put_content(out, one, !keys_only);
-    if (lease_ms) put_life(out, one, *lease_ms);
-    out.end();
-  }
-  std::string cursor;
+  contract::Page<contract::KeyItem> body{.revision = revision};
+  body.items.reserve(page.items.size());
+  for (const KeyView& one : typed_views(store, ns, page, revision))
+    body.items.push_back(item_of(one, !keys_only, lease_ms));
   if (page.more)
-    cursor = json::base64url_encode(page.stopped_at.empty() ? page.items.back().key : page.stopped_at);
-  text_or_null(out.end(), "cursor", cursor);
-  out.field("revision", revision.value).finish();
-  return json_response(200, std::move(body));
+    body.cursor = json::base64url_encode(page.stopped_at.empty() ? page.items.back().key : page.stopped_at);
+  return respond_with(body);
 }
-
-const Object kNamespace{"", {{"namespace", kText}, {"keys", kInteger}}};
-const Object kNamespaces{
-    "", {{"items", list_of(kNamespace)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
 
 Step list_namespaces(View& node, Call& call, Now) {
   Problem problem;
@@ -319,16 +287,13 @@ Step list_namespaces(View& node, Call& call, Now) {
   const auto respond = [&gateway = node.gateway, caller = *call.caller, wanted = std::move(*wanted)](
                            const ReadResult& read, Now) -> Step {
     const Keys::Spaces& spaces = gateway.store().kv().spaces();
-    Page page(wanted, read);
+    Pager<contract::KeyCount> page(wanted, read);
     for (auto at = spaces.upper_bound(wanted.after); at != spaces.end(); ++at) {
       if (is_system_namespace(at->first) || at->second.count() == 0) continue;
       if (gateway.authorize(caller, Action::kRead, at->first) != Permission::kGiven) continue;
-      const auto put = [&](json::Writer& out) {
-        out.begin_object().field("namespace", at->first).field("keys", at->second.count()).end();
-      };
-      if (!page.add(at->first, put)) break;
+      if (!page.add(at->first, {at->first, at->second.count()})) break;
     }
-    return std::move(page).finish();
+    return page.response();
   };
   return read_for(call.request, ReachedQuery{}, Consistency::kStale, respond);
 }
@@ -370,7 +335,7 @@ Step list_keys(View& node, Call& call, Now) {
 }
 
 const Operation kKeyOperations[] = {
-    {.path = "/api/v1/state/{namespace}/{key}",
+    {.route = contract::kGetKey,
      .id = "getKey",
      .summary = "A value, or a page of a collection",
      .need = Need::kViewer,
@@ -385,14 +350,13 @@ const Operation kKeyOperations[] = {
      .results = {{200, "The value with its content type.", kAnything, "*/*", {kEtag, kStaleness}},
                  {200,
                   "With meta=1, or for a collection.",
-                  object(kItemWithLife),
+                  object<contract::WholeKey>(),
                   "application/json",
                   {kEtag, kStaleness, kTypeHeader}},
                  {304, "The value still has the ETag in If-None-Match."}},
      .errors = {404, 410, 412, 422},
      .handler = get_key},
-    {.method = http::Method::kPut,
-     .path = "/api/v1/state/{namespace}/{key}",
+    {.route = contract::kPutKey,
      .id = "putKey",
      .summary = "Writes a value",
      .need = Need::kOperator,
@@ -406,12 +370,11 @@ const Operation kKeyOperations[] = {
           kFencingToken},
      .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
      .body = {.schema = kAnything, .media_type = "*/*", .is_large = true},
-     .results = {{200, "Replaced.", object(kWritten), "application/json", {kEtag}},
-                 {201, "Created.", object(kWritten), "application/json", {kEtag}}},
+     .results = {{200, "Replaced.", object<contract::WrittenKey>(), "application/json", {kEtag}},
+                 {201, "Created.", object<contract::WrittenKey>(), "application/json", {kEtag}}},
      .errors = {404, 415},
      .handler = put_key},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/state/{namespace}/{key}",
+    {.route = contract::kDeleteKey,
      .id = "deleteKey",
      .summary = "Deletes a key",
      .need = Need::kOperator,
@@ -421,14 +384,15 @@ const Operation kKeyOperations[] = {
      .results = {{204, "Deleted."}},
      .errors = {404},
      .handler = delete_key},
-    {.path = "/api/v1/state",
+    {.route = contract::kCountKeys,
      .id = "listNamespaces",
      .summary = "Namespaces that have keys, in order",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
-     .results = {{200, "A page.", object(kNamespaces), "application/json", {kStaleness}}},
+     .results =
+         {{200, "A page.", object<contract::Page<contract::KeyCount>>(), "application/json", {kStaleness}}},
      .handler = list_namespaces},
-    {.path = "/api/v1/state/{namespace}",
+    {.route = contract::kListKeys,
      .id = "listKeys",
      .summary = "Keys in order",
      .need = Need::kViewer,
@@ -441,7 +405,8 @@ const Operation kKeyOperations[] = {
                kCursor,
                {"keys_only", kFlag, "1: without values."},
                {"meta", kFlag, "1: with each key's time to live and lease."}},
-     .results = {{200, "A page.", object(kItems), "application/json", {kStaleness}}},
+     .results =
+         {{200, "A page.", object<contract::Page<contract::KeyItem>>(), "application/json", {kStaleness}}},
      .errors = {410, 422},
      .handler = list_keys},
 };

@@ -5,7 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
-#include "io/base/time_text.h"
+#include "io/contract/keys/locks.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -54,12 +54,6 @@ Problem lease_problem(const WriteResult& result) {
 
 namespace {
 
-const Object kLease{"Lease",
-                    {{"id", kText},
-                     {"ttl_seconds", kInteger},
-                     {"expires_at", kTime, "Later if the cluster has no leader for some time."}}};
-const Object kNewLease{"", {{"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax)}}};
-
 Step lease_response(const View& node, LeaseId id, int status, Now now) {
   const std::optional<LeaseView> lease = node.state.leases().lease(id);
   if (!lease) {
@@ -68,14 +62,8 @@ Step lease_response(const View& node, LeaseId id, int status, Now now) {
     return lease_problem(ended);
   }
   const Stamp stamp = node.cluster_stamp(now);
-  std::string text;
-  json::Writer out(text);
-  out.begin_object()
-      .field("id", to_hex(id.value))
-      .field("ttl_seconds", lease->ttl_ms / 1000)
-      .field("expires_at", rfc3339(stamp.wall_ms + lease->expires_lease_ms - stamp.lease_ms))
-      .finish();
-  return json_response(status, std::move(text));
+  const contract::Time end{stamp.wall_ms + lease->expires_lease_ms - stamp.lease_ms};
+  return respond_with(contract::Lease{to_hex(id.value), lease->ttl_ms / 1000, end}, status);
 }
 
 Step get_lease(View& node, Call& call, Now now) {
@@ -85,13 +73,10 @@ Step get_lease(View& node, Call& call, Now now) {
 }
 
 Step grant_lease(View& node, Call& call, Now) {
-  const std::variant<int64_t, Problem> ttl_ms =
-      read_body<int64_t>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, int64_t& ttl) {
-        ttl = in.required_int("ttl_seconds", 1, limits::kKeyTtlSecondsMax) * 1000;
-      });
-  if (const auto* wrong = std::get_if<Problem>(&ttl_ms)) return *wrong;
+  contract::NewLease wanted;
+  if (auto problem = read_into(wanted, call)) return *problem;
   const LeaseId lease = new_lease(node.crypto);
-  return write_for(call, LeaseOp{GrantLeaseOp{lease, std::get<int64_t>(ttl_ms)}},
+  return write_for(call, LeaseOp{GrantLeaseOp{lease, wanted.ttl_seconds * 1000}},
                    [&node, lease](const WriteResult& result, Now now) -> Step {
                      if (result.outcome != Outcome::kOk) return lease_problem(result);
                      // If an earlier response is repeated, it names another lease.
@@ -124,8 +109,7 @@ Step end_lease(View&, Call& call, Now) {
 
 // apply() checks that the caller covers the lease's scope.
 const Operation kLeaseOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/leases",
+    {.route = contract::kGrantLease,
      .id = "grantLease",
      .summary = "Creates a lease",
      .description =
@@ -136,21 +120,19 @@ const Operation kLeaseOperations[] = {
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .body = {object(kNewLease)},
-     .results = {{201, "The lease.", object(kLease)}},
+     .results = {{201, "The lease.", object<contract::Lease>()}},
      .errors = {404, 409},
      .handler = grant_lease},
-    {.path = "/api/v1/leases/{id}",
+    {.route = contract::kGetLease,
      .id = "getLease",
      .summary = "A lease",
      .need = Need::kViewer,
      .programs = Programs::kByAnyNamespace,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The lease.", object(kLease)}},
+     .results = {{200, "The lease.", object<contract::Lease>()}},
      .errors = {404, 422},
      .handler = get_lease},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/leases/{id}",
+    {.route = contract::kRenewLease,
      .id = "renewLease",
      .summary = "Renews a lease: it then ends after ttl_seconds again",
      .need = Need::kOperator,
@@ -158,11 +140,10 @@ const Operation kLeaseOperations[] = {
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .results = {{200, "The lease.", object(kLease)}},
+     .results = {{200, "The lease.", object<contract::Lease>()}},
      .errors = {404, 409},
      .handler = renew_lease},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/leases/{id}",
+    {.route = contract::kEndLease,
      .id = "endLease",
      .summary = "Ends a lease, with its keys and locks",
      .need = Need::kOperator,

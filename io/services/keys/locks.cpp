@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/state/kv/lock_place.h"
 #include "io/base/json/base64.h"
+#include "io/contract/keys/locks.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -20,11 +21,6 @@
 
 namespace patronus::api {
 namespace {
-
-constexpr int64_t kWaitSecondsMax = limits::kLockWaitMax / std::chrono::seconds(1);
-
-const Object kHeldLock{
-    "", {{"fencing_token", kInteger, "Higher than that of every earlier holder."}, {"lease", kText}}};
 
 // A client's request for a lock, until it is answered.
 class LockRequest : public std::enable_shared_from_this<LockRequest> {
@@ -54,10 +50,7 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
       next_ = may_take() ? now.mono : now.mono + limits::kLockPlaceRenewal;
       return pause();
     }
-    std::string text;
-    json::Writer out(text);
-    out.begin_object().field("fencing_token", result.number).field("lease", result.id).finish();
-    http::Response response = json_response(200, std::move(text));
+    http::Response response = respond_with(contract::HeldLock{{result.number, result.id}});
     if (!has_new_lease_) return response;
     // Without this response, the client can't know the lease that was created for it.
     return Reply{std::move(response), clean_up(), true};
@@ -134,19 +127,6 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
   bool is_renewed_ = false;  // for the answer that it waited in vain
 };
 
-struct WantedLock {
-  std::optional<std::string> lease;
-  int64_t ttl_ms = 0;
-  int64_t wait_seconds = 0;
-};
-const Object kLockWish{
-    "",
-    {{"lease", optional(kText),
-      "The id of an existing lease. Give either this or ttl_seconds, which creates a lease."},
-     {"ttl_seconds", optional(integer(1, limits::kKeyTtlSecondsMax))},
-     {"wait_seconds", optional(integer(0, kWaitSecondsMax, 0)),
-      "How long to wait while another client holds it."}}};
-
 // The name of the lock in the path, which the caller wants to acquire or release.
 std::optional<std::string> lock_of(const Gateway& gateway, const Call& call, Problem& problem) {
   std::string lock = call.request.segments[3] + "/" + call.request.segments[4];
@@ -158,63 +138,37 @@ Step acquire_lock(View& node, Call& call, Now now) {
   Problem problem;
   std::optional<std::string> lock = lock_of(node.gateway, call, problem);
   if (!lock) return problem;
-  const std::variant<WantedLock, Problem> body = read_body<WantedLock>(
-      call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, WantedLock& wanted) {
-        wanted.lease = in.optional_string("lease", {.bytes_max = limits::kAccountIdBytesMax});
-        const std::optional<int64_t> ttl = in.optional_int("ttl_seconds", 1, limits::kKeyTtlSecondsMax);
-        wanted.ttl_ms = ttl.value_or(0) * 1000;
-        wanted.wait_seconds = in.optional_int("wait_seconds", 0, kWaitSecondsMax).value_or(0);
-        if (in.has("lease") == in.has("ttl_seconds"))
-          in.error("lease", "give the id of a lease, or ttl_seconds for a new one");
-      });
-  if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
-  const auto& wanted = std::get<WantedLock>(body);
+  contract::WantedLock wanted;
+  const auto check = [](json::Fields& in) {
+    if (in.has("lease") == in.has("ttl_seconds"))
+      in.error("lease", "give the id of a lease, or ttl_seconds for a new one");
+  };
+  if (auto wrong = read_into(wanted, call, check)) return *wrong;
   const std::optional<LeaseId> lease =
       wanted.lease ? read_lease(*wanted.lease, problem) : new_lease(node.crypto);
   if (!lease) return problem;
   const auto request =
       std::make_shared<LockRequest>(node, std::move(*lock), *call.caller, *lease, !wanted.lease,
                                     now.mono + std::chrono::seconds(wanted.wait_seconds));
-  return request->ask(wanted.ttl_ms, wanted.wait_seconds > 0, std::nullopt);
-}
-
-struct LockToRelease {
-  std::optional<std::string> lease;
-  std::optional<int64_t> token;
-};
-const Object kLockToRelease{"", {{"fencing_token", optional(integer(1))}, {"lease", optional(kText)}}};
-
-// The query has the fencing token, or the body is the response to the request that acquired the lock.
-std::variant<LockToRelease, Problem> read_release(const http::Request& request) {
-  LockToRelease wanted;
-  if (no_body(request)) {
-    std::variant<LockToRelease, Problem> body = read_body<LockToRelease>(
-        request, limits::kAccountBodyBytesMax, [](json::Fields& in, LockToRelease& release) {
-          release.token = in.optional_int("fencing_token", 1);
-          release.lease = in.optional_string("lease", {.bytes_max = limits::kAccountIdBytesMax});
-        });
-    if (std::holds_alternative<Problem>(body)) return body;
-    wanted = std::get<LockToRelease>(std::move(body));
-  }
-  if (const std::string* text = request.param("fencing_token")) {
-    const std::optional<uint64_t> token = http::parse_number(*text);
-    if (token && *token <= limits::kCounterMax) wanted.token = static_cast<int64_t>(*token);
-  }
-  if (!wanted.token || *wanted.token == 0)
-    return Problem::bad_request("bad_parameter", "fencing_token is the number that came with the lock");
-  return wanted;
+  return request->ask(wanted.ttl_seconds * 1000, wanted.wait_seconds > 0, std::nullopt);
 }
 
 Step release_lock(View& node, Call& call, Now) {
   Problem problem;
   std::optional<std::string> lock = lock_of(node.gateway, call, problem);
   if (!lock) return problem;
-  const std::variant<LockToRelease, Problem> body = read_release(call.request);
-  if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
-  const auto& wanted = std::get<LockToRelease>(body);
+  // The query has the fencing token, or the body is the response to the request that acquired the lock.
+  contract::LockToRelease wanted;
+  if (auto wrong = no_body(call.request) ? read_into(wanted, call) : std::nullopt) return *wrong;
+  if (const std::string* text = call.request.param("fencing_token")) {
+    const std::optional<uint64_t> given = http::parse_number(*text);
+    if (given && *given <= limits::kCounterMax) wanted.fencing_token = *given;
+  }
+  if (wanted.fencing_token == 0)
+    return Problem::bad_request("bad_parameter", "fencing_token is the number that came with the lock");
   const std::optional<LeaseId> lease = wanted.lease ? read_lease(*wanted.lease, problem) : LeaseId{};
   if (!lease) return problem;
-  const FencingToken token{static_cast<uint64_t>(*wanted.token)};
+  const FencingToken token{wanted.fencing_token};
   return write_for(call, LeaseOp{ReleaseLockOp{std::move(*lock), token, *lease}},
                    [](const WriteResult& result, Now) -> Step {
                      if (result.outcome == Outcome::kOk) return no_content();
@@ -223,12 +177,6 @@ Step release_lock(View& node, Call& call, Now) {
                                                "the lock is not held with this fencing_token");
                    });
 }
-
-const Object kListedLock{"",
-                         {{"name", kText},
-                          {"fencing_token", or_null(kInteger), "null: the next holder has not taken it yet."},
-                          {"waiting", kInteger, "How many clients wait for it."}}};
-const Object kLocks{"", {{"items", list_of(kListedLock)}, {"cursor", or_null(kText)}}};
 
 Step list_locks(View& node, Call& call, Now) {
   const std::string& ns = call.request.segments[3];
@@ -240,37 +188,24 @@ Step list_locks(View& node, Call& call, Now) {
   const std::optional<std::string> after = json::base64url_decode(page->after);
   if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
   const std::vector<LockView> locks = node.state.leases().locks(ns, *after, page->limit + 1);
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().begin_array("items");
-  for (size_t i = 0; i < std::min(page->limit, locks.size()); ++i) {
-    out.begin_object().field("name", locks[i].name).key("fencing_token");
-    if (locks[i].token) {
-      out.value(locks[i].token.value);
-    } else {
-      out.null();
-    }
-    out.field("waiting", locks[i].waiting).end();
-  }
-  const bool more = locks.size() > page->limit;
-  json::text_or_null(out.end(), "cursor",
-                     more ? json::base64url_encode(locks[page->limit - 1].name) : std::string());
-  out.finish();
-  return json_response(200, std::move(text));
+  contract::Slice<contract::ListedLock> body;
+  for (size_t i = 0; i < std::min(page->limit, locks.size()); ++i)
+    body.items.push_back({locks[i].name, locks[i].token.value, locks[i].waiting});
+  if (locks.size() > page->limit) body.cursor = json::base64url_encode(body.items.back().name);
+  return respond_with(body);
 }
 
 const Operation kLockOperations[] = {
-    {.path = "/api/v1/locks/{namespace}",
+    {.route = contract::kListLocks,
      .id = "listLocks",
      .summary = "Locks that are held or waited for",
      .need = Need::kViewer,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page.", object(kLocks)}},
+     .results = {{200, "A page.", object<contract::Slice<contract::ListedLock>>()}},
      .errors = {422},
      .handler = list_locks},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/locks/{namespace}/{name}",
+    {.route = contract::kAcquireLock,
      .id = "acquireLock",
      .summary = "Acquires a lock",
      .description =
@@ -279,12 +214,10 @@ const Operation kLockOperations[] = {
      .need = Need::kOperator,
      .writes = true,
      .query = {kRedirect},
-     .body = {object(kLockWish)},
-     .results = {{200, "The client holds the lock.", object(kHeldLock)}},
+     .results = {{200, "The client holds the lock.", object<contract::HeldLock>()}},
      .errors = {404, 409},
      .handler = acquire_lock},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/locks/{namespace}/{name}",
+    {.route = contract::kReleaseLock,
      .id = "releaseLock",
      .summary = "Releases a lock",
      .description =
@@ -293,7 +226,7 @@ const Operation kLockOperations[] = {
      .writes = true,
      .query = {kRedirect, kFencingToken},
      .headers = {kIdempotencyKey},
-     .body = {.schema = object(kLockToRelease), .is_optional = true},
+     .body = {.schema = object<contract::LockToRelease>(), .is_optional = true},
      .results = {{204, "Released."}},
      .errors = {404, 409},
      .handler = release_lock},

@@ -169,8 +169,7 @@ constexpr std::string_view kRespDescription =
     "each by itself. The response has the replies of the first ones, at least one; send the others again.";
 
 const Operation kRedisCommandOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/redis/{namespace}/read",
+    {.route = contract::kReadByCommands,
      .id = "readByRedisCommands",
      .summary = "Runs Redis commands that read keys",
      .description = kRespDescription,
@@ -179,8 +178,7 @@ const Operation kRedisCommandOperations[] = {
      .results = {{200, "The replies.", kBytes, kRespType}},
      .errors = {422},
      .handler = read_by_commands},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/redis/{namespace}/write",
+    {.route = contract::kWriteByCommands,
      .id = "writeByRedisCommands",
      .summary = "Runs Redis commands that change keys",
      .description = kRespDescription,

@@ -8,8 +8,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "io/base/json/writer.h"
 #include "io/base/limits.h"
+#include "io/contract/codec.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -33,23 +33,12 @@ Problem bad_watch(std::string detail) { return Problem::bad_request("bad_paramet
 
 // `watches`: the positions of those that the change belongs to; empty if the client has only one.
 std::string event_of(std::string_view ns, const KeyChange& change, const std::vector<size_t>& watches) {
-  std::string event = change.after ? "event: put\ndata: " : "event: delete\ndata: ";
-  std::string body;
-  json::Writer out(body);
-  out.begin_object();
-  if (!watches.empty()) {
-    out.begin_array("watches");
-    for (const size_t watch : watches) out.value(watch);
-    out.end().field("namespace", ns);
-  }
-  put_name(out, change.key());
-  if (change.after) {
-    put_content(out, change.after.view(), true);
-  } else {
-    out.field("mod_revision", change.revision.value);
-  }
-  out.finish();
-  return event + body + "\n";
+  const contract::KeyEvent data{change.after
+                                    ? content_of(change.after.view(), true)
+                                    : contract::KeyContent{.key = contract::AnyBytes::of(change.key()),
+                                                           .mod_revision = change.revision},
+                                watches, std::string(watches.empty() ? "" : ns)};
+  return (change.after ? "event: put\ndata: " : "event: delete\ndata: ") + contract::to_json(data) + "\n";
 }
 
 std::string id_of(Index revision) { return "id: " + std::to_string(revision.value) + "\n"; }
@@ -110,33 +99,27 @@ std::variant<WatchList, Problem> understand_watch(const http::Request& request, 
   return watched;
 }
 
-std::variant<WatchList, Problem> understand_watches(const http::Request& request, const NamespaceCheck& check,
+std::variant<WatchList, Problem> understand_watches(const Call& call, const NamespaceCheck& check,
                                                     const ChangeLog& log, Index applied) {
-  const auto last = last_event_id(request);
+  const auto last = last_event_id(call.request);
   if (const auto* wrong = std::get_if<Problem>(&last)) return *wrong;
   const std::optional<Index> seen = std::get<std::optional<Index>>(last);
-  const auto read_watch = [&](json::Fields& in) {
-    Watch watch;
-    watch.ns = in.required_string("namespace", {.bytes_max = limits::kNamespaceBytesMax});
-    if (const auto fault = namespace_fault(watch.ns); fault && in.has("namespace"))
-      in.error("namespace", *fault);
-    watch.prefix = in.optional_string("prefix", {.bytes_max = limits::kWideKeyBytesMax}).value_or("");
-    const auto from = in.optional_int("from_revision", 1, static_cast<int64_t>(limits::kCounterMax));
-    watch.from = from ? Index{static_cast<uint64_t>(*from)} : applied.next();
-    // One watch may have begun later than another.
-    if (seen) watch.from = from ? std::max(watch.from, seen->next()) : seen->next();
-    return watch;
+  contract::WantedWatches wanted;
+  const auto check_names = [&](json::Fields& in) {
+    for (size_t i = 0; i < wanted.watches.size(); ++i) {
+      const auto fault = namespace_fault(wanted.watches[i].ns);
+      const std::string place = "watches[" + std::to_string(i) + "]";
+      if (fault && !in.is_wrong(place)) in.error(place + ".namespace", *fault);
+    }
+    if (in.has("watches") && wanted.watches.empty()) in.error("watches", "needs at least one watch");
   };
-  std::variant<WatchList, Problem> read = read_body<WatchList>(
-      request, limits::kWatchListBytesMax,
-      [&](json::Fields& in, WatchList& watched) {
-        in.required_objects("watches", limits::kWatchesPerStream,
-                            [&](json::Fields& one) { watched.all.push_back(read_watch(one)); });
-        if (in.has("watches") && watched.all.empty()) in.error("watches", "needs at least one watch");
-      },
-      4 * limits::kWatchesPerStream + 1);
-  if (std::holds_alternative<Problem>(read)) return read;
-  auto& watched = std::get<WatchList>(read);
+  const BodyLimits most{limits::kWatchListBytesMax, 4 * limits::kWatchesPerStream + 1};
+  if (auto wrong = read_into(wanted, call, check_names, most)) return *wrong;
+  WatchList watched;
+  for (const auto& [ns, prefix, from] : wanted.watches) {
+    // One watch may have begun later than another.
+    watched.all.push_back({ns, prefix, seen ? std::max(from, seen->next()) : from ? from : applied.next()});
+  }
   watched.is_named = true;
   watched.seen = watched.all.front().from.prev();
   for (const Watch& watch : watched.all) {
@@ -144,7 +127,7 @@ std::variant<WatchList, Problem> understand_watches(const http::Request& request
     if (const auto forbidden = check(watch.ns)) return *forbidden;
   }
   if (const auto compacted = compacted_problem(watched, log, applied)) return *compacted;
-  return read;
+  return watched;
 }
 
 std::string next_events(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) {
@@ -217,26 +200,17 @@ Step watch_lists(View& node, Call& call, Now now) {
   const auto check = [&](std::string_view ns) {
     return namespace_problem(node.gateway, *call.caller, Action::kRead, ns);
   };
-  return begin_watch(node, call, understand_watches(call.request, check, store.change_log(), store.applied()),
-                     now);
+  return begin_watch(node, call, understand_watches(call, check, store.change_log(), store.applied()), now);
 }
 
 constexpr Parameter kLastEventId{
     "Last-Event-ID", kInteger,
     "The last revision that the client has seen. It counts instead of from_revision."};
-constexpr std::string_view kFromRevision =
-    "The first revision to send. Without it the watch begins with the next change.";
-
-const Object kWatch{"",
-                    {{"namespace", text(limits::kNamespaceBytesMax)},
-                     {"prefix", optional(text(limits::kWideKeyBytesMax)), "Only keys that begin with this."},
-                     {"from_revision", optional(integer(1)), kFromRevision}}};
-const Object kWatches{"", {{"watches", list_of(kWatch, limits::kWatchesPerStream), "At least one."}}};
 
 const Operation kWatchOperations[] = {
     // Keys may be called "watch" too, so only a GET leads here. To read that key, clients escape a letter:
     // /%77atch.
-    {.path = "/api/v1/state/{namespace}/watch",
+    {.route = contract::kWatchKeys,
      .id = "watchKeys",
      .summary = "Changes of keys as Server-Sent Events",
      .description =
@@ -249,14 +223,13 @@ const Operation kWatchOperations[] = {
      .freshness = Freshness::kCaughtUp,
      .is_exact = true,
      .query = {{"prefix", kText, "Only keys that begin with this."},
-               {"from_revision", integer(1), kFromRevision}},
+               {"from_revision", integer(1), contract::kAboutFromRevision}},
      .headers = {kLastEventId},
      .results = {{200, "The stream.", kText, "text/event-stream"}},
      .errors = {410},
      .handler = watch_keys},
     // A namespace may be called "watch", so only a POST leads here.
-    {.method = http::Method::kPost,
-     .path = "/api/v1/state/watch",
+    {.route = contract::kWatchLists,
      .id = "watchLists",
      .summary = "Several watches over one connection",
      .description =
@@ -269,7 +242,7 @@ const Operation kWatchOperations[] = {
      .freshness = Freshness::kCaughtUp,
      .is_exact = true,
      .headers = {kLastEventId},
-     .body = {.schema = object(kWatches), .is_large = true},
+     .body = {.schema = object<contract::WantedWatches>(), .is_large = true},
      .results = {{200, "The stream.", kText, "text/event-stream"}},
      .errors = {410},
      .handler = watch_lists},

@@ -12,6 +12,7 @@
 
 #include "core/base/types.h"
 #include "core/state/history/change_log.h"
+#include "io/node/operations/call.h"
 #include "io/node/operations/problem.h"
 #include "io/node/streams/watch_format.h"
 #include "io/protocols/http/message.h"
@@ -26,7 +27,7 @@ namespace patronus::api {
 // Why the client may not watch a namespace; nullopt if it may.
 using NamespaceCheck = std::function<std::optional<Problem>(std::string_view ns)>;
 // The same for POST /state/watch, whose body lists several watches.
-[[nodiscard]] std::variant<WatchList, Problem> understand_watches(const http::Request& request,
+[[nodiscard]] std::variant<WatchList, Problem> understand_watches(const Call& call,
                                                                   const NamespaceCheck& check,
                                                                   const ChangeLog& log, Index applied);
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "io/base/json/writer.h"
 #include "io/contract/limits.h"
+#include "io/contract/web/sockets.h"
 #include "io/node/gateway/permit.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -121,28 +121,19 @@ Step make_ticket(WebService& node, Call& call, Now now) {
   const int64_t expires_ms = node.cluster_stamp(now).lease_ms + in_ms(limits::kSocketTicketLife);
   const std::string ticket =
       auth::make_socket_ticket({call.caller->session, auth::new_id(node.crypto), expires_ms}, node.crypto);
-  std::string text;
-  json::Writer(text)
-      .begin_object()
-      .field("ticket", ticket)
-      .field("expires_in",
-             std::chrono::duration_cast<std::chrono::seconds>(limits::kSocketTicketLife).count())
-      .finish();
-  return json_response(200, std::move(text));
+  return respond_with(contract::SocketTicket{ticket, in_ms(limits::kSocketTicketLife) / 1000});
 }
 
-const Object kTicket{"", {{"ticket", kText}, {"expires_in", kInteger, "Seconds."}}};
 const Parameter kTicketParameter{"ticket", kText,
                                  "From POST /ws/ticket, instead of a token. It works once, at any node."};
 
 const Operation kSocketOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/ws/ticket",
+    {.route = contract::kCreateSocketTicket,
      .id = "createSocketTicket",
      .summary = "Creates a ticket with which a page can open a WebSocket once",
      .need = Need::kViewer,
      .programs = Programs::kNone,
-     .results = {{200, "The ticket.", object(kTicket)}},
+     .results = {{200, "The ticket.", object<contract::SocketTicket>()}},
      .handler = make_ticket},
     {.path = "/api/v1/ws/metrics",
      .id = "watchMetrics",

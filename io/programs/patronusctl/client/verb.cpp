@@ -55,10 +55,10 @@ void Verb::hide() const { app_->group(""); }
 
 Verb Verb::add(std::string_view name, std::string_view about, const Act& act, Options options) const {
   const Run run = [act, &connection = line_->connection] {
-    if (act.alone) return act.alone(connection);
+    if (!act.needs_cluster) return act.run(nullptr, connection);
     Cluster cluster(connection);
     if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
-    return act.with_cluster(cluster);
+    return act.run(&cluster, connection);
   };
   CLI::App* verb = app_->add_subcommand(std::string(name), std::string(about));
   verb->callback([run, line = line_] { line->run = run; });
@@ -69,13 +69,13 @@ Verb Verb::add_diagnostic(std::string_view name, std::string_view about, const A
                           Options options) const {
   auto& file = keep<std::string>();
   Act with_secret = act;
-  with_secret.with_cluster = [&file, then = act.with_cluster](Cluster& cluster) {
+  with_secret.run = [&file, then = act.run](Cluster* cluster, const Connection& connection) {
     if (!file.empty() || has_cluster_secret()) {
       std::optional<std::string> secret = read_cluster_secret(file);
       if (!secret && !file.empty()) return kUsage;
-      cluster.use_cluster_secret(std::move(secret).value_or(""), file);
+      cluster->use_cluster_secret(std::move(secret).value_or(""), file);
     }
-    return then(cluster);
+    return then(cluster, connection);
   };
   return add(name, about, with_secret, options)
       .with({{"--cluster-secret-file", file,

@@ -69,20 +69,24 @@ class Option {
 };
 using Options = std::initializer_list<Option>;
 
-// What a verb does: it returns an exit code, or throws Stop. It gets the cluster, or, if it needs none, the
-// options of all verbs; and then the places of its own options.
+// What a verb does: it returns an exit code, or throws Stop. It gets the cluster, the options of all verbs,
+// or both; and then the places of its own options.
 struct Act {
   // NOLINTNEXTLINE(google-explicit-constructor): a row names its function and nothing else
-  Act(int (*act)(Cluster&)) : with_cluster(act) {}
+  Act(int (*act)(Cluster&)) : run([act](Cluster* cluster, const Connection&) { return act(*cluster); }) {}
   template <typename Given>
   Act(int (*act)(Cluster&, const Given&), const Given& given)
-      : with_cluster([act, &given](Cluster& cluster) { return act(cluster, given); }) {}
+      : run([act, &given](Cluster* cluster, const Connection&) { return act(*cluster, given); }) {}
+  template <typename Given>
+  Act(int (*act)(Cluster&, const Connection&, const Given&), const Given& given)
+      : run([act, &given](Cluster* cluster, const Connection& all) { return act(*cluster, all, given); }) {}
   template <typename Given>
   Act(int (*act)(const Connection&, const Given&), const Given& given)
-      : alone([act, &given](const Connection& connection) { return act(connection, given); }) {}
+      : run([act, &given](Cluster*, const Connection& all) { return act(all, given); }),
+        needs_cluster(false) {}
 
-  std::function<int(Cluster&)> with_cluster;
-  std::function<int(const Connection&)> alone;
+  std::function<int(Cluster*, const Connection&)> run;
+  bool needs_cluster = true;
 };
 
 using Run = std::function<int()>;

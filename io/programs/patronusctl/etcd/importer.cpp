@@ -14,9 +14,7 @@
 #include "core/base/limits.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
-#include "io/base/json/base64.h"
 #include "io/base/json/writer.h"
-#include "io/base/percent.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -38,11 +36,6 @@ struct Content {
   uint64_t lease;
 };
 using Contents = std::map<std::string, Content, std::less<>>;
-
-std::string bytes_in(const picojson::value& item, const std::string& name) {
-  if (item.contains(name)) return item.get(name).to_str();
-  return json::base64_decode(text_of(item, name + "_base64")).value_or("");
-}
 
 // Whether it may wait for a lock or in an election: clients name such keys after their lease.
 bool is_candidate(const SourceKey& one) {
@@ -78,17 +71,16 @@ class Importer {
   };
 
   void mismatch(Mismatch::Kind kind, std::string_view key, std::string reason) {
-    report_.mismatches.push_back({kind, std::string(key), std::move(reason)});
+    report_.mismatches.push_back({kind, contract::AnyBytes::of(key), std::move(reason)});
   }
 
   Contents read_namespace() {
     Contents all;
-    const int code = read_keys(cluster_, wish_.ns, nullptr, [&](const picojson::value& item) {
-      std::string key = bytes_in(item, "key");
-      const uint64_t lease = lease_id(text_of(item, "lease")).value_or(LeaseId{}).value;
-      if (key.starts_with(wish_.prefix)) all.emplace(std::move(key), Content(bytes_in(item, "value"), lease));
+    read_keys(cluster_, wish_.ns, nullptr, [&](const contract::KeyItem& item) {
+      std::string key = item.key.bytes();
+      const uint64_t lease = lease_id(item.lease_text()).value_or(LeaseId{}).value;
+      if (key.starts_with(wish_.prefix)) all.emplace(std::move(key), Content(item.value.bytes(), lease));
     });
-    if (code != kOk) throw Stop{code, ""};
     return all;
   }
 
@@ -166,18 +158,13 @@ class Importer {
 
   // Returns false, and writes nothing, if a lease has ended.
   bool write(std::span<const Waiting> keys) {
-    std::string body;
-    json::Writer out(body);
-    out.begin_object().begin_array("then");
+    contract::Batch batch;
     for (const Waiting& one : keys) {
-      out.begin_object().field("op", "put").field("key_base64", json::base64_encode(one.key));
-      out.field("value_base64", json::base64_encode(one.value)).field("content_type", kValueType);
-      if (one.lease != 0) out.field("lease", to_hex(one.lease));
-      out.end();
+      batch.then.push_back({"put", contract::AnyBytes::coded(one.key), contract::AnyBytes::coded(one.value),
+                            std::string(kValueType), 0, one.lease == 0 ? "" : to_hex(one.lease)});
     }
-    out.finish();
-    const HttpReply reply = post("/api/v1/state/" + percent_encoded(wish_.ns) + "/batch", std::move(body));
-    if (reply.status == 404 && text_of(json_of(reply), "code") == "lease_not_found") return false;
+    const HttpReply reply = cluster_.ask(to(contract::kRunBatch, wish_.ns).with(batch).repeatable());
+    if (reply.status == 404 && problem_of(reply).code == "lease_not_found") return false;
     if (reply.status != 200) throw Stop{explain(reply), ""};
     report_.copied += keys.size();
     return true;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/etcd/source.h"
 
@@ -20,8 +21,15 @@ struct ImportWish {
 struct Mismatch {
   enum class Kind : uint8_t { kNotCopied, kExists, kChanged, kDiffers };
   Kind kind = Kind::kDiffers;
-  std::string key;
+  contract::AnyBytes key;
   std::string reason;
+
+  contract::Object table() {
+    return {{"kind", kind, contract::one_of("not_copied exists changed differs")},
+            {"key", key.text, contract::kOptional},
+            {"key_base64", key.base64, contract::kOptional},
+            {"reason", reason}};
+  }
 };
 
 struct ImportReport {
@@ -33,6 +41,15 @@ struct ImportReport {
   size_t others = 0;  // keys that only the namespace has
   size_t leases = 0;
   std::vector<Mismatch> mismatches;
+  bool is_finished = false;
+
+  contract::Object table() {
+    return {{"finished", is_finished},  {"source_revision", revision},
+            {"copied", copied},         {"unchanged", unchanged},
+            {"expired", expired},       {"verified", verified},
+            {"other_keys", others},     {"leases", leases},
+            {"differences", mismatches}};
+  }
 };
 
 // Throws Stop; the report then has what was done.

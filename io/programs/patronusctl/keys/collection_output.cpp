@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/base/percent.h"
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -11,20 +11,16 @@
 namespace patronus::ctl {
 namespace {
 
-std::string element_part(const picojson::value& element, const std::string& name) {
-  return element.contains(name) ? text_of(element, name) : "(base64) " + text_of(element, name + "_base64");
-}
-
-void print_elements(const std::string& type, const picojson::array& elements) {
+void print_elements(const std::string& type, const std::vector<contract::CollectionElement>& elements) {
   using Names = std::vector<std::string>;
   Table rows;
-  for (const picojson::value& one : elements) {
-    if (type == "hash") rows.push_back({element_part(one, "field"), element_part(one, "value")});
-    if (type == "set") rows.push_back({element_part(one, "member")});
-    if (type == "zset") rows.push_back({text_of(one, "score"), element_part(one, "member")});
-    if (type == "list") rows.push_back({std::to_string(rows.size()), element_part(one, "value")});
-    for (const picojson::value& pair : array_of(one, "fields"))
-      rows.push_back({text_of(one, "id"), element_part(pair, "field"), element_part(pair, "value")});
+  for (const contract::CollectionElement& one : elements) {
+    if (type == "hash") rows.push_back({one.field.shown(), one.value.shown()});
+    if (type == "set") rows.push_back({one.member.shown()});
+    if (type == "zset") rows.push_back({one.score, one.member.shown()});
+    if (type == "list") rows.push_back({std::to_string(rows.size()), one.value.shown()});
+    for (const contract::FieldAndValue& pair : one.fields)
+      rows.push_back({one.id, pair.field.shown(), pair.value.shown()});
   }
   print_table(type == "hash"   ? Names{"FIELD", "VALUE"}
               : type == "set"  ? Names{"MEMBER"}
@@ -36,31 +32,24 @@ void print_elements(const std::string& type, const picojson::array& elements) {
 
 }  // namespace
 
-int print_collection(Cluster& cluster, const std::string& path, const HttpReply& first) {
-  picojson::value whole = json_of(first);
-  picojson::array elements;
+int print_collection(Cluster& cluster, const Question& question, const HttpReply& first) {
+  auto whole = contract::from_json<contract::WholeKey>(first.body);
+  std::vector<contract::CollectionElement> elements;
   bool has_changed = false;
-  for (picojson::value page = whole;;) {
-    if (!page.get("elements").is<picojson::array>() || text_of(page, "type") != text_of(whole, "type")) {
-      print_error("the " + text_of(whole, "type") + " has changed, and its earlier elements aren't kept");
-      return kConflict;
-    }
-    has_changed = has_changed || text_of(page, "mod_revision") != text_of(whole, "mod_revision");
-    for (const picojson::value& element : array_of(page, "elements")) elements.push_back(element);
-    if (text_of(page, "cursor") == "-") break;
-    const HttpReply reply =
-        cluster.ask(get(path + "&limit=1000&cursor=" + percent_encoded(text_of(page, "cursor"))));
-    if (reply.status != 200) return explain(reply);
-    page = json_of(reply);
+  for (contract::WholeKey page = whole;;) {
+    if (!page.elements || !*page.elements || page.type != whole.type)
+      throw Stop{kConflict, "the " + whole.type + " has changed, and its earlier elements aren't kept"};
+    has_changed = has_changed || page.mod_revision != whole.mod_revision;
+    for (contract::CollectionElement& element : **page.elements) elements.push_back(std::move(element));
+    if (!page.cursor || !*page.cursor) break;
+    Request<contract::WholeKey, contract::Nothing> next{question};
+    page = *call(cluster, next.query("limit", "1000").query("cursor", **page.cursor));
   }
   if (has_changed) print_warning("it has changed while it was read, so elements may be missing or repeated");
-  if (cluster.format() == Format::kJson) {
-    whole.get<picojson::object>()["elements"] = picojson::value(std::move(elements));
-    whole.get<picojson::object>().erase("cursor");
-    print_line(whole.serialize());
-  } else {
-    print_elements(text_of(whole, "type"), elements);
-  }
+  whole.elements = std::move(elements);
+  whole.cursor.reset();
+  cluster.format() == Format::kJson ? print_line(contract::to_json(whole))
+                                    : print_elements(whole.type, **whole.elements);
   return kOk;
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/cluster.h"
 
@@ -24,9 +25,8 @@ class KeyProgress {
   std::chrono::steady_clock::time_point last_ = std::chrono::steady_clock::now();
 };
 
-// Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there. Returns
-// the exit code.
-[[nodiscard]] int read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
-                            const std::function<void(const picojson::value&)>& take);
+// Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there.
+void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
+               const std::function<void(const contract::KeyItem&)>& take);
 
 }  // namespace patronus::ctl

@@ -3,7 +3,6 @@
 
 #include <sys/wait.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
@@ -13,15 +12,13 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
 
-#include "io/base/json/writer.h"
 #include "io/base/limits.h"
-#include "io/base/percent.h"
 #include "io/base/values/duration.h"
+#include "io/contract/keys/locks.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/keys/descendants.h"
@@ -54,7 +51,7 @@ constexpr auto kLeftoverPatience = std::chrono::seconds(2);
 
 struct LockGiven {
   std::string name;
-  std::string ns;
+  std::string ns{kUsualNamespace};
   std::string token;
   std::string ttl = "30s";
   std::string wait;
@@ -66,30 +63,14 @@ std::string full_name(const std::string& given) {
   return given.find('/') == std::string::npos ? std::string(kUsualNamespace) + "/" + given : given;
 }
 
-std::string lock_path(const std::string& given) {
+auto to_lock(const auto& route, const std::string& given) {
   const std::string name = full_name(given);
-  const size_t slash = name.find('/');
-  return "/api/v1/locks/" + percent_encoded(name.substr(0, slash)) + "/" +
-         percent_encoded(name.substr(slash + 1));
-}
-
-Question lock_question(std::string path, const std::string& field, const std::string& lease, int64_t number) {
-  Question question;
-  question.method = "POST";
-  question.path = std::move(path);
-  question.body.emplace();
-  json::Writer out(*question.body);
-  out.begin_object();
-  if (!lease.empty()) out.field("lease", lease);
-  out.field(field, number).finish();
-  // With the same lease, it has the same effect again.
-  question.is_safe_to_repeat = !lease.empty();
-  return question;
+  return to(route, name.substr(0, name.find('/')), name.substr(name.find('/') + 1));
 }
 
 // A lock that this process holds.
 struct HeldLock {
-  std::string path;
+  std::string name;
   std::string lease;
   std::string token;
   LockClock::time_point since;  // it was held at this time, or later
@@ -97,17 +78,19 @@ struct HeldLock {
 
 // Releases the lock too, or leaves its queue.
 HttpReply end_lease(Cluster& cluster, const std::string& lease) {
-  Question question;
-  question.method = "DELETE";
-  question.path = "/api/v1/leases/" + lease;
-  question.is_safe_to_repeat = true;
-  return cluster.ask(question);
+  return cluster.ask(to(contract::kEndLease, lease).repeatable());
 }
 
-// Waits for the lock. Returns an exit code if that fails.
-std::variant<HeldLock, int> acquire_lock(Cluster& cluster, const LockGiven& g, std::chrono::seconds ttl,
-                                         std::optional<Duration> patience, Duration timeout) {
-  HeldLock lock{lock_path(g.name), "", "", {}};
+// With the same lease, it has the same effect again.
+HttpReply ask_for_lock(Cluster& cluster, const HeldLock& lock, int64_t wait_seconds) {
+  return cluster.ask(
+      to_lock(contract::kAcquireLock, lock.name).with({lock.lease, 0, wait_seconds}).repeatable());
+}
+
+// Waits for the lock.
+HeldLock acquire_lock(Cluster& cluster, const LockGiven& g, std::chrono::seconds ttl,
+                      std::optional<Duration> patience, Duration timeout) {
+  HeldLock lock{g.name, "", "", {}};
   const auto end = patience ? LockClock::now() + *patience : LockClock::time_point::max();
   // The node must answer within the timeout of a request.
   const int64_t wait_max = std::clamp<int64_t>(timeout / std::chrono::seconds(1) - 3, 1,
@@ -117,30 +100,30 @@ std::variant<HeldLock, int> acquire_lock(Cluster& cluster, const LockGiven& g, s
     const auto begun = LockClock::now();
     HttpReply reply;
     if (lock.lease.empty()) {
-      reply = cluster.ask(lock_question("/api/v1/leases", "ttl_seconds", "", ttl.count()));
-      if (reply.status == 201) lock.lease = text_of(json_of(reply), "id");
+      reply = cluster.ask(to(contract::kGrantLease).with({ttl.count()}));
+      lock.lease = Answer<contract::Lease>(reply)->id;
     }
     was_served = was_served || !lock.lease.empty();
     if (!lock.lease.empty()) {
       const auto left = std::chrono::ceil<std::chrono::seconds>(end - LockClock::now()).count();
       const int64_t wait = patience ? std::clamp<int64_t>(left, 0, wait_max) : wait_max;
-      reply = cluster.ask(lock_question(lock.path, "wait_seconds", lock.lease, wait));
+      reply = ask_for_lock(cluster, lock, wait);
       // Renewed at once, since the answer may have taken long.
       const auto asked = LockClock::now();
-      if (reply.status == 200) reply = cluster.ask(lock_question(lock.path, "wait_seconds", lock.lease, 0));
+      if (reply.status == 200) reply = ask_for_lock(cluster, lock, 0);
       if (reply.status == 200) {
-        lock.token = text_of(json_of(reply), "fencing_token");
+        lock.token = shown(Answer<contract::HeldLock>(reply)->fencing_token);
         lock.since = asked;
         return lock;
       }
     }
-    const std::string code = text_of(json_of(reply), "code");
+    const std::string code = problem_of(reply).code;
     const bool has_ended = code == "lease_not_found";  // for example while no node could be reached
     const bool is_outage = was_served && (reply.status == 0 || reply.status >= 500);
     if (LockClock::now() >= end || (code != "lock_held" && !has_ended && !is_outage)) {
       // Otherwise its place in the queue, or the lock itself, delays others.
       if (!lock.lease.empty() && !has_ended) (void)end_lease(cluster, lock.lease);
-      return explain(reply);
+      throw Stop{explain(reply)};
     }
     if (has_ended) lock.lease.clear();
     // A node that drains, or has too many clients that wait, answers at once.
@@ -185,8 +168,8 @@ class LockKeeper {
     while (!changed_.wait_for(guard, pause_, [this] { return stops_; })) {
       guard.unlock();
       const auto asked = LockClock::now();
-      const HttpReply reply = cluster_.ask(lock_question(lock_.path, "wait_seconds", lock_.lease, 0));
-      if (reply.status == 200 && text_of(json_of(reply), "fencing_token") == lock_.token) {
+      const HttpReply reply = ask_for_lock(cluster_, lock_, 0);
+      if (reply.status == 200 && shown(Answer<contract::HeldLock>(reply)->fencing_token) == lock_.token) {
         renewed_ = asked;
       } else if (reply.status == 200 || reply.status == 404 || reply.status == 409) {
         is_lost_ = true;
@@ -260,24 +243,20 @@ void give_up(const Connection& connection, const HeldLock& lock, const LockGiven
                   g.ttl);
 }
 
-std::optional<Duration> duration_of(const std::string& option, const std::string& text, Duration min) {
+Duration duration_of(const std::string& option, const std::string& text, Duration min) {
   const std::optional<Duration> duration = parse_duration(text);
-  if (duration && *duration >= min) return duration;
-  print_error(option + " '" + text + "' is no time of at least " + format_duration(min) +
-              ", such as 30s or 10m");
-  return std::nullopt;
+  if (duration && *duration >= min) return *duration;
+  throw Stop{kUsage, option + " '" + text + "' is no time of at least " + format_duration(min) +
+                         ", such as 30s or 10m"};
 }
 
 int run_with_lock(Cluster& cluster, const Connection& connection, const LockGiven& g) {
-  const std::optional<Duration> ttl = duration_of("--ttl", g.ttl, std::chrono::seconds(5));
-  if (!ttl) return kUsage;
+  const auto seconds =
+      std::chrono::ceil<std::chrono::seconds>(duration_of("--ttl", g.ttl, std::chrono::seconds(5)));
   std::optional<Duration> patience;
-  if (!g.wait.empty() && !(patience = duration_of("--wait", g.wait, Duration{}))) return kUsage;
-  const auto seconds = std::chrono::ceil<std::chrono::seconds>(*ttl);
+  if (!g.wait.empty()) patience = duration_of("--wait", g.wait, Duration{});
   const Duration timeout = parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
-  const std::variant<HeldLock, int> acquired = acquire_lock(cluster, g, seconds, patience, timeout);
-  if (const int* code = std::get_if<int>(&acquired)) return *code;
-  const auto& lock = std::get<HeldLock>(acquired);
+  const HeldLock lock = acquire_lock(cluster, g, seconds, patience, timeout);
   // So that the command can write with the lock.
   ::setenv("PATRONUS_LOCK", full_name(g.name).c_str(), 1);
   ::setenv("PATRONUS_FENCING_TOKEN", lock.token.c_str(), 1);
@@ -292,51 +271,39 @@ int run_with_lock(Cluster& cluster, const Connection& connection, const LockGive
 }
 
 int release_lock(Cluster& cluster, const LockGiven& g) {
-  Question question;
-  question.method = "DELETE";
-  question.path = lock_path(g.name) + "?fencing_token=" + percent_encoded(g.token);
-  const HttpReply reply = cluster.ask(question);
-  if (reply.status != 204) return explain(reply);
-  print_done(cluster, "released", g.name + " is released");
-  return kOk;
+  call(cluster, to_lock(contract::kReleaseLock, g.name).query("fencing_token", g.token));
+  return print_done(cluster, "released", g.name + " is released");
+}
+
+int list_locks(Cluster& cluster, const LockGiven& g) {
+  return print_list(cluster, to(contract::kListLocks, g.ns).query("limit", "1000"), [](const auto& lock) {
+    return Rows{{"NAME", lock.name},
+                {"TOKEN", lock.fencing_token == 0 ? "-" : shown(lock.fencing_token)},
+                {"WAITING", shown(lock.waiting)}};
+  });
 }
 
 }  // namespace
 
 void add_lock_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<LockGiven>();
-  CLI::App* lock = app.add_subcommand("lock", "Locks: only one client at a time can hold each.");
-  lock->require_subcommand(1);
-  CLI::App* verb = lock->add_subcommand(
+  auto& given = top.keep<LockGiven>();
+  const Verb lock = top.group("lock", "Locks: only one client at a time can hold each.");
+  const Option name("NAME", given.name, "of the lock, or NAMESPACE/NAME [namespace: locks]");
+  lock.add(
       "run",
       "Runs a command while it holds a lock, so that it runs on one machine only. Returns the command's exit "
-      "code. If the lock is lost, it ends the command and returns 6.");
-  verb->add_option("NAME", given->name, "of the lock, or NAMESPACE/NAME [namespace: locks]")->required();
-  verb->add_option("COMMAND", given->command, "the program and its arguments, after --")->required();
-  verb->add_option("--ttl", given->ttl, "how long the lock stays held if this machine fails; at least 5s")
-      ->capture_default_str();
-  verb->add_option("--wait", given->wait,
-                   "how long to wait while another client holds the lock; 0: fail at once [no limit]");
-  let_do(verb, connection, run,
-         [given, &connection](Cluster& cluster) { return run_with_lock(cluster, connection, *given); });
-  verb = lock->add_subcommand("list", "The locks of a namespace that are held, and how many clients wait.");
-  verb->add_option("NAMESPACE", given->ns, "where the locks are [locks]");
-  let_do(verb, connection, run, [given](Cluster& cluster) {
-    const std::string ns = given->ns.empty() ? std::string(kUsualNamespace) : given->ns;
-    return list_pages(
-        cluster, "/api/v1/locks/" + percent_encoded(ns) + "?limit=1000", {"NAME", "TOKEN", "WAITING"},
-        [](const picojson::value& item) -> std::vector<std::string> {
-          return {text_of(item, "name"), text_of(item, "fencing_token"), text_of(item, "waiting")};
-        });
-  });
-  verb = lock->add_subcommand(
-      "release", "Takes a lock away from its holder, whose writes with it are refused from then on.");
-  verb->add_option("NAME", given->name, "of the lock, or NAMESPACE/NAME [namespace: locks]")->required();
-  verb->add_option("TOKEN", given->token, "from lock list")->required();
-  let_do(verb, connection, run, [given](Cluster& cluster) { return release_lock(cluster, *given); });
+      "code. If the lock is lost, it ends the command and returns 6.",
+      {run_with_lock, given},
+      {name,
+       {"COMMAND", given.command, "the program and its arguments, after --"},
+       Option("--ttl", given.ttl, "how long the lock stays held if this machine fails; at least 5s")
+           .with_default(),
+       {"--wait", given.wait,
+        "how long to wait while another client holds the lock; 0: fail at once [no limit]"}});
+  lock.add("list", "The locks of a namespace that are held, and how many clients wait.", {list_locks, given},
+           {Option("NAMESPACE", given.ns, "where the locks are [locks]").required(false)});
+  lock.add("release", "Takes a lock away from its holder, whose writes with it are refused from then on.",
+           {release_lock, given}, {name, {"TOKEN", given.token, "from lock list"}});
 }
 
 }  // namespace patronus::ctl

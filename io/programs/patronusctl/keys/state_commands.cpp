@@ -1,20 +1,17 @@
 // The verbs for replicated state: state get, put, delete, batch, list, watch.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <cerrno>
 #include <chrono>
-#include <memory>
 #include <optional>
 #include <thread>
 
 #include "core/base/limits.h"
-#include "io/base/json/writer.h"
 #include "io/base/limits.h"
-#include "io/base/percent.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/duration.h"
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/client/event_stream.h"
@@ -41,172 +38,115 @@ struct KeyGiven {
   bool dry_run = false;
 };
 
-std::string path_of(const KeyGiven& g) {
+auto to_key(const auto& route, const KeyGiven& g) {
+  auto request = to(route, g.ns, g.key);
   // Spelt out, this word is the path of the namespace's watch.
-  const std::string key = g.key == "watch" ? "%77atch" : percent_encoded(g.key);
-  return "/api/v1/state/" + percent_encoded(g.ns) + "/" + key;
+  if (g.key == "watch") request.path.replace(request.path.rfind('w'), 1, "%77");
+  return request;
 }
 
-std::string consistency_parameter(const KeyGiven& g) {
-  if (!g.max_staleness.empty()) return "max_staleness=" + percent_encoded(g.max_staleness);
-  return g.stale ? "consistency=stale" : "consistency=linearizable";
+auto as_recent_as(const KeyGiven& g, auto request) {
+  if (g.max_staleness.empty()) request.query("consistency", g.stale ? "stale" : "linearizable");
+  return request.query("max_staleness", g.max_staleness).query("revision", g.revision);
 }
 
-std::string revision_parameter(const KeyGiven& g) {
-  return g.revision.empty() ? "" : "&revision=" + percent_encoded(g.revision);
-}
-
-// The key of an item, result or event. Whoever prints it escapes control characters.
-std::string shown_key(const picojson::value& item) {
-  return item.contains("key_base64") ? "(base64) " + text_of(item, "key_base64") : text_of(item, "key");
-}
-
-void add_conditions(const KeyGiven& g, Question& question) {
-  if (!g.if_match.empty()) question.headers.push_back("If-Match: \"" + g.if_match + "\"");
-  if (g.is_new) question.headers.emplace_back("If-None-Match: *");
-  apply_once(question);
+auto with_conditions(const KeyGiven& g, auto request) {
+  if (!g.if_match.empty()) request.headers.push_back("If-Match: \"" + g.if_match + "\"");
+  if (g.is_new) request.headers.emplace_back("If-None-Match: *");
+  return request.once();
 }
 
 // What stands for the value of a collection: "hash of 3".
-std::string shown_collection(const picojson::value& item) {
-  return text_of(item, "type") + (item.contains("size") ? " of " + text_of(item, "size") : "");
+std::string shown_collection(const contract::KeyContent& item) {
+  return item.type + (item.size ? " of " + shown(item.size) : "");
 }
 
-std::string shown_value(const picojson::value& item) {
-  if (item.contains("type")) return "(" + shown_collection(item) + ")";
-  return item.contains("value") ? text_of(item, "value") : "(not text; -o json has it in base64)";
+std::string shown_value(const contract::KeyContent& item) {
+  if (!item.type.empty()) return "(" + shown_collection(item) + ")";
+  return item.value.text.value_or("(not text; -o json has it in base64)");
 }
 
 int get_key(Cluster& cluster, const KeyGiven& g) {
   const bool as_json = cluster.format() == Format::kJson;
-  const std::string path =
-      path_of(g) + "?" + consistency_parameter(g) + (as_json ? "&meta=1" : "") + revision_parameter(g);
-  const HttpReply reply = cluster.ask(get(path));
-  if (reply.status != 200) return explain(reply);
-  if (!reply.header("x-patronus-type").empty()) return print_collection(cluster, path, reply);
-  if (as_json) {
-    print_json(reply);
-  } else {
-    print_data(reply.body);
-  }
+  const auto request = as_recent_as(g, to_key(contract::kGetKey, g).query("meta", as_json ? "1" : ""));
+  const HttpReply reply = successful(cluster.ask(request));
+  if (!reply.header("x-patronus-type").empty()) return print_collection(cluster, request, reply);
+  as_json ? print_line(reply.body) : print_data(reply.body);
   return kOk;
 }
 
-// Reads the value from the command line, a file, or standard input ("-"). Prints why it can't.
-std::optional<std::string> read_value(const KeyGiven& g) {
-  if (g.file.empty()) return g.value;
+// Reads the value from the command line, a file, or standard input ("-").
+std::string read_value(const KeyGiven& g) {
+  if (g.file.empty()) return *g.value;
   ReadFile file = read_input(g.file, limits::kHttpBodyBytesMax);
-  if (file.error.empty()) return std::move(file.content);
-  print_error(file.error);
-  return std::nullopt;
+  if (!file.error.empty()) throw Stop{kError, file.error};
+  return std::move(file.content);
 }
 
 int put_key(Cluster& cluster, const KeyGiven& g) {
-  if (!g.value && g.file.empty()) {
-    print_error("state put takes a VALUE or --file; an empty value is ''");
-    return kUsage;
-  }
-  Question question;
-  question.method = "PUT";
-  question.path = path_of(g);
+  if (!g.value && g.file.empty())
+    throw Stop{kUsage, "state put takes a VALUE or --file; an empty value is ''"};
+  auto request = with_conditions(g, to_key(contract::kPutKey, g));
   if (!g.ttl.empty()) {
     const std::optional<Duration> ttl = parse_duration(g.ttl);
-    if (!ttl || *ttl < std::chrono::seconds(1)) {
-      print_error("--ttl '" + g.ttl + "' is no time of at least a second, such as 30s or 10m");
-      return kUsage;
-    }
-    question.path += "?ttl_seconds=" + std::to_string(std::chrono::ceil<std::chrono::seconds>(*ttl).count());
+    if (!ttl || *ttl < std::chrono::seconds(1))
+      throw Stop{kUsage, "--ttl '" + g.ttl + "' is no time of at least a second, such as 30s or 10m"};
+    request.query("ttl_seconds", shown(std::chrono::ceil<std::chrono::seconds>(*ttl).count()));
   }
-  question.body = read_value(g);
-  if (!question.body) return kError;
-  question.content_type = g.content_type;
-  add_conditions(g, question);
-  const HttpReply reply = cluster.ask(question);
-  if (reply.status != 200 && reply.status != 201) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-  } else {
-    print_line(g.key + (reply.status == 201 ? " made" : " replaced") + " at revision " +
-               text_of(json_of(reply), "mod_revision"));
-  }
-  return kOk;
+  request.body = read_value(g);
+  request.content_type = g.content_type;
+  const auto written = call(cluster, request);
+  return tell(cluster, written,
+              g.key + (written.status == 201 ? " made" : " replaced") + " at revision " +
+                  shown(written->mod_revision));
 }
 
 int delete_key(Cluster& cluster, const KeyGiven& g) {
   if (g.dry_run) {
-    const HttpReply there = cluster.ask(get(path_of(g) + "?meta=1"));
-    if (there.status != 200) return explain(there);
-    print_plan(cluster, "delete " + g.key + " of revision " + text_of(json_of(there), "mod_revision"));
-    return kOk;
+    const auto there = call(cluster, to_key(contract::kGetKey, g).query("meta", "1"));
+    return print_plan(cluster, "delete " + g.key + " of revision " + shown(there->mod_revision));
   }
-  Question question;
-  question.method = "DELETE";
-  question.path = path_of(g);
-  add_conditions(g, question);
-  const HttpReply reply = cluster.ask(question);
-  if (reply.status != 204) return explain(reply);
-  print_done(cluster, "deleted", g.key + " deleted");
-  return kOk;
+  call(cluster, with_conditions(g, to_key(contract::kDeleteKey, g)));
+  return print_done(cluster, "deleted", g.key + " deleted");
 }
 
 int list_keys(Cluster& cluster, const KeyGiven& g) {
-  const std::string path = "/api/v1/state/" + percent_encoded(g.ns) +
-                           "?keys_only=1&limit=1000&prefix=" + percent_encoded(g.prefix) + "&" +
-                           consistency_parameter(g) + revision_parameter(g);
-  return list_pages(cluster, path, {"KEY", "REVISION", "VERSION", "TYPE"},
-                    [](const picojson::value& item) -> std::vector<std::string> {
-                      return {shown_key(item), text_of(item, "mod_revision"), text_of(item, "version"),
-                              item.contains("type") ? shown_collection(item) : text_of(item, "content_type")};
-                    });
+  auto request = as_recent_as(g, to(contract::kListKeys, g.ns));
+  request.query("keys_only", "1").query("limit", "1000").query("prefix", g.prefix);
+  return print_list(cluster, request, [](const contract::KeyItem& item) {
+    return Rows{{"KEY", item.key.shown()},
+                {"REVISION", shown(item.mod_revision)},
+                {"VERSION", shown(item.version)},
+                {"TYPE", item.type.empty() ? item.content_type.value_or("-") : shown_collection(item)}};
+  });
 }
 
 // What an operation of a batch has found or done.
-std::string outcome_of(const picojson::value& result) {
-  const std::string op = text_of(result, "op");
-  if (op == "put") return "revision " + text_of(result, "mod_revision");
-  if (op != "get") return text_of(result, "deleted") + " deleted";
-  if (!is_true(result, "found")) return "not found";
-  return shown_value(result);
+std::string outcome_of(const contract::BatchResult& result) {
+  if (result.op == "put") return "revision " + shown(result.mod_revision);
+  if (result.op != "get") return shown(result.deleted) + " deleted";
+  return result.found.value_or(false) ? shown_value(result) : "not found";
 }
 
 int run_batch(Cluster& cluster, const KeyGiven& g) {
-  if (!g.value && g.file.empty()) {
-    print_error("state batch takes a BATCH or --file");
-    return kUsage;
-  }
-  Question question;
-  question.method = "POST";
-  question.path = "/api/v1/state/" + percent_encoded(g.ns) + "/batch";
-  question.body = read_value(g);
-  if (!question.body) return kError;
-  question.body = plain_text(*question.body);
-  apply_once(question);
-  const HttpReply reply = cluster.ask(question);
-  if (reply.status != 200) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
-  const picojson::value batch = json_of(reply);
+  if (!g.value && g.file.empty()) throw Stop{kUsage, "state batch takes a BATCH or --file"};
+  auto request = to(contract::kRunBatch, g.ns).once();
+  request.body = plain_text(read_value(g));
+  const auto batch = call(cluster, request);
   Table rows;
-  for (const picojson::value& result : array_of(batch, "results"))
-    rows.push_back({text_of(result, "op"), shown_key(result), outcome_of(result)});
-  print_table({"OPERATION", "KEY", "RESULT"}, rows);
-  print_line(
-      std::string(is_true(batch, "succeeded") ? "done" : "a comparison does not hold, so \"else\" was done") +
-      " at revision " + text_of(batch, "revision"));
-  return kOk;
+  for (const contract::BatchResult& result : batch->results)
+    rows.push_back({result.op, result.key.shown(), outcome_of(result)});
+  if (cluster.format() == Format::kTable) print_table({"OPERATION", "KEY", "RESULT"}, rows);
+  const std::string done = batch->succeeded ? "done" : "a comparison does not hold, so \"else\" was done";
+  return tell(cluster, batch, done + " at revision " + shown(batch->revision));
 }
 
 void print_event(Format format, uint64_t revision, const WatchEvent& event) {
   if (event.name == "progress") return;
   if (format == Format::kJson) return print_line("{\"event\":\"" + event.name + "\"," + event.data.substr(1));
-  HttpReply reply;
-  reply.body = event.data;
-  const picojson::value data = json_of(reply);
-  const std::string value = shown_value(data);
-  print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + shown_key(data) +
-                          (event.name == "put" ? " " + value : "")));
+  const auto data = contract::from_json<contract::KeyEvent>(event.data);
+  print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + data.key.shown() +
+                          (event.name == "put" ? " " + shown_value(data) : "")));
 }
 
 // Until it is interrupted. If a node stops, the next one continues after the last change.
@@ -215,9 +155,8 @@ int watch_keys(Cluster& cluster, const KeyGiven& g) {
     for (const WatchEvent& event : events) print_event(cluster.format(), revision, event);
     flush_output();
   });
-  Question question =
-      get("/api/v1/state/" + percent_encoded(g.ns) + "/watch?prefix=" + percent_encoded(g.prefix) +
-          (g.from_revision.empty() ? "" : "&from_revision=" + percent_encoded(g.from_revision)));
+  auto question =
+      to(contract::kWatchKeys, g.ns).query("prefix", g.prefix).query("from_revision", g.from_revision);
   int failure = 0;
   question.on_part = [&](std::string_view part) {
     stream.feed(part);
@@ -245,65 +184,45 @@ int watch_keys(Cluster& cluster, const KeyGiven& g) {
 }  // namespace
 
 void add_state_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<KeyGiven>();
-  CLI::App* state = app.add_subcommand("state", "Keys and their values.");
-  state->require_subcommand(1);
-  const auto verb_on_key = [&](const char* name, const char* about) {
-    CLI::App* verb = state->add_subcommand(name, about);
-    verb->add_option("NAMESPACE", given->ns)->required();
-    verb->add_option("KEY", given->key)->required();
-    return verb;
-  };
-  const auto does = [&](CLI::App* verb, int (*act)(Cluster&, const KeyGiven&)) {
-    let_do(verb, connection, run, [given, act](Cluster& cluster) { return act(cluster, *given); });
-  };
-  CLI::App* verb = verb_on_key(
-      "get", "Prints a value as it is, or the elements of a collection; with -o json its revisions too.");
-  verb->add_flag("--stale", given->stale, "what the node that is asked has, without a quorum");
-  verb->add_option("--max-staleness", given->max_staleness, "the same, but not older than this: 2s, 500ms");
-  verb->add_option("--revision", given->revision, "the value as it was at this revision");
-  does(verb, get_key);
-  verb = verb_on_key("put", "Writes a value.");
-  auto* value = verb->add_option("VALUE", given->value, "the value itself");
-  verb->add_option("--file", given->file, "a file that holds it; - for standard input")->excludes(value);
-  verb->add_option("--type", given->content_type, "its content type")->capture_default_str();
-  auto* match =
-      verb->add_option("--if-match", given->if_match, "only if the key's revision is still this one");
-  verb->add_flag("--new", given->is_new, "only if the key does not exist")->excludes(match);
-  verb->add_option("--ttl", given->ttl,
-                   "deletes the key after this time, unless it is written again: 30s, 10m");
-  does(verb, put_key);
-  verb = verb_on_key("delete", "Deletes a key.");
-  verb->add_option("--if-match", given->if_match, "only if the key's revision is still this one");
-  verb->add_flag("--dry-run", given->dry_run, "says what would be deleted");
-  does(verb, delete_key);
-  verb = state->add_subcommand("batch",
-                               "Compares keys, then does all operations or none. "
-                               "Exit code 6 if a comparison does not hold and there is no \"else\".\n\n"
-                               "  {\"compare\": [{\"key\": \"a\", \"target\": \"exists\",\n"
-                               "                \"op\": \"=\", \"value\": false}],\n"
-                               "   \"then\": [{\"op\": \"put\", \"key\": \"a\",\n"
-                               "             \"value\": \"1\"}]}");
-  verb->add_option("NAMESPACE", given->ns)->required();
-  value = verb->add_option("BATCH", given->value, "the batch as JSON, such as above");
-  verb->add_option("--file", given->file, "a file that holds it; - for standard input")->excludes(value);
-  does(verb, run_batch);
-  verb = state->add_subcommand("list", "The keys of a namespace, in order.");
-  verb->add_option("NAMESPACE", given->ns)->required();
-  verb->add_option("--prefix", given->prefix, "only keys that begin so");
-  verb->add_flag("--stale", given->stale, "what the node that is asked has, without a quorum");
-  verb->add_option("--max-staleness", given->max_staleness, "the same, but not older than this: 2s, 500ms");
-  verb->add_option("--revision", given->revision, "the keys as they were at this revision");
-  does(verb, list_keys);
-  verb = state->add_subcommand("watch", "Prints each change of a namespace's keys until it is interrupted.");
-  verb->add_option("NAMESPACE", given->ns)->required();
-  verb->add_option("--prefix", given->prefix, "only keys that begin so");
-  verb->add_option("--from-revision", given->from_revision,
-                   "the first revision to print; otherwise the next change");
-  does(verb, watch_keys);
+  auto& given = top.keep<KeyGiven>();
+  const Verb state = top.group("state", "Keys and their values.");
+  const Option ns("NAMESPACE", given.ns);
+  const Option key("KEY", given.key);
+  const Option stale("--stale", given.stale, "what the node that is asked has, without a quorum");
+  const Option age("--max-staleness", given.max_staleness, "the same, but not older than this: 2s, 500ms");
+  const Option file("--file", given.file, "a file that holds it; - for standard input");
+  const Option match("--if-match", given.if_match, "only if the key's revision is still this one");
+  const Option prefix("--prefix", given.prefix, "only keys that begin so");
+
+  state.add("get",
+            "Prints a value as it is, or the elements of a collection; with -o json its revisions too.",
+            {get_key, given},
+            {ns, key, stale, age, {"--revision", given.revision, "the value as it was at this revision"}});
+  state.add(
+      "put", "Writes a value.", {put_key, given},
+      {ns, key, Option("VALUE", given.value, "the value itself").required(false), file.excludes("VALUE"),
+       Option("--type", given.content_type, "its content type").with_default(), match,
+       Option("--new", given.is_new, "only if the key does not exist").excludes("--if-match"),
+       Option("--ttl", given.ttl, "deletes the key after this time, unless it is written again: 30s, 10m")});
+  state.add("delete", "Deletes a key.", {delete_key, given},
+            {ns, key, match, {"--dry-run", given.dry_run, "says what would be deleted"}});
+  state.add("batch",
+            "Compares keys, then does all operations or none. "
+            "Exit code 6 if a comparison does not hold and there is no \"else\".\n\n"
+            "  {\"compare\": [{\"key\": \"a\", \"target\": \"exists\",\n"
+            "                \"op\": \"=\", \"value\": false}],\n"
+            "   \"then\": [{\"op\": \"put\", \"key\": \"a\",\n"
+            "             \"value\": \"1\"}]}",
+            {run_batch, given},
+            {ns, Option("BATCH", given.value, "the batch as JSON, such as above").required(false),
+             file.excludes("BATCH")});
+  state.add(
+      "list", "The keys of a namespace, in order.", {list_keys, given},
+      {ns, prefix, stale, age, {"--revision", given.revision, "the keys as they were at this revision"}});
+  state.add("watch", "Prints each change of a namespace's keys until it is interrupted.", {watch_keys, given},
+            {ns, prefix,
+             Option("--from-revision", given.from_revision,
+                    "the first revision to print; otherwise the next change")});
 }
 
 }  // namespace patronus::ctl

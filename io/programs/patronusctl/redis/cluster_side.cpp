@@ -5,8 +5,10 @@
 
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
 namespace patronus::ctl::moving {
@@ -63,20 +65,20 @@ class ClusterSide : public Side {
  private:
   // A write is repeated only if it is known to have done nothing.
   HttpReply post(std::string body, bool writes) {
-    const Question question{.method = "POST",
-                            .path = "/api/v1/redis/" + ns_ + (writes ? "/write" : "/read"),
-                            .body = std::move(body),
-                            .content_type = "application/x-resp",
-                            .headers = {},
-                            .is_safe_to_repeat = !writes};
+    auto question = to(writes ? contract::kWriteByCommands : contract::kReadByCommands, ns_);
+    question.body = std::move(body);
+    question.content_type = "application/x-resp";
+    question.is_safe_to_repeat = !writes;
     for (int attempt = 1;; ++attempt) {
       HttpReply reply = cluster_.ask(question);
       if (reply.status == 200) has_answered_ = true;
       const bool passes =
           reply.status == 0 || reply.status == 429 || (reply.status >= 502 && reply.status <= 504);
       if (!passes || !has_answered_ || attempt == limits::kMoveAttempts) return reply;
+      // A load balancer's error has no code.
+      const contract::Problem problem = problem_of(reply);
       const bool did_nothing =
-          reply.status == 0 ? !reply.was_sent : text_of(json_of(reply), "maybe_applied") == "false";
+          reply.status == 0 ? !reply.was_sent : !problem.code.empty() && !problem.maybe_applied;
       if (writes && !did_nothing) return reply;
       std::this_thread::sleep_for(limits::kMoveRetryPause);
     }

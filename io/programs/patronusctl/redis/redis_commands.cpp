@@ -1,5 +1,4 @@
 // patronusctl redis import and export: copies between a running Redis and the cluster.
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -33,6 +32,7 @@ namespace {
 struct MoveGiven {
   std::string url;
   std::string application = "redis";
+  bool imports = false;
   bool replaces = false;
   TlsFiles tls;
 };
@@ -84,24 +84,20 @@ int judge_report(const CopyReport& report) {
   if (has(Difference::Kind::kChanged))
     print_error(
         "the source has changed during the copy; stop its writers, then run this again with --replace");
-  if (has(Difference::Kind::kNotCopied) || has(Difference::Kind::kDiffers)) {
-    print_error("the copy is incomplete");
-    return kError;
-  }
+  if (has(Difference::Kind::kNotCopied) || has(Difference::Kind::kDiffers))
+    throw Stop{kError, "the copy is incomplete"};
   return report.differences.empty() ? kOk : kConflict;
 }
 
-int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& given, bool imports) {
+int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& given) {
+  const bool imports = given.imports;
   std::variant<RedisUrl, std::string> parsed = parse_redis_url(given.url);
   auto* url = std::get_if<RedisUrl>(&parsed);
   std::optional<std::string> fault =
       url == nullptr ? std::get<std::string>(parsed) : namespace_fault(given.application);
   if (!fault && !url->has_tls && !(given.tls.ca + given.tls.certificate).empty())
     fault = "certificates need a URL that begins with rediss://";
-  if (fault) {
-    print_error(*fault);
-    return kUsage;
-  }
+  if (fault) throw Stop{kUsage, *fault};
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   if (const char* password = std::getenv("REDISCLI_AUTH"); password != nullptr && url->password.empty())
     url->password = password;
@@ -133,34 +129,26 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
 }  // namespace moving
 
 void add_redis_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<moving::MoveGiven>();
-  CLI::App* group = app.add_subcommand("redis", "Moves keys between a running Redis and the cluster.");
-  group->require_subcommand(1);
+  const Verb group = top.group("redis", "Moves keys between a running Redis and the cluster.");
   for (const bool imports : {true, false}) {
-    CLI::App* verb = group->add_subcommand(
+    auto& given = top.keep<moving::MoveGiven>();
+    given.imports = imports;
+    group.add(
         imports ? "import" : "export",
         std::string(imports ? "Copies the keys of a Redis into the cluster"
                             : "Copies the cluster's keys to a Redis") +
             ", with their types and expiry, then compares both sides. Exit code 1 if something can't be "
-            "copied, 6 if keys exist with other values or the source has changed.");
-    verb->add_option("URL", given->url,
-                     "redis://user:password@host:6379, or rediss:// for TLS; with /N only that database. The "
-                     "password may also be in REDISCLI_AUTH")
-        ->required();
-    verb->add_option("--namespace", given->application, "the namespace of database 0; database N is NAME-N")
-        ->capture_default_str();
-    verb->add_flag("--replace", given->replaces, "overwrites keys that exist at the destination");
-    verb->add_option("--redis-ca", given->tls.ca,
-                     "file of the authority of Redis's certificate [the system's]");
-    auto* certificate = verb->add_option("--redis-cert", given->tls.certificate,
-                                         "file of a client certificate, if Redis asks for one");
-    verb->add_option("--redis-key", given->tls.key, "file of its key")->needs(certificate);
-    let_do(verb, connection, run, [given, &connection, imports](Cluster& cluster) {
-      return moving::move_keys(cluster, connection, *given, imports);
-    });
+            "copied, 6 if keys exist with other values or the source has changed.",
+        {moving::move_keys, given},
+        {{"URL", given.url,
+          "redis://user:password@host:6379, or rediss:// for TLS; with /N only that database. The "
+          "password may also be in REDISCLI_AUTH"},
+         Option("--namespace", given.application, "the namespace of database 0; database N is NAME-N")
+             .with_default(),
+         {"--replace", given.replaces, "overwrites keys that exist at the destination"},
+         {"--redis-ca", given.tls.ca, "file of the authority of Redis's certificate [the system's]"},
+         {"--redis-cert", given.tls.certificate, "file of a client certificate, if Redis asks for one"},
+         Option("--redis-key", given.tls.key, "file of its key").needs("--redis-cert")});
   }
 }
 

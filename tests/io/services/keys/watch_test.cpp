@@ -128,7 +128,7 @@ std::variant<WatchList, Problem> understand_list(const http::Request& request, c
   const auto check = [](std::string_view ns) {
     return ns == "closed" ? std::optional(Problem::forbidden("forbidden", "")) : std::nullopt;
   };
-  return understand_watches(request, check, log, applied);
+  return understand_watches({request}, check, log, applied);
 }
 
 TEST(WatchLists, SayToWhichWatchesAChangeBelongs) {
