@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/base/json/json.h"
+#include "io/base/json/members.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/endpoints.h"
 

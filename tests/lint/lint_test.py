@@ -18,8 +18,8 @@ FAULTY = {
     "shellcheck": ("deploy/a.sh", "#!/bin/sh\nrm $1\n"),
     "flake8": ("bench/a.py", "import os\n"),
     "mypy": ("bench/b.py", "count: int = 'one'\n"),
-    "eslint": ("io/web/a.js", "const unused = 1;\n"),
-    "tsc": ("io/web/b.js", "/** @type {number} */\nexport const count = 'one';\n"),
+    "eslint": ("io/services/web/a.js", "const unused = 1;\n"),
+    "tsc": ("io/services/web/b.js", "/** @type {number} */\nexport const count = 'one';\n"),
 }
 
 
@@ -90,7 +90,7 @@ class Lint(unittest.TestCase):
         self.write("bench/moved.py", "import sys, json\n")
         self.git("mv", "deploy/a.sh", "deploy/moved.sh")
         self.write("bench/new.py", "import b\n\nprint(b.count)\n")
-        self.write("io/web/new.js", "import { count } from './b.js';\nconsole.log(count);\n")
+        self.write("io/services/web/new.js", "import { count } from './b.js';\nconsole.log(count);\n")
         self.write("core/new.cpp", '#include "core/old.h"\n')
         self.assertIn("clang-tidy: 1 to check", self.assert_clean())
 

@@ -1,6 +1,5 @@
-// Runs the operations of the services for the servers of HTTP and gRPC, and for other
-// nodes. It checks the caller, calls the handler, and gives that what it needs of the gateway, of other
-// threads and of disks.
+// Runs the operations of the services for the servers of HTTP and gRPC, and for other nodes. It checks the
+// caller, calls the handler, and gives that what it needs of the gateway, of other threads and of disks.
 #pragma once
 
 #include <algorithm>

@@ -44,7 +44,7 @@ TEST(Operations, ASlashAtTheEndIsIgnoredWhereNoNameCanBeMissing) {
   for (const char* path :
        {"/metrics/", "/api/v1/auth/sessions/", "/api/v1/state/app/", "/api/v1/state/app/folder/"}) {
     const http::Request asked = request(http::Method::kDelete, path);
-    EXPECT_EQ(refuse(find(asked), asked, false, {}).value().problem, "bad_target") << path;
+    EXPECT_EQ(refuse(find(endpoints(), asked), asked, false, {}).value().problem, "bad_target") << path;
   }
 }
 
@@ -68,7 +68,7 @@ TEST(Operations, EachPathLeadsToItsOperations) {
 
 TEST(Operations, OtherMethodsAreRefused) {
   const http::Request patch = request(http::Method::kPatch, "/api/v1/sites/s");
-  const std::optional<http::Response> refused = refuse(find(patch), patch, false, {});
+  const std::optional<http::Response> refused = refuse(find(endpoints(), patch), patch, false, {});
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->status, 405);
   EXPECT_EQ(refused->headers.back().value, "GET, HEAD, PUT, DELETE");
@@ -100,16 +100,16 @@ TEST(Operations, MetricsHaveOneSpelling) {
   }
   for (const char* target : {"/%6detrics", "/metric%73?node=a", "//metrics", "/metrics/", "/./metrics"}) {
     metrics.target = target;
-    EXPECT_EQ(find(metrics).endpoint, nullptr) << target;
+    EXPECT_EQ(find(endpoints(), metrics).endpoint, nullptr) << target;
   }
   metrics.target = "/metrics";
   metrics.method = http::Method::kPost;
-  EXPECT_EQ(find(metrics).path(), "/metrics") << "405, not 404";
+  EXPECT_EQ(find(endpoints(), metrics).path(), "/metrics") << "405, not 404";
 }
 
 TEST(Operations, UnknownParametersAreRefused) {
   http::Request list = request(http::Method::kGet, "/api/v1/sites");
-  const Operation& operation = *find(list).operation;
+  const Operation& operation = *find(endpoints(), list).operation;
   list.query = {{"limit", "1"}, {"name", "x"}};
   EXPECT_FALSE(parameter_fault(operation, list));
   list.query.push_back({"limit", "2"});
