@@ -1,6 +1,7 @@
 // Limits of what the HTTP API accepts and answers.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -100,5 +101,9 @@ static_assert(kPendingWriteBytesMax >= 4 * kRestoreWindow * kWideStagedPieceByte
               "others may write meanwhile");
 static_assert(kRestoreIdle > 2 * kRestoreWriteTimeout, "who is alive is not given up");
 static_assert(kSnapshotPartBytes < kHttpBodyBytesMax);
+
+// In seconds, of the buckets in which metrics and reports count durations.
+inline constexpr std::array<double, 16> kLatencyBounds{
+    0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5, 10, 30};
 
 }  // namespace patronus::limits

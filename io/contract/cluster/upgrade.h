@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "io/contract/cluster/status.h"
+#include "io/contract/cluster/nodes.h"
 #include "io/contract/route.h"
 
 namespace patronus::contract {

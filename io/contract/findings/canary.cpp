@@ -4,9 +4,7 @@
 #include <cmath>
 #include <numeric>
 
-#include "core/base/number_text.h"
-#include "io/base/json/members.h"
-#include "io/node/metrics/metrics.h"
+#include "io/contract/limits.h"
 
 namespace patronus::findings {
 namespace {
@@ -19,19 +17,6 @@ constexpr double kErrorShareMargin = 0.01;
 constexpr size_t kBucketsMargin = 1;
 constexpr double kLatencyIgnoredSeconds = 0.01;
 
-std::optional<Traffic> traffic_in(const picojson::value& report) {
-  if (!report.is<picojson::object>() || !report.contains("traffic")) return std::nullopt;
-  const picojson::value& traffic = report.get("traffic");
-  const auto count = [](const std::string& text) {
-    return static_cast<uint64_t>(exact_number(text).value_or(0));
-  };
-  Traffic read{count(json::text_of(traffic, "requests")), count(json::text_of(traffic, "errors")), {}};
-  for (const picojson::value& bucket : json::array_of(traffic, "latency"))
-    read.latency.push_back(count(bucket.to_str()));
-  read.latency.resize(DurationHistogram::kBounds.size() + 1);
-  return read;
-}
-
 std::optional<size_t> usual_bucket(const Traffic& traffic) {
   const uint64_t all = std::accumulate(traffic.latency.begin(), traffic.latency.end(), uint64_t{0});
   if (all < kRequestsMin) return std::nullopt;
@@ -41,7 +26,7 @@ std::optional<size_t> usual_bucket(const Traffic& traffic) {
 }
 
 double bound_of(size_t bucket) {
-  return DurationHistogram::kBounds.at(std::min(bucket, DurationHistogram::kBounds.size() - 1));
+  return limits::kLatencyBounds.at(std::min(bucket, limits::kLatencyBounds.size() - 1));
 }
 
 std::string in_milliseconds(double seconds) {
@@ -50,11 +35,13 @@ std::string in_milliseconds(double seconds) {
 
 }  // namespace
 
-std::optional<Traffic> traffic_between(const picojson::value& before, const picojson::value& after) {
-  const std::optional<Traffic> first = traffic_in(before);
-  std::optional<Traffic> last = traffic_in(after);
-  if (!first || !last || json::text_of(before, "process") != json::text_of(after, "process"))
-    return std::nullopt;
+std::optional<Traffic> traffic_between(const contract::NodeReport& before,
+                                       const contract::NodeReport& after) {
+  std::optional<Traffic> first = before.traffic;
+  std::optional<Traffic> last = after.traffic;
+  if (!first || !last || before.process != after.process) return std::nullopt;
+  first->latency.resize(limits::kLatencyBounds.size() + 1);
+  last->latency.resize(first->latency.size());
   const auto subtract = [](uint64_t& from, uint64_t earlier) { from -= std::min(from, earlier); };
   subtract(last->requests, first->requests);
   subtract(last->errors, first->errors);

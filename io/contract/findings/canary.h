@@ -7,25 +7,25 @@
 #include <string>
 #include <vector>
 
-#include "io/base/json/value.h"
+#include "io/contract/cluster/report.h"
 
 namespace patronus::findings {
 
-struct Traffic {
-  uint64_t requests = 0;
-  uint64_t errors = 0;
-  std::vector<uint64_t> latency;  // requests in each bucket of the histogram
-};
+using Traffic = contract::NodeTraffic;
 
 // What the node has served between two of its reports; nullopt if it has restarted, or if one has no traffic.
-[[nodiscard]] std::optional<Traffic> traffic_between(const picojson::value& before,
-                                                     const picojson::value& after);
+[[nodiscard]] std::optional<Traffic> traffic_between(const contract::NodeReport& before,
+                                                     const contract::NodeReport& after);
 
 enum class Comparison : uint8_t { kGood, kUnknown, kWorse };
+inline constexpr contract::Schema kComparisons = contract::one_of("good unknown worse");
+
 struct CanaryCheck {
   std::string name;  // errors, latency or state
   Comparison result = Comparison::kUnknown;
   std::string text;
+
+  contract::Object table() { return {{"name", name}, {"result", result, kComparisons}, {"text", text}}; }
 };
 
 [[nodiscard]] CanaryCheck compare_errors(const Traffic& canary, const std::vector<Traffic>& others);

@@ -14,6 +14,7 @@
 
 #include "core/base/time.h"
 #include "io/contract/cluster/status.h"
+#include "io/contract/limits.h"
 #include "io/node/metrics/probe_figures.h"
 
 namespace patronus {
@@ -21,8 +22,7 @@ namespace patronus {
 // A histogram of durations with fixed bounds in seconds.
 class DurationHistogram {
  public:
-  static constexpr std::array<double, 16> kBounds{0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025,
-                                                  0.05,   0.1,     0.25,   0.5,   1,      5,     10,   30};
+  static constexpr auto kBounds = limits::kLatencyBounds;
 
   void observe(Duration duration);
   const std::array<uint64_t, kBounds.size() + 1>& counts() const { return counts_; }

@@ -1,24 +1,24 @@
 #include "io/programs/patronusctl/cluster/canary_commands.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdio>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/number_text.h"
-#include "io/base/json/writer.h"
-#include "io/base/percent.h"
+#include "io/base/text.h"
 #include "io/base/values/duration.h"
+#include "io/contract/cluster/cluster_status.h"
+#include "io/contract/cluster/upgrade.h"
 #include "io/contract/findings/canary.h"
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl {
@@ -27,7 +27,6 @@ namespace {
 using findings::CanaryCheck;
 using findings::Comparison;
 using Clock = std::chrono::steady_clock;
-using Reports = std::map<std::string, picojson::value>;
 
 constexpr auto kLookInterval = std::chrono::milliseconds(100);
 // States are compared once in each interval, and the result is reported a moment later.
@@ -39,7 +38,7 @@ constexpr int kAttemptsPastCanary = 7;
 
 struct CanaryGiven {
   std::string node;
-  unsigned weight = 0;
+  uint64_t weight = 0;
   std::string duration = "30s";
   bool dry_run = false;
 };
@@ -51,46 +50,35 @@ HttpReply ask_past_canary(Cluster& cluster, const Question& question) {
   return reply;
 }
 
-std::string path_of_node(const std::string& id) { return "/api/v1/cluster/nodes/" + percent_encoded(id); }
-
-HttpReply put_weight(Cluster& cluster, const std::string& id, unsigned weight) {
-  Question question = get(path_of_node(id) + "/weight");
-  question.method = "PUT";
-  question.body = "{\"weight\":" + std::to_string(weight) + "}";
-  question.is_safe_to_repeat = true;
-  return ask_past_canary(cluster, question);
+HttpReply put_weight(Cluster& cluster, const std::string& id, uint64_t weight) {
+  return ask_past_canary(cluster, to(contract::kPutWeight, id).with({weight}).repeatable());
 }
 
 int set_node_weight(Cluster& cluster, const CanaryGiven& given) {
-  const HttpReply reply = put_weight(cluster, given.node, given.weight);
-  if (reply.status != 200) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-  } else {
-    print_line("node " + given.node + " has the weight " + std::to_string(given.weight) +
-               (given.weight == 0 ? ": within seconds, HAProxy sends its clients to the other nodes"
-                                  : " of 100: HAProxy shares new clients by the nodes' weights"));
-  }
-  return kOk;
+  return tell(cluster, successful(put_weight(cluster, given.node, given.weight)),
+              "node " + given.node + " has the weight " + shown(given.weight) +
+                  (given.weight == 0 ? ": within seconds, HAProxy sends its clients to the other nodes"
+                                     : " of 100: HAProxy shares new clients by the nodes' weights"));
+}
+
+Answer<contract::NodeWithReport> look_at_node(Cluster& cluster, const std::string& id) {
+  return Answer<contract::NodeWithReport>(ask_past_canary(cluster, to(contract::kGetNode, id)));
 }
 
 // Watches the nodes for a while.
 class CanaryTrial {
  public:
-  CanaryTrial(Cluster& cluster, std::string canary, const picojson::value& status)
-      : cluster_(cluster),
-        canary_(std::move(canary)),
-        began_at_(exact_number(text_of(status, "commit_index"))) {
-    for (const picojson::value& node : array_of(status, "nodes")) {
-      if (is_true(node, "voter") || text_of(node, "id") == canary_)
-        addresses_[text_of(node, "id")] = text_of(node, "address");
+  CanaryTrial(Cluster& cluster, std::string canary, const contract::ClusterStatus& status)
+      : cluster_(cluster), canary_(std::move(canary)), began_at_(status.commit_index) {
+    for (const contract::NodeView& node : status.nodes) {
+      if (node.voter || node.id == canary_) addresses_[node.id] = node.address;
     }
   }
 
   std::vector<CanaryCheck> run(Duration duration) {
     const Clock::time_point settles = Clock::now() + kFormerReportTime;
     const Clock::time_point end = std::max(Clock::now() + duration, settles);
-    for (const auto& [id, address] : addresses_) first_[id] = look_at(id).get("report");
+    for (const auto& [id, address] : addresses_) first_[id] = report_of(id);
     CanaryCheck state = check_state();
     while (state.result != Comparison::kWorse &&
            Clock::now() < (state.result == Comparison::kGood ? end : end + kComparisonPatience)) {
@@ -103,14 +91,13 @@ class CanaryTrial {
   }
 
  private:
-  picojson::value look_at(const std::string& id) {
-    const HttpReply reply = ask_past_canary(cluster_, get(path_of_node(id)));
-    return reply.status == 200 ? json_of(reply) : picojson::value(picojson::object());
+  contract::NodeReport report_of(const std::string& id) {
+    return look_at_node(cluster_, id)->report.value_or(contract::NodeReport());
   }
 
   void follow_new_process() {
-    const picojson::value report = look_at(canary_).get("report");
-    if (text_of(report, "process") != text_of(first_.at(canary_), "process")) first_[canary_] = report;
+    const contract::NodeReport report = report_of(canary_);
+    if (report.process != first_.at(canary_).process) first_[canary_] = report;
   }
 
   // So that a cluster without clients can be judged too. Behind a load balancer, the nodes may be out of
@@ -118,37 +105,35 @@ class CanaryTrial {
   void send_requests() {
     for (auto& [id, address] : addresses_) {
       if (!address.empty() &&
-          cluster_.ask_node(address, get("/api/v1/state/upgrade-check?limit=1")).status == 0)
+          cluster_.ask_node(address, to(contract::kListKeys, "upgrade-check").query("limit", "1")).status ==
+              0)
         address.clear();
     }
   }
 
   CanaryCheck check_state() {
-    const picojson::value node = look_at(canary_);
-    const picojson::value& report = node.get("report");
-    if (is_true(node, "diverged")) return {"state", Comparison::kWorse, "it differs from the majority's"};
-    if (text_of(node, "healthy") == "false")
+    const auto node = look_at_node(cluster_, canary_);
+    if (node->diverged) return {"state", Comparison::kWorse, "it differs from the majority's"};
+    if (is_success(node) && !node->healthy)
       return {"state", Comparison::kWorse, "the node is down or not heard"};
-    const std::optional<int64_t> compared = exact_number(text_of(report, "compared_index"));
+    const std::optional<Index> compared = node->report ? node->report->compared_index : std::nullopt;
     if (!compared || compared < began_at_)
       return {"state", Comparison::kUnknown, "it was not compared with the others' in this time"};
-    return {"state", Comparison::kGood, "it equals the majority's at revision " + std::to_string(*compared)};
+    return {"state", Comparison::kGood, "it equals the majority's at revision " + shown(compared)};
   }
 
   std::vector<CanaryCheck> with_traffic(CanaryCheck state) {
-    const picojson::value last = look_at(canary_).get("report");
+    const contract::NodeReport last = report_of(canary_);
     const std::optional<findings::Traffic> own = findings::traffic_between(first_.at(canary_), last);
     if (!own) {
-      const bool has_restarted =
-          text_of(first_.at(canary_), "process") != "-" && text_of(last, "process") != "-";
+      const bool has_restarted = !first_.at(canary_).process.empty() && !last.process.empty();
       return {{"errors", has_restarted ? Comparison::kWorse : Comparison::kUnknown,
                has_restarted ? "the node has restarted" : "the node has not reported its requests"},
               std::move(state)};
     }
     std::vector<findings::Traffic> others;
     for (const auto& [id, before] : first_) {
-      const auto traffic =
-          id == canary_ ? std::nullopt : findings::traffic_between(before, look_at(id).get("report"));
+      const auto traffic = id == canary_ ? std::nullopt : findings::traffic_between(before, report_of(id));
       if (traffic) others.push_back(*traffic);
     }
     return {findings::compare_errors(*own, others), findings::compare_latency(*own, others),
@@ -157,32 +142,32 @@ class CanaryTrial {
 
   Cluster& cluster_;
   std::string canary_;
-  std::optional<int64_t> began_at_;               // the commit index
+  std::optional<Index> began_at_;                 // the commit index
   std::map<std::string, std::string> addresses_;  // by id; empty if this program doesn't reach the node
-  Reports first_;
+  std::map<std::string, contract::NodeReport> first_;
 };
 
 std::string comparison_name(Comparison result) {
-  constexpr std::array<const char*, 3> kNames{"good", "unknown", "worse"};
-  return kNames.at(static_cast<size_t>(result));
+  return list_items(findings::kComparisons.choices).at(static_cast<size_t>(result));
 }
 
-void print_checks(const Cluster& cluster, const std::string& id, const std::vector<CanaryCheck>& checks,
-                  Comparison overall, bool is_taken_out) {
-  if (cluster.format() == Format::kJson) {
-    std::string text;
-    json::Writer out(text);
-    out.begin_object().field("node", id).field("result", comparison_name(overall));
-    out.field("weight_set_to_0", is_taken_out).begin_array("checks");
-    for (const CanaryCheck& one : checks)
-      out.begin_object()
-          .field("name", one.name)
-          .field("result", comparison_name(one.result))
-          .field("text", one.text)
-          .end();
-    out.finish();
-    return print_line(text);
+struct CanaryVerdict {
+  std::string node;
+  Comparison overall = Comparison::kUnknown;
+  bool is_taken_out = false;
+  std::vector<CanaryCheck> checks;
+
+  contract::Object table() {
+    return {{"node", node},
+            {"result", overall, findings::kComparisons},
+            {"weight_set_to_0", is_taken_out},
+            {"checks", checks}};
   }
+};
+
+void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {
+  if (cluster.format() == Format::kJson) return print_line(contract::to_json(verdict));
+  const auto& [id, overall, is_taken_out, checks] = verdict;
   Table rows;
   for (const CanaryCheck& one : checks) rows.push_back({one.name, comparison_name(one.result), one.text});
   print_table({"CHECK", "RESULT", "WHAT WAS SEEN"}, rows);
@@ -196,24 +181,20 @@ void print_checks(const Cluster& cluster, const std::string& id, const std::vect
 
 int check_canary(Cluster& cluster, const CanaryGiven& given) {
   const std::optional<Duration> duration = parse_duration(given.duration);
-  if (!duration) {
-    print_error("--for '" + given.duration + "' is not a duration; use for example 30s or 5m");
-    return kUsage;
-  }
-  const HttpReply found = ask_past_canary(cluster, get(path_of_node(given.node)));
+  if (!duration)
+    throw Stop{kUsage, "--for '" + given.duration + "' is not a duration; use for example 30s or 5m"};
+  const auto found = look_at_node(cluster, given.node);
   if (found.status != 200) return explain(found);
-  const picojson::value status = json_of(ask_past_canary(cluster, get("/api/v1/cluster/status")));
-  if (!status.contains("nodes") || !is_true(status, "healthy")) {
-    print_error("the cluster has no leader, so no node can be judged; see patronusctl doctor");
-    return kNoQuorum;
-  }
+  const Answer<contract::ClusterStatus> status(ask_past_canary(cluster, to(contract::kGetStatus)));
+  if (!status->is_complete() || !status->healthy)
+    throw Stop{kNoQuorum, "the cluster has no leader, so no node can be judged; see patronusctl doctor"};
   std::fprintf(stderr, "watching the nodes for %s, and until their states were compared\n",
                spell_duration(*duration).c_str());
-  const std::vector<CanaryCheck> checks = CanaryTrial(cluster, given.node, status).run(*duration);
+  const std::vector<CanaryCheck> checks = CanaryTrial(cluster, given.node, *status).run(*duration);
   const Comparison overall = std::ranges::max(checks, {}, &CanaryCheck::result).result;
-  const bool takes_out = overall == Comparison::kWorse && !given.dry_run && is_true(json_of(found), "voter");
+  const bool takes_out = overall == Comparison::kWorse && !given.dry_run && found->voter;
   const HttpReply weighed = takes_out ? put_weight(cluster, given.node, 0) : HttpReply();
-  print_checks(cluster, given.node, checks, overall, weighed.status == 200);
+  print_checks(cluster, {given.node, overall, weighed.status == 200, checks});
   flush_output();
   if (takes_out && weighed.status != 200) (void)explain(weighed);
   return overall == Comparison::kGood ? kOk : overall == Comparison::kWorse ? kDegraded : kError;
@@ -221,22 +202,21 @@ int check_canary(Cluster& cluster, const CanaryGiven& given) {
 
 }  // namespace
 
-void add_canary_commands(CLI::App& app, const Connection& connection, Run& run) {
-  auto given = std::make_shared<CanaryGiven>();
-  CLI::App* verb = app.get_subcommand("node")->add_subcommand(
-      "weight", "Sets a voter's share of the clients, which HAProxy follows. All nodes begin with 100.");
-  verb->add_option("NODE", given->node, "its id")->required();
-  verb->add_option("WEIGHT", given->weight, "0 to 100")->required()->check(CLI::Range(0, 100));
-  let_do(verb, connection, run, [given](Cluster& cluster) { return set_node_weight(cluster, *given); });
-  verb =
-      app.get_subcommand("upgrade")->add_subcommand("check",
-                                                    "Compares a node's errors, latency and state with the "
-                                                    "others'. If it is worse, its weight falls to 0, and the "
-                                                    "exit code is 3. Exit code 1 if too little was seen.");
-  verb->add_option("NODE", given->node, "its id")->required();
-  verb->add_option("--for", given->duration, "how long to watch")->capture_default_str();
-  verb->add_flag("--dry-run", given->dry_run, "leaves the weight as it is");
-  let_do(verb, connection, run, [given](Cluster& cluster) { return check_canary(cluster, *given); });
+void add_canary_commands(const Verb& top) {
+  auto& given = top.keep<CanaryGiven>();
+  const Option node("NODE", given.node, "its id");
+  top.group("node").add(
+      "weight", "Sets a voter's share of the clients, which HAProxy follows. All nodes begin with 100.",
+      {set_node_weight, given},
+      {node, Option("WEIGHT", given.weight, "0 to 100").range(0, contract::kFullWeight)});
+  top.group("upgrade").add(
+      "check",
+      "Compares a node's errors, latency and state with the others'. If it is worse, its weight falls to 0, "
+      "and the exit code is 3. Exit code 1 if too little was seen.",
+      {check_canary, given},
+      {node,
+       Option("--for", given.duration, "how long to watch").with_default(),
+       {"--dry-run", given.dry_run, "leaves the weight as it is"}});
 }
 
 }  // namespace patronus::ctl

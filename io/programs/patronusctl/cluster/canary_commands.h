@@ -6,6 +6,6 @@
 namespace patronus::ctl {
 
 // The verbs `node` and `upgrade` must exist.
-void add_canary_commands(CLI::App& app, const Connection& connection, Run& run);
+void add_canary_commands(const Verb& top);
 
 }  // namespace patronus::ctl

@@ -4,14 +4,14 @@
 
 #include <string>
 
-#include "io/node/metrics/metrics.h"
+#include "io/contract/limits.h"
 
 namespace patronus::findings::canary_test {
 namespace {
 
 // All successful requests take this long.
 Traffic traffic(uint64_t requests, uint64_t errors, double seconds = 0.001) {
-  const auto& bounds = DurationHistogram::kBounds;
+  const auto& bounds = limits::kLatencyBounds;
   Traffic made{requests, errors, std::vector<uint64_t>(bounds.size() + 1)};
   made.latency.at(static_cast<size_t>(std::ranges::lower_bound(bounds, seconds) - bounds.begin())) =
       requests - errors;
@@ -37,13 +37,11 @@ TEST(CanaryTraffic, LatencyIsComparedWithTheSlowestOther) {
 }
 
 TEST(CanaryTraffic, CountersOfAnotherProcessAreNotSubtracted) {
-  const auto report = [](const std::string& process, int requests) {
-    picojson::value value;
-    EXPECT_EQ(picojson::parse(value, R"({"process":")" + process +
-                                         R"(","traffic":{"errors":0,"latency":[],"requests":)" +
-                                         std::to_string(requests) + "}}"),
-              "");
-    return value;
+  const auto report = [](const std::string& process, uint64_t requests) {
+    contract::NodeReport made;
+    made.process = process;
+    made.traffic = Traffic{requests};
+    return made;
   };
   EXPECT_EQ(traffic_between(report("a", 10), report("a", 25)).value().requests, 15U);
   EXPECT_FALSE(traffic_between(report("a", 10), report("b", 25)));
