@@ -68,7 +68,7 @@ build-sim: deps
 
 build-tests: deps
 	@deploy/deps.sh unit
-	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) manuals patronus-sim unit_tests faulty-node forge-checkpoint
+	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) manuals patronus-sim unit_tests faulty-node forge-checkpoint write-reference
 	@$(call link,dev,$(NODES) patronus-sim)
 
 # The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
@@ -138,7 +138,10 @@ test-package: build-dev
 	@deploy/deps.sh package
 	@deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
 
-surface: build-dev ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt
+surface: build-dev ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt and the manual's reference
+	@deploy/deps.sh unit
+	@$(BUILD) dev -DPATRONUS_TESTS=ON write-reference
+	@$(DEV)/write-reference deploy/docs/reference
 	@tests/e2e/run.py tests/e2e/releases/test_surface.py --record
 
 fixtures: build-dev ## store one of everything in tests/fixtures/next, after a change of a format

@@ -50,10 +50,12 @@ patronus_tests(io/services test_driver_headers ${SERVED} patronus_backup patronu
 patronus_tests(io/programs test_driver_headers ${SERVED} patronus_uv patronus_ctl)
 patronus_tests(sim test_driver_headers patronus_simulation)
 
-# For end-to-end tests of nodes whose state is wrong, and for fixtures.
+# For end-to-end tests of nodes whose state is wrong, for fixtures, and for the manual.
 add_executable(faulty-node EXCLUDE_FROM_ALL tools/faulty_node.cpp)
 target_link_libraries(faulty-node PRIVATE patronus_options patronusd_main patronus_sim_hooks)
 add_executable(forge-checkpoint EXCLUDE_FROM_ALL tools/forge_checkpoint.cpp)
 target_link_libraries(forge-checkpoint PRIVATE patronus_options patronus_storage)
 add_executable(write-encodings EXCLUDE_FROM_ALL tools/write_encodings.cpp)
 target_link_libraries(write-encodings PRIVATE patronus_options patronus_driver)
+add_executable(write-reference EXCLUDE_FROM_ALL tools/write_reference.cpp)
+target_link_libraries(write-reference PRIVATE patronus_options patronus_driver)

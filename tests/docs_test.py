@@ -139,10 +139,9 @@ def size_faults() -> Iterator[str]:
 
 
 def missing_descriptions() -> Iterator[str]:
-    tables = "".join(path.read_text() for path in (ROOT / "io/contract/settings").glob("*.h"))
-    settings = re.findall(r'^ +\{"([A-Z_]+)",', tables, re.MULTILINE)
-    rows = "".join(path.read_text() for path in (ROOT / "io/services").rglob("*.cpp"))
-    routes = sorted(set(re.findall(r'\.path = "([^"]+)"', rows)))
+    reference = ROOT / "deploy/docs/reference"
+    settings = re.findall(r"^\| `PATRONUS_(\w+)`", (reference / "settings.md").read_text(), re.MULTILINE)
+    routes = sorted(set(re.findall(r"^### [A-Z]+ `(.*)`", (reference / "http-api.md").read_text(), re.MULTILINE)))
     for page, names in (("settings.md", [f"PATRONUS_{name}" for name in settings]), ("http-api.md", routes)):
         described = set(CODE.findall((ROOT / "deploy/docs" / page).read_text()))
         if not names:

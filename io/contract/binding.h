@@ -34,7 +34,7 @@ struct Binding {
     kEnum,
     kUnixMs,
     kObject,
-    kOptional,
+    kMaybe,
     kList,
     kMap
   };
@@ -81,7 +81,7 @@ template <typename T>
 constexpr Binding bind_container(const Binding& item) {
   Binding to{.item = &item};
   if constexpr (requires(T optional) { optional.has_value(); }) {
-    to.kind = Binding::Kind::kOptional;
+    to.kind = Binding::Kind::kMaybe;
     to.size = [](const void* one) -> size_t { return static_cast<const T*>(one)->has_value(); };
     to.at = [](const void* one, size_t) -> const void* { return &**static_cast<const T*>(one); };
     to.add = [](void* one, const std::string&) -> void* { return &static_cast<T*>(one)->emplace(); };

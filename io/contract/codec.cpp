@@ -55,7 +55,7 @@ json::Writer& write_value(json::Writer& out, const Schema& schema, const Binding
     case Kind::kObject:
       write_fields(out.begin_object(), binding.object(), member);
       return out.end();
-    case Kind::kOptional:
+    case Kind::kMaybe:
       return is_blank(binding, member) ? out.null()
                                        : write_value(out, schema, *binding.item, binding.at(member, 0));
     case Kind::kList:
@@ -81,9 +81,9 @@ void take_text(const std::string& text, const Schema& schema, const Binding& bin
 
 void take_value(const picojson::value& value, const Schema& schema, const Binding& binding, void* member) {
   const bool is_null = value.is<picojson::null>();
-  if (binding.kind == Kind::kOptional) {
+  if (binding.kind == Kind::kMaybe) {
     // Of two nested optionals, the outer says that the field is there, and the inner that it isn't null.
-    if (!is_null || binding.item->kind == Kind::kOptional)
+    if (!is_null || binding.item->kind == Kind::kMaybe)
       take_value(value, schema, *binding.item, binding.add(member, {}));
   } else if (binding.kind == Kind::kJson) {
     if (!is_null) static_cast<Json*>(member)->text = value.serialize();
@@ -146,14 +146,14 @@ protocol::Version read_value(json::Fields& in, const Field& field, const picojso
   const size_t items_max = field.schema.items_max == 0 ? SIZE_MAX : field.schema.items_max;
   const Binding* binding = field.member.binding;
   const Binding* innermost = binding;
-  while (innermost->kind == Kind::kOptional || innermost->kind == Kind::kList) innermost = innermost->item;
+  while (innermost->kind == Kind::kMaybe || innermost->kind == Kind::kList) innermost = innermost->item;
   if (innermost->kind != Kind::kObject) {
     const size_t errors = in.errors().size();
     check_value(in, field.name, field.schema, items_max);
     if (in.errors().size() == errors) take_value(value, field.schema, *binding, member);
     return 0;
   }
-  for (; binding->kind == Kind::kOptional; binding = binding->item) member = binding->add(member, {});
+  for (; binding->kind == Kind::kMaybe; binding = binding->item) member = binding->add(member, {});
   protocol::Version needed = 0;
   const auto read = [&](json::Fields& nested) {
     void* body = field.schema.is_list ? binding->add(member, {}) : member;

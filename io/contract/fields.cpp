@@ -12,8 +12,8 @@ namespace {
 Schema completed(Schema schema, const Binding& binding) {
   static const Object kOpen("", {}, nullptr, true);
   switch (binding.kind) {
-    case Binding::Kind::kOptional:
-      schema.is_nullable |= !schema.is_optional || binding.item->kind == Binding::Kind::kOptional;
+    case Binding::Kind::kMaybe:
+      schema.is_nullable |= !schema.is_optional || binding.item->kind == Binding::Kind::kMaybe;
       return completed(schema, *binding.item);
     case Binding::Kind::kList:
       return completed(list_of(schema, schema.items_max), *binding.item);

@@ -40,7 +40,7 @@ def offered(*typed: str) -> set[str]:
 
 def sections(path: list[str]) -> tuple[set[str], set[str]]:
     """Options and verbs in the help of a verb."""
-    text = run_ctl(*path, "--help").stdout
+    text = run_ctl(*path, "--help" if path else "--help-all").stdout
     head, _, verbs = text.partition("\nSubcommands:\n")
     # An example in a description is indented too.
     return set(OPTION.findall(head)), set(VERB.findall(verbs)) - {"patronusctl"}

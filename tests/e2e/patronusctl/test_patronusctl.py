@@ -313,9 +313,15 @@ class CommandLine(Case):
 
     def verbs(self, *above: str) -> Iterator[tuple[str, ...]]:
         yield above
-        listed = run_ctl(*above, "--help").stdout.partition("\nSubcommands:\n")[2]
+        listed = run_ctl(*above, "--help" if above else "--help-all").stdout.partition("\nSubcommands:\n")[2]
         for name in re.findall(r"^  ([a-z][a-z-]*)", listed, re.MULTILINE):
             yield from self.verbs(*above, name)
+
+    def test_the_overview_has_every_verb_on_one_screen(self) -> None:
+        lines = run_ctl("--help").stdout.splitlines()
+        self.assertLess(len(lines), 24)
+        named = [verb for line in lines if line.startswith("  ") for verb in re.split(" {2,}", line.strip())[1:]]
+        self.assertCountEqual(named, [line.split("\t")[0] for line in run_ctl("__complete", "").stdout.splitlines()])
 
     def test_help_of_every_verb_fits_80_columns(self) -> None:
         seen = 0

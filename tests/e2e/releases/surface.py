@@ -75,8 +75,12 @@ class _Api:
 
 
 def _command(program: Path, verbs: tuple[str, ...] = ()) -> Iterator[str]:
-    text = subprocess.run([str(program), *verbs, "--help"], env=clean_environment({}), capture_output=True, text=True,
-                          check=True).stdout
+    def described(option: str) -> str:
+        return subprocess.run([str(program), *verbs, option], env=clean_environment({}), capture_output=True, text=True, check=True).stdout
+
+    text = described("--help")
+    if "--help-all" in text:
+        text = described("--help-all")
     subject = " ".join((program.name, *verbs))
     yield subject
     yield from (f"{subject}: variable {name}" for name in re.findall(r"(?:Env:|\[)(PATRONUS_[A-Z_]+)[,)\]]", text))
