@@ -3,8 +3,8 @@
 #include <string>
 
 #include "core/base/number_text.h"
-#include "io/base/export_record.h"
 #include "io/base/json/members.h"
+#include "io/contract/cluster/export_record.h"
 #include "io/contract/findings/help.h"
 
 namespace patronus::findings {

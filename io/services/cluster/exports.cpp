@@ -7,9 +7,9 @@
 #include <variant>
 
 #include "core/base/number_text.h"
-#include "io/base/export_record.h"
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
+#include "io/contract/cluster/export_record.h"
 
 namespace patronus::api {
 

@@ -1,4 +1,4 @@
-// What exporters to PostgreSQL have reported about themselves (io/base/export_record.h).
+// What exporters to PostgreSQL have reported about themselves (io/contract/cluster/export_record.h).
 #pragma once
 
 #include "core/state/state_view.h"

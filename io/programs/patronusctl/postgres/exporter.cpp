@@ -5,7 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include "io/base/export_record.h"
+#include "io/contract/cluster/export_record.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/postgres/dashboard_copy.h"

@@ -4,11 +4,11 @@
 #include <string_view>
 #include <utility>
 
-#include "io/base/export_record.h"
 #include "io/base/json/members.h"
 #include "io/base/json/writer.h"
 #include "io/base/percent.h"
 #include "io/base/values/duration.h"
+#include "io/contract/cluster/export_record.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/http_client.h"
 #include "io/programs/patronusctl/postgres/failure.h"

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "io/base/export_record.h"
 #include "io/base/json/members.h"
+#include "io/contract/cluster/export_record.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::holders_api_test {
