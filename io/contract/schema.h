@@ -97,4 +97,6 @@ inline constexpr Schema kBoolean{.type = Type::kBoolean};
   return schema;
 }
 
+inline constexpr Schema kRole = one_of("member viewer operator admin");
+
 }  // namespace patronus::contract

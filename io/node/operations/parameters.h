@@ -16,7 +16,7 @@
 namespace patronus::api {
 
 inline constexpr Schema kFlag = one_of("0 1 true false");
-inline constexpr Schema kRole = one_of("member viewer operator admin");
+using contract::kRole;
 
 inline constexpr Parameter kConsistency{
     "consistency", one_of("linearizable stale"),

@@ -6,6 +6,8 @@
 #include "io/base/percent.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
+#include "io/contract/accounts/tokens.h"
+#include "io/contract/accounts/users.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
@@ -28,37 +30,38 @@ std::variant<picojson::array, int> all_items(Cluster& cluster, const std::string
   return kError;
 }
 
-std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user) {
+std::string user_id(Cluster& cluster, const std::string& user) {
   if (user.find('@') == std::string::npos) return user;
-  const std::variant<picojson::array, int> users = all_items(cluster, "/api/v1/users");
-  if (const int* code = std::get_if<int>(&users)) return *code;
   // As the nodes do at a login: the exact spelling wins.
   const std::string exact = ascii_lower(trimmed(user));
   const std::string normal = normal_email(user);
   std::string similar;
-  for (const picojson::value& one : std::get<picojson::array>(users)) {
-    const std::string email = text_of(one, "email");
-    if (email == exact) return text_of(one, "id");
-    if (email == normal || (similar.empty() && normal_email(email) == normal)) similar = text_of(one, "id");
+  for (const contract::User& one : items_of(cluster, to(contract::kListUsers))) {
+    if (one.email == exact) return one.id;
+    if (one.email == normal || (similar.empty() && normal_email(one.email) == normal)) similar = one.id;
   }
   if (!similar.empty()) return similar;
-  print_error("there is no user " + user + "; patronusctl user list shows all");
-  return kError;
+  throw Stop{kError, "there is no user " + user + "; patronusctl user list shows all"};
+}
+
+std::string token_id(Cluster& cluster, const std::string& token) {
+  std::vector<std::string> ids;
+  for (const contract::Token& one : items_of(cluster, to(contract::kListTokens))) {
+    if (one.id == token) return one.id;
+    if (one.name == token) ids.push_back(one.id);
+  }
+  if (ids.size() == 1) return ids.front();
+  // Don't repeat the argument: it may be the token's secret.
+  throw Stop{kError, ids.empty() ? "no token has this name or id; patronusctl token list shows all"
+                                 : "several tokens have this name; give one of their ids: " + shown(ids)};
+}
+
+std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user) {
+  return user_id(cluster, user);
 }
 
 std::variant<std::string, int> id_of_token(Cluster& cluster, const std::string& token) {
-  const std::variant<NamesById, int> names = names_by_id(cluster, "/api/v1/tokens", "name");
-  if (const int* code = std::get_if<int>(&names)) return *code;
-  picojson::array ids;
-  for (const auto& [id, name] : std::get<NamesById>(names)) {
-    if (id == token) return id;
-    if (name == token) ids.emplace_back(id);
-  }
-  if (ids.size() == 1) return ids.front().to_str();
-  // Don't repeat the argument: it may be the token's secret.
-  print_error(ids.empty() ? "no token has this name or id; patronusctl token list shows all"
-                          : "several tokens have this name; give one of their ids: " + comma_list(ids));
-  return kError;
+  return token_id(cluster, token);
 }
 
 std::variant<NamesById, int> names_by_id(Cluster& cluster, const std::string& path,

@@ -13,9 +13,11 @@ namespace patronus::ctl {
 // All items of a paged list. After an error, which is printed, an exit code.
 [[nodiscard]] std::variant<picojson::array, int> all_items(Cluster& cluster, const std::string& path);
 
-// The id of a user who is named by id or email address. An exit code on an error.
-[[nodiscard]] std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user);
+// The id of a user who is named by id or email address. Throws Stop.
+[[nodiscard]] std::string user_id(Cluster& cluster, const std::string& user);
 // The same for a token that is named by id, or by a name that no other token has.
+[[nodiscard]] std::string token_id(Cluster& cluster, const std::string& token);
+[[nodiscard]] std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user);
 [[nodiscard]] std::variant<std::string, int> id_of_token(Cluster& cluster, const std::string& token);
 
 // A member of each item of such a list, by the item's id. An exit code on an error.

@@ -1,0 +1,140 @@
+// Logins at an OpenID Connect provider, and their settings.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/contract/accounts/sessions.h"
+#include "io/protocols/oidc/limits.h"
+
+namespace patronus::contract {
+
+// A setting that is missing stays as it is, and null gives the default.
+using SsoText = std::optional<std::optional<std::string>>;
+using SsoList = std::optional<std::optional<std::vector<std::string>>>;
+using SsoSwitch = std::optional<std::optional<bool>>;
+using SsoSeconds = std::optional<std::optional<int64_t>>;
+inline constexpr Schema kSsoList = optional(at_most(limits::kProviderListMax));
+
+// The state has the same JSON, so the node reads and writes these with io/protocols/oidc/settings.h.
+struct SsoFields {
+  SsoText issuer = {};
+  SsoText client_id = {};
+  SsoText name = {};
+  SsoText scopes = {};
+  SsoText email_claim = {};
+  SsoText groups_claim = {};
+  SsoList admin_groups = {};
+  SsoList operator_groups = {};
+  SsoList viewer_groups = {};
+  SsoList member_groups = {};
+  SsoList copied_groups = {};
+  SsoList domains = {};
+  SsoSwitch admit_all = {};
+  SsoText default_role = {};
+  SsoSwitch accept_unverified_email = {};
+  SsoSwitch secret_in_body = {};
+  SsoSeconds max_age_seconds = {};
+  SsoText ca = {};
+  SsoText proxy = {};
+
+  Object table() {
+    return {
+        {"issuer", issuer, kOptional},
+        {"client_id", client_id, kOptional},
+        {"name", name, kOptional, "On the login page."},
+        {"scopes", scopes, kOptional,
+         "Empty: openid, email, profile, and groups if that is used and offered."},
+        {"email_claim", email_claim, kOptional, "The claim with the user's address, such as upn."},
+        {"groups_claim", groups_claim, kOptional},
+        {"admin_groups", admin_groups, kSsoList,
+         "Groups of the provider that give this role. The highest role counts."},
+        {"operator_groups", operator_groups, kSsoList},
+        {"viewer_groups", viewer_groups, kSsoList},
+        {"member_groups", member_groups, kSsoList},
+        {"copied_groups", copied_groups, kSsoList,
+         "GROUP or GROUP=NAME: a login puts its user into that group here, or out."},
+        {"domains", domains, kSsoList, "Admits accounts that the provider has verified for one of these."},
+        {"admit_all", admit_all, kOptional},
+        {"default_role", default_role, optional(kRole), "The first role of a user whom no group gives one."},
+        {"accept_unverified_email", accept_unverified_email, kOptional},
+        {"secret_in_body", secret_in_body, kOptional,
+         "Use client_secret_post, even if client_secret_basic is offered."},
+        {"max_age_seconds", max_age_seconds,
+         optional(integer(limits::kProviderSessionSecondsMin, limits::kProviderSessionSecondsMax)),
+         "Of a session."},
+        {"ca", ca, kOptional, "The only authorities to trust for the provider, in PEM."},
+        {"proxy", proxy, kOptional}};
+  }
+};
+
+struct SsoSettings : SsoFields {
+  bool has_client_secret = false;
+  std::string redirect_uri = {};
+  std::string logout_uri = {};
+  Index mod_revision = {};
+
+  Object table() {
+    return {"SsoSettings",
+            {{"has_client_secret", has_client_secret},
+             {"redirect_uri", redirect_uri, kOrNull, "To register at the provider, like the next."},
+             {"logout_uri", logout_uri, kOrNull},
+             {"mod_revision", mod_revision}},
+            &table_of<SsoFields>()};
+  }
+};
+
+struct SsoChange : SsoFields {
+  SsoText client_secret = {};
+
+  Object table() {
+    return {"",
+            {{"client_secret", client_secret, kOptional, "Empty: the client has none."}},
+            &table_of<SsoFields>()};
+  }
+};
+
+struct ProviderCheck {
+  std::string name = {};
+  std::string result = {};
+  std::string detail = {};
+
+  Object table() {
+    return {{"name", name}, {"result", result, one_of("ok warning failed")}, {"detail", detail}};
+  }
+};
+
+struct SsoTest {
+  std::string node = {};
+  bool ok = false;
+  std::vector<ProviderCheck> checks = {};
+
+  Object table() { return {{"node", node}, {"ok", ok, "No check has failed."}, {"checks", checks}}; }
+};
+
+struct ProviderAnswer {
+  std::string state = {};
+  std::string code = {};
+  std::string iss = {};
+  std::string error = {};
+  std::optional<std::string> error_description = {};
+
+  Object table() {
+    return {{"state", state, "All as the provider has sent them to the callback."},
+            {"code", code, kOptional},
+            {"iss", iss, kOptional},
+            {"error", error, kOptional},
+            {"error_description", error_description, kOptional}};
+  }
+};
+
+constexpr Route<SsoSettings> kGetSso{"/api/v1/auth/sso"};
+constexpr Route<SsoSettings, SsoChange> kChangeSso{kGetSso.path, Method::kPatch};
+constexpr Route<> kRemoveSso{kGetSso.path, Method::kDelete};
+constexpr Route<SsoTest> kTestSso{"/api/v1/auth/sso/test", Method::kPost};
+constexpr Route<Redirection> kBeginSsoLogin{"/api/v1/auth/sso/begin", Method::kPost};
+constexpr Route<Tokens, ProviderAnswer> kLogInBySso{"/api/v1/auth/sso/login", Method::kPost};
+
+}  // namespace patronus::contract
