@@ -26,7 +26,7 @@ std::string check_zone(std::string& text) {
 std::string check_roles(std::string& text) {
   std::string roles;
   for (const std::string& role : list_items(ascii_lower(text))) {
-    if (std::ranges::count(list_items("member viewer operator admin"), role) == 0)
+    if (std::ranges::count(list_items(kRole.choices), role) == 0)
       return "'" + role + "' is no role; use member, viewer, operator or admin, with commas";
     roles += (roles.empty() ? "" : ",") + role;
   }
@@ -59,7 +59,7 @@ std::vector<SharedSetting> shared_rows() {
   return rows;
 }
 
-// Unknown names get the place after the last setting, which has no field.
+// An unknown name gets the place after the last setting, which stays empty.
 size_t place_of_setting(std::string_view name) {
   return static_cast<size_t>(std::ranges::find(shared_settings(), name, &SharedSetting::name) -
                              shared_settings().begin());

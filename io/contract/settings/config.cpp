@@ -154,6 +154,7 @@ const SettingTable& settings() {
 
 std::vector<std::pair<std::string, std::string>> understood_settings(Config config) {
   std::vector<std::pair<std::string, std::string>> all;
+  all.reserve(settings().size());
   for (const Setting& row : config.table()) all.emplace_back(row.variable(), row.member.value);
   return all;
 }

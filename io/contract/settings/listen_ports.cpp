@@ -132,25 +132,12 @@ bool read_peer_tls(Reading& in, Config& config) {
   return true;
 }
 
-void read_revocations(Reading& in, Config& config) {
-  if (!is_given(in, "TLS_CRL") || !is_path(in, "TLS_CRL")) return;
-  if (!is_given(in, "PEER_CA")) {
-    in.wrong("TLS_CRL", in.text("TLS_CRL", ""),
-             "can't be checked without the authority that signed it; set PATRONUS_PEER_CA to the ca.crt "
-             "beside it");
-    return;
-  }
-  config.revocations = path_of(in, "TLS_CRL");
-}
-
-void read_node_authority(Reading& in, Config& config) {
-  if (!is_given(in, "NODE_CA") || !is_path(in, "NODE_CA")) return;
-  if (!is_given(in, "PEER_CA")) {
-    in.wrong("NODE_CA", in.text("NODE_CA", ""),
-             "is of no use without the root that signed it; set PATRONUS_PEER_CA to the ca.crt beside it");
-    return;
-  }
-  config.node_authority = path_of(in, "NODE_CA");
+// A file that the peers' authority has signed.
+std::optional<PathSetting> read_signed(Reading& in, std::string_view name, const std::string& if_alone) {
+  if (!is_given(in, name) || !is_path(in, name)) return std::nullopt;
+  if (is_given(in, "PEER_CA")) return path_of(in, name);
+  in.wrong(name, in.text(name, ""), if_alone + "; set PATRONUS_PEER_CA to the ca.crt beside it");
+  return std::nullopt;
 }
 
 void read_peer_listen_port(Reading& in, Config& config) {
@@ -206,8 +193,8 @@ void read_listen_ports(Reading& in, Config& config) {
   config.listen_redis = read_client_port(in, "REDIS_ADDR", "6379");
   config.listen_etcd = read_client_port(in, "ETCD_ADDR", "2379");
   read_peer_listen_port(in, config);
-  read_revocations(in, config);
-  read_node_authority(in, config);
+  config.revocations = read_signed(in, "TLS_CRL", "can't be checked without the authority that signed it");
+  config.node_authority = read_signed(in, "NODE_CA", "is of no use without the root that signed it");
   read_advertised(in, config);
 }
 

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "io/base/json/base64.h"
+#include "io/base/percent.h"
 #include "io/base/text.h"
 #include "io/contract/settings/reading.h"
 #include "io/protocols/auth/limits.h"
@@ -13,19 +14,12 @@ namespace {
 // Random secrets have more different bytes. This refuses zeros or a repeated word.
 constexpr size_t kDifferentBytesMin = 8;
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 std::optional<std::string> from_hex(std::string_view text) {
   if (text.size() % 2 != 0) return std::nullopt;
   std::string bytes;
   for (size_t i = 0; i < text.size(); i += 2) {
-    const int high = hex_digit(text[i]);
-    const int low = hex_digit(text[i + 1]);
+    const int high = hex_value(text[i]);
+    const int low = hex_value(text[i + 1]);
     if (high < 0 || low < 0) return std::nullopt;
     bytes += static_cast<char>(high * 16 + low);
   }

@@ -45,6 +45,7 @@ void add_render_command(const Verb& top);
 void add_render_cluster_commands(const Verb& top);
 // login, logout, session
 void add_session_commands(const Verb& top);
+void add_secret_commands(const Verb& top);
 void add_snapshot_commands(const Verb& top);
 void add_sso_commands(const Verb& top);
 void add_state_commands(const Verb& top);
@@ -53,6 +54,8 @@ void add_token_commands(const Verb& top);
 void add_upgrade_commands(const Verb& top);
 void add_user_commands(const Verb& top);
 
+// node weight, upgrade check. The verbs `node` and `upgrade` must exist.
+void add_canary_commands(const Verb& top);
 // config get, set, unset. The verb `config` must exist.
 void add_cluster_config_commands(const Verb& top);
 // node recover. The verb `node` must exist.

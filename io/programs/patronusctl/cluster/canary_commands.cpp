@@ -1,5 +1,4 @@
-#include "io/programs/patronusctl/cluster/canary_commands.h"
-
+// patronusctl node weight and upgrade check: tries a new program on one node, with few clients.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -19,6 +18,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl {

@@ -12,7 +12,6 @@
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/programs/patronusctl/cluster/canary_commands.h"
 
 namespace patronus::ctl {
 namespace {

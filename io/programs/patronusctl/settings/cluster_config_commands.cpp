@@ -22,7 +22,6 @@
 #include "io/programs/patronusctl/client/field_options.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/keys/consequences.h"
-#include "io/programs/patronusctl/settings/secret_commands.h"
 
 namespace patronus::ctl {
 namespace {

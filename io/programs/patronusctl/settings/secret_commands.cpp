@@ -1,5 +1,4 @@
-#include "io/programs/patronusctl/settings/secret_commands.h"
-
+// patronusctl secret and key: replace the cluster secret and the signing key while the cluster serves.
 #include <openssl/rand.h>
 
 #include <algorithm>
@@ -10,11 +9,13 @@
 #include <thread>
 #include <vector>
 
+#include "io/contract/accounts/users.h"
 #include "io/contract/settings/config.h"
 #include "io/contract/settings/secrets.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/limits.h"
 
@@ -127,7 +128,22 @@ int retire_previous_secret(Cluster& cluster, const SecretGiven& given) {
   return post_patiently(cluster, to(contract::kRetireSecret).with({}).repeatable());
 }
 
+int rotate_key(Cluster& cluster) {
+  call(cluster, to(contract::kRotateSigningKeys).once());
+  return print_done(cluster, "rotated",
+                    "access tokens are signed with a new key from now on; those signed before stay valid "
+                    "until they expire");
+}
+
 }  // namespace
+
+void add_key_commands(const Verb& top) {
+  const Verb key = top.group("key", "The key that signs access tokens; for administrators.");
+  key.add("rotate",
+          "Signs new access tokens with a new key. Those signed with the old one stay valid until they "
+          "expire, so nobody is logged out.",
+          rotate_key);
+}
 
 void add_secret_commands(const Verb& top) {
   auto& given = top.keep<SecretGiven>();
