@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/base/json/members.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/endpoints.h"
 
@@ -17,9 +16,7 @@ Services::Services(ServiceOptions options, const Node& node, Gateway& gateway, a
            redirect_scheme},
       backups{view, {node, crypto}},
       network{view,
-              [this](const NodeId& id, Now now) {
-                return json::is_true(all_reports(cluster, now)[id], "probes_cut_off");
-              }},
+              [this](const NodeId& id, Now now) { return all_reports(cluster, now)[id].probes_cut_off; }},
       cluster{view,
               node,
               backups.backup,

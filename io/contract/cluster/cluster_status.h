@@ -61,21 +61,20 @@ struct PublicStatus {
   std::string ctl_command = {};
 
   Object table() {
-    return joined_tables(
-        {{"cluster_id", cluster_id, kOrNull},
-         {"leader", leader, kOrNull},
-         {"healthy", healthy, "The cluster accepts writes."},
-         {"degraded", degraded, kOptional,
-          "A node is down, drains, differs, has a full disk or no vote yet, none may fail, or the quota is "
-          "full."},
-         {"writes", writes, one_of("served no_leader no_quorum disks_full"), "Why it doesn't, if so."},
-         {"term", term},
-         {"waits_for", waits_for, kOptional},
-         {"needs_admin", needs_admin, kOptional,
-          "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
-         {"ctl_command", ctl_command, kOptional,
-          "How patronusctl is run here, if the node was told. For viewers, and while nobody can log in."}},
-        {""}, "degraded");
+    return {
+        {"cluster_id", cluster_id, kOrNull},
+        {"leader", leader, kOrNull},
+        {"healthy", healthy, "The cluster accepts writes."},
+        {"degraded", degraded, kOptional,
+         "A node is down, drains, differs, has a full disk or no vote yet, none may fail, or the quota is "
+         "full."},
+        {"writes", writes, one_of("served no_leader no_quorum disks_full"), "Why it doesn't, if so."},
+        {"term", term},
+        {"waits_for", waits_for, kOptional},
+        {"needs_admin", needs_admin, kOptional,
+         "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
+        {"ctl_command", ctl_command, kOptional,
+         "How patronusctl is run here, if the node was told. For viewers, and while nobody can log in."}};
   }
 };
 
@@ -111,8 +110,8 @@ struct ClusterStatus : PublicStatus {
 
   Object table() {
     constexpr Schema kSome = optional(at_most(limits::kNamespacesInStatusMax));
-    return {
-        "ClusterStatus",
+    Object all = joined_tables(
+        PublicStatus::table(),
         {{"protocol", protocol, kOptional, "The version that all nodes understand."},
          {"cluster_version", cluster_version, kOptional,
           "The version by which the cluster works: /api/v1/cluster/upgrade."},
@@ -151,7 +150,9 @@ struct ClusterStatus : PublicStatus {
           "Names of members' tokens that pass the login of every application. Missing if there are none."},
          {"exports", exports, kOptional, "To PostgreSQL, with --follow. Missing if there are none."},
          {"nodes", nodes, kDefaulted}},
-        &table_of<PublicStatus>()};
+        "degraded");
+    all.name = "ClusterStatus";
+    return all;
   }
 };
 

@@ -1,15 +1,14 @@
-// An exporter to PostgreSQL that follows the cluster reports its progress in a key:
-//
-//   {"place": "schema patronus of …", "revision": 17, "interval_ms": 1000}
-//
-// The key always gets the same time to live, so what is left of it tells the report's age without comparing
-// the clocks of two machines.
+// An exporter to PostgreSQL that follows the cluster reports its progress in a key. The key always gets the
+// same time to live, so what is left of it tells the report's age without comparing the clocks of two
+// machines.
 #pragma once
 
 #include <chrono>
+#include <string>
 #include <string_view>
 
 #include "core/base/time.h"
+#include "io/contract/fields.h"
 
 namespace patronus {
 
@@ -20,5 +19,15 @@ inline constexpr Duration kExportRecordLife = std::chrono::days(30);
 inline constexpr Duration kExportRecordInterval = std::chrono::seconds(5);
 // Besides the exporter's own interval.
 inline constexpr Duration kExportRecordPatience = std::chrono::minutes(2);
+
+struct ExportRecord {
+  std::string place = "-";  // such as "schema patronus of …"
+  int64_t revision = 0;
+  int64_t interval_ms = 0;
+
+  contract::Object table() {
+    return {{"place", place}, {"revision", revision}, {"interval_ms", interval_ms}};
+  }
+};
 
 }  // namespace patronus

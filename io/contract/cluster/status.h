@@ -13,53 +13,18 @@
 #include "core/node/health/health.h"
 #include "core/raft/log_space.h"
 #include "core/raft/raft.h"
-#include "core/state/members/contradictions.h"
+#include "io/contract/cluster/cluster_status.h"
 
 namespace patronus {
 
 // In the text of the component "clients". What follows is only for those who have logged in.
 inline constexpr std::string_view kBeforeClientName = "; most is held by ";
 
-// Whether a write would be accepted now, and if not, why.
-enum class WriteService : uint8_t { kServed, kNoLeader, kNoQuorum, kDisksFull };
-std::string_view write_service_name(WriteService service);
-
-// What the loss of one node would mean for the cluster now: it continues and can lose another one, it
-// continues but can't lose another one, or nobody can write.
-enum class IfLost : uint8_t { kContinues, kNoSpare, kStops };
-std::string_view if_lost_name(IfLost outcome);
-
-inline constexpr uint8_t kFullWeight = 100;
-
-struct NodeView {
-  NodeId id;
-  std::string address;
-  // Leader, follower, candidate; nonmember: its data directory is not a member's; expected: not a member yet.
-  std::string role;
-  bool voter = false;
-  std::string state;  // voter, learner, joining, leaving; expected: wanted, but not a member yet
-  bool healthy = false;
-  int64_t last_contact_ms = -1;  // as the leader measures it; -1: unknown
-  Index applied;
-  uint64_t lag_entries = 0;
-  std::string version;
-  bool draining = false;
-  LogSpace room = LogSpace::kUnknown;
-  IfLost if_lost = IfLost::kStops;
-  bool diverged = false;                         // its state differs from the majority's
-  std::optional<Contradiction> contradiction{};  // of its log and this node's
-  bool is_recorded = false;  // the contradiction, in this node's state: a majority has this node's log
-  Index own_last{};          // with a contradiction: this node's commit index, and at least its first index
-  std::string zone{};        // empty if it has none
-  uint8_t weight = kFullWeight;
-  bool is_canary = false;
-};
-
-struct ZoneView {
-  std::string name;
-  size_t voters = 0;
-  IfLost if_lost = IfLost::kStops;
-};
+using contract::IfLost;
+using contract::kFullWeight;
+using contract::NodeView;
+using contract::WriteService;
+using contract::ZoneView;
 
 // Everything in it is of the same moment.
 struct Status {

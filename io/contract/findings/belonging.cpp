@@ -1,14 +1,12 @@
-#include "io/contract/findings/belonging.h"
-
-#include "io/base/json/members.h"
 #include "io/contract/findings/help.h"
 
 namespace patronus::findings {
 namespace {
 
-Finding contradiction_of(const std::string& node, const std::string& others, const std::string& first,
-                         const std::string& last) {
-  const std::string revisions = first == last ? "revision " + first : "revisions " + first + " to " + last;
+Finding contradiction_of(const std::string& node, const std::string& others, Index first, Index last) {
+  const std::string from = std::to_string(first.value);
+  const std::string revisions =
+      first == last ? "revision " + from : "revisions " + from + " to " + std::to_string(last.value);
   return finding_of(
       Severity::kCritical, "log_contradicted", node,
       "node " + node + " has " + revisions + ", which " + others +
@@ -22,27 +20,26 @@ Finding contradiction_of(const std::string& node, const std::string& others, con
 
 }  // namespace
 
-bool look_at_contradictions(const std::string& self, const picojson::value& status,
+bool look_at_contradictions(const std::string& self, const contract::ClusterStatus& status,
                             std::vector<Finding>& findings) {
-  const bool has_leader = json::text_of(status, "leader") != "-";
-  for (const picojson::value& node : json::array_of(status, "nodes")) {
-    if (!node.contains("contradicts")) continue;
-    const std::string id = json::text_of(node, "id");
-    const picojson::value& range = node.get("contradicts");
-    const std::string first = json::text_of(range, "first");
-    if (!has_leader && !json::is_true(range, "recorded")) {
-      findings.push_back(
-          contradiction_of(self, "node " + id + " has", first, json::text_of(range, "own_last")));
+  const bool has_leader = !status.leader.empty();
+  for (const contract::NodeView& node : status.nodes) {
+    if (!node.contradiction) continue;
+    const std::string& id = node.id;
+    const contract::ContradictedRange& range = *node.contradiction;
+    if (!has_leader && !range.recorded) {
+      findings.push_back(contradiction_of(self, "node " + id + " has", range.first, range.own_last));
       return true;
     }
-    findings.push_back(contradiction_of(id, "the other nodes have", first, json::text_of(range, "last")));
+    findings.push_back(contradiction_of(id, "the other nodes have", range.first, range.last));
   }
   return false;
 }
 
-void look_at_log(const std::string& node, const picojson::value& component, std::vector<Finding>& findings) {
-  const std::string reason = json::text_of(component, "reason");
-  const bool is_about_other = json::is_true(component, "tolerated");
+void look_at_log(const std::string& node, const contract::ComponentReport& component,
+                 std::vector<Finding>& findings) {
+  const std::string& reason = component.reason;
+  const bool is_about_other = component.tolerated;
   findings.push_back(
       finding_of(Severity::kCritical, "log_contradicted", is_about_other ? "" : node,
                  is_about_other ? reason : "node " + node + " serves nobody: " + reason,
@@ -51,9 +48,8 @@ void look_at_log(const std::string& node, const picojson::value& component, std:
                   "`patronusctl doctor` with that node as --endpoint and with the cluster secret"}));
 }
 
-void look_at_removed_nodes(const picojson::value& status, std::vector<Finding>& findings) {
-  for (const picojson::value& node : json::array_of(status, "removed_with_certificate")) {
-    const std::string id = node.to_str();
+void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
+  for (const NodeId& id : status.removed_with_certificate) {
     findings.push_back(finding_of(
         Severity::kOk, "certificate_not_revoked", id,
         "node " + id + " was removed, but its certificate is still valid, so its machine can join again",

@@ -1,11 +1,9 @@
-#include "io/contract/findings/certificates.h"
-
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
 #include <optional>
 
-#include "io/base/json/members.h"
+#include "io/contract/findings/help.h"
 
 namespace patronus::findings {
 namespace {
@@ -19,11 +17,11 @@ std::string until(int64_t days) {
 
 }  // namespace
 
-bool signs_certificates(const picojson::value* status) {
-  return status != nullptr && json::is_true(*status, "signs_certificates");
+bool signs_certificates(const contract::ClusterStatus* status) {
+  return status != nullptr && status->signs_certificates;
 }
 
-Help renewal_of(const picojson::value* status, const std::string& node, bool has_expired) {
+Help renewal_of(const contract::ClusterStatus* status, const std::string& node, bool has_expired) {
   if (node.empty() || status == nullptr) {
     return {
         "if the authority's directory made it, renew it there with `patronusctl tls renew --node ID`. If "
@@ -35,16 +33,16 @@ Help renewal_of(const picojson::value* status, const std::string& node, bool has
             "patronusctl tls renew --node " + node};
   // Nobody connects to a node with an expired certificate.
   std::string other;
-  for (const picojson::value& one : json::array_of(*status, "nodes")) {
-    const std::string address = json::text_of(one, "address");
-    if (json::text_of(one, "id") != node && json::is_true(one, "healthy") && address != "-") other = address;
+  for (const contract::NodeView& one : status->nodes) {
+    const std::string& address = one.address;
+    if (one.id != node && one.healthy && !address.empty()) other = address;
   }
   return {
       "run this on the machine of node " + node,
       "patronusctl node renew --now" + (has_expired && !other.empty() ? " --endpoint https://" + other : "")};
 }
 
-void look_at_certificates(const Examined& one, const picojson::value* status,
+void look_at_certificates(const Examined& one, const contract::ClusterStatus* status,
                           std::vector<Finding>& findings) {
   if (!one.certificate_days || *one.certificate_days > kExpiryDays) return;
   const bool has_expired = *one.certificate_days < 0;

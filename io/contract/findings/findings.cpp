@@ -5,23 +5,12 @@
 #include <set>
 #include <utility>
 
-#include "io/base/json/members.h"
-#include "io/contract/findings/belonging.h"
-#include "io/contract/findings/certificates.h"
-#include "io/contract/findings/exports.h"
 #include "io/contract/findings/help.h"
 #include "io/contract/findings/quotas.h"
-#include "io/contract/findings/resources.h"
-#include "io/contract/findings/settings.h"
-#include "io/contract/findings/versions.h"
 #include "io/contract/findings/zones.h"
 
 namespace patronus::findings {
 namespace {
-
-using json::array_of;
-using json::is_true;
-using json::text_of;
 
 constexpr const char* kRecover = "patronusctl node recover --skip-unreachable --yes";
 
@@ -48,7 +37,8 @@ class Diagnosis {
     look_at_places();
     look_at_clusters();
     for (const Examined& one : examined_) {
-      if (&one.status == status_) is_contradicted_ = look_at_contradictions(one.node, one.status, findings_);
+      if (one.status && &*one.status == status_)
+        is_contradicted_ = look_at_contradictions(one.node, *status_, findings_);
     }
     look_at_leadership();
     for (const Examined& one : examined_) {
@@ -57,8 +47,8 @@ class Diagnosis {
       look_at_components(one);
       look_at_settings(one, findings_);
       look_at_certificates(one, status_, findings_);
-      const picojson::value* member = listed(one.node);
-      look_at_disk(one, member != nullptr && has_full_disk(*member), findings_);
+      const contract::NodeView* member = listed(one.node);
+      look_at_disk(one, member != nullptr && member->has_full_disk(), findings_);
     }
     look_at_revocations(examined_, findings_);
     if (status_ != nullptr) {
@@ -86,12 +76,8 @@ class Diagnosis {
   }
 
   // What the status says about a node; null if nothing.
-  const picojson::value* listed(const std::string& id) const {
-    if (status_ == nullptr) return nullptr;
-    const picojson::array& nodes = array_of(*status_, "nodes");
-    const auto at = std::find_if(nodes.begin(), nodes.end(),
-                                 [&](const picojson::value& node) { return text_of(node, "id") == id; });
-    return at == nodes.end() ? nullptr : &*at;
+  const contract::NodeView* listed(const std::string& id) const {
+    return status_ == nullptr ? nullptr : status_->node(id);
   }
 
   void look_at_places() {
@@ -105,8 +91,8 @@ class Diagnosis {
             renewal_of(status_, one.member, true));
         continue;
       }
-      const picojson::value* member = listed(one.member);
-      const bool is_silent = member != nullptr && !is_true(*member, "healthy");  // reported as that
+      const contract::NodeView* member = listed(one.member);
+      const bool is_silent = member != nullptr && !member->healthy;  // reported as that
       if (one.node.empty() && !is_silent) {
         add(nobody_answers ? Severity::kCritical : Severity::kWarning, "unreachable", one.member,
             one.place + " does not answer: " + one.error,
@@ -115,27 +101,23 @@ class Diagnosis {
     }
   }
 
-  static bool has_cluster(const Examined& one) {
-    return one.status.is<picojson::object>() && text_of(one.status, "cluster_id") != "-";
-  }
-
-  static bool has_other_disk(const picojson::value& node) { return text_of(node, "role") == "nonmember"; }
+  static bool has_cluster(const Examined& one) { return one.status && !one.status->cluster_id.empty(); }
 
   // If one name leads to nodes of several clusters, clients see different states.
   void look_at_clusters() {
     std::map<std::string, std::string> clusters;
     for (const Examined& one : examined_) {
       if (!has_cluster(one)) continue;
-      std::string& nodes = clusters[text_of(one.status, "cluster_id")];
+      std::string& nodes = clusters[one.status->cluster_id];
       nodes += (nodes.empty() ? "" : ", ") + one.node;
     }
     for (const Examined& one : examined_) {
-      if (!one.status.is<picojson::object>() || has_cluster(one)) continue;
-      if (const picojson::value* member = listed(one.node); member != nullptr && has_other_disk(*member))
+      if (!one.status || has_cluster(one)) continue;
+      if (const contract::NodeView* member = listed(one.node); member != nullptr && member->has_other_disk())
         continue;
-      const std::string waits = text_of(one.status, "waits_for");
+      const std::string& waits = one.status->waits_for;
       add(clusters.empty() ? Severity::kCritical : Severity::kWarning, "no_cluster", one.node,
-          "node " + one.node + " belongs to no cluster yet" + (waits == "-" ? "" : ": " + waits),
+          "node " + one.node + " belongs to no cluster yet" + (waits.empty() ? "" : ": " + waits),
           {"start the nodes that it waits for. PATRONUS_PEERS of each must name all of them, or be a dns: "
            "name that leads to all of them"});
     }
@@ -153,13 +135,13 @@ class Diagnosis {
     for (const Examined& one : examined_) {
       if (!has_cluster(one)) continue;
       ++answering;
-      healthy = healthy || is_true(one.status, "healthy");
+      healthy = healthy || one.status->healthy;
     }
     if (healthy || answering == 0) return;
     has_leader_ = false;
     if (is_contradicted_) return;
     const bool is_full = std::any_of(examined_.begin(), examined_.end(), [](const Examined& one) {
-      return text_of(one.status, "writes") == "disks_full";
+      return one.status && one.status->writes == contract::WriteService::kDisksFull;
     });
     if (is_full) {
       add(Severity::kCritical, "disks_full", "",
@@ -170,12 +152,12 @@ class Diagnosis {
     uint64_t quorum = 0;      // 0: unknown
     uint64_t with_disks = 0;  // voters that have theirs, as far as anybody knows
     if (status_ != nullptr) {
-      quorum = number_in(*status_, "quorum").value_or(0);
+      quorum = status_->quorum.value_or(0);
       uint64_t heard = 0;
-      for (const picojson::value& node : array_of(*status_, "nodes")) {
-        if (!is_true(node, "voter") || has_other_disk(node)) continue;
+      for (const contract::NodeView& node : status_->nodes) {
+        if (!node.voter || node.has_other_disk()) continue;
         ++with_disks;
-        if (is_true(node, "healthy")) ++heard;
+        if (node.healthy) ++heard;
       }
       answering = std::max(answering, heard);
     }
@@ -207,7 +189,7 @@ class Diagnosis {
 
   void look_at_public_status() {
     const auto says_degraded = [](const Examined& one) {
-      return is_true(one.status, "healthy") && is_true(one.status, "degraded");
+      return one.status && one.status->healthy && one.status->degraded == true;
     };
     if (std::any_of(examined_.begin(), examined_.end(), says_degraded))
       add(Severity::kWarning, "degraded", "", "writes are served, but not all is well: a node may be down",
@@ -215,15 +197,14 @@ class Diagnosis {
   }
 
   void look_at_components(const Examined& one) {
-    for (const picojson::value& component : array_of(one.ready, "components")) {
-      const std::string name = text_of(component, "name");
-      std::string reason = text_of(component, "reason");
+    for (const contract::ComponentReport& component : one.ready) {
+      const std::string& name = component.name;
+      std::string reason = component.reason;
       // The report needs a login, so it may say more, such as which client is the cause.
-      for (const picojson::value& reported : array_of(one.report, "components")) {
-        if (text_of(reported, "name") == name && text_of(reported, "reason").starts_with(reason))
-          reason = text_of(reported, "reason");
+      for (const contract::ComponentReport& reported : one.report.components) {
+        if (reported.name == name && reported.reason.starts_with(reason)) reason = reported.reason;
       }
-      if (is_true(component, "ok") || is_reported_otherwise(one, name)) continue;
+      if (component.ok || is_reported_otherwise(one, name)) continue;
       if (name == "clock") {
         add(Severity::kWarning, "clock", one.node, "node " + one.node + ": " + reason,
             {"set the clock of its machine, and keep it right with chrony or systemd-timesyncd; the node "
@@ -238,7 +219,7 @@ class Diagnosis {
           add(Severity::kWarning, "same_id", "", reason.substr(0, reason.find(';')),
               {"stop the wrong one, and start it again with a PATRONUS_NODE_ID of its own and an empty data "
                "directory. Copies of machines become a cluster of their own with `patronusctl node fork`"});
-      } else if (is_true(component, "tolerated")) {
+      } else if (component.tolerated) {
         add(Severity::kWarning, "impaired", one.node,
             "node " + one.node + " serves clients, but its component " + name + " fails: " + reason,
             {component_remedy(name, one.node)});
@@ -256,15 +237,14 @@ class Diagnosis {
     const bool is_named =
         std::ranges::any_of(findings_, [](const Finding& found) { return found.code == "log_contradicted"; });
     if (is_named && (component == "log" || component == "leader")) return true;
-    if (component == "leader")
-      return !has_leader_ || (one.status.is<picojson::object>() && !has_cluster(one));
-    const picojson::value* member = component == "vote" ? listed(one.node) : nullptr;
-    return member != nullptr && !is_true(*member, "voter");
+    if (component == "leader") return !has_leader_ || (one.status && !has_cluster(one));
+    const contract::NodeView* member = component == "vote" ? listed(one.node) : nullptr;
+    return member != nullptr && !member->voter;
   }
 
   void look_at_members() {
-    for (const picojson::value& node : array_of(*status_, "nodes")) look_at_member(node);
-    if (const std::string user = text_of(*status_, "keyed_writes_refused_to"); user != "-")
+    for (const contract::NodeView& node : status_->nodes) look_at_member(node);
+    if (const std::string& user = status_->keyed_writes_refused_to; !user.empty())
       add(Severity::kWarning, "keyed_writes_refused", "",
           "writes of user " + user +
               " with an Idempotency-Key are refused, because they are more than can be remembered for ten "
@@ -272,14 +252,9 @@ class Diagnosis {
           {"let that program write less often, or without the key. `patronusctl user list` shows who it is"});
   }
 
-  static bool has_full_disk(const picojson::value& node) {
-    const std::string room = text_of(node, "log_room");
-    return room == "low" || room == "none";
-  }
-
-  void look_at_member(const picojson::value& node) {
-    const std::string id = text_of(node, "id");
-    const std::string state = text_of(node, "standing");
+  void look_at_member(const contract::NodeView& node) {
+    const std::string& id = node.id;
+    const std::string& state = node.state;
     if (state == "expected") {
       if (!has_leader_) return;  // nothing can be done about it now
       add(Severity::kOk, "expected", id, "node " + id + " was added, but has not joined yet",
@@ -288,13 +263,13 @@ class Diagnosis {
       return;
     }
     if (state == "replica") {
-      if (!is_true(node, "healthy"))
+      if (!node.healthy)
         add(Severity::kOk, "replica_silent", id, "replica " + id + " is not reached",
             {"nothing is needed: the cluster forgets it, and admits it again if it comes back"});
       return;
     }
-    if (node.contains("contradicts")) return;
-    if (has_other_disk(node))
+    if (node.contradiction) return;
+    if (node.has_other_disk())
       add(Severity::kWarning, "other_disk", id,
           "node " + id + " has another data directory than the one that the cluster knows",
           has_leader_
@@ -304,44 +279,43 @@ class Diagnosis {
                      "patronusctl node remove " + id, true}
               : Help{"give it its own disk back; with an empty one it can join only once there is a leader"});
     // For an expired certificate there is a finding already.
-    else if (!is_true(node, "healthy") && !expired_.contains(id))
+    else if (!node.healthy && !expired_.contains(id))
       add(Severity::kWarning, "silent", id, "node " + id + " is down, or the other nodes can't reach it",
           // Without a leader no node can be removed.
           has_leader_
               ? Help{"start it. Only if its machine is lost for good", "patronusctl node remove " + id, true}
               : Help{"start it"});
-    if (is_true(node, "draining"))
+    if (node.draining)
       add(Severity::kWarning, "drains", id,
           "node " + id + " is draining, so load balancers send it no new clients",
           {"when the work on it is done", "patronusctl node undrain " + id});
-    if (has_full_disk(node))
+    if (node.has_full_disk())
       add(Severity::kWarning, "disk_full", id,
           "the disk of node " + id + " is full, so it takes no more writes", {kMakeRoom});
-    if (state == "learner" || state == "joining")
+    if (node.awaits_vote())
       add(Severity::kOk, "no_vote", id,
-          "node " + id + " has no vote yet: it is catching up, " + text_of(node, "lag_entries") +
+          "node " + id + " has no vote yet: it is catching up, " + std::to_string(node.lag_entries) +
               " entries to go",
           {"wait until it has one before you stop another node"});
   }
 
   // What the whole cluster can bear.
   void look_at_outlook() {
-    uint64_t voters = 0;
+    const size_t voters = contract::count_voters(status_->nodes);
     std::string draining;
     bool takes_clients = false;
-    for (const picojson::value& node : array_of(*status_, "nodes")) {
-      const bool drains = is_true(node, "draining");
-      takes_clients = takes_clients || (is_true(node, "healthy") && !drains);
-      if (drains && is_true(node, "healthy")) draining = text_of(node, "id");
-      if (is_true(node, "voter")) ++voters;
+    for (const contract::NodeView& node : status_->nodes) {
+      const bool drains = node.draining;
+      takes_clients = takes_clients || (node.healthy && !drains);
+      if (drains && node.healthy) draining = node.id;
     }
     look_at_upgrade(*status_, findings_);
-    if (!is_true(*status_, "healthy")) return;
+    if (!status_->healthy) return;
     if (!takes_clients)
       add(Severity::kCritical, "all_drain", "",
           "all nodes that work are draining, so load balancers send new clients to none of them",
           {"put one back into service", "patronusctl node undrain " + draining});
-    if (voters > 1 && text_of(*status_, "failure_tolerance") == "0")
+    if (voters > 1 && status_->failure_tolerance == 0U)
       add(Severity::kWarning, "no_spare", "", "if one more node fails, nobody can write",
           {"solve the other problems that are named here first; if there are none, add a node"});
     if (voters == 1)
@@ -360,17 +334,17 @@ class Diagnosis {
   }
 
   // A complete status, from a node that accepted the login; the leader's if there is one.
-  const picojson::value* fullest() const {
-    const picojson::value* found = nullptr;
+  const contract::ClusterStatus* fullest() const {
+    const contract::ClusterStatus* found = nullptr;
     for (const Examined& one : examined_) {
-      if (!one.status.is<picojson::object>() || !one.status.contains("nodes")) continue;
-      if (found == nullptr || text_of(one.status, "leader") == one.node) found = &one.status;
+      if (!one.status || !one.status->is_complete()) continue;
+      if (found == nullptr || one.status->leader == one.node) found = &*one.status;
     }
     return found;
   }
 
   const std::vector<Examined>& examined_;
-  const picojson::value* status_;  // null if no node has told everything
+  const contract::ClusterStatus* status_;  // null if no node has told everything
   bool has_leader_ = true;
   bool is_contradicted_ = false;
   std::set<std::string> expired_;    // nodes with expired certificates
@@ -379,32 +353,6 @@ class Diagnosis {
 };
 
 }  // namespace
-
-std::string_view severity_name(Severity severity) {
-  static constexpr std::string_view kNames[] = {"ok", "warning", "critical"};
-  return kNames[static_cast<size_t>(severity)];
-}
-
-void write(json::Writer& out, const std::vector<Finding>& findings) {
-  const auto text_or_null = [&](std::string_view name, std::string_view text) {
-    out.key(name);
-    if (text.empty())
-      out.null();
-    else
-      out.value(text);
-  };
-  out.begin_array("findings");
-  for (const Finding& one : findings) {
-    out.begin_object().field("severity", severity_name(one.severity)).field("code", one.code);
-    text_or_null("node", one.node);
-    out.field("text", one.text).field("remedy", one.remedy);
-    text_or_null("command", one.command);
-    if (one.is_last_resort) out.field("last_resort", true);
-    if (!one.alarm.empty()) out.field("alarm", one.alarm);
-    out.end();
-  }
-  out.end();
-}
 
 std::vector<Finding> with_alarms(std::vector<Finding> found, const std::vector<Finding>& alarms) {
   found.insert(std::ranges::find(found, Severity::kOk, &Finding::severity), alarms.begin(), alarms.end());

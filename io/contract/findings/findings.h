@@ -5,11 +5,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "io/base/json/value.h"
-#include "io/base/json/writer.h"
+#include "io/contract/cluster/cluster_status.h"
 
 namespace patronus::findings {
 
@@ -30,35 +28,56 @@ struct Examined {
   std::string error;                 // why it didn't answer
   std::string member;                // id of the member with this address, even if it didn't answer
   bool certificate_expired = false;  // whether that is why it didn't answer
-  picojson::value status;            // /api/v1/cluster/status; null if unknown
-  picojson::value ready;             // /health/ready?verbose
-  picojson::value report;            // what it says about itself to the other nodes; null if unknown
+  std::optional<contract::ClusterStatus> status;
+  std::vector<contract::ComponentReport> ready;  // /health/ready?verbose
+  contract::NodeReport report;                   // blank if unknown
   // Days until its first certificate expires; nullopt if unknown.
   std::optional<int64_t> certificate_days;
   // Days until its list of revoked certificates expires; nullopt if it has none.
   std::optional<int64_t> revocations_days;
-  std::optional<DiskRoom> disk;      // with the data directory
-  std::string backup_problem;        // of its off-site copies; empty if there is none
-  std::optional<bool> has_backups;   // nullopt if unknown
-  std::string file_system;           // of the data directory
-  std::optional<NodeMemory> memory;  // nullopt if unknown
+  std::optional<DiskRoom> disk;     // with the data directory
+  std::string backup_problem;       // of its off-site copies; empty if there is none
+  std::optional<bool> has_backups;  // nullopt if unknown
 };
 
 // kOk: advice, nothing is wrong. kWarning: something is, and the cluster works. kCritical: it doesn't.
 enum class Severity : uint8_t { kOk, kWarning, kCritical };
-[[nodiscard]] std::string_view severity_name(Severity severity);
 
 struct Finding {
   Severity severity = Severity::kOk;
-  std::string code;     // names the kind of problem, for programs: "no_quorum"
-  std::string node;     // empty if it concerns the whole cluster
-  std::string text;     // what is wrong
-  std::string remedy;   // what helps; it ends with the command if there is one
-  std::string command;  // solves the problem when it is run; empty if no command can
-  // The command gives something up, such as a machine. The remedy says what to try before.
+  std::string code;
+  std::string node;  // empty if it concerns the whole cluster
+  std::string text;  // what is wrong
+  std::string remedy;
+  std::string command;
   bool is_last_resort = false;
-  std::string alarm = {};  // of a problem of the network, not of the cluster: "warning" or "critical"
+  std::string alarm = {};
+
+  contract::Object table() {
+    return {
+        "Finding",
+        {{"severity", severity, contract::one_of("ok warning critical"),
+          "ok: advice. warning: something is wrong, but the cluster works. critical: it doesn't."},
+         {"code", code, "The kind of problem, for example no_quorum."},
+         {"node", node, contract::kOrNull},
+         {"text", text},
+         {"remedy", remedy, "What helps. It ends with the command if there is one."},
+         {"command", command, contract::kOrNull, "Solves the problem when it is run."},
+         {"last_resort", is_last_resort, contract::kOptional,
+          "The command gives something up, such as a machine: first try what the remedy says. Missing if it "
+          "doesn't."},
+         {"alarm", alarm, contract::optional(contract::one_of("warning critical")),
+          "It is about sites or policies (/api/v1/alarms). Its severity is ok, since the cluster is well."}}};
+  }
 };
+
+struct FindingList {
+  std::vector<Finding> findings = {};
+
+  contract::Object table() { return {{"findings", findings}}; }
+};
+
+constexpr contract::Route<FindingList> kGetFindings{"/api/v1/cluster/findings"};
 
 // The most serious first; empty if all is well.
 [[nodiscard]] std::vector<Finding> find(const std::vector<Examined>& examined);
@@ -72,8 +91,5 @@ struct Finding {
 
 // Whole days from `now_s` until the first of these times, in Unix seconds. nullopt if there is none.
 [[nodiscard]] std::optional<int64_t> days_until_first(const std::vector<double>& ends, int64_t now_s);
-
-// Adds the array "findings" to an object.
-void write(json::Writer& out, const std::vector<Finding>& findings);
 
 }  // namespace patronus::findings

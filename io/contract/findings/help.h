@@ -1,13 +1,12 @@
-// How findings are put into words. Used only in io/contract/findings.
+// The checks that find() makes, and how they put findings into words. Used only in io/contract/findings. A
+// `status` is a complete one.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
-#include "core/base/number_text.h"
-#include "io/base/json/members.h"
 #include "io/contract/findings/findings.h"
 
 namespace patronus::findings {
@@ -27,15 +26,59 @@ struct Help {
           help.is_last_resort};
 }
 
-// nullopt if it is missing, as in what an earlier release says.
-[[nodiscard]] inline std::optional<uint64_t> number_in(const picojson::value& object,
-                                                       const std::string& member) {
-  const int64_t number = exact_number(json::text_of(object, member)).value_or(-1);
-  return number < 0 ? std::nullopt : std::optional(static_cast<uint64_t>(number));
-}
-
 [[nodiscard]] inline std::string plural(uint64_t count, const std::string& what) {
   return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
 }
+
+// ---- belonging.cpp: who belongs to the cluster.
+
+// Nodes whose logs contradict each other, by the full status of the node `self`. Returns true if that node
+// itself is the one that serves nobody.
+bool look_at_contradictions(const std::string& self, const contract::ClusterStatus& status,
+                            std::vector<Finding>& findings);
+// For a node whose component "log" fails, if no status tells more.
+void look_at_log(const std::string& node, const contract::ComponentReport& component,
+                 std::vector<Finding>& findings);
+// Removed nodes whose certificates are still valid.
+void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+
+// ---- certificates.cpp: certificates that expire. `status` is null if no node has told everything.
+
+[[nodiscard]] bool signs_certificates(const contract::ClusterStatus* status);
+// `node` is empty if it isn't known.
+[[nodiscard]] Help renewal_of(const contract::ClusterStatus* status, const std::string& node,
+                              bool has_expired);
+void look_at_certificates(const Examined& one, const contract::ClusterStatus* status,
+                          std::vector<Finding>& findings);
+void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings);
+
+// ---- exports.cpp: exports to PostgreSQL that have stopped.
+
+void look_at_exports(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+
+// ---- resources.cpp: what a node needs of its machine, and the quota.
+
+inline constexpr const char* kMakeRoom =
+    "free some space there, or enlarge the disk; the node notices it by itself. Directories named aside-1 "
+    "and so on, in its data directory, hold old data and may be deleted";
+// `is_full`: there is a finding about that already.
+void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings);
+void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings);
+void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+
+// ---- settings.cpp: settings that differ between a node and its cluster, cluster secrets, and weights.
+
+// By the node's report.
+void look_at_settings(const Examined& one, std::vector<Finding>& findings);
+void look_at_secrets(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
+                     std::vector<Finding>& findings);
+void look_at_weights(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+
+// ---- versions.cpp: upgrades, and nodes whose states differ.
+
+// `component` is the node's component "state", which fails.
+void look_at_state(const std::string& node, const contract::ComponentReport& component,
+                   std::vector<Finding>& findings);
+void look_at_upgrade(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 
 }  // namespace patronus::findings

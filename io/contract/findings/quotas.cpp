@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "io/base/json/members.h"
 #include "io/base/values/size.h"
 #include "io/contract/findings/help.h"
 
@@ -17,13 +16,13 @@ std::string namespace_set_command(const std::string& names, const std::string& o
   return "patronusctl namespace set " + (has_dash ? options + " -- " + names : names + " " + options);
 }
 
-void look_at_exposed(const picojson::array& exposed, std::vector<Finding>& findings) {
+void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Finding>& findings) {
   if (exposed.empty()) return;
   std::string listed;
   std::string words;
-  for (const picojson::value& name : exposed) {
-    listed += (listed.empty() ? "" : ", ") + name.to_str();
-    words += (words.empty() ? "" : " ") + name.to_str();
+  for (const std::string& name : exposed) {
+    listed += (listed.empty() ? "" : ", ") + name;
+    words += (words.empty() ? "" : " ") + name;
   }
   findings.push_back(finding_of(
       Severity::kOk, "keys_exposed", "",
@@ -34,11 +33,9 @@ void look_at_exposed(const picojson::array& exposed, std::vector<Finding>& findi
        namespace_set_command(words, "--private")}));
 }
 
-void look_at_near_quota(const picojson::value& space, std::vector<Finding>& findings) {
-  const std::string name = json::text_of(space, "name");
-  if (!number_in(space, "bytes") || !number_in(space, "quota_bytes")) return;
-  const uint64_t bytes = number_in(space, "bytes").value();
-  const uint64_t quota = number_in(space, "quota_bytes").value();
+void look_at_near_quota(const contract::NearQuota& space, std::vector<Finding>& findings) {
+  const auto& [name, bytes, quota] = space;
+  if (quota == 0) return;
   const uint64_t doubled_mib = (2 * std::max(bytes, quota) + limits::kMiB - 1) / limits::kMiB;
   const uint64_t higher = std::min<uint64_t>(doubled_mib * limits::kMiB, limits::kQuotaBytesMax);
   findings.push_back(finding_of(
@@ -51,10 +48,9 @@ void look_at_near_quota(const picojson::value& space, std::vector<Finding>& find
 
 }  // namespace
 
-std::optional<NodeMemory> memory_in(const picojson::value& report) {
-  const uint64_t bytes = number_in(report, "memory_bytes").value_or(0);
-  if (bytes == 0) return std::nullopt;
-  return NodeMemory{bytes, json::is_true(report, "addresses_limited")};
+std::optional<NodeMemory> memory_in(const contract::NodeReport& report) {
+  if (report.memory_bytes == 0) return std::nullopt;
+  return NodeMemory{report.memory_bytes, report.addresses_limited};
 }
 
 std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory& memory,
@@ -75,34 +71,33 @@ std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory
                      "quota_bytes SIZE`"});
 }
 
-void look_at_memory(const std::vector<Examined>& examined, const picojson::value& status,
+void look_at_memory(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                     std::vector<Finding>& findings) {
-  const std::optional<uint64_t> quota = number_in(status, "state_quota_bytes");
-  const std::optional<uint64_t> needed = number_in(status, "memory_needed_bytes");
+  const std::optional<uint64_t> quota = status.state_quota_bytes;
+  const std::optional<uint64_t> needed = status.memory_needed_bytes;
   for (const Examined& one : examined) {
-    if (!one.memory || !quota || !needed) continue;
-    if (auto shortage = memory_shortage(one.node, *one.memory, *quota, *needed))
+    const std::optional<NodeMemory> memory = memory_in(one.report);
+    if (!memory || !quota || !needed) continue;
+    if (auto shortage = memory_shortage(one.node, *memory, *quota, *needed))
       findings.push_back(std::move(*shortage));
   }
 }
 
-void look_at_namespaces(const picojson::value& status, std::vector<Finding>& findings) {
-  look_at_exposed(json::array_of(status, "exposed_namespaces"), findings);
-  for (const picojson::value& overlap : json::array_of(status, "overlapping_names")) {
+void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
+  look_at_exposed(status.exposed_namespaces, findings);
+  for (const std::string& overlap : status.overlapping_names) {
+    findings.push_back(finding_of(Severity::kOk, "names_overlap", "",
+                                  overlap + ", so each application can read and delete the other's keys",
+                                  {"move one of them to a token with another name, and revoke its old one"}));
+  }
+  for (const std::string& name : status.tokens_without_hosts) {
     findings.push_back(
-        finding_of(Severity::kOk, "names_overlap", "",
-                   overlap.to_str() + ", so each application can read and delete the other's keys",
-                   {"move one of them to a token with another name, and revoke its old one"}));
+        finding_of(Severity::kOk, "token_without_hosts", "",
+                   "the token " + name + " passes the login of every application that admits members",
+                   {"replace it by one from `patronusctl token add NAME --role member`, with --host for each "
+                    "application that it needs"}));
   }
-  for (const picojson::value& name : json::array_of(status, "tokens_without_hosts")) {
-    findings.push_back(finding_of(
-        Severity::kOk, "token_without_hosts", "",
-        "the token " + name.to_str() + " passes the login of every application that admits members",
-        {"replace it by one from `patronusctl token add NAME --role member`, with --host for each "
-         "application that it needs"}));
-  }
-  for (const picojson::value& space : json::array_of(status, "namespaces_near_quota"))
-    look_at_near_quota(space, findings);
+  for (const contract::NearQuota& space : status.namespaces_near_quota) look_at_near_quota(space, findings);
 }
 
 }  // namespace patronus::findings

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "io/base/json/value.h"
 #include "io/contract/findings/findings.h"
 
 namespace patronus::findings {
@@ -17,15 +16,15 @@ namespace patronus::findings {
 }
 
 // What a node's report says about its memory; nullopt if it says nothing.
-[[nodiscard]] std::optional<NodeMemory> memory_in(const picojson::value& report);
+[[nodiscard]] std::optional<NodeMemory> memory_in(const contract::NodeReport& report);
 
 // Why the node can't hold this quota, which needs `needed_bytes` of memory; nullopt if it can.
 [[nodiscard]] std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory& memory,
                                                      uint64_t quota_bytes, uint64_t needed_bytes);
 
 // `status` is a complete one.
-void look_at_memory(const std::vector<Examined>& examined, const picojson::value& status,
+void look_at_memory(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                     std::vector<Finding>& findings);
-void look_at_namespaces(const picojson::value& status, std::vector<Finding>& findings);
+void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 
 }  // namespace patronus::findings

@@ -1,8 +1,5 @@
-#include "io/contract/findings/resources.h"
-
 #include <algorithm>
 
-#include "io/base/json/members.h"
 #include "io/contract/findings/file_system.h"
 #include "io/contract/findings/help.h"
 #include "io/contract/findings/quotas.h"
@@ -20,7 +17,7 @@ std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " 
 }  // namespace
 
 void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings) {
-  if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.file_system)) {
+  if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.report.file_system)) {
     findings.push_back({Severity::kOk, "file_system", one.node,
                         "the data directory of node " + one.node + " " + risk->text, risk->remedy, ""});
   }
@@ -54,9 +51,9 @@ bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes) {
   return state_bytes > quota_bytes - quota_bytes / kQuotaFullShare;
 }
 
-void look_at_quota(const picojson::value& status, std::vector<Finding>& findings) {
-  const std::optional<uint64_t> used = number_in(status, "state_bytes");
-  const std::optional<uint64_t> most = number_in(status, "state_quota_bytes");
+void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
+  const std::optional<uint64_t> used = status.state_bytes;
+  const std::optional<uint64_t> most = status.state_quota_bytes;
   if (!used || !most || !is_quota_near(*used, *most)) return;
   const bool is_full = is_quota_full(*used, *most);
   findings.push_back(

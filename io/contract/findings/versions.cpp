@@ -1,9 +1,5 @@
-#include "io/contract/findings/versions.h"
-
 #include <set>
-#include <utility>
 
-#include "io/base/json/members.h"
 #include "io/contract/findings/help.h"
 
 namespace patronus::findings {
@@ -42,34 +38,32 @@ Help help_for_state(const std::string& code, const std::string& node) {
 
 }  // namespace
 
-void look_at_state(const std::string& node, const picojson::value& component,
+void look_at_state(const std::string& node, const contract::ComponentReport& component,
                    std::vector<Finding>& findings) {
-  const std::string code = json::text_of(component, "code");
+  const std::string& code = component.code;
   const bool is_disputed = code == "no_majority";
-  findings.push_back(finding_of(code == "rebuilds" ? Severity::kWarning : Severity::kCritical,
-                                is_disputed ? "state_disputed" : "state_diverged", node,
-                                "node " + node +
-                                    (is_disputed ? " may give wrong answers: " : " is not ready: ") +
-                                    json::text_of(component, "reason"),
-                                help_for_state(code, node)));
+  findings.push_back(finding_of(
+      code == "rebuilds" ? Severity::kWarning : Severity::kCritical,
+      is_disputed ? "state_disputed" : "state_diverged", node,
+      "node " + node + (is_disputed ? " may give wrong answers: " : " is not ready: ") + component.reason,
+      help_for_state(code, node)));
 }
 
-void look_at_upgrade(const picojson::value& status, std::vector<Finding>& findings) {
+void look_at_upgrade(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
   std::set<std::string> programs;
-  for (const picojson::value& node : json::array_of(status, "nodes")) {
-    if (std::string version = json::text_of(node, "version"); version != "-" && !version.empty())
-      programs.insert(std::move(version));
+  for (const contract::NodeView& node : status.nodes) {
+    if (!node.version.empty()) programs.insert(node.version);
   }
-  const std::string version = json::text_of(status, "cluster_version");
   if (programs.size() > 1) {
     findings.push_back(
         finding_of(Severity::kOk, "mixed_versions", "",
                    "the nodes run " + std::to_string(programs.size()) + " versions of the program",
                    {"upgrade the others too; until then, new features may be refused"}));
-  } else if (json::is_true(status, "upgrade_held") && json::text_of(status, "protocol") != version) {
+  } else if (status.upgrade_held && status.protocol != status.cluster_version) {
     findings.push_back(
         finding_of(Severity::kOk, "upgrade_held", "",
-                   "all nodes are upgraded, but the cluster is held at version " + version,
+                   "all nodes are upgraded, but the cluster is held at version " +
+                       std::to_string(status.cluster_version.value_or(0)),
                    {"once you are sure that you won't go back", "patronusctl upgrade finish", true}));
   }
 }

@@ -177,7 +177,7 @@ void node_families(Families& all, const Status& status, const Metrics& metrics, 
     if (node.id == status.id) continue;
     ClientMetric metric;
     metric.label.push_back({"peer", node.id});
-    metric.gauge.value = node.last_contact_ms < 0 ? kUnknown : static_cast<double>(node.lag_entries);
+    metric.gauge.value = !node.last_contact_ms ? kUnknown : static_cast<double>(node.lag_entries);
     lag.metric.push_back(metric);
   }
   ClientMetric build;

@@ -26,29 +26,17 @@ void SettingsInUse::set_own(OwnSettings own, const StateView& store) {
   follow(store);
 }
 
-void SettingsInUse::write_report(json::Writer& out, const StateView& store) const {
-  if (!own_.texts.empty()) {
-    out.begin_object("own_settings");
-    for (const auto& [name, text] : own_.texts) out.field(name, text);
-    out.end().begin_array("differing_settings");
-    for (const SettingValue& one : store.registry().cluster_settings().values) {
-      if (own_.texts.contains(one.name) && own_.texts.at(one.name) != one.text) out.value(one.name);
-    }
-    out.end();
+void SettingsInUse::fill_report(contract::NodeReport& report, const StateView& store) const {
+  report.own_settings.insert(own_.texts.begin(), own_.texts.end());
+  if (!own_.texts.empty()) report.differing_settings.emplace();
+  for (const SettingValue& one : store.registry().cluster_settings().values) {
+    if (own_.texts.contains(one.name) && own_.texts.at(one.name) != one.text)
+      report.differing_settings->push_back(one.name);
   }
-  if (!resolved_.ignored.empty()) {
-    out.begin_object("ignored_settings");
-    for (const SettingError& one : resolved_.ignored)
-      out.field(one.name, one.reason.substr(0, limits::kReportedReasonBytesMax));
-    out.end();
-  }
-  if (!reload_.needs_restart.empty()) {
-    out.begin_array("needs_restart");
-    for (const std::string& variable : reload_.needs_restart) out.value(variable);
-    out.end();
-  }
-  if (!reload_.error.empty())
-    out.field("reload_error", reload_.error.substr(0, limits::kReportedReasonBytesMax));
+  for (const SettingError& one : resolved_.ignored)
+    report.ignored_settings[one.name] = one.reason.substr(0, limits::kReportedReasonBytesMax);
+  report.needs_restart = reload_.needs_restart;
+  report.reload_error = reload_.error.substr(0, limits::kReportedReasonBytesMax);
 }
 
 }  // namespace patronus::api

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/state/state_view.h"
-#include "io/base/json/writer.h"
+#include "io/contract/cluster/report.h"
 #include "io/contract/settings/live_settings.h"
 
 namespace patronus::api {
@@ -33,7 +33,7 @@ class SettingsInUse {
   [[nodiscard]] const OwnSettings& own() const { return own_; }
 
   // Adds what differs from the cluster, and how the last reload ended, to a node's report.
-  void write_report(json::Writer& out, const StateView& store) const;
+  void fill_report(contract::NodeReport& report, const StateView& store) const;
 
  private:
   OwnSettings own_;

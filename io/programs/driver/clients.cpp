@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/contract/codec.h"
 #include "io/contract/limits.h"
 #include "io/programs/driver/driver.h"
 #include "io/services/cluster/cluster.h"
@@ -81,7 +82,7 @@ void Driver::share_report() {
   const Configuration& configuration = node_.raft().log().configuration();
   if (configuration.empty() || now_.mono < next_report_) return;
   next_report_ = now_.mono + limits::kNodeReportInterval;
-  std::string report = api::own_report(services_.cluster, now_);
+  std::string report = contract::to_json(api::own_report(services_.cluster, now_));
   if (report.size() > limits::kNodeReportBytesMax) return;
   send_to_all(NodeReport{std::move(report)});
 }

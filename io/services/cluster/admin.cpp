@@ -3,12 +3,15 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "io/contract/cluster/admin.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/services/cluster/recovery.h"
+#include "io/protocols/auth/bearer.h"
+#include "io/protocols/auth/recovery_token.h"
+#include "io/protocols/auth/secret.h"
 #include "io/services/cluster/service.h"
 
 namespace patronus::api {
@@ -48,37 +51,24 @@ Problem transfer_problem(const std::string& target, TransferFailure failure) {
       .with_maybe_applied(true);
 }
 
-const Object kNextLeader{"", {{"target", optional(or_null(kText)), "A node's id."}}};
-const Object kElection{
-    "", {{"old_leader", kText}, {"new_leader", kText}, {"term", kInteger}, {"took_ms", kInteger}}};
-
 Step force_election(ClusterService&, Call& call, Now) {
   ClientTransfer transfer;
   transfer.by = "user " + call.caller->user;
   if (!call.request.body.empty()) {
-    std::variant<std::string, Problem> target = read_body<std::string>(
-        call.request, limits::kOperatorBodyBytesMax, [](json::Fields& in, std::string& read) {
-          const std::optional<std::string> id =
-              in.optional_string("target", {.bytes_max = limits::kOperatorBodyBytesMax});
-          if (id && !is_node_id(*id)) in.error("target", "is not a node's id");
-          read = id.value_or("");
-        });
-    if (auto* wrong = std::get_if<Problem>(&target)) return std::move(*wrong);
-    transfer.target = std::move(std::get<std::string>(target));
+    contract::NextLeader body;
+    const auto check = [&](json::Fields& in) {
+      if (body.target && !is_node_id(*body.target)) in.error("target", "is not a node's id");
+    };
+    if (auto problem = read_into(body, call, check, {limits::kOperatorBodyBytesMax})) return *problem;
+    transfer.target = body.target.value_or("");
   }
   const std::string target = transfer.target;
   return ChangeLeader{std::move(transfer), [target](const TransferResult& result, Now) -> Step {
                         if (result.failure) return transfer_problem(target, *result.failure);
-                        std::string body;
-                        json::Writer out(body);
-                        out.begin_object().field("old_leader", result.old_leader);
-                        out.field("new_leader", result.new_leader).field("term", result.term.value);
-                        out.field("took_ms", in_ms(result.took)).finish();
-                        return json_response(200, std::move(body));
+                        return respond_with(contract::ForcedElection{result.old_leader, result.new_leader,
+                                                                     result.term, in_ms(result.took)});
                       }};
 }
-
-const Object kDrainState{"", {{"node", kText}, {"draining", kBoolean}, {"until", optional(kText)}}};
 
 Step set_draining(ClusterService& node, const Call& call, bool on) {
   if (!node.control.drain_for_operator(on, "user " + call.caller->user)) {
@@ -86,13 +76,8 @@ Step set_draining(ClusterService& node, const Call& call, bool on) {
         "stopping",
         "this node is about to end, because it was told to stop or is taken out; it drains until then");
   }
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("node", node.self).field("draining", on);
   // Draining is not stored, so it ends with a restart.
-  if (on) out.field("until", "undrain or restart");
-  out.finish();
-  return json_response(200, std::move(body));
+  return respond_with(contract::DrainState{node.self, on, on ? "undrain or restart" : ""});
 }
 
 // The last node that accepts new clients drains only with ?force=1.
@@ -112,7 +97,7 @@ Step drain(ClusterService& node, Call& call, Now) {
       "first, or use ?force=1");
   // A leader that has only just been elected hasn't heard the others yet (seeds 41010 and 23729).
   refusal.retryable = std::any_of(status.nodes.begin(), status.nodes.end(), [](const NodeView& other) {
-    return other.voter && other.last_contact_ms < 0;
+    return other.voter && !other.last_contact_ms;
   });
   return refusal;
 }
@@ -122,43 +107,75 @@ Step undrain(ClusterService& node, Call& call, Now) {
   return set_draining(node, call, false);
 }
 
-const Object kRecoveryInfo{
-    "RecoveryInfo",
-    {{"node", kText},
-     {"cluster_id", kText},
-     {"last_term", kInteger},
-     {"last_index", kInteger},
-     {"committed_index", kInteger},
-     {"voters", kInteger},
-     {"voter", kBoolean},
-     {"lost", kBoolean, "No leader was heard for long enough to take the majority for lost."},
-     {"contradicted", optional(kBoolean), "Another node's log contradicts this node's. Missing otherwise."},
-     {"silence_ms", kInteger}}};
-const Object kRecoveryRequest{"", {{"cluster_id", kText}, {"last_term", kInteger}, {"last_index", kInteger}}};
+bool shows(const http::Request& request, auth::Crypto& crypto, const auto& make_token) {
+  const std::string* header = request.header("authorization");
+  const auto given = header == nullptr ? std::nullopt : auth::credentials_of(*header, "recovery");
+  return given && auth::is_authentic(*given, crypto, make_token);
+}
+
+std::optional<Problem> refuse_beginning(const Call& call, const RecoveryInfo& remains) {
+  contract::RecoveryStart wanted;
+  if (auto problem = read_into(wanted, call, nullptr, {limits::kOperatorBodyBytesMax})) return problem;
+  if (!remains.is_lost) {
+    return Problem::conflict("not_lost", "a leader was heard " + std::to_string(in_ms(remains.silence)) +
+                                             " ms ago, or this node has not waited long enough for one");
+  }
+  if (!remains.is_settled)
+    return Problem::conflict("not_settled", "not all that this node has is on its disk yet").with_retry();
+  const bool same = wanted.cluster_id == remains.cluster_id.hex() && wanted.last_term == remains.last_term &&
+                    wanted.last_index == remains.last_index;
+  if (!same) return Problem::conflict("log_changed", "this node holds something else by now; look again");
+  return std::nullopt;
+}
+
+// Why the request is refused: a wrong token; for a POST also if the cluster is not lost, or if the node's
+// data is no longer what the body describes.
+std::optional<Problem> refuse_recovery(const Call& call, const NodeId& self, const RecoveryInfo& remains,
+                                       auth::Crypto& crypto) {
+  if (!remains.cluster_id)
+    return Problem::conflict("no_cluster",
+                             "this node belongs to no cluster, so there is nothing to go on from");
+  const std::string cluster = remains.cluster_id.hex();
+  const bool reads = is_read(call.request.method);
+  const auto token = [&](auth::Crypto& one) {
+    return reads
+               ? auth::recovery_token(cluster, one)
+               : auth::founding_token(cluster, self, remains.last_term.value, remains.last_index.value, one);
+  };
+  if (!shows(call.request, crypto, token)) {
+    return Problem::unauthenticated(
+        "unauthorized",
+        "this needs the token that patronusctl node recover makes of the cluster secret, for just what this "
+        "node holds now: Authorization: Recovery <token>");
+  }
+  return reads ? std::nullopt : refuse_beginning(call, remains);
+}
 
 // Without a majority no user can be authenticated, so this needs a token made with the cluster secret.
 Step recover(ClusterService& node, Call& call, Now) {
   const RecoveryInfo info = node.control.recovery_info();
-  if (const auto problem = refuse_recovery(call.request, node.self, info, node.crypto)) return *problem;
+  if (const auto problem = refuse_recovery(call, node.self, info, node.crypto)) return *problem;
   if (!is_read(call.request.method)) node.control.force_new_cluster();
-  return recovery_response(node.self, info, !is_read(call.request.method));
+  return respond_with(
+      contract::Remains{node.self, info.cluster_id.hex(), info.last_term, info.last_index, info.committed,
+                        info.voters, info.is_voter, info.is_lost, info.is_contradicted, in_ms(info.silence)},
+      is_read(call.request.method) ? 200 : 202);
 }
 
 const Operation kAdminOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/admin/force-election",
+    {.route = contract::kForceElection,
      .id = "forceElection",
      .summary = "Transfers leadership to the target, or to the most suitable node",
      .description = "No acknowledged write is lost; writes wait for the next leader. 409 says why the target "
                     "can't take over.",
      .need = Need::kOperator,
      .query = {kRedirect},
-     .body = {.schema = object(kNextLeader), .is_optional = true},
-     .results = {{200, "Another node leads, and this node has applied its first entry.", object(kElection)}},
+     .body = {.schema = object<contract::NextLeader>(), .is_optional = true},
+     .results = {{200, "Another node leads, and this node has applied its first entry.",
+                  object<contract::ForcedElection>()}},
      .errors = {404, 409},
      .handler = force_election},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/admin/drain",
+    {.route = contract::kDrainNode,
      .id = "drain",
      .summary = "Takes the node that receives the request out of service",
      .description = "409 if no other node would take new clients.",
@@ -168,35 +185,32 @@ const Operation kAdminOperations[] = {
          {{200,
            "It reports 404 to health checks, transfers leadership, and still serves its clients, until "
            "undrain or a restart.",
-           object(kDrainState)}},
+           object<contract::DrainState>()}},
      .errors = {409},
      .handler = drain},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/admin/undrain",
+    {.route = contract::kUndrainNode,
      .id = "undrain",
      .summary = "Ends the drain of the node that receives the request",
      .need = Need::kOperator,
      .query = {kAboutNode},
-     .results = {{200, "Ended.", object(kDrainState)}},
+     .results = {{200, "Ended.", object<contract::DrainState>()}},
      .errors = {409},
      .handler = undrain},
-    {.path = "/api/v1/admin/recovery",
+    {.route = contract::kGetRemains,
      .id = "recoveryInfo",
      .summary = "What this node has of a cluster whose majority may be lost",
      .description = "Needs Authorization: Recovery TOKEN, which `patronusctl node recover` derives from the "
                     "cluster secret: without a majority no user can be authenticated.",
-     .results = {{200, "What it has.", object(kRecoveryInfo)}},
+     .results = {{200, "What it has.", object<contract::Remains>()}},
      .errors = {401, 409},
      .handler = recover},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/admin/recovery",
+    {.route = contract::kForceNewCluster,
      .id = "forceNewCluster",
      .summary = "Continues with this node alone, as a new cluster",
      .description =
          "All other nodes are abandoned. Needs a token like the GET request. 409 if a leader was heard "
          "recently, or if the node no longer has what the body says.",
-     .body = {object(kRecoveryRequest)},
-     .results = {{202, "The node restarts as the new cluster.", object(kRecoveryInfo)}},
+     .results = {{202, "The node restarts as the new cluster.", object<contract::Remains>()}},
      .errors = {401, 409},
      .handler = recover},
 };

@@ -1,15 +1,14 @@
 // Health checks and metrics. Load balancers and monitoring use them, with or without a leader.
 #include <algorithm>
-#include <vector>
 
 #include "io/base/limits.h"
+#include "io/contract/cluster/health.h"
 #include "io/node/metrics/metrics.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/openapi.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/services/cluster/node_reports.h"
 #include "io/services/cluster/service.h"
 #include "io/services/endpoints.h"
 #include "io/services/keys/namespace_survey.h"
@@ -18,38 +17,17 @@
 namespace patronus::api {
 namespace {
 
-const Object kHealth{"",
-                     {{"status", one_of("ok degraded draining")},
-                      {"node", kText},
-                      {"role", kText},
-                      {"leader", or_null(kText)},
-                      {"term", kInteger},
-                      {"version", kText},
-                      {"health", optional(one_of("true false")),
-                       "On the port for gRPC, as in etcd. There, false has the status 503."}}};
-
 Step get_health(ClusterService& node, Call& call, Now) {
   const Status status = node.control.node_status();
-  std::string body;
-  json::Writer out(body);
   const char* const word = status.draining ? "draining" : status.ready ? "ok" : "degraded";
-  out.begin_object().field("status", word).field("node", status.id).field("role", status.role);
-  json::text_or_null(out, "leader", status.leader);
-  if (call.remote.is_at_etcd_port) out.field("health", status.ready ? "true" : "false");
-  out.field("term", status.term.value).field("version", node.version).finish();
-  return json_response(call.remote.is_at_etcd_port && !status.ready ? 503 : 200, std::move(body));
+  contract::NodeHealth health{word, status.id, status.role, status.leader, "", status.term, node.version};
+  if (call.remote.is_at_etcd_port) health.health = status.ready ? "true" : "false";
+  return respond_with(health, call.remote.is_at_etcd_port && !status.ready ? 503 : 200);
 }
-
-const Object kLive{"", {{"status", one_of("live")}, {"node", kText}}};
 
 Step get_live(ClusterService& node, Call&, Now) {
-  std::string body;
-  json::Writer(body).begin_object().field("status", "live").field("node", node.self).finish();
-  return json_response(200, std::move(body));
+  return respond_with(contract::Liveness{.node = node.self});
 }
-
-const Object kReady{
-    "", {{"status", one_of("ready unready draining")}, {"node", kText}, {"components", list_of(kComponent)}}};
 
 Step get_ready(ClusterService& node, Call& call, Now) {
   const Status status = node.control.node_status();
@@ -64,33 +42,22 @@ Step get_ready(ClusterService& node, Call& call, Now) {
   const bool is_ready = std::all_of(
       status.components.begin(), status.components.end(),
       [&](const ComponentView& component) { return component.allows_ready() || excluded(component); });
-  std::string body;
-  json::Writer out(body);
   const char* const word = status.draining ? "draining" : is_ready ? "ready" : "unready";
-  out.begin_object().field("status", word).field("node", status.id);
-  std::vector<ComponentView> shown = status.components;
-  if (call.request.param("verbose") == nullptr)
-    std::erase_if(shown, [](const ComponentView& component) { return component.ok; });
-  for (ComponentView& one : shown) one.reason = one.reason.substr(0, one.reason.find(kBeforeClientName));
-  write_components(out, shown, exclude == nullptr ? "" : *exclude);
-  out.finish();
+  contract::Readiness readiness{word, status.id};
+  for (const ComponentView& one : status.components) {
+    if (one.ok && call.request.param("verbose") == nullptr) continue;
+    readiness.components.push_back({one, excluded(one)});
+    readiness.components.back().reason = one.reason.substr(0, one.reason.find(kBeforeClientName));
+  }
   // 404 means draining. HAProxy's option disable-on-404 then sends no new clients, but lets those that stick
   // to this node finish.
-  if (status.draining) return json_response(404, std::move(body));
-  return json_response(is_ready ? 200 : 503, std::move(body));
+  return respond_with(readiness, status.draining ? 404 : is_ready ? 200 : 503);
 }
-
-const Object kLeader{"", {{"is_leader", kBoolean}, {"leader", or_null(kText)}}};
 
 Step get_leader(ClusterService& node, Call&, Now) {
   const Status status = node.control.node_status();
   const bool leads = status.role == "leader";
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("is_leader", leads);
-  json::text_or_null(out, "leader", status.leader);
-  out.finish();
-  return json_response(leads ? 200 : 503, std::move(body));
+  return respond_with(contract::LeaderCheck{leads, status.leader}, leads ? 200 : 503);
 }
 
 Step get_metrics(ClusterService& node, Call&, Now now) {
@@ -115,37 +82,38 @@ Step get_openapi(ClusterService& node, Call&, Now) {
 }
 
 const Operation kHealthOperations[] = {
-    {.path = "/health",
+    {.route = contract::kGetHealth,
      .id = "health",
      .summary = "How this node is; always 200 while the process responds",
      .query = {kAboutNode},
-     .results = {{200, "The node responds.", object(kHealth)}},
+     .results = {{200, "The node responds.", object<contract::NodeHealth>()}},
      .handler = get_health},
-    {.path = "/health/live",
+    {.route = contract::kGetLive,
      .id = "live",
      .summary = "Whether the process works; independent of other nodes",
-     .results = {{200, "It works.", object(kLive)}},
+     .results = {{200, "It works.", object<contract::Liveness>()}},
      .handler = get_live},
-    {.path = "/health/ready",
+    {.route = contract::kGetReady,
      .id = "ready",
      .summary = "Whether load balancers should send clients to this node",
      .query = {{"verbose", kText, "Also lists the components that are well."},
                {"exclude", kText, "The name of a component that doesn't count."},
                kAboutNode},
-     .results = {{200, "They should.", object(kReady)},
+     .results = {{200, "They should.", object<contract::Readiness>()},
                  {404, "The node drains: no new clients, but those that stick to it may finish.",
-                  object(kReady)},
-                 {503, "A component fails.", object(kReady)}},
+                  object<contract::Readiness>()},
+                 {503, "A component fails.", object<contract::Readiness>()}},
      .handler = get_ready},
-    {.path = "/health/leader",
+    {.route = contract::kGetLeader,
      .id = "leader",
      .summary = "Whether this node is the leader",
      .query = {kAboutNode},
-     .results = {{200, "It is.", object(kLeader)}, {503, "It isn't.", object(kLeader)}},
+     .results = {{200, "It is.", object<contract::LeaderCheck>()},
+                 {503, "It isn't.", object<contract::LeaderCheck>()}},
      .handler = get_leader},
     // Load balancers refuse /metrics to the public by comparing the path, and some don't decode it first. So
     // other spellings, such as /%6detrics, must not lead here.
-    {.path = "/metrics",
+    {.route = contract::kGetMetrics,
      .id = "metrics",
      .summary = "Metrics for Prometheus",
      .is_exact = true,

@@ -17,92 +17,25 @@
 namespace patronus::api {
 namespace {
 
-const Object kNodes{"", {{"leader", or_null(kText)}, {"term", kInteger}, {"nodes", list_of(kNode)}}};
-
 Step list_nodes(ClusterService& node, Call&, Now now) {
   const Status status = node.control.node_status();
-  std::string body;
-  json::Writer out(body);
-  json::text_or_null(out.begin_object(), "leader", status.leader);
-  out.field("term", status.term.value).begin_array("nodes");
-  for (const NodeView& one : all_nodes(node, status, now)) {
-    put_node(out, one);
-    out.end();
-  }
-  out.finish();
-  return json_response(200, std::move(body));
+  return respond_with(contract::NodeList{{status.leader, status.term}, all_nodes(node, status, now)});
 }
-
-const Object kTraffic{
-    "",
-    {{"requests", kInteger, "Since its process started, without health checks and metrics."},
-     {"errors", kInteger, "Of these, with a status from 500 on, except 507."},
-     {"latency", list_of(kInteger),
-      "How many successful ones fell into each bucket of the request histogram. Without those that wait by "
-      "design."}}};
-const Object kNodeReport{
-    "",
-    {{"components", list_of(kComponent)},
-     {"certificate_ends", list_of(kNumber), "In Unix seconds."},
-     {"revocations_end", optional(kNumber),
-      "When its list of revoked certificates expires, in Unix seconds."},
-     {"disk_free_bytes", optional(kNumber), "Of the disk with the data directory."},
-     {"disk_size_bytes", optional(kNumber)},
-     {"file_system", optional(kText), "Of that disk, such as ext4."},
-     {"memory_bytes", optional(kInteger), "The machine's, or the control group's limit if that is lower."},
-     {"addresses_limited", optional(kBoolean),
-      "It may reserve too few addresses for more than the default quota. Missing otherwise."},
-     {"scripts_unconfined", optional(kBoolean),
-      "It would run Lua scripts without seccomp. Missing otherwise."},
-     {"zone", optional(kText)},
-     {"replica", optional(kBoolean)},
-     {"draining", optional(kBoolean)},
-     {"applied_index", optional(kInteger)},
-     {"lag_entries", optional(kInteger)},
-     {"compared_index", optional(kInteger), "At which its state was last compared with a majority's."},
-     {"process", optional(kText), "Differs after each start."},
-     {"traffic", optional(object(kTraffic))},
-     {"secrets", optional(list_of(kText)), "The fingerprints of the cluster secrets in its settings."},
-     {"has_retired_secret", optional(kBoolean)},
-     {"own_settings", optional(kAnything), "The live settings that are set on the node, by name."},
-     {"differing_settings", optional(list_of(kText)), "Those of them that the cluster has set otherwise."},
-     {"ignored_settings", optional(kAnything), "Why it can't use these settings of the cluster, by name."},
-     {"needs_restart", optional(list_of(kText)), "Variables that had changed when it was reloaded."},
-     {"reload_error", optional(kText), "Why its last reload changed nothing."},
-     {"has_backups", optional(kBoolean)},
-     {"backup_problem", or_null(kText)}}};
-const Object kNodeWithReport{"", {{"report", or_null(object(kNodeReport))}}, &kNode};
 
 Step get_node(ClusterService& node, Call& call, Now now) {
   const std::string& id = call.request.segments[4];
   const std::vector<NodeView> nodes = all_nodes(node, node.control.node_status(), now);
   const auto at = std::ranges::find(nodes, id, &NodeView::id);
   if (at == nodes.end()) return Problem::not_found("unknown_node", "the cluster has no node '" + id + "'");
-  const auto reports = all_reports(node, now);
-  const auto report = reports.find(id);
+  if (id == node.self) return respond_with(contract::NodeWithReport{*at, own_report(node, now)});
   std::string body;
   json::Writer out(body);
-  put_node(out, *at);
-  out.key("report").raw(report == reports.end() ? "null" : report->second.serialize()).finish();
+  contract::write_fields(out.begin_object(), contract::table_of<NodeView>(), &*at);
+  out.key("report").raw(node.reports.as_sent(id, now.mono)).finish();
   return json_response(200, std::move(body));
 }
 
-const Object kNodeChange{"NodeChange",
-                         {{"id", kText},
-                          {"wanted", kBoolean, "False: the node was removed."},
-                          {"revoked", optional(kBoolean), "Its certificates are on the deny list."},
-                          {"dry_run", optional(kBoolean)},
-                          {"see", kText}}};
-
-struct NodeChange {
-  std::string id;
-  int status = 202;
-  bool is_removal = false;
-  bool is_dry_run = false;
-  bool revokes = false;
-};
-
-Step change_result(const NodeChange& change, const WriteResult& result) {
+Step change_result(const contract::NodeChange& change, const WriteResult& result) {
   const std::string name = "node " + change.id;
   switch (result.outcome) {
     case Outcome::kOk:
@@ -118,45 +51,32 @@ Step change_result(const NodeChange& change, const WriteResult& result) {
     default:
       return write_problem(result);
   }
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("id", change.id).field("wanted", !change.is_removal);
-  if (change.revokes) out.field("revoked", true);
-  if (change.is_dry_run) out.field("dry_run", true);
-  out.field("see", "/api/v1/cluster/nodes").finish();
-  return json_response(change.is_dry_run ? 200 : change.status, std::move(body));
+  return respond_with(change, change.wanted && !change.dry_run ? 202 : 200);
 }
 
 // A dry run has the same errors, and changes nothing.
-Step change_member(ClusterService& node, const Call& call, Now now, MemberOp&& op, const NodeChange& change) {
+Step change_member(ClusterService& node, const Call& call, Now now, MemberOp&& op,
+                   const contract::NodeChange& change) {
   Step step = write_for(call, MemberOp(op),
                         [change](const WriteResult& result, Now) { return change_result(change, result); });
-  if (!change.is_dry_run || std::holds_alternative<Problem>(step)) return step;
+  if (!change.dry_run || std::holds_alternative<Problem>(step)) return step;
   WriteResult result;
   result.outcome = node.core.try_member_op(now, op);
   return change_result(change, result);
 }
 
-struct NodeBody {
-  std::string id;
-  std::string address;
-};
-const Object kNewNode{"", {{"id", kText}, {"address", kText, "host:port where the other nodes reach it."}}};
-
 Step add_node(ClusterService& node, Call& call, Now now) {
-  std::variant<NodeBody, Problem> body =
-      read_body<NodeBody>(call.request, limits::kOperatorBodyBytesMax, [](json::Fields& in, NodeBody& read) {
-        read.id = in.required_string("id", {.bytes_max = limits::kOperatorBodyBytesMax});
-        // A URL path can't contain "." or ".." as a segment, so such a node could never be removed.
-        if (in.has("id") && (!is_node_id(read.id) || read.id == "." || read.id == ".."))
-          in.error("id", "is not a node's id, such as node-4");
-        read.address = in.required_string("address", {.bytes_max = limits::kAddressBytesMax});
-        if (const auto misread = misread_address(read.address)) in.error("address", *misread);
-        if (in.has("address") && !parse_address(read.address))
-          in.error("address", "is not where peers reach it, such as node-4.example.org:8442");
-      });
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  const auto& [id, address] = std::get<NodeBody>(body);
+  contract::NewNode body;
+  const auto check = [&](json::Fields& in) {
+    // A URL path can't contain "." or ".." as a segment, so such a node could never be removed.
+    if (in.has("id") && (!is_node_id(body.id) || body.id == "." || body.id == ".."))
+      in.error("id", "is not a node's id, such as node-4");
+    if (const auto misread = misread_address(body.address)) in.error("address", *misread);
+    if (in.has("address") && !parse_address(body.address))
+      in.error("address", "is not where peers reach it, such as node-4.example.org:8442");
+  };
+  if (auto problem = read_into(body, call, check, {limits::kOperatorBodyBytesMax})) return *problem;
+  const auto& [id, address] = body;
   return change_member(node, call, now,
                        AdmitNodeOp{id, Incarnation{}, address, "", by_user(call.caller->user), Incarnation{}},
                        {.id = id});
@@ -173,7 +93,7 @@ std::variant<std::string, Problem> node_id_of(const http::Request& request) {
 // The node is removed first, so that a removal that is refused revokes nothing. It may have been removed
 // before.
 Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const RemoveNodeOp& op,
-                       const NodeChange& change) {
+                       const contract::NodeChange& change) {
   const StateView& store = node.state;
   const bool is_wanted = store.members().wanted(op.id) != nullptr;
   if (store.version() < protocol::kRefusals) return write_problem(refused(Outcome::kTooOld));
@@ -185,7 +105,7 @@ Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const Re
             ", which has not run with one; remove it without revoking, and use patronusctl "
             "tls revoke if it has a certificate");
   }
-  if (change.is_dry_run)
+  if (change.dry_run)
     return is_wanted ? change_member(node, call, now, op, change) : change_result(change, WriteResult{});
   return write_for(
       call, MemberOp(op), [&store, caller = *call.caller, change](const WriteResult& removal, Now) -> Step {
@@ -207,7 +127,7 @@ Step remove_node(ClusterService& node, Call& call, Now now) {
   const std::optional<bool> revoke = flag(call.request, "revoke", problem);
   if (!force || !dry_run || !revoke) return problem;
   const RemoveNodeOp op{std::get<std::string>(id), *force};
-  const NodeChange change{op.id, 200, true, *dry_run, *revoke};
+  const contract::NodeChange change{.id = op.id, .wanted = false, .revoked = *revoke, .dry_run = *dry_run};
   return *revoke ? remove_and_revoke(node, call, now, op, change)
                  : change_member(node, call, now, op, change);
 }
@@ -219,20 +139,19 @@ Step reinit_node(ClusterService& node, Call& call, Now now) {
   const std::optional<bool> dry_run = flag(call.request, "dry_run", problem);
   if (!dry_run) return problem;
   return change_member(node, call, now, ReinitNodeOp{std::get<std::string>(id)},
-                       {std::get<std::string>(id), 202, false, *dry_run});
+                       {.id = std::get<std::string>(id), .dry_run = *dry_run});
 }
 
 const Operation kMemberOperations[] = {
-    {.path = "/api/v1/cluster/nodes",
+    {.route = contract::kListNodes,
      .id = "nodes",
      .summary = "The nodes of the cluster",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "The nodes.", object(kNodes)}},
+     .results = {{200, "The nodes.", object<contract::NodeList>()}},
      .handler = list_nodes},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/nodes",
+    {.route = contract::kAddNode,
      .id = "addNode",
      .summary = "Admits a node",
      .description =
@@ -243,11 +162,10 @@ const Operation kMemberOperations[] = {
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .body = {object(kNewNode)},
-     .results = {{202, "Admitted; the list of nodes shows the progress.", object(kNodeChange)}},
+     .results = {{202, "Admitted; the list of nodes shows the progress.", object<contract::NodeChange>()}},
      .errors = {409},
      .handler = add_node},
-    {.path = "/api/v1/cluster/nodes/{id}",
+    {.route = contract::kGetNode,
      .id = "node",
      .summary = "A node",
      .need = Need::kViewer,
@@ -256,11 +174,10 @@ const Operation kMemberOperations[] = {
      .results = {{200,
                   "The node. `report` is what it last said about its own health; null if it hasn't for ten "
                   "seconds.",
-                  object(kNodeWithReport)}},
+                  object<contract::NodeWithReport>()}},
      .errors = {404},
      .handler = get_node},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/cluster/nodes/{id}",
+    {.route = contract::kRemoveNode,
      .id = "removeNode",
      .summary = "Removes a node",
      .description =
@@ -277,11 +194,10 @@ const Operation kMemberOperations[] = {
            "1: all nodes refuse its certificates from then on. Also for a node that was removed before."},
           kDryRun},
      .headers = {kIdempotencyKey},
-     .results = {{200, "Being removed; it stops when that is done.", object(kNodeChange)}},
+     .results = {{200, "Being removed; it stops when that is done.", object<contract::NodeChange>()}},
      .errors = {404, 409},
      .handler = remove_node},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/admin/reinit/{id}",
+    {.route = contract::kReinitNode,
      .id = "reinitNode",
      .summary = "Rebuilds a node's data from the other nodes",
      .description =
@@ -292,8 +208,8 @@ const Operation kMemberOperations[] = {
      .writes = true,
      .query = {kRedirect, kDryRun},
      .headers = {kIdempotencyKey},
-     .results = {{200, "A dry run: this is possible.", object(kNodeChange)},
-                 {202, "Begun; the list of nodes shows the progress.", object(kNodeChange)}},
+     .results = {{200, "A dry run: this is possible.", object<contract::NodeChange>()},
+                 {202, "Begun; the list of nodes shows the progress.", object<contract::NodeChange>()}},
      .errors = {404, 409},
      .handler = reinit_node},
 };

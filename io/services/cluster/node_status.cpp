@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/node/node.h"
 #include "core/raft/quorum.h"
+#include "core/state/members/contradictions.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
@@ -111,16 +112,7 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
   const std::vector<MemberView> members = member_views(node.raft, now);
   status.nodes.reserve(node.raft.log().configuration().members.size());
   for (const Member& member : node.raft.log().configuration().members) {
-    NodeView view{member.id,
-                  member.api_address,
-                  "follower",
-                  member.votes(),
-                  member_state_name(member.state),
-                  false,
-                  -1,
-                  Index{},
-                  0,
-                  ""};
+    NodeView view{member.id, member.api_address, "follower", member.votes(), member_state_name(member.state)};
     if (node.store.members().leaving().contains(member.id))
       view.state = member_state_name(MemberState::kLeaving);
     const auto told =
@@ -128,7 +120,7 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
     const auto link = node.links.find(member.id);
     if (told != members.end() && !status.leader.empty()) {
       view.healthy = told->healthy;
-      view.last_contact_ms = told->last_contact_ms;
+      if (told->last_contact_ms >= 0) view.last_contact_ms = told->last_contact_ms;
       view.applied = told->applied;
       view.draining = told->draining;
       view.room = told->room;
@@ -162,7 +154,7 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
   }
   for (const auto& [id, wanted] : node.store.members().wanted()) {
     if (node.raft.log().configuration().find(id) != nullptr) continue;
-    NodeView view{id, wanted.api_address, "expected", false, "expected", false, -1, Index{}, 0, ""};
+    NodeView view{id, wanted.api_address, "expected", false, "expected"};
     const auto link = node.links.find(id);
     if (link != node.links.end()) view.version = link->second.version;
     status.nodes.push_back(std::move(view));
@@ -176,7 +168,7 @@ void fill_replicas(const Node& node, Status& status) {
                                                                 : IfLost::kContinues;
   for (const auto& [id, replica] : node.store().replicas().all()) {
     const PeerIdentity* link = node.replica_feed().link(id);
-    NodeView view{id, replica.api_address, "replica", false, "replica", false, -1, Index{}, 0, ""};
+    NodeView view{id, replica.api_address, "replica", false, "replica"};
     view.healthy = link != nullptr || node.context().boot.is_replica;
     if (link != nullptr) view.version = link->version;
     if (id == status.id) view.version = node.context().version;
@@ -296,10 +288,9 @@ Status status_of(const Node& node, Now now) {
   fill_nodes(node.context(), now, status);
   for (NodeView& view : status.nodes) {
     view.diverged = node.comparison().standing(view.id).differs;
-    view.contradiction = node.context().contradiction_with(view.id);
-    if (view.contradiction) {
-      view.is_recorded = recorded(store, view.id, view.contradiction->incarnation).has_value();
-      view.own_last = std::max(view.contradiction->first, raft.commit());
+    if (const auto found = node.context().contradiction_with(view.id)) {
+      view.contradiction = {found->first, found->last, std::max(found->first, raft.commit()),
+                            recorded(store, view.id, found->incarnation).has_value()};
     }
     // It tells the leader that it drains, so that it isn't given leadership.
     if ((view.diverged || view.is_canary) && view.id != status.id) view.draining = false;

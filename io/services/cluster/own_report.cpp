@@ -1,25 +1,22 @@
 // What this node says about itself to the others, and what it makes of their reports.
 #include <algorithm>
-#include <array>
-#include <cstdint>
-#include <map>
-#include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/hash.h"
 #include "core/base/number_text.h"
 #include "core/node/node.h"
-#include "io/base/json/members.h"
+#include "io/contract/codec.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/service.h"
 
 namespace patronus::api {
 namespace {
 
-void put_traffic(json::Writer& out, const Metrics& metrics) {
-  uint64_t requests = 0;
-  uint64_t errors = 0;
-  std::array<uint64_t, DurationHistogram::kBounds.size() + 1> latency{};
+contract::NodeTraffic traffic_of(const Metrics& metrics) {
+  contract::NodeTraffic traffic;
+  auto& [requests, errors, latency] = traffic;
+  latency.resize(DurationHistogram::kBounds.size() + 1);
   for (const auto& [labels, times] : metrics.requests) {
     const auto& [path, method, status] = labels;
     if (is_monitoring(path)) continue;
@@ -28,97 +25,74 @@ void put_traffic(json::Writer& out, const Metrics& metrics) {
     if (status >= 400 || waits_by_design(path)) continue;
     for (size_t i = 0; i < latency.size(); ++i) latency.at(i) += times.counts().at(i);
   }
-  out.begin_object("traffic").field("requests", requests).field("errors", errors).begin_array("latency");
-  for (const uint64_t count : latency) out.value(count);
-  out.end().end();
+  return traffic;
 }
 
-OwnHealth own_health(const ClusterService& node, Now now) {
-  const ProcessFigures figures = node.control.process_figures();
-  OwnHealth health{components_of(node.core, now), {}, figures.revocations_end};
-  for (const auto& [name, end] : figures.certificates_end) health.certificate_ends.push_back(end);
+void add_machine(contract::NodeReport& report, const ProcessFigures& figures) {
+  for (const auto& [name, end] : figures.certificates_end) report.certificate_ends.push_back(end);
+  report.revocations_end = figures.revocations_end;
   if (figures.disk) {
-    health.disk = findings::DiskRoom{figures.disk->free_bytes, figures.disk->size_bytes};
-    health.file_system = figures.disk->file_system;
+    report.disk_free_bytes = figures.disk->free_bytes;
+    report.disk_size_bytes = figures.disk->size_bytes;
+    report.file_system = figures.disk->file_system;
   }
-  health.memory = {figures.memory_bytes, figures.is_address_space_limited};
-  health.has_backups = node.backup.report.has_value();
-  // A cluster without off-site copies may want none.
-  if (node.backup.report) health.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
-  return health;
+  report.memory_bytes = figures.memory_bytes;
+  report.addresses_limited = figures.is_address_space_limited;
 }
 
-uint64_t count_in(const picojson::value& report, const std::string& name) {
-  return static_cast<uint64_t>(std::max<int64_t>(exact_number(json::text_of(report, name)).value_or(0), 0));
-}
-
-// Replicas have no links to each other, so the leader passes on what they need to know.
-void put_replicas(json::Writer& out, const ClusterService& node, Now now) {
-  constexpr size_t kBytesMax = 160;  // of each
+void add_replicas(contract::NodeReport& report, const ClusterService& node, Now now) {
+  constexpr size_t kBytesMax = 160 + limits::kNodeIdBytesMax;  // of each
   const auto& replicas = node.state.replicas().all();
   if (replicas.size() < 2 || node.control.leader_id() != node.self) return;
-  out.begin_object("replicas");
-  for (const auto& [id, report] : node.reports.valid(node.self, "", now.mono)) {
-    if (!replicas.contains(id)) continue;
-    picojson::object part;
-    for (const char* name : {"secrets", "applied_index", "lag_entries", "draining", "zone"}) {
-      if (report.contains(name)) part[name] = report.get(name);
-    }
-    if (const std::string text = picojson::value(part).serialize();
-        text.size() <= kBytesMax + limits::kNodeIdBytesMax)
-      out.key(id).raw(text);
+  for (const auto& [id, heard] : node.reports.valid(now.mono)) {
+    const contract::ShortReport& part = heard;
+    if (replicas.contains(id) && contract::to_json(part).size() <= kBytesMax) report.replicas[id] = part;
   }
-  out.end();
 }
 
 }  // namespace
 
-std::string own_report(const ClusterService& node, Now now) {
+contract::NodeReport own_report(const ClusterService& node, Now now) {
   const Index applied = node.state.applied();
-  std::string text;
-  json::Writer out(text);
-  write_health(out.begin_object(), own_health(node, now));
-  if (!node.zone.empty()) out.field("zone", node.zone);
-  if (node.core.context().boot.is_replica) out.field("replica", true);
-  if (node.core.is_draining()) out.field("draining", true);
-  out.field("applied_index", applied.value);
-  out.field("lag_entries", std::max(node.core.raft().leader_commit(), applied).value - applied.value);
-  out.field("compared_index", node.core.comparison().standing(node.self).at.value);
-  out.field("process", to_hex(hash64("process", node.core.context().boot.seed)));
-  put_traffic(out, node.metrics);
-  put_replicas(out, node, now);
-  if (node.metrics.probes && node.metrics.probes->is_cut_off) out.field("probes_cut_off", true);
-  if (!node.control.process_figures().confines_scripts && node.gateway.runs_scripts() &&
-      node.state.kv().count(kRedisAddressNamespace) > 0)
-    out.field("scripts_unconfined", true);
-  out.begin_array("secrets");
-  for (const std::string& fingerprint : node.crypto.fingerprints()) out.value(fingerprint);
-  out.end();
-  if (node.crypto.has_retired()) out.field("has_retired_secret", true);
-  node.settings.write_report(out, node.state);
-  out.finish();
-  return text;
+  const ProcessFigures figures = node.control.process_figures();
+  contract::NodeReport report;
+  for (ComponentView& one : components_of(node.core, now)) report.components.push_back({std::move(one)});
+  add_machine(report, figures);
+  report.has_backups = node.backup.report.has_value();
+  // A cluster without off-site copies may want none.
+  if (node.backup.report) report.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
+  report.zone = node.zone;
+  report.replica = node.core.context().boot.is_replica;
+  report.draining = node.core.is_draining();
+  report.applied_index = applied;
+  report.lag_entries = std::max(node.core.raft().leader_commit(), applied).value - applied.value;
+  report.compared_index = node.core.comparison().standing(node.self).at;
+  report.process = to_hex(hash64("process", node.core.context().boot.seed));
+  report.traffic = traffic_of(node.metrics);
+  add_replicas(report, node, now);
+  report.probes_cut_off = node.metrics.probes && node.metrics.probes->is_cut_off;
+  report.scripts_unconfined = !figures.confines_scripts && node.gateway.runs_scripts() &&
+                              node.state.kv().count(kRedisAddressNamespace) > 0;
+  report.secrets = node.crypto.fingerprints();
+  report.has_retired_secret = node.crypto.has_retired();
+  node.settings.fill_report(report, node.state);
+  return report;
 }
 
-std::map<NodeId, picojson::value> all_reports(const ClusterService& node, Now now) {
-  std::map<NodeId, picojson::value> reports = node.reports.valid(node.self, own_report(node, now), now.mono);
+ReportsById all_reports(const ClusterService& node, Now now) {
+  ReportsById reports = node.reports.valid(now.mono);
   // A replica that has left is of no interest.
-  std::erase_if(reports, [&](const auto& one) {
-    return one.first != node.self && json::is_true(one.second, "replica") &&
-           !node.gateway.is_member(one.first);
-  });
+  std::erase_if(reports,
+                [&](const auto& one) { return one.second.replica && !node.gateway.is_member(one.first); });
+  reports[node.self] = own_report(node, now);
   return reports;
 }
 
-std::map<NodeId, picojson::value> reports_with_replicas(const ClusterService& node, Now now) {
-  std::map<NodeId, picojson::value> reports = all_reports(node, now);
+ReportsById reports_with_replicas(const ClusterService& node, Now now) {
+  ReportsById reports = all_reports(node, now);
   const auto leader = reports.find(node.control.leader_id());
-  if (leader == reports.end() || json::text_of(leader->second, "replicas") == "-") return reports;
-  if (const picojson::value& passed = leader->second.get("replicas"); passed.is<picojson::object>()) {
-    for (const auto& [id, part] : passed.get<picojson::object>()) {
-      if (part.is<picojson::object>()) reports.emplace(id, part);
-    }
-  }
+  if (leader == reports.end()) return reports;
+  for (const auto& [id, part] : leader->second.replicas) reports.emplace(id, contract::NodeReport{part});
   return reports;
 }
 
@@ -126,15 +100,15 @@ std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status
   std::vector<NodeView> nodes = status.nodes;
   nodes.insert(nodes.end(), status.replicas.begin(), status.replicas.end());
   if (status.replicas.empty() && std::ranges::none_of(nodes, &NodeView::is_canary)) return nodes;
-  const std::map<NodeId, picojson::value> reports = reports_with_replicas(node, now);
+  const ReportsById reports = reports_with_replicas(node, now);
   for (NodeView& view : nodes) {
     const auto report = reports.find(view.id);
     if (report == reports.end() || (!view.is_canary && view.role != "replica")) continue;
-    view.draining = json::is_true(report->second, "draining");
+    view.draining = report->second.draining;
     if (view.is_canary) continue;
-    if (report->second.contains("zone")) view.zone = json::text_of(report->second, "zone");
-    view.applied = Index{count_in(report->second, "applied_index")};
-    view.lag_entries = count_in(report->second, "lag_entries");
+    view.zone = report->second.zone;
+    view.applied = report->second.applied_index.value_or(Index{});
+    view.lag_entries = report->second.lag_entries.value_or(0);
   }
   return nodes;
 }

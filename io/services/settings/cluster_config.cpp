@@ -53,9 +53,7 @@ http::Response present_config(const SettingsService& node, Now now) {
   for (const auto& [name, text] : cluster_texts(node.state)) config.set(name, text);
   config.defaults = default_settings(cluster_texts(node.state));
   for (const auto& [id, report] : all_reports(node.cluster, now)) {
-    if (!report.contains("own_settings") || !report.get("own_settings").is<picojson::object>()) continue;
-    for (const auto& [name, value] : report.get("own_settings").get<picojson::object>())
-      config.overrides.push_back({id, name, value.to_str()});
+    for (const auto& [name, value] : report.own_settings) config.overrides.push_back({id, name, value});
   }
   config.version = node.state.registry().cluster_settings().version();
   config.mod_revision = revision_of_key(node.state, kConfigNamespace, kClusterSettingsKey);
@@ -82,7 +80,7 @@ bool was_quota(const StateView& store, uint64_t quota) {
 // Why some member may be unable to hold this quota; nullopt if all have reported that they can.
 std::optional<Problem> refuse_higher_quota(const SettingsService& node, uint64_t quota, Now now) {
   const uint64_t needed = limits::kNodeMemory.needed_for(quota + history_budgets(node.state.registry()));
-  const std::map<NodeId, picojson::value> reports = all_reports(node.cluster, now);
+  const ReportsById reports = all_reports(node.cluster, now);
   for (const auto& [id, report] : reports) {
     const std::optional<findings::NodeMemory> memory = findings::memory_in(report);
     if (const auto shortage = memory ? findings::memory_shortage(id, *memory, quota, needed) : std::nullopt)

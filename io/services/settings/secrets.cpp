@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "io/base/json/members.h"
 #include "io/contract/limits.h"
 #include "io/contract/settings/secrets.h"
 #include "io/node/operations/body.h"
@@ -33,9 +32,7 @@ std::map<NodeId, Fingerprints> secrets_of_nodes(const SettingsService& node, Now
   for (const Member& member : store.members().configuration().members) all[member.id];
   for (const auto& [id, replica] : store.replicas().all()) all[id];
   for (const auto& [id, report] : reports_with_replicas(node.cluster, now)) {
-    if (!all.contains(id)) continue;
-    std::vector<std::string>& names = all[id].emplace();
-    for (const picojson::value& one : json::array_of(report, "secrets")) names.push_back(one.to_str());
+    if (all.contains(id)) all[id] = report.secrets;
   }
   return all;
 }

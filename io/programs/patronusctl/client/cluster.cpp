@@ -15,6 +15,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/development_node.h"
 
 namespace patronus::ctl {
@@ -162,6 +163,7 @@ HttpReply Cluster::ask_in_turn(const Question& question) {
       }
       continue;
     }
+    // A proxy's 503 lacks these fields, and a missing one must not count as false.
     const picojson::value problem = json_of(reply);
     const bool elsewhere = reply.status == 503 && problem.contains("retryable") &&
                            (repeats || text_of(problem, "maybe_applied") == "false");
@@ -214,7 +216,7 @@ HttpReply Cluster::ask_about(const std::string& node, const std::string& address
   // The nodes may be cut off from each other, or of a version that doesn't know the parameter.
   if (reply.status != 400 && reply.status != 502 && reply.status != 503) return reply;
   const bool repeats = question.method == "GET" || question.is_safe_to_repeat;
-  if (!repeats && is_true(json_of(reply), "maybe_applied")) return reply;
+  if (!repeats && problem_of(reply).maybe_applied) return reply;
   question.path = path;
   HttpReply direct = ask_node(address, question);
   return direct.status == 0 ? reply : direct;
@@ -265,17 +267,15 @@ int explain(const HttpReply& reply) {
     print_error(reply.error);
     return kError;
   }
-  const picojson::value problem = json_of(reply);
-  const std::string code = text_of(problem, "code");
-  std::string line = problem.contains("detail") ? text_of(problem, "detail")
-                                                : "the node answers " + std::to_string(reply.status);
+  const contract::Problem problem = problem_of(reply);
+  const std::string& code = problem.code;
+  std::string line =
+      !problem.detail.empty() ? problem.detail : "the node answers " + std::to_string(reply.status);
   if (reply.status == 401) line += "; patronusctl login --email ADDRESS begins a session";
   // The user hasn't seen the request's body, so name only the wrong fields.
-  if (const picojson::array& errors = array_of(problem, "errors"); !errors.empty()) {
-    line.clear();
-    for (const picojson::value& one : errors)
-      line += (line.empty() ? "" : "; ") + text_of(one, "field") + " " + text_of(one, "reason");
-  }
+  if (!problem.errors.empty()) line.clear();
+  for (const auto& [field, reason] : problem.errors)
+    line += (line.empty() ? "" : "; ") + field + " " + reason;
   print_error(line);
   const bool no_quorum = code == "no_leader" || code == "no_quorum" || code == "cannot_vouch" ||
                          code == "commit_unknown" || code == "not_taken_over";

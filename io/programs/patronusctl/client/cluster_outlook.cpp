@@ -17,19 +17,24 @@ constexpr int kInFull = 4;
 constexpr int kHasCluster = 2;
 constexpr int kAnswers = 1;
 
-int worth(const HttpReply& reply) {
-  if (reply.status != 200) return 0;
-  const picojson::value status = json_of(reply);
-  return kAnswers + (is_true(status, "healthy") ? kHasLeader : 0) + (status.contains("nodes") ? kInFull : 0) +
-         (text_of(status, "cluster_id") != "-" ? kHasCluster : 0);
+contract::ClusterStatus status_in(const HttpReply& reply) {
+  return contract::from_json<contract::ClusterStatus>(reply.body);
 }
 
-bool is_public(const HttpReply& reply) { return reply.status == 200 && !json_of(reply).contains("nodes"); }
+int worth(const HttpReply& reply) {
+  if (reply.status != 200) return 0;
+  const auto status = status_in(reply);
+  return kAnswers + (status.healthy ? kHasLeader : 0) + (status.is_complete() ? kInFull : 0) +
+         (!status.cluster_id.empty() ? kHasCluster : 0);
+}
+
+bool is_public(const HttpReply& reply) { return reply.status == 200 && !status_in(reply).is_complete(); }
 
 }  // namespace
 
 Question Cluster::diagnostic(const std::string& path) const {
-  Question question = get(path);
+  Question question;
+  question.path = path;
   question.with_token = false;
   if (!proof_.empty()) {
     question.headers.push_back("Authorization: " + proof_);
@@ -41,7 +46,7 @@ Question Cluster::diagnostic(const std::string& path) const {
 
 // Asks with the user's token, and again without it where that is refused or can't be checked.
 std::vector<HttpReply> Cluster::ask_for_status(const std::vector<std::string>& endpoints) {
-  Question question = diagnostic("/api/v1/cluster/status");
+  Question question = diagnostic(to(contract::kGetStatus).path);
   const bool has_credentials = !question.headers.empty();
   const int enough = kAnswers + kHasLeader + (has_credentials ? kInFull : 0);
   const auto ask = [&](const std::vector<std::string>& some) {
@@ -74,15 +79,15 @@ Cluster::Outlook Cluster::look_around() {
     const std::string scheme = endpoints_.front().substr(0, endpoints_.front().find("://") + 3);
     std::vector<std::string> more;
     for (const HttpReply& reply : replies) {
-      const picojson::value status = json_of(reply);
-      for (const picojson::value& node : array_of(status, "nodes")) {
-        std::string endpoint = scheme + text_of(node, "address");
-        if (text_of(node, "role") == "replica") continue;
+      const auto status = status_in(reply);
+      for (const contract::NodeView& node : status.nodes) {
+        std::string endpoint = scheme + node.address;
+        if (node.is_replica()) continue;
         if (endpoint_fault(endpoint)) continue;  // for example, plain HTTP would expose the token
         const auto has = [&](const auto& list) {
           return std::find(list.begin(), list.end(), endpoint) != list.end();
         };
-        if (!has(endpoints) && !has(more) && !endpoint.ends_with("-")) more.push_back(endpoint);
+        if (!has(endpoints) && !has(more)) more.push_back(endpoint);
       }
     }
     std::vector<HttpReply> others = ask_for_status(more);
@@ -129,7 +134,7 @@ HttpReply Cluster::ask_status() {
   const bool keeps_refusal = token_is_given_ && outlook_->has_leader;
   if (is_public(outlook_->status) && !cluster_secret_.empty() && !keeps_refusal) {
     auth::OpensslCrypto crypto(cluster_secret_);
-    look_with("Recovery " + auth::recovery_token(text_of(json_of(outlook_->status), "cluster_id"), crypto));
+    look_with("Recovery " + auth::recovery_token(status_in(outlook_->status).cluster_id, crypto));
   }
   return outlook_->status;
 }

@@ -30,6 +30,7 @@ void Option::add_to(CLI::App& app) const {
   if (range_) option->check(CLI::Range(range_->first, range_->second));
   if (shows_default_) option->capture_default_str();
   if (has_commas_) option->delimiter(',');
+  if (is_repeated_) option->expected(1)->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   if (heading_) option->group(std::string(*heading_));
   if (!variable_.empty()) option->envname(std::string(variable_));
   if (!type_name_.empty()) option->type_name(std::string(type_name_));

@@ -30,6 +30,8 @@ class Option {
   Option with_default() const { return with(&Option::shows_default_, true); }
   // Of a list: commas separate its items too.
   Option with_commas() const { return with(&Option::has_commas_, true); }
+  // Of a list: each item needs the option's name again.
+  Option repeated() const { return with(&Option::is_repeated_, true); }
   Option in_any_case() const { return with(&Option::ignores_case_, true); }
   Option range(int64_t min, int64_t max) const { return with(&Option::range_, std::pair(min, max)); }
   Option env(std::string_view variable) const { return with(&Option::variable_, variable); }
@@ -58,6 +60,7 @@ class Option {
   bool is_required_;
   bool shows_default_ = false;
   bool has_commas_ = false;
+  bool is_repeated_ = false;
   bool ignores_case_ = false;
   std::optional<std::pair<int64_t, int64_t>> range_;
   std::optional<std::string_view> heading_;

@@ -121,15 +121,6 @@ void await_status(Cluster& cluster, const std::function<bool(const contract::Clu
   }
 }
 
-void await_status(Cluster& cluster, const std::function<bool(const picojson::value&)>& shows_it) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (std::chrono::steady_clock::now() < until) {
-    const picojson::value status = json_of(cluster.ask_status());
-    if (!status.contains("nodes") || shows_it(status)) return;
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
-}
-
 int list_pages(Cluster& cluster, const std::string& path, const std::vector<std::string>& names,
                const std::function<std::vector<std::string>(const picojson::value&)>& row_of,
                size_t items_max) {

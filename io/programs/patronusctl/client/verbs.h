@@ -27,6 +27,13 @@ void let_diagnose(CLI::App* verb, const Connection& connection, std::function<in
 [[nodiscard]] std::string how_to_see_more(bool has_leader);
 // Like explain(), but it sends nobody to a login that can't work.
 [[nodiscard]] int explain_diagnostic(Cluster& cluster, const HttpReply& reply);
+// Like call(), for a GET that must work in an outage.
+template <typename Result, typename Body>
+Answer<Result> diagnose(Cluster& cluster, const Request<Result, Body>& request) {
+  Answer<Result> answer(cluster.ask_diagnostic(request.path));
+  if (!is_success(answer)) throw Stop{explain_diagnostic(cluster, answer)};
+  return answer;
+}
 
 [[nodiscard]] Question get(std::string path);
 
@@ -52,7 +59,6 @@ int print_plan(const Cluster& cluster, std::string_view step);
 // Waits up to ten seconds until the status shows the change, since nodes learn about it a moment later. Call
 // it before you print the status after a destructive verb.
 void await_status(Cluster& cluster, const std::function<bool(const contract::ClusterStatus&)>& shows_it);
-void await_status(Cluster& cluster, const std::function<bool(const picojson::value&)>& shows_it);
 
 // Prints all items of a paged list as a table, with a row for each. `path` must not have a cursor. Returns an
 // exit code. After kCtlPagesMax pages it prints an error and stops; after `items_max` items it just stops.

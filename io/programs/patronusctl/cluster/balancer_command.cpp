@@ -87,7 +87,7 @@ std::string newest_revocations(const picojson::value& answer) {
 // What the cluster sent. The certificate comes last, so that an interrupted renewal is repeated.
 std::vector<Content> contents_of(const picojson::value& answer, const std::string& key,
                                  bool with_certificate) {
-  const NodeAddresses nodes = members_in(answer);
+  const NodeAddresses nodes = members_in(contract::from_json<contract::NodeList>(answer).nodes);
   std::vector<Content> all{
       {kAuthorities, text_of(answer, "authorities"), kPublic, "authority of the nodes' certificates"},
       {kRevocations, newest_revocations(answer), kPublic, "revoked certificates"},

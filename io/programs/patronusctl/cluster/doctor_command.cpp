@@ -2,7 +2,6 @@
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdlib>
 #include <ctime>
@@ -14,11 +13,8 @@
 #include <system_error>
 #include <utility>
 
-#include "core/base/number_text.h"
-#include "io/base/json/writer.h"
-#include "io/base/percent.h"
+#include "io/contract/cluster/health.h"
 #include "io/contract/findings/findings.h"
-#include "io/contract/findings/quotas.h"
 #include "io/contract/findings/zones.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -29,6 +25,16 @@ namespace {
 using findings::Examined;
 using findings::Finding;
 using findings::Severity;
+
+struct DoctorReport {
+  std::vector<Finding> found;
+  size_t examined = 0;
+  bool in_full = false;
+
+  contract::Object table() {
+    return {{"findings", found}, {"nodes_examined", examined}, {"in_full", in_full}};
+  }
+};
 
 // The values of a metric in a node's metrics, with any labels.
 std::vector<double> values_of(const std::string& metrics, const std::string& name) {
@@ -61,14 +67,13 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   one.place = endpoint;
   Cluster there(connection);
   const std::string address = endpoint.substr(endpoint.find("://") + 3);
-  const auto ask = [&](const std::string& path) { return there.ask_node(address, cluster.diagnostic(path)); };
-  HttpReply status = ask("/api/v1/cluster/status");
+  const auto ask = [&]<typename Result>(const Request<Result, contract::Nothing>& request) {
+    return Answer<Result>(there.ask_node(address, cluster.diagnostic(request.path)));
+  };
+  HttpReply status = there.ask_node(address, cluster.diagnostic(to(contract::kGetStatus).path));
   // If the token is refused or can't be checked, get the public status.
-  if (status.status != 0 && status.status != 200) {
-    Question question = get("/api/v1/cluster/status");
-    question.with_token = false;
-    status = there.ask_node(address, question);
-  }
+  if (status.status != 0 && status.status != 200)
+    status = there.ask_node(address, to(contract::kGetStatus).without_token());
   one.node = std::string(status.header("x-patronus-node"));
   if (status.status == 0 || one.node.empty()) {
     one.node.clear();
@@ -79,16 +84,12 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
     one.certificate_expired = status.certificate_expired;
     return one;
   }
-  one.status = json_of(status);
-  one.ready = json_of(ask("/health/ready?verbose"));
-  add_figures(ask("/metrics").body, one);
-  const picojson::value own = json_of(ask("/api/v1/cluster/nodes/" + percent_encoded(one.node)));
-  if (own.contains("report") && own.get("report").is<picojson::object>()) {
-    one.report = own.get("report");
-    one.file_system = text_of(own.get("report"), "file_system");
-    one.memory = findings::memory_in(own.get("report"));
-  }
-  const picojson::value backup = json_of(ask("/api/v1/backup/status"));
+  one.status = contract::from_json<contract::ClusterStatus>(status.body);
+  one.ready = ask(to(contract::kGetReady).query("verbose", "1"))->components;
+  add_figures(ask(to(contract::kGetMetrics)).body, one);
+  one.report = ask(to(contract::kGetNode, one.node))->report.value_or(contract::NodeReport());
+  const picojson::value backup =
+      json_of(there.ask_node(address, cluster.diagnostic("/api/v1/backup/status")));
   if (backup.contains("reported_at")) one.has_backups = text_of(backup, "reported_at") != "-";
   if (one.has_backups == true) {
     for (const char* member : {"warning", "problem"})
@@ -127,9 +128,9 @@ std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
       cluster.endpoints().front().substr(0, cluster.endpoints().front().find("://") + 3);
   std::map<std::string, std::string> members;  // ids by endpoint
   for (const Examined& one : all) {
-    for (const picojson::value& node : array_of(one.status, "nodes")) {
-      const std::string address = text_of(node, "address");
-      if (address != "-" && !address.empty()) members.emplace(scheme + address, text_of(node, "id"));
+    if (!one.status) continue;
+    for (const contract::NodeView& node : one.status->nodes) {
+      if (!node.address.empty()) members.emplace(scheme + node.address, node.id);
     }
   }
   std::vector<std::string> others;
@@ -199,13 +200,9 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
 
 // The nodes work out the alarms of the network themselves.
 std::vector<Finding> alarms_of(Cluster& cluster) {
-  std::vector<Finding> alarms;
-  const picojson::value all = json_of(cluster.ask_diagnostic("/api/v1/cluster/findings"));
-  for (const picojson::value& one : array_of(all, "findings")) {
-    if (!one.contains("alarm")) continue;
-    alarms.push_back({Severity::kOk, text_of(one, "code"), "", text_of(one, "text"), text_of(one, "remedy"),
-                      "", false, text_of(one, "alarm")});
-  }
+  const HttpReply reply = cluster.ask_diagnostic(to(findings::kGetFindings).path);
+  std::vector<Finding> alarms = Answer<findings::FindingList>(reply)->findings;
+  std::erase_if(alarms, [](const Finding& one) { return one.alarm.empty(); });
   return alarms;
 }
 
@@ -214,12 +211,13 @@ void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>&
   std::set<std::string> named;
   for (const Examined& one : examined) named.insert({one.node, one.member});
   for (const Examined& one : examined) {
-    for (const picojson::value& node : array_of(one.status, "nodes")) {
-      const std::string id = text_of(node, "id");
-      if (!is_true(node, "healthy") || !is_true(node, "voter") || !named.insert(id).second) continue;
+    if (!one.status) continue;
+    for (const contract::NodeView& node : one.status->nodes) {
+      const std::string& id = node.id;
+      if (!node.healthy || !node.voter || !named.insert(id).second) continue;
       found.push_back(
           {Severity::kOk, "not_examined", id,
-           "node " + id + " doesn't answer at " + text_of(node, "address") +
+           "node " + id + " doesn't answer at " + node.address +
                ", so its disk, certificates and backups are not examined",
            "`patronusctl api GET /api/v1/cluster/findings` shows what it has told the other nodes", ""});
     }
@@ -229,7 +227,7 @@ void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>&
 int doctor(Cluster& cluster, const Connection& connection) {
   const std::vector<Examined> examined = examine_all(cluster, connection);
   const bool in_full = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
-    return one.status.is<picojson::object>() && one.status.contains("nodes");
+    return one.status && one.status->is_complete();
   });
   const std::vector<Finding> alarms = in_full ? alarms_of(cluster) : std::vector<Finding>();
   std::vector<Finding> found = findings::with_alarms(findings::find(examined), alarms);
@@ -243,12 +241,7 @@ int doctor(Cluster& cluster, const Connection& connection) {
   const bool answers =
       std::any_of(examined.begin(), examined.end(), [](const Examined& one) { return !one.node.empty(); });
   if (cluster.format() == Format::kJson) {
-    std::string text;
-    json::Writer out(text);
-    out.begin_object();
-    findings::write(out, found);
-    out.field("nodes_examined", uint64_t{examined.size()}).field("in_full", in_full).finish();
-    print_line(text);
+    print_line(contract::to_json(DoctorReport{found, examined.size(), in_full}));
   } else {
     for (const Finding& finding : found) {
       print_line((finding.severity == Severity::kOk && finding.alarm.empty() ? "- " : "! ") + finding.text);
@@ -262,10 +255,9 @@ int doctor(Cluster& cluster, const Connection& connection) {
     }
     // A zone that the cluster can't lose is a finding.
     const auto safe = std::ranges::find_if(examined, [](const Examined& one) {
-      return text_of(one.status, "leader") == one.node &&
-             exact_number(text_of(one.status, "zone_tolerance")) > 0;
+      return one.status && one.status->leader == one.node && one.status->zone_tolerance > 0U;
     });
-    if (safe != examined.end()) print_line(findings::zone_sentence(safe->status));
+    if (safe != examined.end()) print_line(findings::zone_sentence(*safe->status));
     if (!in_full && answers)
       print_line("not logged in, so the nodes tell little: " + how_to_see_more(worst != Severity::kCritical));
     else if (worst == Severity::kOk && !alarms.empty())
@@ -275,7 +267,7 @@ int doctor(Cluster& cluster, const Connection& connection) {
   }
   // A script must not take silence for health: once its login has ended, or from nodes of an earlier version.
   const bool says_if_well = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
-    return one.status.is<picojson::object>() && one.status.contains("degraded");
+    return one.status && one.status->degraded.has_value();
   });
   if (worst == Severity::kOk && !in_full && answers && (!cluster.token().empty() || !says_if_well))
     return kNotAllowed;
@@ -285,14 +277,10 @@ int doctor(Cluster& cluster, const Connection& connection) {
 }  // namespace
 
 void add_doctor_command(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  let_diagnose(app.add_subcommand(
-                   "doctor",
-                   "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
-                   "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count."),
-               connection, run, [&connection](Cluster& cluster) { return doctor(cluster, connection); });
+  top.add_diagnostic("doctor",
+                     "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
+                     "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count.",
+                     {doctor, top.line().connection});
 }
 
 }  // namespace patronus::ctl

@@ -2,9 +2,7 @@
 #include <openssl/rand.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <array>
-#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -30,11 +28,6 @@ struct ForkGiven {
   std::string join;
 };
 
-int fork_failed(const std::string& why, int code = kError) {
-  print_error(why);
-  return code;
-}
-
 std::optional<std::string> write_new_secret(const std::string& file) {
   std::array<unsigned char, limits::kClusterSecretBytesMin> bytes{};
   if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
@@ -57,14 +50,14 @@ int fork_first(Format format, const ForkGiven& given) {
   options.directory = given.directory;
   options.incarnation = Incarnation{random_word()};
   options.cluster = ClusterId{{random_word(), random_word()}};
-  if (const auto failed = write_new_secret(given.secret_file)) return fork_failed(*failed);
+  if (const auto failed = write_new_secret(given.secret_file)) throw Stop{kError, *failed};
   if (format != Format::kJson) print_line("reading " + given.directory);
   const std::variant<SnapshotSummary, std::string> forked = fork_directory(options);
   if (const auto* failed = std::get_if<std::string>(&forked)) {
     ::unlink(given.secret_file.c_str());
-    return fork_failed(*failed);
+    throw Stop{kError, *failed};
   }
-  if (const auto failed = give_with_parent(given.directory)) return fork_failed(*failed);
+  if (const auto failed = give_with_parent(given.directory)) throw Stop{kError, *failed};
   if (format == Format::kJson) {
     print_fork_json(given, options.cluster);
     return kOk;
@@ -85,8 +78,8 @@ int fork_first(Format format, const ForkGiven& given) {
 }
 
 int fork_other(Format format, const ForkGiven& given, const ClusterId& cluster) {
-  if (const auto failed = join_fork(given.directory, cluster)) return fork_failed(*failed);
-  if (const auto failed = give_with_parent(given.directory)) return fork_failed(*failed);
+  if (const auto failed = join_fork(given.directory, cluster)) throw Stop{kError, *failed};
+  if (const auto failed = give_with_parent(given.directory)) throw Stop{kError, *failed};
   if (format == Format::kJson) {
     print_fork_json(given, cluster);
   } else {
@@ -97,11 +90,10 @@ int fork_other(Format format, const ForkGiven& given, const ClusterId& cluster) 
 
 int fork_copy(const Connection& connection, const ForkGiven& given) {
   if (given.join.empty() && given.secret_file.empty())
-    return fork_failed("the first copy needs --new-secret-file FILE, the others --join CLUSTER", kUsage);
+    throw Stop{kUsage, "the first copy needs --new-secret-file FILE, the others --join CLUSTER"};
   const std::optional<ClusterId> cluster = backup::parse_cluster_id(given.join);
   if (!given.join.empty() && !cluster)
-    return fork_failed("--join needs the 32 hexadecimal digits that the first copy's fork has printed",
-                       kUsage);
+    throw Stop{kUsage, "--join needs the 32 hexadecimal digits that the first copy's fork has printed"};
   const bool must_ask = !connection.yes && ::isatty(STDIN_FILENO) != 0;
   if (must_ask && !person_agrees("take " + given.directory + " out of its cluster for good")) return kUsage;
   return cluster ? fork_other(connection.format, given, *cluster) : fork_first(connection.format, given);
@@ -110,21 +102,17 @@ int fork_copy(const Connection& connection, const ForkGiven& given) {
 }  // namespace
 
 void add_fork_command(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<ForkGiven>();
-  CLI::App* verb = app.get_subcommand("node")->add_subcommand(
+  auto& given = top.keep<ForkGiven>();
+  top.group("node").add(
       "fork",
       "Turns copies of data directories into a cluster of their own, with a new id and secret, such as for "
-      "staging. Run it on each copy while its node is stopped.");
-  verb->add_option("--data-dir", given->directory, "the copy; it is rewritten")->required();
-  CLI::Option* secret = verb->add_option("--new-secret-file", given->secret_file,
-                                         "for the first copy: where to write the new cluster's secret");
-  verb->add_option("--join", given->join, "for the other copies: the new cluster's id; their data is deleted")
-      ->excludes(secret);
-  verb->callback(
-      [&connection, &run, given] { run = [&connection, given] { return fork_copy(connection, *given); }; });
+      "staging. Run it on each copy while its node is stopped.",
+      {fork_copy, given},
+      {Option("--data-dir", given.directory, "the copy; it is rewritten").required(),
+       {"--new-secret-file", given.secret_file,
+        "for the first copy: where to write the new cluster's secret"},
+       Option("--join", given.join, "for the other copies: the new cluster's id; their data is deleted")
+           .excludes("--new-secret-file")});
 }
 
 }  // namespace patronus::ctl

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstdlib>
 #include <string>
 
 #include "io/base/time_text.h"
+#include "io/contract/cluster/history.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
@@ -27,11 +27,11 @@ int64_t narrowed(Cluster& cluster, int64_t end_ms, int64_t estimate_ms) {
 }
 
 // How long there was no leader before this change.
-std::string pause_before(Cluster& cluster, const picojson::value& change) {
-  if (text_of(change, "leaderless_ms") == "-") return "-";
-  const int64_t ms = std::strtoll(text_of(change, "leaderless_ms").c_str(), nullptr, 10);
-  if (is_true(change, "estimated")) {
-    const int64_t narrow_ms = narrowed(cluster, parse_time(text_of(change, "time")).value_or(0), ms);
+std::string pause_before(Cluster& cluster, const contract::PastLeader& change) {
+  if (!change.leaderless_ms) return "-";
+  const auto ms = static_cast<int64_t>(*change.leaderless_ms);
+  if (change.estimated) {
+    const int64_t narrow_ms = narrowed(cluster, change.time.unix_ms, ms);
     return "about " + std::to_string((narrow_ms + 999) / 1'000) + " s";
   }
   return ms < 10'000 ? std::to_string(ms) + " ms" : std::to_string(ms / 1'000) + " s";
@@ -40,23 +40,17 @@ std::string pause_before(Cluster& cluster, const picojson::value& change) {
 }  // namespace
 
 int show_history(Cluster& cluster) {
-  const HttpReply reply = cluster.ask_diagnostic("/api/v1/cluster/history");
-  if (reply.status != 200) return explain_diagnostic(cluster, reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
-  const picojson::value history = json_of(reply);
+  const auto history = diagnose(cluster, to(contract::kGetClusterHistory));
+  if (cluster.format() == Format::kJson) return tell(cluster, history, "");
   Table rows;
-  for (const picojson::value& change : array_of(history, "changes")) {
-    rows.push_back({text_of(change, "time"), text_of(change, "term"), text_of(change, "leader"),
-                    text_of(change, "cause"), pause_before(cluster, change)});
+  for (const contract::PastLeader& change : history->changes) {
+    rows.push_back({shown(change.time), shown(change.term), shown(change.leader), shown(change.cause),
+                    pause_before(cluster, change)});
   }
   print_table({"TIME", "TERM", "LEADER", "CAUSE", "NO LEADER BEFORE"}, rows);
-  for (const picojson::value& one : array_of(history, "divergences")) {
-    print_line(text_of(one, "time") + ": the state of node " + text_of(one, "node") + " differed from " +
-               (is_true(one, "majority") ? "the majority's" : "another node's") + " at entry " +
-               text_of(one, "index"));
+  for (const contract::PastDivergence& one : history->divergences) {
+    print_line(shown(one.time) + ": the state of node " + shown(one.node) + " differed from " +
+               (one.majority ? "the majority's" : "another node's") + " at entry " + shown(one.index));
   }
   return kOk;
 }

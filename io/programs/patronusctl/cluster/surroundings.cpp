@@ -1,7 +1,5 @@
 #include "io/programs/patronusctl/cluster/surroundings.h"
 
-#include <CLI/CLI.hpp>
-#include <memory>
 #include <sstream>
 
 #include "core/base/limits.h"
@@ -24,22 +22,28 @@ std::string targets(const NodeAddresses& nodes,
   return "      - targets: [" + text + "]\n";
 }
 
-int render(Cluster& cluster, const std::function<std::string(const NodeAddresses&)>& text_for) {
-  const HttpReply reply = cluster.ask(get("/api/v1/cluster/nodes"));
-  if (reply.status != 200) return explain(reply);
-  print_bytes(text_for(members_in(json_of(reply))));
+struct PrometheusGiven {
+  std::vector<std::string> balancers;
+  std::string alertmanager;
+};
+
+int render_haproxy(Cluster& cluster) {
+  print_bytes(haproxy_nodes(members_in(call(cluster, to(contract::kListNodes))->nodes)));
+  return kOk;
+}
+
+int render_prometheus(Cluster& cluster, const PrometheusGiven& given) {
+  const NodeAddresses nodes = members_in(call(cluster, to(contract::kListNodes))->nodes);
+  print_bytes(prometheus_config(nodes, given.balancers, given.alertmanager));
   return kOk;
 }
 
 }  // namespace
 
-NodeAddresses members_in(const picojson::value& response) {
+NodeAddresses members_in(const std::vector<contract::NodeView>& all) {
   NodeAddresses nodes;
-  for (const picojson::value& node : array_of(response, "nodes")) {
-    const std::string zone = text_of(node, "zone");
-    if (text_of(node, "role") != "replica")
-      nodes.push_back(
-          {text_of(node, "id"), text_of(node, "address"), is_node_id(zone) && zone != "-" ? zone : ""});
+  for (const contract::NodeView& node : all) {
+    if (!node.is_replica()) nodes.push_back({node.id, node.address, is_node_id(node.zone) ? node.zone : ""});
   }
   return nodes;
 }
@@ -104,28 +108,18 @@ std::string prometheus_config(const NodeAddresses& nodes, const std::vector<std:
 }
 
 void add_render_cluster_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  CLI::App* render_verb = app.get_subcommand("render");
-  let_do(render_verb->add_subcommand("haproxy",
-                                     "The nodes of this cluster for HAProxy, which reads it before the "
-                                     "haproxy.cfg of Patronus. balancer setup does all of this."),
-         connection, run, [](Cluster& cluster) { return render(cluster, haproxy_nodes); });
-  auto balancers = std::make_shared<std::vector<std::string>>();
-  auto alertmanager = std::make_shared<std::string>();
-  CLI::App* verb =
-      render_verb->add_subcommand("prometheus", "The configuration of Prometheus for this cluster's nodes.");
-  verb->add_option("--haproxy", *balancers,
-                   "host:port of HAProxy's metrics, which FRONT_STATS sets; may be repeated")
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  verb->add_option("--alertmanager", *alertmanager, "host:port of the Alertmanager that notifies you");
-  let_do(verb, connection, run, [balancers, alertmanager](Cluster& cluster) {
-    return render(cluster, [&](const NodeAddresses& nodes) {
-      return prometheus_config(nodes, *balancers, *alertmanager);
-    });
-  });
+  auto& given = top.keep<PrometheusGiven>();
+  const Verb render = top.group("render");
+  render.add("haproxy",
+             "The nodes of this cluster for HAProxy, which reads it before the haproxy.cfg of Patronus. "
+             "balancer setup does all of this.",
+             render_haproxy);
+  render.add("prometheus", "The configuration of Prometheus for this cluster's nodes.",
+             {render_prometheus, given},
+             {Option("--haproxy", given.balancers,
+                     "host:port of HAProxy's metrics, which FRONT_STATS sets; may be repeated")
+                  .repeated(),
+              {"--alertmanager", given.alertmanager, "host:port of the Alertmanager that notifies you"}});
 }
 
 }  // namespace patronus::ctl

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "io/base/json/value.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl {
@@ -15,8 +14,8 @@ struct ListedNode {
   std::string zone{};   // empty if it has none
 };
 using NodeAddresses = std::vector<ListedNode>;
-// The `nodes` of a response, without replicas.
-[[nodiscard]] NodeAddresses members_in(const picojson::value& response);
+// Leaves out the replicas.
+[[nodiscard]] NodeAddresses members_in(const std::vector<contract::NodeView>& all);
 
 // A file for HAProxy that tells deploy/haproxy/haproxy.cfg where the nodes are. HAProxy reads both.
 [[nodiscard]] std::string haproxy_nodes(const NodeAddresses& nodes);

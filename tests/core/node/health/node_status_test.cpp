@@ -65,11 +65,11 @@ std::vector<std::string> rows_of(const Status& status) {
   std::vector<std::string> rows;
   rows.reserve(status.nodes.size());
   for (const NodeView& n : status.nodes) {
-    rows.push_back((testing::Message()
-                    << n.id << " " << n.address << " " << n.role << " " << n.state
-                    << (n.voter ? " votes" : "") << (n.healthy ? " healthy" : "")
-                    << (n.draining ? " draining" : "") << " v" << n.version << " " << n.last_contact_ms
-                    << "ms " << n.applied.value << "+" << n.lag_entries << " " << log_space_name(n.room))
+    rows.push_back((testing::Message() << n.id << " " << n.address << " " << n.role << " " << n.state
+                                       << (n.voter ? " votes" : "") << (n.healthy ? " healthy" : "")
+                                       << (n.draining ? " draining" : "") << " v" << n.version << " "
+                                       << n.last_contact_ms.value_or(-1) << "ms " << n.applied.value << "+"
+                                       << n.lag_entries << " " << log_space_name(n.room))
                        .GetString());
   }
   return rows;
@@ -84,7 +84,7 @@ TEST(NodeStatus, ShowsTheOthersByTheirLinksAndThenAsTheLeaderReports) {
   Status status = a.status();
   EXPECT_EQ(std::pair(status.writes, status.leader), std::pair(WriteService::kNoLeader, NodeId{}));
   for (const size_t i : {1U, 2U, 3U})
-    EXPECT_TRUE(status.nodes[i].healthy == (i != 3) && status.nodes[i].last_contact_ms == -1) << i;
+    EXPECT_TRUE(status.nodes[i].healthy == (i != 3) && !status.nodes[i].last_contact_ms) << i;
 
   a.follow_b({{"a", false, {}, {}, 90, true, LogSpace::kNone, {}},  // "a" knows better
               {"b", true, Index{7}, Index{7}, 0, false, LogSpace::kPlenty, {}},

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "io/contract/codec.h"
 #include "io/contract/findings/file_system.h"
 
 namespace patronus::findings::findings_test {
@@ -19,6 +20,10 @@ picojson::value parsed(const std::string& text) {
   return value;
 }
 
+std::vector<contract::ComponentReport> components(const std::string& text) {
+  return contract::from_json<contract::NodeReport>(parsed(text)).components;
+}
+
 std::string member(const std::string& id, const std::string& more = "") {
   return R"({"id":")" + id +
          R"(","role":"follower","standing":"voter","voter":true,"healthy":true,"draining":false,)" +
@@ -28,10 +33,10 @@ Examined node(const std::string& id, const std::string& members, const std::stri
   Examined one;
   one.place = "https://" + id;
   one.node = id;
-  one.status =
+  one.status = contract::from_json<contract::ClusterStatus>(
       parsed(R"({"cluster_id":"c1","leader":"n1","healthy":true,"quorum":2,"failure_tolerance":1,"nodes":[)" +
-             members + "]" + more + "}");
-  one.ready = parsed(R"({"components":[{"name":"wal","ok":true,"reason":""}]})");
+             members + "]" + more + "}"));
+  one.ready = components(R"({"components":[{"name":"wal","ok":true,"reason":""}]})");
   return one;
 }
 const std::string kThree = member("n1") + "," + member("n2") + "," + member("n3");
@@ -83,8 +88,8 @@ TEST(Findings, SayWhatHelpsAgainstTheLossOfAZone) {
 TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
   const auto with = [](const std::string& code, const std::string& tolerated = "false") {
     Examined one = node("n2", kThree);
-    one.ready = parsed(R"({"components":[{"name":"state","ok":false,"reason":"it differs","code":")" + code +
-                       R"(","tolerated":)" + tolerated + "}]}");
+    one.ready = components(R"({"components":[{"name":"state","ok":false,"reason":"it differs","code":")" +
+                           code + R"(","tolerated":)" + tolerated + "}]}");
     return find({node("n1", kThree), one});
   };
   EXPECT_TRUE(
@@ -119,7 +124,8 @@ TEST(Findings, NameANodeWithTooLittleMemoryForTheQuota) {
     Examined one =
         node("n1", kThree,
              R"(,"memory_needed_bytes":2147483648,"state_quota_bytes":)" + std::to_string(quota_mib * kMiB));
-    one.memory = memory;
+    one.report.memory_bytes = memory ? memory->bytes : 0;
+    one.report.addresses_limited = memory && memory->is_address_space_limited;
     return find({one});
   };
   EXPECT_TRUE(with(1024, NodeMemory{2048 * kMiB}).empty());
@@ -163,7 +169,7 @@ TEST(Findings, AdvisesBackupsIfNoNodeHasAny) {
 TEST(Findings, WarnsOfFileSystems) {
   const auto found = [](int64_t type) {
     Examined one = node("n1", kThree);
-    one.file_system = file_system_name(type);
+    one.report.file_system = file_system_name(type);
     return find({one});
   };
   EXPECT_TRUE(found(EXT4_SUPER_MAGIC).empty());
@@ -174,8 +180,8 @@ TEST(Findings, WarnsOfFileSystems) {
 
 TEST(Findings, NamesANodeWhoseClockIsWrong) {
   Examined one = node("n1", kThree);
-  one.ready = parsed(R"({"components":[{"name":"clock","ok":false,"tolerated":true,)"
-                     R"("reason":"this machine's clock is 864000 s ahead of the cluster's time"}]})");
+  one.ready = components(R"({"components":[{"name":"clock","ok":false,"tolerated":true,)"
+                         R"("reason":"this machine's clock is 864000 s ahead of the cluster's time"}]})");
   EXPECT_TRUE(
       finds(find({one}), Severity::kWarning, "node n1: this machine's clock is 864000 s ahead", "chrony"));
 }
@@ -198,7 +204,7 @@ TEST(Findings, NamesWhatIsWrongWithAMember) {
 TEST(Findings, NobodyLeadsAndWhatWouldHelp) {
   const std::string down = R"(,"healthy":false)";
   Examined one = node("n2", member("n1", down) + "," + member("n2") + "," + member("n3", down));
-  one.status.get<picojson::object>()["healthy"] = picojson::value(false);
+  one.status->healthy = false;
   Examined gone;
   gone.place = "https://n1";
   gone.error = "connection refused";
@@ -212,14 +218,14 @@ TEST(Findings, NobodyLeadsAndWhatWouldHelp) {
 
 TEST(Findings, TwoClustersAreNamed) {
   Examined other = node("n3", kThree);
-  other.status.get<picojson::object>()["cluster_id"] = picojson::value(std::string("c2"));
+  other.status->cluster_id = "c2";
   EXPECT_TRUE(finds(find({node("n1", kThree), node("n2", kThree), other}), Severity::kCritical,
                     "n1, n2 of cluster c1; n3 of cluster c2", "which cluster to keep"));
 }
 
 TEST(Findings, ANodeThatIsNotReadySaysWhy) {
   Examined one = node("n1", kThree);
-  one.ready = parsed(R"({"components":[{"name":"wal","ok":false,"reason":"a write takes long"}]})");
+  one.ready = components(R"({"components":[{"name":"wal","ok":false,"reason":"a write takes long"}]})");
   EXPECT_TRUE(finds(find({one}), Severity::kWarning,
                     "n1 is not ready, so load balancers send it no clients: wal: a write takes long",
                     "its disk is slow"));
@@ -269,8 +275,8 @@ Codes codes_of(const std::vector<Examined>& all) {
   Codes codes;
   for (const Finding& one : found) {
     EXPECT_TRUE(!one.text.empty() && one.remedy.ends_with(one.command)) << one.code;
-    codes.insert(std::string(severity_name(one.severity)) + " " + one.code + (one.node.empty() ? "" : " ") +
-                 one.node);
+    codes.insert(parsed(contract::to_json(one)).get("severity").to_str() + " " + one.code +
+                 (one.node.empty() ? "" : " ") + one.node);
   }
   return codes;
 }
@@ -316,9 +322,10 @@ TEST(FindingCodes, OfTheCluster) {
             (Codes{"critical all_drain", "warning drains n1", "warning drains n2", "warning drains n3"}));
 }
 
-picojson::value failing(const std::string& name, const std::string& tolerated = "true") {
-  return parsed(R"({"components":[{"ok":false,"reason":"r","name":")" + name + R"(","tolerated":)" +
-                tolerated + "}]}");
+std::vector<contract::ComponentReport> failing(const std::string& name,
+                                               const std::string& tolerated = "true") {
+  return components(R"({"components":[{"ok":false,"reason":"r","name":")" + name + R"(","tolerated":)" +
+                    tolerated + "}]}");
 }
 
 TEST(FindingCodes, OfWhatNodesSayAboutThemselves) {
@@ -380,7 +387,7 @@ TEST(Findings, TakeNoMissingNumberForZero) {
 
 TEST(Findings, AdviseOnWhatApplicationsShare) {
   Examined one = node("n1", kThree, R"(,"overlapping_names":["a-1 is also"],"tokens_without_hosts":["bot"])");
-  one.report = parsed(R"({"scripts_unconfined":true})");
+  one.report.scripts_unconfined = true;
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "a-1 is also", "another name"));
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "the token bot passes", "--host"));
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "seccomp", "redis_scripts off"));

@@ -55,7 +55,8 @@ TEST(Drain, TheRefusalOfTheLastNodeIsRetryableWhileAVoterWasNeverHeard) {
   other.id = "other";
   other.voter = true;
   api.status->nodes.push_back(other);
-  for (const auto& [last_contact_ms, retryable] : {std::pair(-1, "true"), std::pair(60'000, "false")}) {
+  for (const auto& [last_contact_ms, retryable] :
+       {std::pair(std::optional<int64_t>(), "true"), {60'000, "false"}}) {
     api.status->nodes.back().last_contact_ms = last_contact_ms;
     const test::ApiAnswer refused = api.ask("POST /api/v1/admin/drain");
     EXPECT_EQ(refused.text("code"), "last_node");

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/contract/limits.h"
+#include "io/services/cluster/cluster.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::cluster_api_test {
@@ -74,8 +75,19 @@ TEST_F(ClusterApi, TheStatusShowsWhatIsUnusual) {
   status_.waits_for = "other nodes";
   status_.needs_admin = status_.is_version_held = true;
   status_.responses_refused_to = "somebody";
-  status_.nodes = {
-      {"c", "c:1", "expected", false, "joining", false, -1, {}, 0, "", true, LogSpace::kLow, IfLost::kStops}};
+  status_.nodes = {{"c",
+                    "c:1",
+                    "expected",
+                    false,
+                    "joining",
+                    false,
+                    std::nullopt,
+                    {},
+                    0,
+                    "",
+                    true,
+                    LogSpace::kLow,
+                    IfLost::kStops}};
   const ApiAnswer full = api_.ask(kStatus);
   EXPECT_EQ(full.text("upgrade_held"), "true");
   EXPECT_EQ(full.text("keyed_writes_refused_to"), "somebody");
@@ -129,6 +141,9 @@ TEST_F(ClusterApi, TheReportOfAnotherNodeCountsForAWhile) {
   EXPECT_EQ(report_after(R"({"said":1})", limits::kNodeReportValid + 1ms), "null");
   EXPECT_EQ(report_after(R"({"said":2})", limits::kNodeReportValid), R"({"said":2})");
   EXPECT_EQ(report_after(R"({"said":3})", 0ms), R"({"said":3})");
+  api_.services().cluster.reports.heard("a", R"({"zone":"heard"})", api_.node.now().mono);
+  EXPECT_EQ(all_reports(api_.services().cluster, api_.node.now()).at("a").zone, "")
+      << "a node knows its own state better";
   EXPECT_EQ(api_.ask("GET /api/v1/cluster/nodes/z").outcome(), "404 unknown_node");
 }
 

@@ -9,6 +9,7 @@
 
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
+#include "io/contract/codec.h"
 #include "io/contract/limits.h"
 
 namespace patronus::api::node_reports_test {
@@ -16,24 +17,24 @@ namespace {
 
 TEST(NodeReports, TheLatestOfEachNodeCountsForAWhile) {
   NodeReports reports;
-  const auto report = [](int number) { return R"({"n":)" + std::to_string(number) + "}"; };
+  const auto report = [](int number) { return R"({"memory_bytes":)" + std::to_string(number) + "}"; };
   const auto valid_at = [&](Instant now) {
     std::string text;
-    for (const auto& [id, one] : reports.valid("a", report(9), now)) text += id + json::text_of(one, "n");
+    for (const auto& [id, one] : reports.valid(now)) text += id + std::to_string(one.memory_bytes);
     return text;
   };
   const Instant start{1'000'000'000};
   const Duration half = limits::kNodeReportValid / 2;
   const Instant end = start + limits::kNodeReportValid;
-  for (const char* id : {"a", "b", "c"}) reports.heard(id, report(1), start);
-  EXPECT_EQ(valid_at(start + half), "a9b1c1") << "a node knows its own state better";
+  for (const char* id : {"b", "c"}) reports.heard(id, report(1), start);
+  EXPECT_EQ(valid_at(start + half), "b1c1");
   reports.heard("b", report(2), start + half);
   for (const char* invalid : {"no report", "[5]"}) reports.heard("c", invalid, start + half);
-  EXPECT_EQ(valid_at(end), "a9b2c1");
-  EXPECT_EQ(valid_at(end + Duration{1}), "a9b2");
+  EXPECT_EQ(valid_at(end), "b2c1");
+  EXPECT_EQ(valid_at(end + Duration{1}), "b2");
   reports.heard("d", report(3), end + Duration{1});
-  EXPECT_EQ(valid_at(end + half), "a9b2d3");
-  EXPECT_EQ(valid_at(end + half + Duration{1}), "a9d3");
+  EXPECT_EQ(valid_at(end + half), "b2d3");
+  EXPECT_EQ(valid_at(end + half + Duration{1}), "d3");
 }
 
 constexpr int64_t kNowSeconds = 1'800'000'000;
@@ -41,20 +42,31 @@ constexpr double kGib = 1 << 30;
 
 double in_days(double days) { return kNowSeconds + days * 86'400; }
 
+struct OwnHealth {
+  std::vector<ComponentView> components;
+  std::vector<double> certificate_ends;
+  std::optional<double> revocations_end{};
+  findings::DiskRoom disk{kGib, kGib};
+  std::string backup_problem{};
+};
+
 std::string node_report(const OwnHealth& health) {
-  std::string text;
-  json::Writer out(text);
-  write_health(out.begin_object(), health);
-  out.finish();
-  return text;
+  contract::NodeReport report;
+  for (const ComponentView& one : health.components) report.components.push_back({one});
+  report.certificate_ends = health.certificate_ends;
+  report.revocations_end = health.revocations_end;
+  report.disk_free_bytes = health.disk.free_bytes;
+  report.disk_size_bytes = health.disk.size_bytes;
+  report.backup_problem = health.backup_problem;
+  return contract::to_json(report);
 }
 
 // What `self` finds if node b has this health: the code and node of each finding, and a part of its text.
 using Found = std::map<std::string, std::string>;
-void expect_found(const NodeId& self, OwnHealth health, const Found& wanted, bool is_b_silent = false) {
-  health.has_backups = true;
-  const std::string well = node_report({{}, {}, {}, {}, "", true});
+void expect_found(const NodeId& self, const OwnHealth& health, const Found& wanted,
+                  bool is_b_silent = false) {
   NodeReports reports;
+  reports.heard(self, node_report({}), {});
   reports.heard("b", node_report(health), {});
   std::string nodes;
   for (const std::string id : {"a", "b", "c"})
@@ -63,11 +75,10 @@ void expect_found(const NodeId& self, OwnHealth health, const Found& wanted, boo
   const std::string status =
       R"({"cluster_id":"c","leader":"a","healthy":true,"quorum":2,"failure_tolerance":1,"nodes":[)" + nodes +
       "]}";
-  const http::Response response = findings_response(
-      self, status, reports.valid(self, self == "b" ? node_report(health) : well, {}), kNowSeconds * 1'000);
-  EXPECT_EQ(response.status, 200);
-  const auto body = std::get<picojson::value>(json::parse(response.body));
-  EXPECT_EQ(json::array_of(body, "findings").size(), wanted.size()) << response.body;
+  const std::string found = contract::to_json(findings::FindingList{findings_in(
+      self, contract::from_json<contract::ClusterStatus>(status), reports.valid({}), kNowSeconds * 1'000)});
+  const auto body = std::get<picojson::value>(json::parse(found));
+  EXPECT_EQ(json::array_of(body, "findings").size(), wanted.size()) << found;
   for (const picojson::value& one : json::array_of(body, "findings")) {
     const auto part = wanted.find(json::text_of(one, "code") + " " + json::text_of(one, "node"));
     EXPECT_TRUE(part != wanted.end() && json::text_of(one, "severity") == "warning" &&
