@@ -105,10 +105,12 @@ struct AnyRoute {
   http::Method method = http::Method::kGet;
   const Object* answer = nullptr;
   const Object* body = nullptr;
+  // For clients of another protocol: rewrites the response for a Problem.
+  void (*translate)(http::Response&) = nullptr;
 };
 
 struct Operation {
-  AnyRoute route = {};                 // a row of another protocol, or for browsers, has the next two instead
+  AnyRoute route = {};                 // a row that no program of ours calls may have the next two instead
   http::Method method = route.method;  // GET includes HEAD
   std::string_view path = route.path;  // a template; also for metrics, which never repeat clients' texts
   std::string_view id;                 // for programs that generate clients
@@ -118,21 +120,21 @@ struct Operation {
   Programs programs = Programs::kByNamespace;
   bool in_etcd_namespace = false;  // it concerns that of the caller, and the path names none
   Freshness freshness = Freshness::kAny;
-  protocol::Version since = 0;   // while the cluster's version is lower, it is refused with upgrade_pending
-  bool writes = false;           // to the log; such requests count for the user's share of pending writes
-  bool is_exact = false;         // other spellings and methods lead to the next template that matches
-  bool ignores_query = false;    // unknown parameters are not refused
-  bool is_diagnostic = false;    // also takes the credentials of identify_in_outage()
-  bool has_head = true;          // for GET
+  protocol::Version since = 0;  // while the cluster's version is lower, it is refused with upgrade_pending
+  bool writes = false;          // to the log; such requests count for the user's share of pending writes
+  bool is_exact = false;        // other spellings and methods lead to the next template that matches
+  bool ignores_query = route.translate != nullptr;  // unknown parameters are not refused
+  bool is_diagnostic = false;                       // also takes the credentials of identify_in_outage()
+  bool has_head = true;                             // for GET
   bool precedes_factor = false;  // also for a caller who still lacks a second factor that the role needs
   std::initializer_list<Parameter> query = {};
   std::initializer_list<Parameter> headers = {};
-  Content body = {route.body == nullptr ? Schema{} : object(*route.body)};
+  Content body = {.schema = route.body == nullptr ? Schema{} : object(*route.body),
+                  .is_optional = route.translate != nullptr};
   std::initializer_list<Result> results = {};
   std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
   Handler handler = {};
-  // For clients of another protocol: rewrites the response for a Problem.
-  void (*translate)(http::Response&) = nullptr;
+  void (*translate)(http::Response&) = route.translate;
 };
 
 // True if it reads this header, which is given in lower case.

@@ -14,6 +14,14 @@ constexpr size_t kUsualResponseBytes = 256;
 
 }  // namespace
 
+api::AnyRoute method_at(std::string_view path, const api::Object* answer) {
+  api::AnyRoute route(contract::Route<>{path, http::Method::kPost});
+  route.answer = answer;
+  route.body = &kMessage;
+  route.translate = translate_problem;
+  return route;
+}
+
 Client::Client(api::View& view, const api::Call& call)
     : node(&view),
       encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson),

@@ -21,6 +21,8 @@ namespace patronus::etcd {
 
 // Requests and responses are those of etcd's rpc.proto.
 inline const api::Object kMessage{"EtcdMessage", {}, nullptr, true};
+// The route of one of etcd's methods.
+[[nodiscard]] api::AnyRoute method_at(std::string_view path, const api::Object* answer = &kMessage);
 
 // Reads a message, which is a value of JSON or the bytes of protobuf, with `read`. That takes a Message and
 // returns a result, or a variant of that and an Error.
