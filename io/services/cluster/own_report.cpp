@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "core/base/hash.h"
-#include "core/base/number_text.h"
 #include "core/node/node.h"
 #include "io/contract/codec.h"
 #include "io/services/cluster/cluster.h"

@@ -12,6 +12,7 @@
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
 #include "io/base/values/duration.h"
+#include "io/contract/accounts/sessions.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
@@ -235,20 +236,15 @@ std::optional<HttpReply> Cluster::renew_session() {
     token_ = session_->access_token;
     if (!is_expired()) return std::nullopt;
   }
-  Question question;
-  question.method = "POST";
-  question.path = "/api/v1/auth/refresh";
-  question.headers = {"Cookie: patronus_refresh=" + session_->refresh_token};
-  question.with_token = false;
-  question.is_safe_to_repeat = true;  // the same cookie always gives the same new one
-  HttpReply reply = ask_in_turn(question);
-  const picojson::value body = json_of(reply);
+  // The same cookie always gives the same new one.
+  auto request = to(contract::kRefresh).without_token().repeatable();
+  request.headers = {"Cookie: patronus_refresh=" + session_->refresh_token};
+  Answer<contract::Tokens> reply(ask_in_turn(request));
   const std::string cookie = refresh_cookie_of(reply);
-  const picojson::value& life = body.get("expires_in");
-  if (reply.status != 200 || !life.is<int64_t>() || cookie.empty()) return reply;
-  session_->access_token = text_of(body, "access_token");
+  if (reply->access_token.empty() || cookie.empty()) return reply;
+  session_->access_token = reply->access_token;
   session_->refresh_token = cookie;
-  session_->expires_at = std::time(nullptr) + life.get<int64_t>();
+  session_->expires_at = std::time(nullptr) + reply->expires_in;
   token_ = session_->access_token;
   if (const auto fault = store_session(*session_)) print_warning(*fault);
   return std::nullopt;
