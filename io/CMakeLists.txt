@@ -97,7 +97,7 @@ patronus_library(uv programs/uv/*
   WITHOUT "certificates|line_writer|loop|name_look_up|node_settings|own_addresses|tls_node_issuer|udp|watchdog"
   PRIVATE patronus_process patronus_scripts patronus_curl PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
 patronus_library(dev programs/dev/*
-  PRIVATE patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)
+  PRIVATE patronus_curl patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)
 
 # patronusctl without its main(), so that tests can use it.
 patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* WITHOUT main

@@ -50,6 +50,7 @@ struct Binding {
   const void* (*at)(const void* member, size_t index) = nullptr;
   std::string_view (*key)(const void* member, size_t index) = nullptr;
   void* (*add)(void* member, const std::string& key) = nullptr;
+  void (*reset)(void* optional) = nullptr;
 };
 
 template <typename T>
@@ -85,6 +86,7 @@ constexpr Binding bind_container(const Binding& item) {
     to.size = [](const void* one) -> size_t { return static_cast<const T*>(one)->has_value(); };
     to.at = [](const void* one, size_t) -> const void* { return &**static_cast<const T*>(one); };
     to.add = [](void* one, const std::string&) -> void* { return &static_cast<T*>(one)->emplace(); };
+    to.reset = [](void* one) { static_cast<T*>(one)->reset(); };
   } else if constexpr (requires { typename T::mapped_type; }) {
     to.kind = Binding::Kind::kMap;
     to.size = [](const void* map) { return static_cast<const T*>(map)->size(); };

@@ -83,8 +83,8 @@ void take_value(const picojson::value& value, const Schema& schema, const Bindin
   const bool is_null = value.is<picojson::null>();
   if (binding.kind == Kind::kMaybe) {
     // Of two nested optionals, the outer says that the field is there, and the inner that it isn't null.
-    if (!is_null || binding.item->kind == Kind::kMaybe)
-      take_value(value, schema, *binding.item, binding.add(member, {}));
+    if (is_null && binding.item->kind != Kind::kMaybe) return binding.reset(member);
+    take_value(value, schema, *binding.item, binding.add(member, {}));
   } else if (binding.kind == Kind::kJson) {
     if (!is_null) static_cast<Json*>(member)->text = value.serialize();
   } else if (binding.kind == Kind::kObject) {

@@ -4,9 +4,12 @@
 
 #include "core/base/bytes.h"
 #include "core/raft/entry.h"
-#include "io/base/json/json.h"
-#include "io/base/json/members.h"
-#include "io/base/json/writer.h"
+#include "io/contract/accounts/sessions.h"
+#include "io/contract/accounts/tokens.h"
+#include "io/contract/accounts/users.h"
+#include "io/contract/cluster/cluster_status.h"
+#include "io/contract/codec.h"
+#include "io/contract/problem.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/dev/loopback.h"
 #include "io/protocols/auth/openssl_crypto.h"
@@ -18,34 +21,26 @@ namespace {
 
 constexpr size_t kPasswordBytes = 12;
 
-std::string member_of(const LoopbackResponse& response, const std::string& name) {
-  const std::variant<picojson::value, json::Error> parsed = json::parse(response.body);
-  const auto* body = std::get_if<picojson::value>(&parsed);
-  return body == nullptr ? "" : json::text_of(*body, name);
-}
-
-std::string failure(const std::string& what, const LoopbackResponse& response) {
+std::string failure(const std::string& what, const curl::Reply& response) {
   return "can't " + what + ": " +
-         (response.status == 0 ? "the node doesn't respond" : member_of(response, "detail"));
+         (response.status == 0 ? "the node doesn't respond"
+                               : contract::from_json<contract::Problem>(response.body).detail);
 }
 
 // Returns the error, or nullopt if the node has users.
 std::optional<std::string> create_first_user(const Address& node, auth::Crypto& crypto,
                                              const std::string& password) {
-  const LoopbackResponse status = send_request(node, {"GET", "/api/v1/cluster/status"});
-  const std::optional<ClusterId> cluster = backup::parse_cluster_id(member_of(status, "cluster_id"));
+  const curl::Reply status = send_request(node, contract::kGetStatus.path);
+  const std::optional<ClusterId> cluster =
+      backup::parse_cluster_id(contract::from_json<contract::ClusterStatus>(status.body).cluster_id);
   if (!cluster) return failure("read the cluster's id", status);
   std::string id;
   Writer out(id);
   encode(out, *cluster);
-  LoopbackRequest request{"POST", "/api/v1/auth/init-admin", "Setup " + auth::setup_token(id, crypto)};
-  json::Writer body(request.json);
-  body.begin_object()
-      .field("email", kAdminEmail)
-      .field("name", "Administrator")
-      .field("password", password)
-      .finish();
-  const LoopbackResponse created = send_request(node, request);
+  const contract::FirstAdmin admin{
+      .email = std::string(kAdminEmail), .name = "Administrator", .password = password};
+  const curl::Reply created =
+      send_request(node, contract::kInitAdmin.path, "Setup " + auth::setup_token(id, crypto), to_json(admin));
   if (created.status == 201 || created.status == 409) return std::nullopt;
   return failure("create the administrator", created);
 }
@@ -62,27 +57,26 @@ std::variant<Credentials, std::string> set_up_administrator(const Address& node,
 
   Credentials credentials;
   if (!stored_token.empty() &&
-      send_request(node, {"GET", "/api/v1/tokens", "Bearer " + stored_token}).status == 200)
+      send_request(node, contract::kListTokens.path, "Bearer " + stored_token).status == 200)
     credentials.token = stored_token;
 
-  LoopbackRequest login{"POST", "/api/v1/auth/login"};
-  json::Writer(login.json).begin_object().field("email", kAdminEmail).field("password", password).finish();
-  const LoopbackResponse session = send_request(node, login);
+  const contract::Credentials login{.email = std::string(kAdminEmail), .password = password};
+  const curl::Reply session = send_request(node, contract::kLogIn.path, "", to_json(login));
   if (session.status == 401) return credentials;
   if (session.status != 200) return failure("log in", session);
   credentials.password = password;
-  const std::string bearer = "Bearer " + member_of(session, "access_token");
+  const std::string bearer = "Bearer " + contract::from_json<contract::Tokens>(session.body).access_token;
 
   if (credentials.token.empty()) {
-    LoopbackRequest request{"POST", "/api/v1/tokens", bearer};
-    json::Writer(request.json).begin_object().field("name", kTokenUser).field("role", "admin").finish();
-    const LoopbackResponse created = send_request(node, request);
+    const contract::NewToken wanted{.name = std::string(kTokenUser), .role = "admin"};
+    const curl::Reply created = send_request(node, contract::kCreateToken.path, bearer, to_json(wanted));
     // 403: the user is no administrator any more.
     if (created.status != 201 && created.status != 403) return failure("create a token", created);
-    if (created.status == 201) credentials.token = member_of(created, "token");
+    if (created.status == 201)
+      credentials.token = contract::from_json<contract::CreatedToken>(created.body).token;
   }
   // If this fails, the session expires by itself.
-  (void)send_request(node, {"POST", "/api/v1/auth/logout", bearer});
+  (void)send_request(node, contract::kLogOut.path, bearer, "");
   return credentials;
 }
 

@@ -146,7 +146,7 @@ int exit_code_of_node(int code) {
 int supervise(backup::Child& node, const Signals& signals, const Config& config, const Directory& directory) {
   constexpr timespec kBetweenChecks{.tv_sec = 0, .tv_nsec = 20'000'000};
   const Address& address = *config.listen_plain;
-  while (send_request(address, {"GET", "/health/ready"}).status != 200) {
+  while (send_request(address, "/health/ready").status != 200) {
     if (signals.wait(&kBetweenChecks)) return 0;
     if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);
   }

@@ -2,24 +2,20 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <sys/un.h>
 
-#include <array>
-#include <charconv>
 #include <memory>
-#include <string_view>
 #include <utility>
 
 namespace patronus::dev {
 namespace {
 
 constexpr int kPortsTried = 100;
-constexpr timeval kSilenceMax{.tv_sec = 15, .tv_usec = 0};  // longer than a node takes to respond with 503
+constexpr auto kResponseTimeMax = std::chrono::seconds(15);  // longer than a node takes to respond with 503
 constexpr size_t kResponseBytesMax = size_t{1} << 20U;
 
-// A new socket after bind() or connect(); not open if that failed.
-File socket_at(const Address& address, int (*bind_or_connect)(int, const sockaddr*, socklen_t)) {
+// A new socket after bind(); not open if that failed.
+File socket_at(const Address& address) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -31,8 +27,7 @@ File socket_at(const Address& address, int (*bind_or_connect)(int, const sockadd
     // As on the node's listeners: connections of an earlier process don't keep a port in use.
     const int on = 1;
     ::setsockopt(socket.fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    ::setsockopt(socket.fd(), SOL_SOCKET, SO_RCVTIMEO, &kSilenceMax, sizeof(kSilenceMax));
-    if (bind_or_connect(socket.fd(), one->ai_addr, one->ai_addrlen) == 0) return socket;
+    if (::bind(socket.fd(), one->ai_addr, one->ai_addrlen) == 0) return socket;
   }
   return {};
 }
@@ -48,17 +43,9 @@ File claim_of(uint16_t port) {
   return claim;
 }
 
-std::string request_text(const Address& node, const LoopbackRequest& request) {
-  std::string text = request.method + " " + request.path + " HTTP/1.1\r\nHost: " + node.text() +
-                     "\r\nUser-Agent: patronusd --dev\r\nConnection: close\r\n";
-  if (!request.authorization.empty()) text += "Authorization: " + request.authorization + "\r\n";
-  if (!request.json.empty()) text += "Content-Type: application/json\r\n";
-  return text + "Content-Length: " + std::to_string(request.json.size()) + "\r\n\r\n" + request.json;
-}
-
 }  // namespace
 
-bool is_free(const Address& address) { return socket_at(address, ::bind).is_open(); }
+bool is_free(const Address& address) { return socket_at(address).is_open(); }
 
 std::optional<Address> PortClaims::claim(uint16_t first) {
   for (int tried = 0; tried < kPortsTried; ++tried) {
@@ -71,27 +58,16 @@ std::optional<Address> PortClaims::claim(uint16_t first) {
   return std::nullopt;
 }
 
-LoopbackResponse send_request(const Address& node, const LoopbackRequest& request) {
-  const File socket = socket_at(node, ::connect);
-  const std::string sent = request_text(node, request);
-  if (!socket.is_open() ||
-      std::cmp_not_equal(::send(socket.fd(), sent.data(), sent.size(), MSG_NOSIGNAL), sent.size()))
-    return {};
-  std::string received;
-  std::array<char, 4096> part{};
-  while (received.size() < kResponseBytesMax) {
-    const ssize_t bytes = ::recv(socket.fd(), part.data(), part.size(), 0);
-    if (bytes <= 0) break;
-    received.append(part.data(), static_cast<size_t>(bytes));
-  }
-  constexpr std::string_view kVersion = "HTTP/1.1 ";
-  constexpr std::string_view kEndOfHead = "\r\n\r\n";
-  const size_t head = received.find(kEndOfHead);
-  if (!received.starts_with(kVersion) || head == std::string::npos) return {};
-  LoopbackResponse response;
-  std::from_chars(received.data() + kVersion.size(), received.data() + head, response.status);
-  response.body = received.substr(head + kEndOfHead.size());
-  return response;
+curl::Reply send_request(const Address& node, std::string_view path, const std::string& authorization,
+                         std::optional<std::string_view> json) {
+  curl::Request request{.url = "http://" + node.text() + std::string(path),
+                        .user_agent = "patronusd --dev",
+                        .body = json,
+                        .timeout = kResponseTimeMax,
+                        .reply_bytes_max = kResponseBytesMax};
+  if (json) request.headers.emplace_back("Content-Type: application/json");
+  if (!authorization.empty()) request.headers.push_back("Authorization: " + authorization);
+  return curl::Client().ask(request);
 }
 
 }  // namespace patronus::dev

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "io/base/values/address.h"
+#include "io/protocols/curl/client.h"
 #include "io/storage/file.h"
 
 namespace patronus::dev {
@@ -24,19 +26,9 @@ class PortClaims {
 
 [[nodiscard]] bool is_free(const Address& address);
 
-struct LoopbackRequest {
-  std::string method;
-  std::string path;
-  std::string authorization = {};  // the header's value; empty: none
-  std::string json = {};           // the body
-};
-
-struct LoopbackResponse {
-  int status = 0;  // 0: no response came
-  std::string body;
-};
-
-// Only for routes of Patronus whose responses have a Content-Length: the body is all that follows the head.
-[[nodiscard]] LoopbackResponse send_request(const Address& node, const LoopbackRequest& request);
+// A GET, or with a body a POST. `authorization` is the header's value.
+[[nodiscard]] curl::Reply send_request(const Address& node, std::string_view path,
+                                       const std::string& authorization = {},
+                                       std::optional<std::string_view> json = {});
 
 }  // namespace patronus::dev

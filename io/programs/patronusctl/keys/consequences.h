@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "io/contract/accounts/tokens.h"
+#include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/client/cluster.h"
 
 namespace patronus::ctl {
@@ -18,13 +20,12 @@ using Steps = std::vector<std::string>;  // each as may_go_on() takes it
 // The items of a list. It prints no error, and is empty if the caller may not read the list.
 [[nodiscard]] picojson::array visible_items(Cluster& cluster, const std::string& path);
 
-// Both are namespaces as the API has them.
-[[nodiscard]] Steps losses_of_namespace(Cluster& cluster, const picojson::value& before,
-                                        const picojson::value& after);
+[[nodiscard]] Steps losses_of_namespace(Cluster& cluster, const contract::Namespace& before,
+                                        const contract::Namespace& after);
 [[nodiscard]] Steps losses_by_quota(Cluster& cluster, uint64_t quota_bytes);
 
 // They use it by their role, also if it is private.
-[[nodiscard]] picojson::array tokens_that_name(Cluster& cluster, const std::string& ns);
+[[nodiscard]] std::vector<contract::ListedToken> tokens_that_name(Cluster& cluster, const std::string& ns);
 // For keys that have come from a server with a password. `names` are their namespaces.
 void warn_if_open(Cluster& cluster, const std::vector<std::string>& names);
 // For a group that has got users.
