@@ -7,11 +7,21 @@
 
 #include "io/base/json/fields.h"
 #include "io/base/json/json.h"
-#include "io/base/json/writer.h"
 #include "io/base/state_directory.h"
+#include "io/contract/codec.h"
 #include "io/programs/patronusctl/base/files.h"
 
 namespace patronus::ctl {
+
+contract::Object StoredSession::table() {
+  return {{"endpoints", endpoints, contract::at_most(16)},
+          {"ca", ca},
+          {"email", email},
+          {"session_id", session_id},
+          {"access_token", access_token},
+          {"refresh_token", refresh_token},
+          {"expires_at", expires_at}};
+}
 
 std::string session_path() {
   const std::string directory = state_directory();
@@ -26,13 +36,7 @@ std::optional<StoredSession> load_session() {
   if (!file.error.empty() || !std::holds_alternative<picojson::value>(parsed)) return std::nullopt;
   json::Fields in(std::get<picojson::value>(parsed));
   StoredSession session;
-  session.endpoints = in.required_strings("endpoints", 16);
-  session.ca = in.required_string("ca");
-  session.email = in.required_string("email");
-  session.session_id = in.required_string("session_id");
-  session.access_token = in.required_string("access_token");
-  session.refresh_token = in.required_string("refresh_token");
-  session.expires_at = in.required_int("expires_at");
+  contract::read_fields(in, contract::table_of<StoredSession>(), &session);
   if (!in.finish()) return std::nullopt;
   return session;
 }
@@ -45,14 +49,7 @@ std::optional<std::string> store_session(const StoredSession& session) {
   std::filesystem::create_directories(directory.parent_path(), error);
   if (error) return "'" + directory.parent_path().string() + "' can't be made: " + error.message();
   if (auto fault = make_directory(directory.string())) return fault;
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().begin_array("endpoints");
-  for (const std::string& endpoint : session.endpoints) out.value(endpoint);
-  out.end().field("ca", session.ca).field("email", session.email).field("session_id", session.session_id);
-  out.field("access_token", session.access_token).field("refresh_token", session.refresh_token);
-  out.field("expires_at", session.expires_at).finish();
-  return write_file(path, text + "\n", kPrivate, IfThere::kReplace);
+  return write_file(path, contract::to_json(session) + "\n", kPrivate, IfThere::kReplace);
 }
 
 void forget_session() {

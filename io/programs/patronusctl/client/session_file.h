@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "io/contract/schema.h"
+
 namespace patronus::ctl {
 
 struct StoredSession {
@@ -17,6 +19,8 @@ struct StoredSession {
   std::string access_token;
   std::string refresh_token;
   int64_t expires_at = 0;  // when the access token expires, in Unix seconds
+
+  contract::Object table();
 };
 
 // Empty if neither XDG_STATE_HOME nor HOME is set.

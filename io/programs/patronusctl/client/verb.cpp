@@ -14,7 +14,7 @@ void Option::add_to(CLI::App& app) const {
   const auto add = [&]<typename T>(T* place) {
     const std::string name(name_);
     const std::string help(help_);
-    if constexpr (std::is_same_v<T, bool>) {
+    if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, std::optional<bool>>) {
       return app.add_flag(name, *place, help);
     } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
       return app.add_option_function<std::string>(
@@ -27,7 +27,13 @@ void Option::add_to(CLI::App& app) const {
   if (!choices_.empty())
     option->check(ignores_case_ ? CLI::IsMember(list_items(choices_), CLI::ignore_case)
                                 : CLI::IsMember(list_items(choices_)));
-  if (range_) option->check(CLI::Range(range_->first, range_->second));
+  if (hides_choices_) option->get_validator(0)->description("");
+  if (takes_one_) option->allow_extra_args(false);
+  if (range_)
+    option->check(
+        std::holds_alternative<uint64_t*>(place_)
+            ? CLI::Range(static_cast<uint64_t>(range_->first), static_cast<uint64_t>(range_->second))
+            : CLI::Range(range_->first, range_->second));
   if (shows_default_) option->capture_default_str();
   if (has_commas_) option->delimiter(',');
   if (is_repeated_) option->expected(1)->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);

@@ -32,6 +32,10 @@ class Option {
   Option with_commas() const { return with(&Option::has_commas_, true); }
   // Of a list: each item needs the option's name again.
   Option repeated() const { return with(&Option::is_repeated_, true); }
+  // Of a list: a further word after its value is an argument of the verb.
+  Option one_at_a_time() const { return with(&Option::takes_one_, true); }
+  // The help doesn't show its choices.
+  Option unlisted() const { return with(&Option::hides_choices_, true); }
   Option in_any_case() const { return with(&Option::ignores_case_, true); }
   Option range(int64_t min, int64_t max) const { return with(&Option::range_, std::pair(min, max)); }
   Option env(std::string_view variable) const { return with(&Option::variable_, variable); }
@@ -53,14 +57,16 @@ class Option {
   void add_to(CLI::App& app) const;
 
   std::string_view name_;
-  std::variant<bool*, std::string*, std::optional<std::string>*, std::vector<std::string>*, int*, int64_t*,
-               uint64_t*, std::optional<uint64_t>*, double*>
+  std::variant<bool*, std::optional<bool>*, std::string*, std::optional<std::string>*,
+               std::vector<std::string>*, int*, int64_t*, uint64_t*, std::optional<uint64_t>*, double*>
       place_;
   std::string_view help_;
   bool is_required_;
   bool shows_default_ = false;
   bool has_commas_ = false;
   bool is_repeated_ = false;
+  bool takes_one_ = false;
+  bool hides_choices_ = false;
   bool ignores_case_ = false;
   std::optional<std::pair<int64_t, int64_t>> range_;
   std::optional<std::string_view> heading_;
