@@ -94,7 +94,7 @@ struct TokenCertificate {
   std::string key = {};
 
   Object table() {
-    return {{"key", key, text(limits::kKeyNameBytes, limits::kKeyNameBytes),
+    return {{"key", key, since(protocol::kNamespaces, text(limits::kKeyNameBytes, limits::kKeyNameBytes)),
              "The SHA-256 of its public key's bits, in lower-case hexadecimal."}};
   }
 };

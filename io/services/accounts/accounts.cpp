@@ -7,7 +7,6 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "io/base/text.h"
-#include "io/base/time_text.h"
 #include "io/base/unicode.h"
 #include "io/node/gateway/identifier.h"
 #include "io/node/operations/responses.h"
@@ -38,71 +37,61 @@ std::optional<Problem> hashing_problem(const auth::PasswordDone& done) {
 
 }  // namespace
 
-void put_user(json::Writer& out, const User& user, const Registry& registry) {
-  out.begin_object()
-      .field("id", user.id)
-      .field("email", user.email)
-      .field("name", user.name)
-      .field("role", role_text(user.role))
-      .begin_array("groups");
-  for (const std::string_view group : registry.groups_of(user.id)) out.value(group);
-  out.end().field("disabled", user.disabled);
-  time_or_null(out, "invited_until", auth::invitation_end(user.password).value_or(0));
-  json::text_or_null(out, "provider", user.login.provider ? user.login.provider->issuer : "");
-  out.begin_array("factors");
-  if (user.login.factors.totp) out.value("totp");
-  if (!user.login.factors.passkeys.empty()) out.value("passkey");
-  out.end().field("lacks_factor", lacks_factor(user, registry));
-  out.field("created_at", rfc3339(user.created_wall_ms)).field("mod_revision", user.mod_revision.value).end();
+contract::User user_body(const User& user, const Registry& registry) {
+  contract::User body{.id = user.id,
+                      .email = user.email,
+                      .name = user.name,
+                      .role = std::string(role_text(user.role)),
+                      .disabled = user.disabled,
+                      .invited_until = {auth::invitation_end(user.password).value_or(0)},
+                      .provider = user.login.provider ? user.login.provider->issuer : "",
+                      .lacks_factor = lacks_factor(user, registry),
+                      .created_at = {user.created_wall_ms},
+                      .mod_revision = user.mod_revision};
+  for (const std::string_view group : registry.groups_of(user.id)) body.groups.emplace_back(group);
+  if (user.login.factors.totp) body.factors.emplace_back("totp");
+  if (!user.login.factors.passkeys.empty()) body.factors.emplace_back("passkey");
+  return body;
 }
 
 // Times are limited to `now`, in case a clock was ahead when they were written.
-void put_session(json::Writer& out, const Session& session, std::string_view own, const Stamp& now) {
-  out.begin_object()
-      .field("id", session.id)
-      .field("current", session.id == own)
-      .field("created_at", rfc3339(std::min(session.created_wall_ms, now.wall_ms)))
-      .field("last_seen", rfc3339(std::min(session.seen_wall_ms, now.wall_ms)))
-      .field("expires_at", rfc3339(expires_wall_ms(session, now)))
-      .field("idle_seconds", session.idle_ms / 1000)
-      .field("address", session.address)
-      .field("user_agent", session.agent)
-      .end();
+contract::Session session_body(const Session& session, std::string_view own, const Stamp& now) {
+  return {.id = session.id,
+          .current = session.id == own,
+          .created_at = {std::min(session.created_wall_ms, now.wall_ms)},
+          .last_seen = {std::min(session.seen_wall_ms, now.wall_ms)},
+          .expires_at = {expires_wall_ms(session, now)},
+          .idle_seconds = session.idle_ms / 1000,
+          .address = session.address,
+          .user_agent = session.agent};
 }
 
 http::Response user_response(int status, const User& user, const Registry& registry) {
-  std::string body;
-  json::Writer out(body);
-  put_user(out, user, registry);
-  http::Response response = json_response(status, std::move(body));
+  http::Response response = respond_with(user_body(user, registry), status);
   response.headers.push_back({"ETag", etag(user.mod_revision)});
   return response;
 }
 
 http::Response users_response(const std::vector<const User*>& users, bool more, const Registry& registry) {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().begin_array("items");
-  for (const User* user : users) put_user(out, *user, registry);
-  json::text_or_null(out.end(), "cursor", more ? std::string_view(users.back()->id) : std::string_view());
-  out.finish();
-  return json_response(200, std::move(body));
+  contract::Slice<contract::User> page{.cursor = more ? users.back()->id : ""};
+  for (const User* user : users) page.items.push_back(user_body(*user, registry));
+  return respond_with(page);
 }
 
 http::Response sessions_response(const std::vector<Session>& sessions, std::string_view own,
                                  const Stamp& now) {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().begin_array("items");
-  for (const Session& session : sessions) put_session(out, session, own, now);
-  out.finish();
-  return json_response(200, std::move(body));
+  contract::List<contract::Session> list;
+  for (const Session& session : sessions) list.items.push_back(session_body(session, own, now));
+  return respond_with(list);
 }
 
-http::Response ended_response(uint64_t ended) {
-  std::string body;
-  json::Writer(body).begin_object().field("sessions_ended", ended).finish();
-  return json_response(200, std::move(body));
+Step ended_result(const WriteResult& result, Now) {
+  if (result.outcome != Outcome::kOk) return account_problem(result);
+  return respond_with(contract::EndedSessions{result.number});
+}
+
+Step empty_result(const WriteResult& result, Now) {
+  return result.outcome == Outcome::kOk ? Step(no_content()) : account_problem(result);
 }
 
 Step user_result(const AccountService& node, int status, const WriteResult& result) {
@@ -165,30 +154,16 @@ void check_email(json::Fields& in, const std::string& email) {
   }
 }
 
-std::string required_email(json::Fields& in, const Accounts& accounts) {
-  const std::string typed =
-      in.required_string("email", {.bytes_min = 1, .bytes_max = limits::kEmailBytesMax});
-  std::string email = email_to_store(accounts, typed);
-  if (!typed.empty()) check_email(in, email);
-  return email;
+void take_email(json::Fields& in, const Accounts& accounts, std::string& email) {
+  if (in.is_wrong("email")) return;
+  email = email_to_store(accounts, email);
+  check_email(in, email);
 }
 
-std::string required_name(json::Fields& in) {
-  return in.required_string("name", {.bytes_min = 1, .bytes_max = limits::kUserNameBytesMax});
-}
-
-UserRole role_in(json::Fields& in, const std::string& text) {
-  const std::optional<UserRole> role = role_of(text);
-  if (!role && !text.empty()) in.error("role", "is member, viewer, operator or admin");
-  return role.value_or(UserRole::kViewer);
-}
-
-std::string new_password(json::Fields& in, std::string_view field, const auth::PasswordOwner& owner) {
-  std::string password = in.required_string(field, {.bytes_max = limits::kAccountBodyBytesMax});
-  if (in.has(field)) {
-    if (const auto fault = auth::password_fault(composed(password), owner)) in.error(field, *fault);
-  }
-  return password;
+void check_password(json::Fields& in, std::string_view field, const std::string& password,
+                    const auth::PasswordOwner& owner) {
+  if (!in.has(field)) return;
+  if (const auto fault = auth::password_fault(composed(password), owner)) in.error(field, *fault);
 }
 
 std::optional<Problem> refuse_provider_user(const User& user) {
@@ -229,20 +204,19 @@ Write AccountWriter::write(AccountOp&& op, UserRole role,
 
 // The body's hash detects another request with the same key, and it is written to the log. These bodies hold
 // passwords, so use a MAC: without the cluster secret it doesn't help to guess them.
-std::variant<AccountWriter, Problem> account_writer(const AccountService& node, const Call& call) {
-  AccountWriter writer{call.caller};
+std::optional<Problem> AccountWriter::read_key(const AccountService& node, const Call& call) {
   Problem problem;
   const http::Request& request = call.request;
-  if (!idempotency(request, call.caller->user, writer.idempotency, problem)) return problem;
-  if (!writer.idempotency) return writer;
+  if (!api::idempotency(request, call.caller->user, idempotency, problem)) return problem;
+  if (!idempotency) return std::nullopt;
   std::string told = request.method_name + ' ' + request.target + '\n';
   for (const std::string_view name : {"if-match", "if-none-match"}) {
     const std::string* value = request.header(name);
     told += value == nullptr ? "\n" : *value + '\n';
   }
   const std::string mac = node.crypto.mac("idempotency", told + request.body);
-  writer.idempotency->body_hash = Reader(mac).u64();
-  return writer;
+  idempotency->body_hash = Reader(mac).u64();
+  return std::nullopt;
 }
 
 Step hash_password(std::string&& password, const std::string& client,

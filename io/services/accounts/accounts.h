@@ -1,17 +1,17 @@
-// Users and sessions: how they are read and written as JSON, and how operations change them.
+// Users and sessions: how the API shows and checks them, and how operations change them.
 #pragma once
 
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
+#include <utility>
 #include <vector>
 
 #include "core/state/accounts/accounts.h"
 #include "core/state/rights/registry.h"
 #include "io/base/json/fields.h"
-#include "io/base/json/writer.h"
+#include "io/contract/accounts/sessions.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
 #include "io/protocols/auth/password_rule.h"
@@ -20,34 +20,9 @@
 
 namespace patronus::api {
 
-inline const Object kUser{
-    "User",
-    {{"id", kText},
-     {"email", kText},
-     {"name", kText},
-     {"role", kRole},
-     {"groups", list_of(kText), "The names of the user's groups."},
-     {"disabled", kBoolean},
-     {"invited_until", or_null(kTime), "Of a user without a password: when the link to choose one expires."},
-     {"provider", or_null(kText), "The issuer of the provider at which the user logs in."},
-     {"factors", list_of(one_of("totp passkey"))},
-     {"lacks_factor", kBoolean, "The role needs a second factor, so the user may only add one."},
-     {"created_at", kTime},
-     {"mod_revision", kInteger}}};
-inline const Object kSession{"Session",
-                             {{"id", kText},
-                              {"current", kBoolean, "The session of this request."},
-                              {"created_at", kTime},
-                              {"last_seen", kTime},
-                              {"expires_at", kTime},
-                              {"idle_seconds", kInteger, "It ends earlier if it isn't used for so long."},
-                              {"address", kText},
-                              {"user_agent", kText}}};
-inline const Object kEndedSessions{"", {{"sessions_ended", kInteger}}};
-
-void put_user(json::Writer& out, const User& user, const Registry& registry);
+[[nodiscard]] contract::User user_body(const User& user, const Registry& registry);
 // `own` is the id of the caller's session. `now` is the cluster's time.
-void put_session(json::Writer& out, const Session& session, std::string_view own, const Stamp& now);
+[[nodiscard]] contract::Session session_body(const Session& session, std::string_view own, const Stamp& now);
 
 [[nodiscard]] http::Response user_response(int status, const User& user, const Registry& registry);
 // `more`: more users follow on the next page.
@@ -55,7 +30,9 @@ void put_session(json::Writer& out, const Session& session, std::string_view own
                                             const Registry& registry);
 [[nodiscard]] http::Response sessions_response(const std::vector<Session>& sessions, std::string_view own,
                                                const Stamp& now);
-[[nodiscard]] http::Response ended_response(uint64_t ended);
+// The answers to a write that ends sessions, and to one that has nothing to tell.
+[[nodiscard]] Step ended_result(const WriteResult& result, Now now);
+[[nodiscard]] Step empty_result(const WriteResult& result, Now now);
 // The answer to a write that changed a user: the user as it is now, or 204 if it was deleted meanwhile.
 [[nodiscard]] Step user_result(const AccountService& node, int status, const WriteResult& result);
 [[nodiscard]] Problem no_such_user();
@@ -69,13 +46,11 @@ void put_session(json::Writer& out, const Session& session, std::string_view own
 // compares bytes, finds the conflict.
 [[nodiscard]] std::string email_to_store(const Accounts& accounts, std::string_view typed);
 void check_email(json::Fields& in, const std::string& email);
-// Returns email_to_store().
-[[nodiscard]] std::string required_email(json::Fields& in, const Accounts& accounts);
-[[nodiscard]] std::string required_name(json::Fields& in);
-[[nodiscard]] UserRole role_in(json::Fields& in, const std::string& text);
+// Replaces the field `email` by email_to_store(), and checks that.
+void take_email(json::Fields& in, const Accounts& accounts, std::string& email);
 // The owner is given since a new password must not contain the owner's name or address.
-[[nodiscard]] std::string new_password(json::Fields& in, std::string_view field,
-                                       const auth::PasswordOwner& owner);
+void check_password(json::Fields& in, std::string_view field, const std::string& password,
+                    const auth::PasswordOwner& owner);
 // An error for a user of the provider, who has neither a password nor factors here.
 [[nodiscard]] std::optional<Problem> refuse_provider_user(const User& user);
 // False for a user who is only invited, or who can't log in while the provider is down.
@@ -90,17 +65,25 @@ struct AccountWriter {
   std::optional<Caller> caller;  // nullopt: the request proves itself in another way
   std::optional<IdempotencyKey> idempotency = {};
 
+  // Reads the Idempotency-Key of the caller's request.
+  [[nodiscard]] std::optional<Problem> read_key(const AccountService& node, const Call& call);
   // `role` is what the caller needs. kViewer and kMember both stand for any user.
   [[nodiscard]] Write write(AccountOp&& op, UserRole role,
                             std::function<Step(const WriteResult&, Now)>&& then) const;
 };
-// Reads the Idempotency-Key of a caller's request.
-[[nodiscard]] std::variant<AccountWriter, Problem> account_writer(const AccountService& node,
-                                                                  const Call& call);
 
 // Hashes a new password on the worker threads. `client`: as in auth::PasswordJob::address.
 [[nodiscard]] Step hash_password(std::string&& password, const std::string& client,
                                  std::function<Step(std::string&& stored, Now)>&& then);
+// The same, and then writes `op` with the hash as its password.
+[[nodiscard]] Step write_password(const AccountWriter& by, std::string&& password, const std::string& client,
+                                  auto op, UserRole role, const auto& then) {
+  return hash_password(std::move(password), client,
+                       [by, op = std::move(op), role, then](std::string&& stored, Now) mutable {
+                         op.password = std::move(stored);
+                         return by.write(std::move(op), role, then);
+                       });
+}
 // Verifies a password on the worker threads, after Logins::begin_guess(). `user` is null if there is none;
 // that takes as long, so that the time doesn't reveal which users exist. Logins::end_guess() must follow in
 // `then`.

@@ -1,10 +1,9 @@
 // The audit log: who changed what.
 #include <charconv>
-#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "io/base/time_text.h"
+#include "io/contract/accounts/users.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
 #include "io/services/accounts/service.h"
@@ -12,28 +11,9 @@
 namespace patronus::api {
 namespace {
 
-const Object kAuditRecord{"AuditRecord",
-                          {{"revision", kInteger},
-                           {"at", kTime},
-                           {"user_id", or_null(kText)},
-                           {"action", kText, "For example site.create."},
-                           {"object", kText},
-                           {"detail", kText}}};
-const Object kAuditRecords{
-    "", {{"items", list_of(kAuditRecord)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
-
-void put_record(json::Writer& out, const AuditRecord& record) {
-  out.begin_object().field("revision", record.index.value).field("at", rfc3339(record.wall_ms));
-  json::text_or_null(out, "user_id", record.user);
-  out.field("action", record.action)
-      .field("object", record.object)
-      .field("detail", record.detail_text())
-      .end();
-}
-
 Step audit_response(AccountService& node, const http::Request& request, const ReadResult& read, Now) {
   const PageWanted wanted = page_in(request);
-  Page page(wanted, read);
+  Pager<contract::AuditRecord> page(wanted, read);
   uint64_t below = UINT64_MAX;
   if (!wanted.after.empty())
     std::from_chars(wanted.after.data(), wanted.after.data() + wanted.after.size(), below);
@@ -43,16 +23,21 @@ Step audit_response(AccountService& node, const http::Request& request, const Re
     if (record.index.value >= below + (MUTANT(kRepeatLastOfPage) && below != UINT64_MAX ? 1 : 0)) continue;
     if (!matches(request.param("user"), record.user) || !matches(request.param("action"), record.action))
       continue;
-    if (!page.add(std::to_string(record.index.value), [&](json::Writer& out) { put_record(out, record); }))
+    if (!page.add(std::to_string(record.index.value), {record.index,
+                                                       {record.wall_ms},
+                                                       record.user,
+                                                       record.action,
+                                                       record.object,
+                                                       record.detail_text()}))
       break;
   }
-  return std::move(page).finish();
+  return page.response();
 }
 
 Step list_audit(AccountService& node, Call& call, Now) { return read_page(node, call, audit_response); }
 
 const Operation kAuditOperations[] = {
-    {.path = "/api/v1/audit",
+    {.route = contract::kListAudit,
      .id = "audit",
      .summary = "Who changed what, the latest first; the latest 20,000 records are kept",
      .need = Need::kAdmin,
@@ -63,7 +48,11 @@ const Operation kAuditOperations[] = {
                kCursor,
                {"user", kText, "Only changes by this user, by id."},
                {"action", kText, "Only this action, for example site.create."}},
-     .results = {{200, "A page.", object(kAuditRecords), "application/json", {kStaleness}}},
+     .results = {{200,
+                  "A page.",
+                  object<contract::Page<contract::AuditRecord>>(),
+                  "application/json",
+                  {kStaleness}}},
      .handler = list_audit},
 };
 

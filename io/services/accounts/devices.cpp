@@ -4,7 +4,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "core/base/archive.h"
 #include "io/contract/limits.h"
@@ -64,22 +63,10 @@ ClientWrite write_of_device(const std::string& code, const DeviceLogin& login, I
   return write;
 }
 
-std::variant<std::string, Problem> only_field(const http::Request& request, std::string_view name) {
-  return read_body<std::string>(
-      request, limits::kAccountBodyBytesMax,
-      [&](json::Fields& in, std::string& text) { text = in.required_string(name, {.bytes_max = 256}); });
-}
-
-const Object kNewDevice{"",
-                        {{"secret", kText, "Only for this program."},
-                         {"code", kText, "To show to the user."},
-                         {"url", or_null(kText), "Where to enter it: public_url with /#/device."},
-                         {"expires_in", kInteger, "In seconds."}}};
-
 Step begin_device_login(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
-  if (auto problem = refuse_version_one(node.state)) return std::move(*problem);
+  if (node.state.version() < protocol::kCompanyLogin) return upgrade_pending();
   if (node.state.kv().count(kDeviceCodes) >= limits::kDeviceCodesMax)
     return Problem::unavailable("busy", "too many logins wait to be confirmed");
   const std::string secret = auth::new_id(node.crypto);
@@ -94,23 +81,18 @@ Step begin_device_login(AccountService& node, Call& call, Now now) {
       visitor.client.address.substr(0, limits::kSessionAddressBytesMax),
       visitor.agent,
       ""};
-  return Write{
-      write_of_device(code, login, Index{0}), [&node, secret, code](const WriteResult& result, Now) -> Step {
-        if (result.outcome == Outcome::kCompareFailed) return Problem::unavailable("busy", "try again");
-        if (result.outcome != Outcome::kOk) return write_problem(result);
-        const std::string& site = node.logins.settings().public_url;
-        std::string body;
-        json::Writer out(body);
-        out.begin_object().field("secret", secret).field("code", code.substr(0, 4) + "-" + code.substr(4));
-        json::text_or_null(out, "url", site.empty() ? "" : site + "/#/device");
-        out.field("expires_in", in_ms(limits::kDeviceCodeLife) / 1000).finish();
-        return json_response(201, std::move(body));
-      }};
+  return Write{write_of_device(code, login, Index{0}),
+               [&node, secret, code](const WriteResult& result, Now) -> Step {
+                 if (result.outcome == Outcome::kCompareFailed)
+                   return Problem::unavailable("busy", "try again");
+                 if (result.outcome != Outcome::kOk) return write_problem(result);
+                 const std::string& site = node.logins.settings().public_url;
+                 const contract::NewDevice device{secret, code.substr(0, 4) + "-" + code.substr(4),
+                                                  site.empty() ? "" : site + "/#/device",
+                                                  in_ms(limits::kDeviceCodeLife) / 1000};
+                 return respond_with(device, 201);
+               }};
 }
-
-const Object kDeviceCode{"", {{"code", kText}}};
-const Object kDevice{"Device",
-                     {{"address", kText, "From which the program has asked."}, {"user_agent", kText}}};
 
 Problem no_such_device() {
   return Problem::not_found("not_found",
@@ -120,9 +102,9 @@ Problem no_such_device() {
 template <bool kConfirms>
 Step look_at_device(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_old_login(node, *call.caller, now)) return std::move(*problem);
-  std::variant<std::string, Problem> typed = only_field(call.request, "code");
-  if (auto* wrong = std::get_if<Problem>(&typed)) return std::move(*wrong);
-  const std::string code = auth::normal_code(std::get<std::string>(typed));
+  contract::DeviceCode typed;
+  if (auto problem = read_into(typed, call)) return std::move(*problem);
+  const std::string code = auth::normal_code(typed.code);
   const Guess guess{"device " + call.caller->user, visitor_of(node, call).client.limit_key};
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
   std::optional<DeviceLogin> login = device_login(node, code, now);
@@ -130,32 +112,23 @@ Step look_at_device(AccountService& node, Call& call, Now now) {
   const bool is_right = is_repeated || (login && login->session.empty());
   if (auto problem = node.logins.end_guess(node.control, guess, is_right, now)) return std::move(*problem);
   if (!is_right) return no_such_device();
-  std::string body;
-  json::Writer(body)
-      .begin_object()
-      .field("address", login->address)
-      .field("user_agent", login->agent)
-      .finish();
-  if (!kConfirms || is_repeated) return json_response(200, std::move(body));
+  const contract::Device device{login->address, login->agent};
+  if (!kConfirms || is_repeated) return respond_with(device);
   login->session = call.caller->session;
   return Write{write_of_device(code, *login, revision_of_key(node.state, kDeviceCodes, code)),
-               [body](const WriteResult& result, Now) -> Step {
+               [device](const WriteResult& result, Now) -> Step {
                  if (result.outcome == Outcome::kCompareFailed) return no_such_device();
-                 return result.outcome == Outcome::kOk ? Step(json_response(200, body))
-                                                       : write_problem(result);
+                 return result.outcome == Outcome::kOk ? Step(respond_with(device)) : write_problem(result);
                }};
 }
-
-const Object kDeviceSecret{"", {{"secret", kText}}};
 
 // Wrong secrets aren't counted: nobody can guess one.
 Step finish_device_login(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
-  std::variant<std::string, Problem> read = only_field(call.request, "secret");
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  const auto& secret = std::get<std::string>(read);
-  const std::optional<DeviceLogin> login = device_login(node, code_of_device(secret), now);
-  if (!login || !auth::equal_secret(login->challenge.id, auth::sha256(secret)))
+  contract::DeviceSecret body;
+  if (auto problem = read_into(body, call)) return std::move(*problem);
+  const std::optional<DeviceLogin> login = device_login(node, code_of_device(body.secret), now);
+  if (!login || !auth::equal_secret(login->challenge.id, auth::sha256(body.secret)))
     return Problem::unauthenticated("login_failed", "the code has expired");
   if (login->session.empty()) return no_content();
   const Accounts& accounts = node.state.accounts();
@@ -170,29 +143,25 @@ Step finish_device_login(AccountService& node, Call& call, Now now) {
 }
 
 const Operation kDeviceOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/devices",
+    {.route = contract::kBeginDeviceLogin,
      .id = "beginDeviceLogin",
      .summary = "Begins a login that a user confirms in a browser",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{201, "Begun.", object(kNewDevice)}},
+     .results = {{201, "Begun.", object<contract::NewDevice>()}},
      .errors = {403, 409},
      .handler = begin_device_login},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/devices/find",
+    {.route = contract::kFindDevice,
      .id = "findDeviceLogin",
      .summary = "Tells which program waits with this code",
      .description = kNeedsFreshLogin,
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
-     .body = {object(kDeviceCode)},
-     .results = {{200, "The program.", object(kDevice)}},
+     .results = {{200, "The program.", object<contract::Device>()}},
      .errors = {404, 409, 429},
      .handler = look_at_device<false>},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/devices/confirm",
+    {.route = contract::kConfirmDevice,
      .id = "confirmDeviceLogin",
      .summary = "Lets the program with this code log in as the caller",
      .description = kNeedsFreshLogin,
@@ -200,19 +169,16 @@ const Operation kDeviceOperations[] = {
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kDeviceCode)},
-     .results = {{200, "The program.", object(kDevice)}},
+     .results = {{200, "The program.", object<contract::Device>()}},
      .errors = {404, 409},
      .handler = look_at_device<true>},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/devices/login",
+    {.route = contract::kLogInDevice,
      .id = "deviceLogin",
      .summary = "Logs in, once, if the code was confirmed",
      .description = "The session lasts no longer than the confirming one could.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kDeviceSecret)},
-     .results = {{200, "As at login.", object(kTokens), "application/json", {{"Set-Cookie"}}},
+     .results = {{200, "As at login.", object<contract::Tokens>(), "application/json", {{"Set-Cookie"}}},
                  {204, "Nobody has confirmed it yet; ask again in a second."}},
      .errors = {401, 403},
      .handler = finish_device_login},

@@ -10,8 +10,9 @@
 #include <vector>
 
 #include "io/base/json/base64.h"
+#include "io/base/json/writer.h"
 #include "io/base/text.h"
-#include "io/base/time_text.h"
+#include "io/contract/accounts/factors.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
@@ -24,30 +25,16 @@
 namespace patronus::api {
 namespace {
 
-const Object kOwnPasskey{"", {{"id", kText}, {"name", kText}, {"created_at", kTime}}};
-const Object kFactors{"Factors",
-                      {{"totp", kBoolean},
-                       {"passkeys", list_of(kOwnPasskey)},
-                       {"recovery_codes", kInteger, "How many are unused."}}};
-const Object kRecoveryCodes{"RecoveryCodes",
-                            {{"recovery_codes", list_of(kText),
-                              "Shown only here. Empty unless they are new, as with the first factor."}}};
-
 const User& own_user(const AccountService& node, const Call& call) {
   return *node.state.accounts().user(call.caller->user);
 }
 
 Step get_factors(AccountService& node, Call& call, Now) {
   const Factors& factors = own_user(node, call).login.factors;
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("totp", factors.totp.has_value()).begin_array("passkeys");
-  for (const Passkey& key : factors.passkeys) {
-    out.begin_object().field("id", json::base64url_encode(key.id)).field("name", key.name);
-    out.field("created_at", rfc3339(key.created_wall_ms)).end();
-  }
-  out.end().field("recovery_codes", factors.recovery_codes.size()).finish();
-  return json_response(200, std::move(body));
+  contract::Factors body{factors.totp.has_value(), {}, factors.recovery_codes.size()};
+  for (const Passkey& key : factors.passkeys)
+    body.passkeys.push_back({json::base64url_encode(key.id), key.name, {key.created_wall_ms}});
+  return respond_with(body);
 }
 
 // Calls `kChange` if the caller may change the own factors.
@@ -84,18 +71,12 @@ Step write_with_codes(AccountService& node, const Call& call, ChangeFactorsOp&& 
     codes.push_back(auth::new_recovery_code(node.crypto));
     op.recovery_codes.push_back(auth::recovery_code_hash(op.user_id, codes.back()));
   }
-  return AccountWriter{call.caller}.write(std::move(op), UserRole::kMember,
-                                          [codes](const WriteResult& result, Now) -> Step {
-                                            if (result.outcome != Outcome::kOk) return factor_problem(result);
-                                            std::string body;
-                                            json::Writer out(body);
-                                            out.begin_object().begin_array("recovery_codes");
-                                            for (const std::string& code : codes) {
-                                              if (result.number == 1) out.value(code);
-                                            }
-                                            out.finish();
-                                            return json_response(201, std::move(body));
-                                          });
+  return AccountWriter{call.caller}.write(
+      std::move(op), UserRole::kMember, [codes](const WriteResult& result, Now) -> Step {
+        if (result.outcome != Outcome::kOk) return factor_problem(result);
+        return respond_with(result.number == 1 ? contract::RecoveryCodes{codes} : contract::RecoveryCodes{},
+                            201);
+      });
 }
 
 Step write_removal(const Call& call, ChangeFactorsOp&& op) {
@@ -105,24 +86,16 @@ Step write_removal(const Call& call, ChangeFactorsOp&& op) {
       });
 }
 
-void put_qr_code(json::Writer& out, const std::string& text) {
+std::vector<std::string> qr_code_of(const std::string& text) {
   const std::unique_ptr<QRcode, decltype(&QRcode_free)> code(
       QRcode_encodeString8bit(text.c_str(), 0, QR_ECLEVEL_M), QRcode_free);
   const size_t width = code ? static_cast<size_t>(code->width) : 0;
-  out.begin_array("qr_code");
+  std::vector<std::string> rows(width);
   for (size_t y = 0; y < width; ++y) {
-    std::string row;
-    for (size_t x = 0; x < width; ++x) row += (code->data[y * width + x] & 1U) != 0 ? '1' : '0';
-    out.value(row);
+    for (size_t x = 0; x < width; ++x) rows[y] += (code->data[y * width + x] & 1U) != 0 ? '1' : '0';
   }
-  out.end();
+  return rows;
 }
-
-const Object kTotpSecret{"",
-                         {{"challenge", kText},
-                          {"secret", kText, "In base32, to type into the app."},
-                          {"uri", kText},
-                          {"qr_code", list_of(kText), "Of the URI, as rows in which 1 is dark."}}};
 
 Step make_totp_secret(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
@@ -131,29 +104,15 @@ Step make_totp_secret(AccountService& node, Call& call, Now now) {
   const std::string secret = auth::totp_secret(user.id, challenge.id, node.crypto);
   const std::optional<auth::RelyingParty> site = auth::relying_party(node.logins.settings().public_url);
   const std::string uri = auth::totp_uri(secret, site ? site->id : "Patronus", user.email);
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("challenge",
-                           auth::challenge_text(challenge, purpose_of("totp", call), node.crypto));
-  put_qr_code(out.field("secret", auth::base32(secret)).field("uri", uri), uri);
-  out.finish();
-  return json_response(200, std::move(body));
+  return respond_with(
+      contract::TotpSecret{auth::challenge_text(challenge, purpose_of("totp", call), node.crypto),
+                           auth::base32(secret), uri, qr_code_of(uri)});
 }
-
-struct TotpBody {
-  std::string challenge;
-  std::string code;
-};
-const Object kNewTotp{"", {{"challenge", kText}, {"code", kText, "The app's present one."}}};
 
 // Wrong codes aren't counted, since this session was told the secret.
 Step add_totp(AccountService& node, Call& call, Now now) {
-  std::variant<TotpBody, Problem> read =
-      read_body<TotpBody>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, TotpBody& body) {
-        body = {in.required_string("challenge"), in.required_string("code")};
-      });
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  const auto& body = std::get<TotpBody>(read);
+  contract::NewTotp body;
+  if (auto problem = read_into(body, call)) return std::move(*problem);
   const Stamp time = node.cluster_stamp(now);
   const std::optional<Challenge> challenge =
       auth::read_challenge(body.challenge, purpose_of("totp", call), time.lease_ms, node.crypto);
@@ -176,6 +135,7 @@ Step remove_totp(AccountService&, Call& call, Now) {
   return write_removal(call, std::move(op));
 }
 
+// WebAuthn defines the other fields.
 const Object kPasskeyOptions{"", {{"challenge", kText}}, nullptr, true};
 
 Step make_passkey_options(AccountService& node, Call& call, Now now) {
@@ -203,37 +163,20 @@ Step make_passkey_options(AccountService& node, Call& call, Now now) {
   return json_response(200, std::move(body));
 }
 
-struct PasskeyBody {
-  Passkey key;
-  std::string client_data;
-  std::string authenticator_data;
-};
-const Object kNewPasskey{
-    "",
-    {{"name", text(limits::kPasskeyNameBytesMax)},
-     {"client_data", kText, "The response's clientDataJSON. This and the next are in base64url."},
-     {"authenticator_data", kText, "From getAuthenticatorData()."},
-     {"public_key", kText, "From getPublicKey()."}}};
-
-void read_new_passkey(json::Fields& in, PasskeyBody& body) {
-  body.key.name =
-      trimmed(in.required_string("name", {.bytes_min = 1, .bytes_max = limits::kPasskeyNameBytesMax}));
-  body.client_data = required_bytes(in, "client_data");
-  body.authenticator_data = required_bytes(in, "authenticator_data");
-  body.key.public_key = required_bytes(in, "public_key");
-  const bool is_key =
-      body.key.public_key.size() <= limits::kPasskeyBytesMax && auth::kind_of_key(body.key.public_key);
-  if (in.errors().empty() && !is_key)
-    in.error("public_key", "is no key of P-256, Ed25519, or RSA with 2,048 to 4,096 bits");
-}
-
 Step add_passkey(AccountService& node, Call& call, Now now) {
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
-  std::variant<PasskeyBody, Problem> read =
-      read_body<PasskeyBody>(call.request, limits::kAccountBodyBytesMax, read_new_passkey);
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& body = std::get<PasskeyBody>(read);
+  contract::NewPasskey body;
+  const auto check = [&](json::Fields& in) {
+    decode_field(in, "client_data", body.client_data);
+    decode_field(in, "authenticator_data", body.authenticator_data);
+    decode_field(in, "public_key", body.public_key);
+    const bool is_key =
+        body.public_key.size() <= limits::kPasskeyBytesMax && auth::kind_of_key(body.public_key);
+    if (in.errors().empty() && !is_key)
+      in.error("public_key", "is no key of P-256, Ed25519, or RSA with 2,048 to 4,096 bits");
+  };
+  if (auto problem = read_into(body, call, check)) return std::move(*problem);
   std::variant<auth::Ceremony, std::string> checked =
       auth::read_ceremony(auth::Ceremony::Kind::kCreation, std::get<auth::RelyingParty>(site),
                           body.client_data, body.authenticator_data);
@@ -243,10 +186,13 @@ Step add_passkey(AccountService& node, Call& call, Now now) {
   const std::optional<Challenge> challenge = auth::read_challenge(
       ceremony.challenge, purpose_of("passkey", call), node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge) return attempt_is_over();
-  body.key.id = ceremony.passkey_id;
-  body.key.uses = ceremony.uses;
+  Passkey key;
+  key.name = trimmed(body.name);
+  key.public_key = body.public_key;
+  key.id = ceremony.passkey_id;
+  key.uses = ceremony.uses;
   ChangeFactorsOp op = change_by(call);
-  op.passkey = std::move(body.key);
+  op.passkey = std::move(key);
   op.challenge = *challenge;
   return write_with_codes(node, call, std::move(op));
 }
@@ -288,24 +234,20 @@ Operation own_change(Operation operation) noexcept {
 }
 
 const Operation kOwnFactorChanges[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/totp/secret",
+    {.route = contract::kCreateTotpSecret,
      .id = "totpSecret",
      .summary = "Creates a secret for an authenticator app, and stores nothing yet",
-     .results = {{200, "The secret.", object(kTotpSecret)}},
+     .results = {{200, "The secret.", object<contract::TotpSecret>()}},
      .errors = {409},
      .handler = if_fresh<make_totp_secret>},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/totp",
+    {.route = contract::kAddTotp,
      .id = "addTotp",
      .summary = "Adds the authenticator app that has this secret, instead of an earlier one",
      .writes = true,
-     .body = {object(kNewTotp)},
-     .results = {{201, "Added.", object(kRecoveryCodes)}},
+     .results = {{201, "Added.", object<contract::RecoveryCodes>()}},
      .errors = {409},
      .handler = if_fresh<add_totp>},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/auth/totp",
+    {.route = contract::kRemoveTotp,
      .id = "removeTotp",
      .summary = "Removes the caller's authenticator app",
      .writes = true,
@@ -319,52 +261,47 @@ const Operation kOwnFactorChanges[] = {
      .results = {{200, "PublicKeyCredentialCreationOptionsJSON of WebAuthn.", object(kPasskeyOptions)}},
      .errors = {409},
      .handler = if_fresh<make_passkey_options>},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/passkeys",
+    {.route = contract::kAddPasskey,
      .id = "addPasskey",
      .summary = "Adds the passkey that was created with these options",
      .writes = true,
-     .body = {object(kNewPasskey)},
-     .results = {{201, "Added.", object(kRecoveryCodes)}},
+     .results = {{201, "Added.", object<contract::RecoveryCodes>()}},
      .errors = {409},
      .handler = if_fresh<add_passkey>},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/auth/passkeys/{id}",
+    {.route = contract::kRemovePasskey,
      .id = "removePasskey",
      .summary = "Removes a passkey of the caller",
      .writes = true,
      .results = {{204, "Removed."}},
      .errors = {404, 409},
      .handler = if_fresh<remove_passkey>},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/recovery-codes",
+    {.route = contract::kReplaceRecoveryCodes,
      .id = "replaceRecoveryCodes",
      .summary = "Replaces the recovery codes of a caller who has a second factor",
      .writes = true,
-     .results = {{201, "The new ones.", object(kRecoveryCodes)}},
+     .results = {{201, "The new ones.", object<contract::RecoveryCodes>()}},
      .errors = {404, 409},
      .handler = if_fresh<replace_recovery_codes>},
 };
 
 const Operation kOtherFactorOperations[] = {
-    {.path = "/api/v1/auth/factors",
+    {.route = contract::kGetFactors,
      .id = "factors",
      .summary = "The caller's second factors",
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
      .precedes_factor = true,
-     .results = {{200, "The factors.", object(kFactors)}},
+     .results = {{200, "The factors.", object<contract::Factors>()}},
      .handler = get_factors},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/users/{id}/factors",
+    {.route = contract::kRemoveFactors,
      .id = "removeFactors",
      .summary = "Removes all second factors of a user, and ends the user's sessions",
      .description = kNeedsFreshLogin,
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "The user.", object(kUser), "application/json", {kEtag}}},
+     .results = {{200, "The user.", object<contract::User>(), "application/json", {kEtag}}},
      .errors = {404, 409},
      .handler = remove_factors_of_user},
 };

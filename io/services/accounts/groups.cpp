@@ -3,7 +3,6 @@
 #include <set>
 #include <span>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/archive.h"
@@ -11,6 +10,7 @@
 #include "core/base/types.h"
 #include "core/state/rights/namespace_settings.h"
 #include "io/contract/accounts/group_name.h"
+#include "io/contract/accounts/users.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
@@ -23,32 +23,17 @@ namespace patronus::api {
 
 namespace {
 
-const Object kGroup{"Group",
-                    {{"name", kText}, {"users", list_of(kText), "Their ids."}, {"mod_revision", kInteger}}};
-const Object kGroups{"", {{"items", list_of(kGroup)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
-const Object kNewGroup{"",
-                       {{"name", text(limits::kGroupNameBytesMax)},
-                        {"users", optional(list_of(kText, limits::kUsersMax)), "Their ids."}}};
-const Object kGroupChange{"",
-                          {{"users", list_of(kText, limits::kUsersMax), "The ids of all its users."},
-                           {"name", optional(kText), "Ignored."},
-                           {"mod_revision", optional(kInteger), "Ignored; use If-Match."}}};
-
-void put_group(json::Writer& out, const StateView& store, std::string_view name, const Group& group,
-               Index revision) {
-  out.begin_object().field("name", name).begin_array("users");
-  for (const std::string& id : group.users) {
-    if (store.accounts().user(id) != nullptr) out.value(id);
-  }
-  out.end().field("mod_revision", revision.value).end();
+contract::Group group_body(const StateView& store, const std::string& name, const Group& group,
+                           Index revision) {
+  contract::Group body{name, group.users, revision};
+  std::erase_if(body.users, [&](const std::string& id) { return store.accounts().user(id) == nullptr; });
+  return body;
 }
 
 http::Response group_response(int status, const StateView& store, const std::string& name, const Group& group,
                               Index revision) {
-  std::string body;
-  json::Writer out(body);
-  put_group(out, store, name, group, revision);
-  http::Response response = object_response(status, std::move(body), revision);
+  http::Response response =
+      object_response(status, contract::to_json(group_body(store, name, group, revision)), revision);
   if (status == 201) response.headers.push_back({"Location", "/api/v1/groups/" + name});
   return response;
 }
@@ -68,14 +53,12 @@ Step respond_with_groups(AccountService& node, const http::Request& request, con
   for (auto at = first; at != groups.end() && users < limits::kUsersMax; ++at, ++fitting)
     users += at->second.users.size();
   wanted.limit = std::min(wanted.limit, fitting);
-  Page page(wanted, read);
+  Pager<contract::Group> page(wanted, read);
   for (auto at = first; at != groups.end(); ++at) {
-    const auto put = [&](json::Writer& out) {
-      put_group(out, store, at->first, at->second, revision_of_key(store, kGroupNamespace, at->first));
-    };
-    if (!page.add(at->first, put)) break;
+    const Index revision = revision_of_key(store, kGroupNamespace, at->first);
+    if (!page.add(at->first, group_body(store, at->first, at->second, revision))) break;
   }
-  return std::move(page).finish();
+  return page.response();
 }
 
 Step list_groups(AccountService& node, Call& call, Now) {
@@ -121,54 +104,31 @@ Group group_of(json::Fields& in, const StateView& store, const std::string& name
   return {{users.begin(), users.end()}};
 }
 
-struct NamedGroup {
-  std::string name;
-  Group group;
-};
+constexpr BodyLimits kGroupBody{limits::kHttpBodyBytesMax, limits::kUsersMax + 64};
 
-// `name_in_path` is null for a body that has the name.
-std::variant<NamedGroup, Problem> read_group(const http::Request& request, const StateView& store,
-                                             const std::string* name_in_path) {
-  if (std::optional<Problem> refusal = refuse_version_one(store)) return std::move(*refusal);
-  const auto read = [&](json::Fields& in, NamedGroup& body) {
-    constexpr json::StringLimits kId{.bytes_min = 1, .bytes_max = limits::kAccountIdBytesMax};
-    std::vector<std::string> ids;
-    if (name_in_path == nullptr) {
-      body.name = in.required_string("name");
-      const std::optional<std::string> fault = group_name_fault(body.name);
-      if (fault && in.errors().empty()) in.error("name", "is not valid: " + *fault);
-      ids = in.optional_strings("users", limits::kUsersMax, kId).value_or(ids);
-    } else {
-      body.name = *name_in_path;
-      (void)in.optional_string("name");
-      (void)in.optional_int("mod_revision");
-      ids = in.required_strings("users", limits::kUsersMax, kId);
-    }
-    if (in.errors().empty()) body.group = group_of(in, store, body.name, ids);
-  };
-  std::variant<NamedGroup, Problem> body =
-      read_body<NamedGroup>(request, limits::kHttpBodyBytesMax, read, limits::kUsersMax + 64);
-  const auto* wanted = std::get_if<NamedGroup>(&body);
-  const Registry& registry = store.registry();
-  if (wanted == nullptr || registry.group(wanted->name) != nullptr ||
-      registry.groups().size() < limits::kGroupsMax)
-    return body;
+std::optional<Problem> refuse_further_group(const Registry& registry, const std::string& name) {
+  if (registry.group(name) != nullptr || registry.groups().size() < limits::kGroupsMax) return std::nullopt;
   return Problem::conflict("too_many_groups", "there are " + std::to_string(limits::kGroupsMax) +
                                                   " groups; delete those that nobody uses");
 }
 
 Step create_group(AccountService& node, Call& call, Now) {
   const StateView& store = node.state;
-  std::variant<NamedGroup, Problem> body = read_group(call.request, store, nullptr);
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  const auto& wanted = std::get<NamedGroup>(body);
-  return write_for(call, settings_batch(kGroupNamespace, wanted.name, serialized(wanted.group), Index{0}),
-                   [&store, wanted](const WriteResult& result, Now) -> Step {
+  contract::NewGroup body;
+  Group group;
+  const auto check = [&](json::Fields& in) {
+    const std::optional<std::string> fault = group_name_fault(body.name);
+    if (fault && !in.is_wrong("name")) in.error("name", "is not valid: " + *fault);
+    if (in.errors().empty()) group = group_of(in, store, body.name, body.users);
+  };
+  if (auto problem = read_into(body, call, check, kGroupBody)) return std::move(*problem);
+  if (auto problem = refuse_further_group(store.registry(), body.name)) return std::move(*problem);
+  return write_for(call, settings_batch(kGroupNamespace, body.name, serialized(group), Index{0}),
+                   [&store, name = body.name, group](const WriteResult& result, Now) -> Step {
                      if (result.outcome == Outcome::kCompareFailed)
-                       return Problem::conflict("group_exists",
-                                                "there is a group '" + wanted.name + "' already");
+                       return Problem::conflict("group_exists", "there is a group '" + name + "' already");
                      if (result.outcome != Outcome::kOk) return write_problem(result);
-                     return group_response(201, store, wanted.name, wanted.group, result.revision);
+                     return group_response(201, store, name, group, result.revision);
                    });
 }
 
@@ -176,14 +136,18 @@ Step replace_group(AccountService& node, Call& call, Now) {
   const StateView& store = node.state;
   const std::string& name = call.request.segments[3];
   if (const auto fault = group_name_fault(name)) return Problem::invalid("invalid_group", *fault);
-  std::variant<NamedGroup, Problem> body = read_group(call.request, store, &name);
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  const auto& wanted = std::get<NamedGroup>(body);
-  return write_settings_key(store, call, kGroupNamespace, name, serialized(wanted.group),
-                            [&store, wanted](const Record& stored) {
-                              return group_response(stored.version == 1 ? 201 : 200, store, wanted.name,
-                                                    wanted.group, stored.mod_revision);
-                            });
+  if (store.version() < protocol::kNamespaces) return upgrade_pending();
+  contract::GroupChange body;
+  Group group;
+  const auto check = [&](json::Fields& in) {
+    if (in.errors().empty()) group = group_of(in, store, name, body.users);
+  };
+  if (auto problem = read_into(body, call, check, kGroupBody)) return std::move(*problem);
+  if (auto problem = refuse_further_group(store.registry(), name)) return std::move(*problem);
+  return write_settings_key(
+      store, call, kGroupNamespace, name, serialized(group), [&store, name, group](const Record& stored) {
+        return group_response(stored.version == 1 ? 201 : 200, store, name, group, stored.mod_revision);
+      });
 }
 
 Step delete_group(AccountService& node, Call& call, Now) {
@@ -204,48 +168,47 @@ Step delete_group(AccountService& node, Call& call, Now) {
 }
 
 const Operation kGroupOperations[] = {
-    {.path = "/api/v1/groups",
+    {.route = contract::kListGroups,
      .id = "groups",
      .summary = "All groups, in order",
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
-     .results = {{200, "A page.", object(kGroups), "application/json", {kStaleness}}},
+     .results =
+         {{200, "A page.", object<contract::Page<contract::Group>>(), "application/json", {kStaleness}}},
      .handler = list_groups},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/groups",
+    {.route = contract::kCreateGroup,
      .id = "createGroup",
      .summary = "Creates a group",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kNamespaces,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .body = {.schema = object(kNewGroup), .is_large = true},
-     .results = {{201, "Created.", object(kGroup), "application/json", {kEtag, {"Location"}}}},
+     .body = {.schema = object<contract::NewGroup>(), .is_large = true},
+     .results = {{201, "Created.", object<contract::Group>(), "application/json", {kEtag, {"Location"}}}},
      .errors = {409},
      .handler = create_group},
-    {.path = "/api/v1/groups/{name}",
+    {.route = contract::kGetGroup,
      .id = "group",
      .summary = "A group",
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The group.", object(kGroup), "application/json", {kEtag, kStaleness}}},
+     .results = {{200, "The group.", object<contract::Group>(), "application/json", {kEtag, kStaleness}}},
      .errors = {404},
      .handler = get_group},
-    {.method = http::Method::kPut,
-     .path = "/api/v1/groups/{name}",
+    {.route = contract::kPutGroup,
      .id = "putGroup",
      .summary = "Replaces the users of a group, and creates it if necessary",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
-     .body = {.schema = object(kGroupChange), .is_large = true},
-     .results = {{200, "Replaced.", object(kGroup), "application/json", {kEtag}},
-                 {201, "Created.", object(kGroup), "application/json", {kEtag, {"Location"}}}},
+     .body = {.schema = object<contract::GroupChange>(), .is_large = true},
+     .results = {{200, "Replaced.", object<contract::Group>(), "application/json", {kEtag}},
+                 {201, "Created.", object<contract::Group>(), "application/json", {kEtag, {"Location"}}}},
      .errors = {409},
      .handler = replace_group},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/groups/{name}",
+    {.route = contract::kDeleteGroup,
      .id = "deleteGroup",
      .summary = "Deletes a group; grants that name it stay",
      .need = Need::kAdmin,

@@ -14,6 +14,7 @@
 #include "io/protocols/auth/cookies.h"
 #include "io/protocols/auth/jwt.h"
 #include "io/protocols/auth/limits.h"
+#include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/auth/session_cookie.h"
 #include "io/protocols/auth/setup_token.h"
@@ -81,17 +82,6 @@ bool has_ended(const WriteResult& result) {
   return result.outcome == Outcome::kUnauthorized || result.outcome == Outcome::kTokenReused;
 }
 
-struct LoginBody {
-  std::string email;
-  std::string password;
-  SecondFactor factor;
-};
-const Object kCredentials{"",
-                          {{"email", kText},
-                           {"password", kText},
-                           {"code", optional(kText), "Of the user's authenticator app, or a recovery code."},
-                           {"passkey", optional(object(kPasskeyUse)), "Instead of a code."}}};
-
 // What a login needs once its password is checked.
 struct Login {
   Guess guess;
@@ -126,15 +116,11 @@ Step password_checked(AccountService& node, const Login& login, bool matches, No
 
 Step log_in(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_other_pages(call.request)) return std::move(*problem);
-  std::variant<LoginBody, Problem> read =
-      read_body<LoginBody>(call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, LoginBody& body) {
-        // No format checks at login: the answer must not reveal what valid addresses or passwords look like.
-        body.email = in.required_string("email", {.bytes_max = limits::kEmailBytesMax});
-        body.password = in.required_string("password", {.bytes_max = limits::kAccountBodyBytesMax});
-        body.factor = read_second_factor(in);
-      });
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& [email, password, factor] = std::get<LoginBody>(read);
+  contract::Credentials body;
+  const auto check = [&](json::Fields& in) {
+    if (body.passkey) decode_passkey_use(in, *body.passkey, "passkey.");
+  };
+  if (auto problem = read_into(body, call, check)) return std::move(*problem);
   // Without users no password can be guessed, so this doesn't count as a failure: programs that log in while
   // the cluster is being set up must not have to wait afterwards.
   const Accounts& accounts = node.state.accounts();
@@ -144,15 +130,17 @@ Step log_in(AccountService& node, Call& call, Now now) {
   }
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
   const Visitor visitor = visitor_of(node, call);
-  Login login{{normal_email(email), visitor.client.limit_key}, visitor, std::move(factor)};
+  Login login{{normal_email(body.email), visitor.client.limit_key},
+              visitor,
+              {auth::normal_code(body.code), std::move(body.passkey)}};
   if (auto problem = node.logins.begin_guess(login.guess, now)) return std::move(*problem);
-  const User* user = user_with_email(accounts, email);
+  const User* user = user_with_email(accounts, body.email);
   if (user != nullptr) {
     login.user_id = user->id;
     login.password_version = user->password_version;
   }
   return verify_password(
-      node, std::move(password), user, login.guess, visitor.client,
+      node, std::move(body.password), user, login.guess, visitor.client,
       [&node, login](bool matches, Now then) { return password_checked(node, login, matches, then); });
 }
 
@@ -285,8 +273,7 @@ const Operation kLoginOperations[] = {
      .summary = "The public keys of access tokens (RFC 7517)",
      .results = {{200, "The keys.", object(kKeySet), "application/jwk-set+json"}},
      .handler = get_jwks},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/login",
+    {.route = contract::kLogIn,
      .id = "login",
      .summary = "Logs in",
      .description =
@@ -294,24 +281,21 @@ const Operation kLoginOperations[] = {
          "errors name the fields that the user can add.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kCredentials)},
      .results = {{200,
                   "Logged in. The refresh token is an HttpOnly cookie.",
-                  object(kTokens),
+                  object<contract::Tokens>(),
                   "application/json",
                   {{"Set-Cookie"}}}},
      .errors = {401, 403},
      .handler = log_in},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/refresh",
+    {.route = contract::kRefresh,
      .id = "refresh",
      .summary = "Returns a new access token for the refresh cookie",
      .writes = true,
-     .results = {{200, "As at login.", object(kTokens), "application/json", {{"Set-Cookie"}}}},
+     .results = {{200, "As at login.", object<contract::Tokens>(), "application/json", {{"Set-Cookie"}}}},
      .errors = {401, 403, 409},
      .handler = refresh},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/logout",
+    {.route = contract::kLogOut,
      .id = "logout",
      .summary = "Ends the session of the token or cookie",
      .need = Need::kAnybody,

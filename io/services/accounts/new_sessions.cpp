@@ -8,7 +8,6 @@
 #include "io/base/json/base64.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/settings_keys.h"
 #include "io/protocols/auth/cookies.h"
 #include "io/protocols/auth/jwt.h"
 #include "io/protocols/auth/public_keys.h"
@@ -59,7 +58,7 @@ std::optional<Problem> refuse_login(AccountService& node, const http::Request& r
 
 std::optional<Problem> refuse_old_login(const AccountService& node, const Caller& caller, Now now) {
   const StateView& store = node.state;
-  if (auto problem = refuse_version_one(store)) return problem;
+  if (store.version() < protocol::kCompanyLogin) return upgrade_pending();
   if (caller.is_program()) return std::nullopt;
   const int64_t age_ms =
       node.cluster_stamp(now).wall_ms - store.accounts().session_view(caller.session)->created_wall_ms;
@@ -114,15 +113,9 @@ Step tokens_response(AccountService& node, const std::string& session_id, uint64
                             issued + kTokenSeconds, std::string(role_text(user->role)),
                             // A node that checks the token must know the session and the signing key.
                             static_cast<int64_t>(node.state.applied().value)};
-  std::string body;
-  json::Writer out(body);
-  put_user(out.begin_object().key("user"), *user, node.state.registry());
-  out.field("access_token", auth::sign_token(claims, signer->kid, signer->private_key, node.crypto))
-      .field("token_type", "Bearer")
-      .field("expires_in", kTokenSeconds)
-      .field("session_id", session->id)
-      .finish();
-  http::Response response = json_response(200, std::move(body));
+  const std::string token = auth::sign_token(claims, signer->kid, signer->private_key, node.crypto);
+  http::Response response = respond_with(
+      contract::Tokens{user_body(*user, node.state.registry()), token, "Bearer", kTokenSeconds, session->id});
   set_cookies(response, is_secure, auth::make_session_cookie(session->id, node.crypto),
               auth::make_refresh_token({session->id, generation}, node.crypto),
               node.logins.settings().session_life);

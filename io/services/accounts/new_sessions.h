@@ -15,13 +15,6 @@
 
 namespace patronus::api {
 
-inline const Object kTokens{"Tokens",
-                            {{"user", object(kUser)},
-                             {"access_token", kText, "For Authorization: Bearer."},
-                             {"token_type", one_of("Bearer")},
-                             {"expires_in", kInteger, "In seconds."},
-                             {"session_id", kText}}};
-
 // Who asks for a session.
 struct Visitor {
   auth::Client client;

@@ -39,27 +39,14 @@ Step refuse_token(AccountService& node, const Call& call, const std::string& ema
   return unauthorized(std::move(detail));
 }
 
-struct InitAdminBody {
-  std::string email;
-  std::string name;
-  std::string password;
-};
-const Object kFirstAdmin{"", {{"email", kText}, {"name", kText}, {"password", kText}}};
-
 Step init_admin(AccountService& node, Call& call, Now now) {
-  std::variant<InitAdminBody, Problem> read = read_body<InitAdminBody>(
-      call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, InitAdminBody& body) {
-        body.email = required_email(in, node.state.accounts());
-        body.name = required_name(in);
-        body.password = new_password(in, "password", {body.email, body.name});
-      });
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& body = std::get<InitAdminBody>(read);
-  if (node.state.accounts().user_count() > 0) {
-    WriteResult done;
-    done.outcome = Outcome::kInitDone;
-    return account_problem(done);
-  }
+  contract::FirstAdmin body;
+  const auto check = [&](json::Fields& in) {
+    take_email(in, node.state.accounts(), body.email);
+    check_password(in, "password", body.password, {body.email, body.name});
+  };
+  if (auto problem = read_into(body, call, check)) return std::move(*problem);
+  if (node.state.accounts().user_count() > 0) return account_problem(refused(Outcome::kInitDone));
   const std::optional<std::string> token = credentials(call.request, "setup");
   if (!token || !node.logins.is_setup_token(*token)) {
     return refuse_token(node, call, body.email, "setup token",
@@ -68,58 +55,31 @@ Step init_admin(AccountService& node, Call& call, Now now) {
                         now);
   }
   CreateUserOp op{auth::new_id(node.crypto), body.email, body.name, UserRole::kAdmin, {}, true};
-  return hash_password(std::move(body.password), node.client_of(call.request, call.remote).limit_key,
-                       [&node, op = std::move(op)](std::string&& stored, Now) mutable {
-                         op.password = std::move(stored);
-                         return AccountWriter{}.write(std::move(op), UserRole::kAdmin,
-                                                      [&node](const WriteResult& result, Now) {
-                                                        return user_result(node, 201, result);
-                                                      });
-                       });
-}
-
-// Without a password, the request only asks about the user.
-struct RecoverUserBody {
-  std::string email;
-  std::optional<std::string> password;  // not checked yet
-  std::optional<int64_t> mod_revision;  // of the user; given if the password is
-};
-const Object kLostPassword{
-    "", {{"email", kText}, {"password", optional(kText)}, {"mod_revision", optional(integer(1))}}};
-
-std::variant<RecoverUserBody, Problem> read_recover_user(const http::Request& request) {
-  return read_body<RecoverUserBody>(
-      request, limits::kAccountBodyBytesMax, [](json::Fields& in, RecoverUserBody& body) {
-        body.email = in.required_string("email", {.bytes_max = limits::kEmailBytesMax});
-        body.password = in.optional_string("password", {.bytes_max = limits::kAccountBodyBytesMax});
-        body.mod_revision = in.optional_int("mod_revision", 1);
-        if (in.errors().empty() && body.password.has_value() != body.mod_revision.has_value()) {
-          in.error(body.password ? "mod_revision" : "password", "is missing: both or none are given",
-                   json::FieldFault::kMissing);
-        }
-      });
+  return write_password({}, std::move(body.password), node.client_of(call.request, call.remote).limit_key,
+                        std::move(op), UserRole::kAdmin,
+                        [&node](const WriteResult& result, Now) { return user_result(node, 201, result); });
 }
 
 // What is wrong with a user's new password; nullopt if it can be set.
-std::optional<Problem> refuse_recovered(const User& user, const RecoverUserBody& wanted) {
+std::optional<Problem> refuse_recovered(const User& user, const contract::LostPassword& wanted) {
   if (auto problem = refuse_provider_user(user)) return problem;
   if (user.disabled)
     return Problem::conflict("user_disabled", "the user is disabled; recover another administrator");
   // The log checks this again. Here it spares the work of hashing a password.
-  if (Index{static_cast<uint64_t>(*wanted.mod_revision)} != user.mod_revision) {
-    WriteResult changed;
-    changed.outcome = Outcome::kPreconditionFailed;
-    return account_problem(changed);
-  }
+  if (wanted.mod_revision != user.mod_revision) return account_problem(refused(Outcome::kPreconditionFailed));
   return refuse_password(*wanted.password, user);
 }
 
 // The token covers the body, and the body names the user's revision, which the new password changes. So a
 // captured request is useless. Without a valid token nobody learns which users exist.
 Step recover_user(AccountService& node, Call& call, Now now) {
-  std::variant<RecoverUserBody, Problem> read = read_recover_user(call.request);
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& wanted = std::get<RecoverUserBody>(read);
+  contract::LostPassword wanted;
+  const auto check = [&](json::Fields& in) {
+    if (in.errors().empty() && wanted.password.has_value() != (wanted.mod_revision != Index{}))
+      in.error(wanted.password ? "mod_revision" : "password", "is missing: both or none are given",
+               json::FieldFault::kMissing);
+  };
+  if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
   const std::optional<std::string> token = credentials(call.request, "recovery");
   const std::string cluster = node.gateway.cluster_id().hex();
   const bool is_right = token && auth::is_authentic(*token, node.crypto, [&](auth::Crypto& one) {
@@ -148,21 +108,8 @@ Step recover_user(AccountService& node, Call& call, Now now) {
     if (result.outcome == Outcome::kOk) node.ports.log(notice);
     return user_result(node, 200, result);
   };
-  return hash_password(std::move(*wanted.password), client.limit_key,
-                       [op = std::move(op), changed](std::string&& stored, Now) mutable {
-                         op.password = std::move(stored);
-                         return AccountWriter{}.write(std::move(op), UserRole::kAdmin, changed);
-                       });
-}
-
-struct ChangePasswordBody {
-  std::string current_password;
-  std::string new_password;
-};
-const Object kPasswordChange{"", {{"current_password", kText}, {"new_password", kText}}};
-
-Step change_result(const WriteResult& result) {
-  return result.outcome == Outcome::kOk ? Step(ended_response(result.number)) : account_problem(result);
+  return write_password({}, std::move(*wanted.password), client.limit_key, std::move(op), UserRole::kAdmin,
+                        changed);
 }
 
 // What a change of a password needs once the current one is checked.
@@ -183,39 +130,29 @@ Step current_checked(AccountService& node, PasswordChange change, bool matches, 
     node.ports.log(change.refusal);
     return Problem::invalid("wrong_password", "the current password is wrong");
   }
-  std::string next = std::move(change.next);
-  const std::string client = change.guess.client;
-  return hash_password(
-      std::move(next), client, [change = std::move(change)](std::string&& stored, Now) mutable {
-        change.op.password = std::move(stored);
-        return change.writer.write(std::move(change.op), UserRole::kViewer,
-                                   [](const WriteResult& result, Now) { return change_result(result); });
-      });
+  return write_password(change.writer, std::move(change.next), change.guess.client, std::move(change.op),
+                        UserRole::kViewer, &ended_result);
 }
 
 Step change_password(AccountService& node, Call& call, Now now) {
   const User* user = node.state.accounts().user(call.caller->user);
   if (auto problem = refuse_provider_user(*user)) return std::move(*problem);
-  std::variant<ChangePasswordBody, Problem> read = read_body<ChangePasswordBody>(
-      call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, ChangePasswordBody& body) {
-        body.current_password =
-            in.required_string("current_password", {.bytes_max = limits::kAccountBodyBytesMax});
-        body.new_password = new_password(in, "new_password", {user->email, user->name});
-      });
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& body = std::get<ChangePasswordBody>(read);
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  const auto& idempotency = std::get<AccountWriter>(writer).idempotency;
+  contract::PasswordChange body;
+  const auto check = [&](json::Fields& in) {
+    check_password(in, "new_password", body.new_password, {user->email, user->name});
+  };
+  if (auto problem = read_into(body, call, check)) return std::move(*problem);
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   // A repeated request with the same key: return the first answer, since the current password has changed.
-  if (idempotency) {
-    if (const std::optional<WriteResult> kept = node.state.stored_response(*idempotency))
-      return change_result(*kept);
+  if (by.idempotency) {
+    if (const std::optional<WriteResult> kept = node.state.stored_response(*by.idempotency))
+      return ended_result(*kept, now);
   }
   const auth::Client client = node.client_of(call.request, call.remote);
   PasswordChange change{
       {normal_email(user->email), client.limit_key},
-      std::get<AccountWriter>(std::move(writer)),
+      std::move(by),
       {user->id, {}, user->password_version, call.caller->session},
       std::move(body.new_password),
       {NoticeKind::kLoginFailed,
@@ -230,19 +167,16 @@ Step change_password(AccountService& node, Call& call, Now now) {
 }
 
 const Operation kPasswordOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/init-admin",
+    {.route = contract::kInitAdmin,
      .id = "initAdmin",
      .summary = "Creates the first administrator; needs the setup token",
      .description = "Needs Authorization: Setup TOKEN. Nodes print the token while there is no user.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kFirstAdmin)},
-     .results = {{201, "Created.", object(kUser)}},
+     .results = {{201, "Created.", object<contract::User>()}},
      .errors = {401, 409},
      .handler = init_admin},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/recover",
+    {.route = contract::kRecoverUser,
      .id = "recoverUser",
      .summary = "Sets a new password for a user; needs the cluster secret",
      .description =
@@ -253,12 +187,10 @@ const Operation kPasswordOperations[] = {
          "sessions of the user.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kLostPassword)},
-     .results = {{200, "The user.", object(kUser)}},
+     .results = {{200, "The user.", object<contract::User>()}},
      .errors = {401, 404, 409, 412},
      .handler = recover_user},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/change-password",
+    {.route = contract::kChangePassword,
      .id = "changePassword",
      .summary = "Changes the caller's password, and ends the caller's other sessions",
      .need = Need::kMember,
@@ -266,8 +198,7 @@ const Operation kPasswordOperations[] = {
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .body = {object(kPasswordChange)},
-     .results = {{200, "How many sessions ended.", object(kEndedSessions)}},
+     .results = {{200, "How many sessions ended.", object<contract::EndedSessions>()}},
      .errors = {409},
      .handler = change_password},
 };

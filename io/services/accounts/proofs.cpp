@@ -25,15 +25,9 @@ constexpr size_t kTotpDigits = 6;
 // The proof, or why it is wrong.
 using Judged = std::variant<LoginProof, std::string>;
 
-PasskeyUse read_passkey_use(json::Fields& in) {
-  const bool has_user = in.optional_string("user").has_value();
-  return {required_bytes(in, "id"), has_user ? required_bytes(in, "user") : "",
-          required_bytes(in, "client_data"), required_bytes(in, "authenticator_data"),
-          required_bytes(in, "signature")};
-}
-
 // `user` may be null. Without a password, the authenticator must have checked who holds it.
-Judged judge_passkey(AccountService& node, const User* user, const PasskeyUse& use, bool is_alone, Now now) {
+Judged judge_passkey(AccountService& node, const User* user, const contract::PasskeyUse& use, bool is_alone,
+                     Now now) {
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(problem->detail);
   std::variant<auth::Ceremony, std::string> read =
@@ -94,45 +88,27 @@ Problem ask_for_factor(const Factors& factors) {
   return problem;
 }
 
-const Object kLoginMethods{"",
-                           {{"public_url", or_null(kText), "Passkeys and the provider work only there."},
-                            {"passkeys", kBoolean},
-                            {"provider", or_null(kText), "Its name, for people."}}};
-
 Step get_login_methods(AccountService& node, Call&, Now) {
   const std::string& url = node.logins.settings().public_url;
   const std::optional<ProviderSetup> setup = provider_setup(node.state);
-  std::string body;
-  json::Writer out(body);
-  json::text_or_null(out.begin_object(), "public_url", url);
-  out.field("passkeys", auth::relying_party(url) && node.state.version() >= protocol::kCompanyLogin);
-  json::text_or_null(out, "provider", setup && !url.empty() ? setup->settings.shown_name() : "");
-  out.finish();
-  return json_response(200, std::move(body));
+  const bool has_passkeys = auth::relying_party(url) && node.state.version() >= protocol::kCompanyLogin;
+  return respond_with(
+      contract::LoginMethods{url, has_passkeys, setup && !url.empty() ? setup->settings.shown_name() : ""});
 }
-
-const Object kPasskeyChallenge{"", {{"challenge", kText, "In base64url."}, {"rpId", kText}}};
 
 Step make_passkey_challenge(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
-  std::string body;
-  json::Writer(body)
-      .begin_object()
-      .field("challenge", auth::challenge_text(next_challenge(node, now), kPasskeyLogin, node.crypto))
-      .field("rpId", std::get<auth::RelyingParty>(site).id)
-      .finish();
-  return json_response(200, std::move(body));
+  const std::string challenge = auth::challenge_text(next_challenge(node, now), kPasskeyLogin, node.crypto);
+  return respond_with(contract::PasskeyChallenge{challenge, std::get<auth::RelyingParty>(site).id});
 }
 
 Step log_in_by_passkey(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
-  std::variant<PasskeyUse, Problem> read =
-      read_body<PasskeyUse>(call.request, limits::kAccountBodyBytesMax,
-                            [](json::Fields& in, PasskeyUse& use) { use = read_passkey_use(in); });
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  const auto& use = std::get<PasskeyUse>(read);
+  contract::PasskeyUse use;
+  const auto check = [&](json::Fields& in) { decode_passkey_use(in, use, ""); };
+  if (auto problem = read_into(use, call, check)) return std::move(*problem);
   const User* user = node.state.accounts().user(use.user);
   const Visitor visitor = visitor_of(node, call);
   std::variant<LoginProof, Problem> proof =
@@ -145,44 +121,43 @@ Step log_in_by_passkey(AccountService& node, Call& call, Now now) {
 }
 
 const Operation kProofOperations[] = {
-    {.path = "/api/v1/auth/methods",
+    {.route = contract::kGetLoginMethods,
      .id = "loginMethods",
      .summary = "How users can log in, besides with a password",
      .freshness = Freshness::kOwn,
-     .results = {{200, "The methods.", object(kLoginMethods)}},
+     .results = {{200, "The methods.", object<contract::LoginMethods>()}},
      .handler = get_login_methods},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/passkeys/challenge",
+    {.route = contract::kBeginPasskeyLogin,
      .id = "passkeyChallenge",
      .summary = "Creates a challenge for one login with a passkey",
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "For navigator.credentials.get().", object(kPasskeyChallenge)}},
+     .results = {{200, "For navigator.credentials.get().", object<contract::PasskeyChallenge>()}},
      .errors = {409},
      .handler = make_passkey_challenge},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/passkeys/login",
+    {.route = contract::kLogInByPasskey,
      .id = "passkeyLogin",
      .summary = "Logs in with a passkey alone",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kPasskeyUse)},
-     .results = {{200, "As at login.", object(kTokens), "application/json", {{"Set-Cookie"}}}},
+     .results = {{200, "As at login.", object<contract::Tokens>(), "application/json", {{"Set-Cookie"}}}},
      .errors = {401, 403},
      .handler = log_in_by_passkey},
 };
 
 }  // namespace
 
-std::string required_bytes(json::Fields& in, std::string_view name) {
-  std::optional<std::string> bytes = json::base64url_decode(in.required_string(name));
+void decode_field(json::Fields& in, std::string_view name, std::string& text) {
+  std::optional<std::string> bytes = json::base64url_decode(text);
   if (!bytes) in.error(name, "is not base64url without padding");
-  return std::move(bytes).value_or("");
+  text = std::move(bytes).value_or("");
 }
 
-SecondFactor read_second_factor(json::Fields& in) {
-  SecondFactor factor{auth::normal_code(in.optional_string("code", {.bytes_max = 256}).value_or("")), {}};
-  in.optional_object("passkey", [&](json::Fields& use) { factor.passkey = read_passkey_use(use); });
-  return factor;
+void decode_passkey_use(json::Fields& in, contract::PasskeyUse& use, const std::string& prefix) {
+  decode_field(in, prefix + "id", use.id);
+  decode_field(in, prefix + "user", use.user);
+  decode_field(in, prefix + "client_data", use.client_data);
+  decode_field(in, prefix + "authenticator_data", use.authenticator_data);
+  decode_field(in, prefix + "signature", use.signature);
 }
 
 std::variant<LoginProof, Problem> check_second_factor(AccountService& node, const Visitor& visitor,

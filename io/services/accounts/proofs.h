@@ -14,29 +14,14 @@
 
 namespace patronus::api {
 
-struct PasskeyUse {
-  std::string id;
-  std::string user;
-  std::string client_data;
-  std::string authenticator_data;
-  std::string signature;
-};
-inline const Object kPasskeyUse{
-    "PasskeyUse",
-    {{"id", kText, "The credential's rawId. All fields are in base64url."},
-     {"user", optional(kText), "The response's userHandle; needed without a password."},
-     {"client_data", kText, "Its clientDataJSON."},
-     {"authenticator_data", kText},
-     {"signature", kText}}};
-
 struct SecondFactor {
-  std::string code;  // empty: none
-  std::optional<PasskeyUse> passkey;
+  std::string code;                             // empty: none
+  std::optional<contract::PasskeyUse> passkey;  // decoded
 };
-// From the fields `code` and `passkey`.
-[[nodiscard]] SecondFactor read_second_factor(json::Fields& in);
 // Decodes a field in base64url.
-[[nodiscard]] std::string required_bytes(json::Fields& in, std::string_view name);
+void decode_field(json::Fields& in, std::string_view name, std::string& text);
+// The same for all its fields. In errors, `prefix` precedes their names.
+void decode_passkey_use(json::Fields& in, contract::PasskeyUse& use, const std::string& prefix);
 
 // For a user who has given the right password. Wrong guesses are limited.
 [[nodiscard]] std::variant<LoginProof, Problem> check_second_factor(AccountService& node,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "io/base/values/duration.h"
+#include "io/contract/accounts/sso.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/refresh_token.h"
@@ -17,27 +18,12 @@
 namespace patronus::api {
 namespace {
 
-const Object kProviderCheck{"",
-                            {{"name", kText}, {"result", one_of("ok warning failed")}, {"detail", kText}}};
-const Object kProviderChecks{
-    "", {{"node", kText}, {"ok", kBoolean, "No check has failed."}, {"checks", list_of(kProviderCheck)}}};
-
-struct ProviderCheck {
-  std::string_view name;
-  std::string_view result;
-  std::string detail;
-};
+using contract::ProviderCheck;
 using ProviderChecks = std::vector<ProviderCheck>;
 
 http::Response checks_response(const AccountService& node, const ProviderChecks& checks) {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("node", node.self);
-  out.field("ok", std::ranges::count(checks, "failed", &ProviderCheck::result) == 0).begin_array("checks");
-  for (const ProviderCheck& one : checks)
-    out.begin_object().field("name", one.name).field("result", one.result).field("detail", one.detail).end();
-  out.finish();
-  return json_response(200, std::move(body));
+  const bool is_ok = std::ranges::count(checks, "failed", &ProviderCheck::result) == 0;
+  return respond_with(contract::SsoTest{node.self, is_ok, checks});
 }
 
 ProviderCheck discovery_failed(const std::string& reason) {
@@ -150,14 +136,13 @@ Step test_provider(AccountService& node, Call& request, Now now) {
 }
 
 const Operation kProviderCheckOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/sso/test",
+    {.route = contract::kTestSso,
      .id = "testSso",
      .summary = "Tries the provider from one node, as far as that is possible without a user",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{200, "What works and what doesn't.", object(kProviderChecks)}},
+     .results = {{200, "What works and what doesn't.", object<contract::SsoTest>()}},
      .handler = test_provider},
 };
 

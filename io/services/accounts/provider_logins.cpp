@@ -13,6 +13,7 @@
 #include <variant>
 
 #include "io/base/percent.h"
+#include "io/contract/accounts/sso.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
@@ -44,8 +45,6 @@ std::string purpose_of_state(const ProviderCall& call, const std::string& cookie
   return "sso " + cookie + " " + call.setup.settings.issuer;
 }
 
-const Object kProviderLocation{"", {{"location", kText}}};
-
 Step begin_provider_login(AccountService& node, Call& request, Now now) {
   if (auto problem = no_body(request.request)) return std::move(*problem);
   if (auto problem = refuse_other_pages(request.request)) return std::move(*problem);
@@ -62,14 +61,9 @@ Step begin_provider_login(AccountService& node, Call& request, Now now) {
         node.cluster_stamp(then).lease_ms + in_ms(limits::kProviderLoginLife), node.crypto);
     const oidc::Attempt attempt(auth::challenge_text(challenge, purpose_of_state(call, cookie), node.crypto),
                                 cookie, call.redirect_uri);
-    std::string body;
-    json::Writer(body)
-        .begin_object()
-        .field("location",
-               oidc::authorization_url(call.setup.settings, call.provider(), attempt) +
-                   (prompts ? "&prompt=" + oidc::prompt_for_another_account(call.provider()) : ""))
-        .finish();
-    http::Response response = json_response(200, std::move(body));
+    http::Response response = respond_with(contract::Redirection{
+        oidc::authorization_url(call.setup.settings, call.provider(), attempt) +
+        (prompts ? "&prompt=" + oidc::prompt_for_another_account(call.provider()) : "")});
     const auto life = std::chrono::duration_cast<std::chrono::seconds>(limits::kProviderLoginLife);
     response.headers.push_back(
         {"Set-Cookie", auth::set_cookie({std::string(kProviderCookie), cookie, "/", life})});
@@ -78,16 +72,9 @@ Step begin_provider_login(AccountService& node, Call& request, Now now) {
   return know_provider(node, std::get<ProviderCall>(std::move(begun)), false, now, respond, provider_failed);
 }
 
-const Object kProviderAnswer{"",
-                             {{"state", kText, "All as the provider has sent them to the callback."},
-                              {"code", optional(kText)},
-                              {"iss", optional(kText)},
-                              {"error", optional(kText)},
-                              {"error_description", optional(kText)}}};
-
 Step pass_answer_on(AccountService&, Call& call, Now) {
   std::string location = "../../../../#/sso?";
-  for (const Field& field : kProviderAnswer.fields) {
+  for (const Field& field : contract::table_of<contract::ProviderAnswer>().fields) {
     if (const std::string* value = call.request.param(field.name))
       location += std::string(field.name) + "=" + percent_encoded(*value) + "&";
   }
@@ -99,24 +86,11 @@ Step pass_answer_on(AccountService&, Call& call, Now) {
   return response;
 }
 
-struct ProviderAnswer {
-  std::string state;
-  std::string code;
-  std::string issuer;
-  std::string error;
-};
-
-void read_provider_answer(json::Fields& in, ProviderAnswer& answer) {
-  answer = {in.required_string("state"), in.optional_string("code").value_or(""),
-            in.optional_string("iss").value_or(""), in.optional_string("error").value_or("")};
-  if (const auto more = in.optional_string("error_description")) answer.error += ": " + *more;
-}
-
 // Step 3, from its request to the provider's last answer.
 class Redemption : public std::enable_shared_from_this<Redemption> {
  public:
   Redemption(AccountService& node, Visitor visitor, oidc::Attempt attempt, Challenge challenge,
-             ProviderAnswer answer)
+             contract::ProviderAnswer answer)
       : node_(node),
         visitor_(std::move(visitor)),
         attempt_(std::move(attempt)),
@@ -128,10 +102,10 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     const bool must_name =
         oidc::flag_claim(call.provider().metadata, "authorization_response_iss_parameter_supported")
             .value_or(false);
-    if (must_name && answer_.issuer.empty())
+    if (must_name && answer_.iss.empty())
       return refuse("the answer lacks iss, which this provider always sends");
-    if (!answer_.issuer.empty() && answer_.issuer != call.provider().issuer)
-      return refuse("the answer is of another issuer, " + oidc::cited(answer_.issuer));
+    if (!answer_.iss.empty() && answer_.iss != call.provider().issuer)
+      return refuse("the answer is of another issuer, " + oidc::cited(answer_.iss));
     const std::optional<std::string> secret = client_secret(call.setup, node_.crypto);
     if (!secret) return provider_failed("the client's secret was encrypted with another cluster secret");
     // Anybody can begin a login and bring a made-up code, so refused ones count for the address.
@@ -213,17 +187,15 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   Visitor visitor_;
   oidc::Attempt attempt_;
   Challenge challenge_;
-  ProviderAnswer answer_;
+  contract::ProviderAnswer answer_;
   oidc::Claims tokens_;
   oidc::Claims claims_;
 };
 
 Step finish_provider_login(AccountService& node, Call& request, Now now) {
   if (auto problem = refuse_login(node, request.request)) return std::move(*problem);
-  std::variant<ProviderAnswer, Problem> read =
-      read_body<ProviderAnswer>(request.request, limits::kAccountBodyBytesMax, read_provider_answer);
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  const auto& answer = std::get<ProviderAnswer>(read);
+  contract::ProviderAnswer answer;
+  if (auto problem = read_into(answer, request)) return std::move(*problem);
   std::variant<ProviderCall, Problem> begun = begin_provider_call(node, now);
   if (auto* problem = std::get_if<Problem>(&begun)) return std::move(*problem);
   auto& call = std::get<ProviderCall>(begun);
@@ -232,6 +204,7 @@ Step finish_provider_login(AccountService& node, Call& request, Now now) {
       answer.state, purpose_of_state(call, cookie), node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge)
     return Problem::unauthenticated("login_failed", "this login has expired, or began in another browser");
+  if (answer.error_description) answer.error += ": " + *answer.error_description;
   if (!answer.error.empty() || answer.code.empty())
     return Problem::unauthenticated("login_failed",
                                     "the provider has refused the login: " + oidc::cited(answer.error));
@@ -244,15 +217,17 @@ Step finish_provider_login(AccountService& node, Call& request, Now now) {
 }
 
 const Operation kProviderLoginOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/sso/begin",
+    {.route = contract::kBeginSsoLogin,
      .id = "beginSsoLogin",
      .summary = "Begins a login at the provider",
      .freshness = Freshness::kCaughtUp,
      .query = {{"choose_account", kFlag,
                 "The provider asks who the user is, although somebody is logged in there."}},
-     .results =
-         {{200, "Where the browser goes.", object(kProviderLocation), "application/json", {{"Set-Cookie"}}}},
+     .results = {{200,
+                  "Where the browser goes.",
+                  object<contract::Redirection>(),
+                  "application/json",
+                  {{"Set-Cookie"}}}},
      .errors = {403, 409},
      .handler = begin_provider_login},
     {.path = kCallbackPath,
@@ -262,14 +237,12 @@ const Operation kProviderLoginOperations[] = {
      .ignores_query = true,
      .results = {{303, "To #/sso, with the answer.", {}, {}, {{"Location"}}}},
      .handler = pass_answer_on},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/sso/login",
+    {.route = contract::kLogInBySso,
      .id = "ssoLogin",
      .summary = "Logs in with the provider's answer, once, in the browser that began",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kProviderAnswer)},
-     .results = {{200, "As at login.", object(kTokens), "application/json", {{"Set-Cookie"}}}},
+     .results = {{200, "As at login.", object<contract::Tokens>(), "application/json", {{"Set-Cookie"}}}},
      .errors = {401, 403, 404, 409},
      .handler = finish_provider_login},
 };

@@ -5,10 +5,11 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 
+#include "io/base/json/writer.h"
 #include "io/base/text.h"
 #include "io/contract/accounts/group_name.h"
+#include "io/contract/accounts/sso.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
@@ -20,43 +21,6 @@
 
 namespace patronus::api {
 namespace {
-
-constexpr Schema kProviderText = optional(or_null(kText));
-constexpr Schema kProviderList = optional(or_null(list_of(kText, limits::kProviderListMax)));
-constexpr Schema kProviderSwitch = optional(or_null(kBoolean));
-const Object kProviderFields{
-    "",
-    {{"issuer", kProviderText},
-     {"client_id", kProviderText},
-     {"name", kProviderText, "On the login page."},
-     {"scopes", kProviderText, "Empty: openid, email, profile, and groups if that is used and offered."},
-     {"email_claim", kProviderText, "The claim with the user's address, such as upn."},
-     {"groups_claim", kProviderText},
-     {"admin_groups", kProviderList, "Groups of the provider that give this role. The highest role counts."},
-     {"operator_groups", kProviderList},
-     {"viewer_groups", kProviderList},
-     {"member_groups", kProviderList},
-     {"copied_groups", kProviderList,
-      "GROUP or GROUP=NAME: a login puts its user into that group here, or out."},
-     {"domains", kProviderList, "Admits accounts that the provider has verified for one of these."},
-     {"admit_all", kProviderSwitch},
-     {"default_role", optional(or_null(kRole)), "The first role of a user whom no group gives one."},
-     {"accept_unverified_email", kProviderSwitch},
-     {"secret_in_body", kProviderSwitch, "Use client_secret_post, even if client_secret_basic is offered."},
-     {"max_age_seconds",
-      optional(or_null(integer(limits::kProviderSessionSecondsMin, limits::kProviderSessionSecondsMax))),
-      "Of a session."},
-     {"ca", kProviderText, "The only authorities to trust for the provider, in PEM."},
-     {"proxy", kProviderText}}};
-const Object kProviderSettings{
-    "SsoSettings",
-    {{"has_client_secret", kBoolean},
-     {"redirect_uri", or_null(kText), "To register at the provider, like the next."},
-     {"logout_uri", or_null(kText)},
-     {"mod_revision", kInteger}},
-    &kProviderFields};
-const Object kProviderChange{
-    "", {{"client_secret", kProviderText, "Empty: the client has none."}}, &kProviderFields};
 
 Step present_provider(const AccountService& node) {
   const std::optional<ProviderSetup> setup = provider_setup(node.state);
@@ -72,22 +36,18 @@ Step present_provider(const AccountService& node) {
   return object_response(200, std::move(body), setup->revision);
 }
 
-struct ProviderChange {
-  ProviderSetup setup;
-  std::string names;  // of the fields that were given
-};
-
-void read_provider_change(AccountService& node, json::Fields& in, ProviderChange& change) {
-  ProviderSetup& setup = change.setup = provider_setup(node.state).value_or(ProviderSetup{});
+// `names` gets those of the fields that were given.
+void read_provider_change(AccountService& node, json::Fields& in, ProviderSetup& setup, std::string& names) {
   const std::string issuer = setup.settings.issuer;
   oidc::read_settings(in, setup.settings);
   for (const std::string& one : setup.settings.copied_groups) {
     if (const auto fault = group_name_fault(oidc::copied_group(one).here))
       in.error("copied_groups", "has '" + one + "', but " + *fault + "; write GROUP=NAME for another name");
   }
-  for (const Object* fields : {&kProviderFields, &kProviderChange}) {
+  const Object& table = contract::table_of<contract::SsoChange>();
+  for (const Object* fields : {table.base, &table}) {
     for (const Field& field : fields->fields) {
-      if (in.has(field.name)) change.names += (change.names.empty() ? "" : ", ") + std::string(field.name);
+      if (in.has(field.name)) names += (names.empty() ? "" : ", ") + std::string(field.name);
     }
   }
   const auto secret = in.optional_string("client_secret", {.bytes_max = limits::kClientSecretBytesMax});
@@ -147,17 +107,15 @@ Step write_provider(AccountService& node, const Caller& caller, const oidc::Sett
 }
 
 Step change_provider(AccountService& node, Call& call, Now) {
-  if (auto refusal = refuse_version_one(node.state)) return std::move(*refusal);
   if (node.crypto.lacks_active())
     return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
-  std::variant<ProviderChange, Problem> read = read_body<ProviderChange>(
-      call.request, limits::kProviderSettingsBytesMax / 2,
-      [&](json::Fields& in, ProviderChange& change) { read_provider_change(node, in, change); },
-      8 * limits::kProviderListMax);
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& [setup, names] = std::get<ProviderChange>(read);
+  ProviderSetup setup = provider_setup(node.state).value_or(ProviderSetup{});
+  std::string names;
+  const auto read = [&](json::Fields& in) { read_provider_change(node, in, setup, names); };
+  constexpr BodyLimits kMost{limits::kProviderSettingsBytesMax / 2, 8 * limits::kProviderListMax};
+  if (contract::Nothing none; auto problem = read_into(none, call, read, kMost)) return std::move(*problem);
   if (setup.settings.email_claim != "email" && node.state.version() < protocol::kEmailClaims)
-    return write_problem(refused(Outcome::kTooOld));
+    return upgrade_pending();
   const BatchOp op = provider_batch(setup, std::move(names));
   if (op.then.front().value.size() > limits::kProviderSettingsBytesMax)
     return Problem::too_large("body_too_large", "the settings would be too large; name fewer groups");
@@ -171,27 +129,26 @@ Step remove_provider(AccountService& node, Call& call, Now) {
 }
 
 const Operation kProviderSettingsOperations[] = {
-    {.path = "/api/v1/auth/sso",
+    {.route = contract::kGetSso,
      .id = "ssoSettings",
      .summary = "The settings for logins at an OpenID Connect provider",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The settings.", object(kProviderSettings), "application/json", {kEtag}}},
+     .results = {{200, "The settings.", object<contract::SsoSettings>(), "application/json", {kEtag}}},
      .errors = {404},
      .handler = +[](AccountService& node, Call&, Now) { return present_provider(node); }},
-    {.method = http::Method::kPatch,
-     .path = "/api/v1/auth/sso",
+    {.route = contract::kChangeSso,
      .id = "changeSsoSettings",
      .summary = "Sets or changes them; missing fields stay as they are, and null gives the default",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kCompanyLogin,
      .writes = true,
-     .body = {.schema = object(kProviderChange), .is_large = true},
-     .results = {{200, "The settings.", object(kProviderSettings), "application/json", {kEtag}}},
+     .body = {.schema = object<contract::SsoChange>(), .is_large = true},
+     .results = {{200, "The settings.", object<contract::SsoSettings>(), "application/json", {kEtag}}},
      .errors = {409},
      .handler = change_provider},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/auth/sso",
+    {.route = contract::kRemoveSso,
      .id = "removeSsoSettings",
      .summary = "Removes them; the provider's users and their sessions stay",
      .need = Need::kAdmin,

@@ -10,21 +10,13 @@
 namespace patronus::api {
 namespace {
 
-const Object kMe{"",
-                 {{"user", optional(object(kUser))},
-                  {"session", optional(object(kSession))},
-                  {"token", optional(object(kToken)), "Of a program, instead of the others."}}};
-
 Step get_me(AccountService& node, Call& call, Now now) {
   if (call.caller->is_program()) return own_token(node, *call.caller);
   const Accounts& accounts = node.state.accounts();
   const std::string& session = call.caller->session;
-  std::string body;
-  json::Writer out(body);
-  put_user(out.begin_object().key("user"), *accounts.user(call.caller->user), node.state.registry());
-  put_session(out.key("session"), *accounts.session(session), session, node.cluster_stamp(now));
-  out.finish();
-  return json_response(200, std::move(body));
+  return respond_with(
+      contract::Me{user_body(*accounts.user(call.caller->user), node.state.registry()),
+                   session_body(*accounts.session(session), session, node.cluster_stamp(now))});
 }
 
 Step list_sessions(AccountService& node, Call& call, Now now) {
@@ -38,29 +30,21 @@ Step end_other_sessions(AccountService& node, Call& call, Now) {
   if (others == nullptr || *others != "1") {
     return Problem::bad_request("bad_parameter", "ends all other sessions: DELETE …/sessions?others=1");
   }
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  const auto& by = std::get<AccountWriter>(writer);
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   // The user has no other session, so there is nothing to write.
-  if (!by.idempotency && node.state.accounts().sessions_of(caller.user).size() <= 1) return ended_response(0);
-  return by.write(EndSessionsOp{caller.user, "", caller.session}, UserRole::kViewer,
-                  [](const WriteResult& result, Now) -> Step {
-                    if (result.outcome != Outcome::kOk) return account_problem(result);
-                    return ended_response(result.number);
-                  });
+  if (!by.idempotency && node.state.accounts().sessions_of(caller.user).size() <= 1)
+    return respond_with(contract::EndedSessions{0});
+  return by.write(EndSessionsOp{caller.user, "", caller.session}, UserRole::kViewer, ended_result);
 }
 
 Step end_session(AccountService& node, Call& call, Now) {
   const Caller& caller = *call.caller;
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   // An administrator may end anyone's session.
   const std::string owner = caller.role == UserRole::kAdmin ? std::string() : caller.user;
-  return std::get<AccountWriter>(writer).write(
-      EndSessionsOp{owner, call.request.segments[4], ""}, caller.role,
-      [](const WriteResult& result, Now) -> Step {
-        return result.outcome == Outcome::kOk ? Step(no_content()) : account_problem(result);
-      });
+  return by.write(EndSessionsOp{owner, call.request.segments[4], ""}, caller.role, empty_result);
 }
 
 Step list_sessions_of_user(AccountService& node, Call& call, Now now) {
@@ -73,37 +57,29 @@ Step list_sessions_of_user(AccountService& node, Call& call, Now now) {
 Step end_sessions_of_user(AccountService& node, Call& call, Now) {
   const User* user = node.state.accounts().user(call.request.segments[3]);
   if (user == nullptr) return no_such_user();
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  return std::get<AccountWriter>(writer).write(EndSessionsOp{user->id, "", call.caller->session},
-                                               UserRole::kAdmin, [](const WriteResult& result, Now) -> Step {
-                                                 if (result.outcome != Outcome::kOk)
-                                                   return account_problem(result);
-                                                 return ended_response(result.number);
-                                               });
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
+  return by.write(EndSessionsOp{user->id, "", call.caller->session}, UserRole::kAdmin, ended_result);
 }
 
-const Object kSessions{"", {{"items", list_of(kSession)}}};
-
 const Operation kSessionOperations[] = {
-    {.path = "/api/v1/auth/me",
+    {.route = contract::kGetMe,
      .id = "me",
      .summary = "The caller",
      .need = Need::kMember,
      .programs = Programs::kAll,
      .precedes_factor = true,
-     .results = {{200, "The user and the session, or the token of a program.", object(kMe)}},
+     .results = {{200, "The user and the session, or the token of a program.", object<contract::Me>()}},
      .handler = get_me},
-    {.path = "/api/v1/auth/sessions",
+    {.route = contract::kListSessions,
      .id = "sessions",
      .summary = "The caller's sessions",
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The sessions.", object(kSessions)}},
+     .results = {{200, "The sessions.", object<contract::List<contract::Session>>()}},
      .handler = list_sessions},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/auth/sessions",
+    {.route = contract::kEndOtherSessions,
      .id = "endOtherSessions",
      .summary = "Ends the caller's other sessions",
      .need = Need::kMember,
@@ -112,10 +88,9 @@ const Operation kSessionOperations[] = {
      .writes = true,
      .query = {{"others", one_of("1"), "Must be given.", true}},
      .headers = {kIdempotencyKey},
-     .results = {{200, "How many sessions ended.", object(kEndedSessions)}},
+     .results = {{200, "How many sessions ended.", object<contract::EndedSessions>()}},
      .handler = end_other_sessions},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/auth/sessions/{id}",
+    {.route = contract::kEndSession,
      .id = "endSession",
      .summary = "Ends a session of the caller; administrators may end any session",
      .need = Need::kMember,
@@ -125,23 +100,22 @@ const Operation kSessionOperations[] = {
      .results = {{204, "Ended."}},
      .errors = {404},
      .handler = end_session},
-    {.path = "/api/v1/users/{id}/sessions",
+    {.route = contract::kListUserSessions,
      .id = "userSessions",
      .summary = "A user's sessions",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The sessions.", object(kSessions)}},
+     .results = {{200, "The sessions.", object<contract::List<contract::Session>>()}},
      .errors = {404},
      .handler = list_sessions_of_user},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/users/{id}/sessions",
+    {.route = contract::kEndUserSessions,
      .id = "endUserSessions",
      .summary = "Ends a user's sessions, except that of this request",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "How many sessions ended.", object(kEndedSessions)}},
+     .results = {{200, "How many sessions ended.", object<contract::EndedSessions>()}},
      .errors = {404},
      .handler = end_sessions_of_user},
 };

@@ -10,6 +10,8 @@
 #include "io/base/time_text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
+#include "io/contract/accounts/sessions.h"
+#include "io/node/operations/access.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
@@ -21,24 +23,18 @@
 namespace patronus::api {
 namespace {
 
-void put_token(json::Writer& out, std::string_view id, const ApiToken& token) {
-  out.field("id", id)
-      .field("name", token.name)
-      .field("role", role_text(token.role))
-      .begin_array("namespaces");
-  for (const std::string& ns : token.namespaces) out.value(ns);
-  json::text_or_null(out.end(), "redis_namespace", token.redis_namespace);
-  json::text_or_null(out, "etcd_namespace", token.etcd_namespace);
-  if (token.hosts) {
-    out.begin_array("hosts");
-    for (const std::string& host : *token.hosts) out.value(host);
-    out.end();
-  } else {
-    out.key("hosts").null();
-  }
-  out.field("certificates", token.keys.size());
-  out.field("created_at", rfc3339(token.created_wall_ms)).field("created_by", token.created_by);
-  time_or_null(out, "expires_at", token.expires_wall_ms);
+contract::Token token_body(const std::string& id, const ApiToken& token) {
+  return {.id = id,
+          .name = token.name,
+          .role = std::string(role_text(token.role)),
+          .namespaces = token.namespaces,
+          .redis_namespace = token.redis_namespace,
+          .etcd_namespace = token.etcd_namespace,
+          .hosts = token.hosts,
+          .certificates = token.keys.size(),
+          .created_at = {token.created_wall_ms},
+          .created_by = token.created_by,
+          .expires_at = {token.expires_wall_ms}};
 }
 
 Problem no_such_token() { return Problem::not_found("not_found", "there is no such token"); }
@@ -56,61 +52,19 @@ Step write_token(const Caller& caller, const std::string& id, bool exists, Batch
                }};
 }
 
-const Object kListedToken{
-    "",
-    {{"last_used_at", or_null(kTime), "A use at another node may show five minutes too early."}},
-    &kToken};
-const Object kTokenList{"", {{"items", list_of(kListedToken)}}};
-
 Step list_tokens(AccountService& node, Call&, Now) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().begin_array("items");
-  for (const auto& [id, token] : node.state.registry().tokens()) {
-    put_token(out.begin_object(), id, token);
-    time_or_null(out, "last_used_at", node.gateway.token_uses().last(node.state, id));
-    out.end();
-  }
-  out.finish();
-  return json_response(200, std::move(text));
+  contract::List<contract::ListedToken> list;
+  for (const auto& [id, token] : node.state.registry().tokens())
+    list.items.push_back({token_body(id, token), {node.gateway.token_uses().last(node.state, id)}});
+  return respond_with(list);
 }
 
-struct NewToken {
-  std::string name;
-  UserRole role = UserRole::kViewer;
-  std::vector<std::string> namespaces;
-  std::string redis_namespace;
-  std::string etcd_namespace;
-  std::optional<std::vector<std::string>> hosts;
-  int64_t expires_ms = 0;
-};
-const Object kNewToken{
-    "",
-    {{"name", text(limits::kApiTokenNameBytesMax)},
-     {"role", kRole},
-     {"namespaces", optional(list_of(kText, limits::kApiTokenNamespacesMax)),
-      "Permits only keys and locks in these namespaces. Without it: everything that the role permits."},
-     {"redis_namespace", optional(text(limits::kRedisNamespaceBytesMax)),
-      "Gives the token 16 Redis databases of its own: the namespaces NAME and NAME-1 to NAME-15. It permits "
-      "only these, and `namespaces`."},
-     {"etcd_namespace", optional(text(limits::kNamespaceBytesMax)),
-      "Gives the token a namespace of its own for etcd's API. It permits only that, and the others that it "
-      "names."},
-     {"hosts", optional(list_of(kText, limits::kApiTokenHostsMax)),
-      "Of the applications whose login it passes. Without it: none for the role member, and otherwise all."},
-     {"expires_at", optional(kTime)}}};
-const Object kCreatedToken{"", {{"token", kText, "For Authorization: Bearer."}}, &kToken};
-
-std::string read_own_namespace(json::Fields& in, std::string_view field, size_t bytes_max) {
-  const std::optional<std::string> name = in.optional_string(field, {.bytes_min = 1, .bytes_max = bytes_max});
-  if (const auto fault = name ? namespace_fault(*name) : std::nullopt)
-    in.error(field, "is '" + *name + "': " + *fault);
-  return name.value_or("");
+void check_own_namespace(json::Fields& in, std::string_view field, const std::string& name) {
+  if (const auto fault = name.empty() ? std::nullopt : namespace_fault(name))
+    in.error(field, "is '" + name + "': " + *fault);
 }
 
-void read_hosts(json::Fields& in, NewToken& token) {
-  token.hosts =
-      in.optional_strings("hosts", limits::kApiTokenHostsMax, {.bytes_max = limits::kAddressBytesMax});
+void take_hosts(json::Fields& in, contract::NewToken& token) {
   if (!token.hosts) return;
   if (!token.namespaces.empty() || !token.redis_namespace.empty() || !token.etcd_namespace.empty())
     in.error("hosts", "can't be combined with namespaces: such a token is only for their keys");
@@ -121,33 +75,17 @@ void read_hosts(json::Fields& in, NewToken& token) {
   }
 }
 
-std::variant<NewToken, Problem> read_new_token(const http::Request& request, int64_t now_ms) {
-  return read_body<NewToken>(request, limits::kAccountBodyBytesMax, [&](json::Fields& in, NewToken& token) {
-    token.name = in.required_string("name", {.bytes_min = 1, .bytes_max = limits::kApiTokenNameBytesMax});
-    const std::string role = in.required_string("role", {.bytes_max = limits::kApiTokenNameBytesMax});
-    if (const std::optional<UserRole> known = role_of(role)) {
-      token.role = *known;
-    } else if (in.has("role")) {
-      in.error("role", "is member, viewer, operator or admin");
-    }
-    token.namespaces = in.optional_strings("namespaces", limits::kApiTokenNamespacesMax,
-                                           {.bytes_min = 1, .bytes_max = limits::kNamespaceBytesMax})
-                           .value_or(std::vector<std::string>{});
-    if (in.has("namespaces") && token.namespaces.empty())
-      in.error("namespaces", "names at least one; leave it out for a token that permits all of them");
-    for (const std::string& ns : token.namespaces) {
-      if (const auto fault = namespace_fault(ns)) in.error("namespaces", "has '" + ns + "': " + *fault);
-    }
-    token.redis_namespace = read_own_namespace(in, "redis_namespace", limits::kRedisNamespaceBytesMax);
-    token.etcd_namespace = read_own_namespace(in, "etcd_namespace", limits::kNamespaceBytesMax);
-    read_hosts(in, token);
-    const std::optional<std::string> expires = in.optional_string("expires_at", {.bytes_max = 64});
-    if (!expires) return;
-    const std::optional<int64_t> at = parse_time(*expires);
-    if (!at) in.error("expires_at", "is a time such as 2030-01-31T12:00:00Z");
-    if (at && *at <= now_ms) in.error("expires_at", "is in the past");
-    token.expires_ms = at.value_or(0);
-  });
+void check_new_token(json::Fields& in, contract::NewToken& token, int64_t now_ms) {
+  if (in.has("namespaces") && !in.is_wrong("namespaces") && token.namespaces.empty())
+    in.error("namespaces", "names at least one; leave it out for a token that permits all of them");
+  for (const std::string& ns : token.namespaces) {
+    if (const auto fault = namespace_fault(ns)) in.error("namespaces", "has '" + ns + "': " + *fault);
+  }
+  check_own_namespace(in, "redis_namespace", token.redis_namespace);
+  check_own_namespace(in, "etcd_namespace", token.etcd_namespace);
+  take_hosts(in, token);
+  if (const auto at = parse_time(token.expires_at); at && *at <= now_ms)
+    in.error("expires_at", "is in the past");
 }
 
 Step create_token(AccountService& node, Call& call, Now now) {
@@ -158,25 +96,26 @@ Step create_token(AccountService& node, Call& call, Now now) {
                                 "the tokens and revoke the new one");
   }
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
-  std::variant<NewToken, Problem> body = read_new_token(call.request, now_ms);
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
+  contract::NewToken wanted;
+  const auto check = [&](json::Fields& in) { check_new_token(in, wanted, now_ms); };
+  if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
   if (node.state.registry().tokens().size() >= limits::kApiTokensMax) {
     return Problem::conflict("too_many_tokens", "there are " + std::to_string(limits::kApiTokensMax) +
                                                     " tokens; revoke those that nobody uses");
   }
-  auto& wanted = std::get<NewToken>(body);
+  const UserRole role = *role_of(wanted.role);
   // A node of version 1 would store such a token, but could not decode it.
-  if (wanted.role == UserRole::kMember || !wanted.redis_namespace.empty() || !wanted.etcd_namespace.empty()) {
-    if (const auto refusal = refuse_version_one(node.state)) return *refusal;
+  if (role == UserRole::kMember || !wanted.redis_namespace.empty() || !wanted.etcd_namespace.empty()) {
+    if (node.state.version() < protocol::kNamespaces) return upgrade_pending();
   }
   const bool knows_hosts = node.state.version() >= protocol::kTokenHosts;
-  if (wanted.hosts && !knows_hosts) return write_problem(refused(Outcome::kTooOld));
-  if (wanted.role == UserRole::kMember && knows_hosts && !wanted.hosts) wanted.hosts.emplace();
+  if (wanted.hosts && !knows_hosts) return upgrade_pending();
+  if (role == UserRole::kMember && knows_hosts && !wanted.hosts) wanted.hosts.emplace();
   const ApiToken token{std::move(wanted.name),
-                       wanted.role,
+                       role,
                        std::move(wanted.namespaces),
                        now_ms,
-                       wanted.expires_ms,
+                       parse_time(wanted.expires_at).value_or(0),
                        call.caller->user,
                        std::move(wanted.redis_namespace),
                        std::move(wanted.etcd_namespace),
@@ -190,12 +129,8 @@ Step create_token(AccountService& node, Call& call, Now now) {
   }
   const std::string secret = auth::new_api_token(node.crypto);
   const std::string id = auth::api_token_id(secret, node.crypto);
-  std::string text;
-  json::Writer out(text);
-  put_token(out.begin_object(), id, token);
-  out.field("token", secret).finish();
   return write_token(*call.caller, id, false, {StepKind::kPut, id, Blob(encode(token)), ""},
-                     json_response(201, std::move(text)));
+                     respond_with(contract::CreatedToken{token_body(id, token), secret}, 201));
 }
 
 Step revoke_token(AccountService&, Call& call, Now) {
@@ -205,32 +140,25 @@ Step revoke_token(AccountService&, Call& call, Now) {
   return write_token(*call.caller, id, true, {StepKind::kDelete, id, Blob(), ""}, no_content());
 }
 
-const Object kNewCertificate{"",
-                             {{"key", text(limits::kKeyNameBytes),
-                               "The SHA-256 of its public key's bits, in lower-case hexadecimal."}}};
-
 Step add_certificate(AccountService& node, Call& call, Now) {
-  const std::variant<std::string, Problem> body = read_body<std::string>(
-      call.request, limits::kAccountBodyBytesMax, [](json::Fields& in, std::string& key) {
-        key = in.required_string("key",
-                                 {.bytes_min = limits::kKeyNameBytes, .bytes_max = limits::kKeyNameBytes});
-        if (key.find_first_not_of("0123456789abcdef") != std::string::npos)
-          in.error("key", "is not lower-case hexadecimal");
-      });
-  if (const auto* wrong = std::get_if<Problem>(&body)) return *wrong;
+  contract::TokenCertificate body;
+  const auto check = [&](json::Fields& in) {
+    if (body.key.find_first_not_of("0123456789abcdef") != std::string::npos)
+      in.error("key", "is not lower-case hexadecimal");
+  };
+  if (auto problem = read_into(body, call, check)) return std::move(*problem);
   const StateView& store = node.state;
-  if (const auto refusal = refuse_version_one(store)) return *refusal;
   const std::string& id = call.request.segments[3];
   const ApiToken* present = store.api_token(id);
   if (present == nullptr) return no_such_token();
   ApiToken token = *present;
-  if (std::ranges::find(token.keys, std::get<std::string>(body)) != token.keys.end()) return no_content();
+  if (std::ranges::find(token.keys, body.key) != token.keys.end()) return no_content();
   if (token.keys.size() == limits::kApiTokenKeysMax) {
     return Problem::conflict("too_many_certificates",
                              "the token has " + std::to_string(limits::kApiTokenKeysMax) +
                                  " certificates; add another token, and revoke this one once nobody uses it");
   }
-  token.keys.push_back(std::get<std::string>(body));
+  token.keys.push_back(body.key);
   BatchOp op =
       settings_batch(kApiTokenNamespace, id, encode(token), revision_of_key(store, kApiTokenNamespace, id));
   return Write{write_by(*call.caller, std::move(op)), [](const WriteResult& result, Now) -> Step {
@@ -241,26 +169,23 @@ Step add_certificate(AccountService& node, Call& call, Now) {
 }
 
 const Operation kTokenOperations[] = {
-    {.path = "/api/v1/tokens",
+    {.route = contract::kListTokens,
      .id = "tokens",
      .summary = "All tokens of programs, without their secrets",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The tokens.", object(kTokenList)}},
+     .results = {{200, "The tokens.", object<contract::List<contract::ListedToken>>()}},
      .handler = list_tokens},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/tokens",
+    {.route = contract::kCreateToken,
      .id = "createToken",
      .summary = "Creates a token for a program",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kNewToken)},
-     .results = {{201, "The token. Its secret is shown only now.", object(kCreatedToken)}},
+     .results = {{201, "The token. Its secret is shown only now.", object<contract::CreatedToken>()}},
      .errors = {404, 409},
      .handler = create_token},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/tokens/{id}",
+    {.route = contract::kRevokeToken,
      .id = "revokeToken",
      .summary = "Revokes a token on every node",
      .need = Need::kAdmin,
@@ -269,8 +194,7 @@ const Operation kTokenOperations[] = {
      .results = {{204, "Revoked."}},
      .errors = {404},
      .handler = revoke_token},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/tokens/{id}/certificates",
+    {.route = contract::kAddTokenCertificate,
      .id = "addTokenCertificate",
      .summary = "Lets a client certificate stand for a token, in etcd's gRPC API",
      .description =
@@ -278,7 +202,6 @@ const Operation kTokenOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kNewCertificate)},
      .results = {{204, "Added."}},
      .errors = {404, 409},
      .handler = add_certificate},
@@ -289,11 +212,7 @@ const Operation kTokenOperations[] = {
 Step own_token(const AccountService& node, const Caller& caller) {
   const ApiToken* token = node.state.api_token(caller.user);
   if (token == nullptr) return unauthorized("the token is unknown or was revoked");
-  std::string text;
-  json::Writer out(text);
-  put_token(out.begin_object().begin_object("token"), caller.user, *token);
-  out.finish();
-  return json_response(200, std::move(text));
+  return respond_with(contract::Me{.token = token_body(caller.user, *token)});
 }
 
 std::span<const Operation> token_operations() { return kTokenOperations; }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/ceiling.h"
+#include "io/node/operations/access.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
@@ -25,8 +26,6 @@ std::optional<Problem> refuse_unseen_last_admin(const StateView& store, const Us
   return is_one_unfit ? refuse_last_admin(accounts, user) : std::nullopt;
 }
 
-const Object kUsers{"", {{"items", list_of(kUser)}, {"cursor", or_null(kText)}}};
-
 Step list_users(AccountService& node, Call& call, Now) {
   Problem problem;
   const std::optional<PageWanted> page = page_wanted(call.request, problem);
@@ -38,75 +37,24 @@ Step list_users(AccountService& node, Call& call, Now) {
   return users_response(users, more, node.state.registry());
 }
 
-struct NewUserBody {
-  std::string email;
-  std::string name;
-  UserRole role = UserRole::kViewer;
-  std::string password;
-};
-const Object kNewUser{"", {{"email", kText}, {"name", kText}, {"role", kRole}, {"password", kText}}};
-
 Step create_user(AccountService& node, Call& call, Now) {
-  std::variant<NewUserBody, Problem> read = read_body<NewUserBody>(
-      call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, NewUserBody& body) {
-        body.email = required_email(in, node.state.accounts());
-        body.name = required_name(in);
-        body.role = role_in(in, in.required_string("role", {.bytes_min = 1, .bytes_max = 16}));
-        body.password = new_password(in, "password", {body.email, body.name});
-      });
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  auto& user = std::get<NewUserBody>(read);
-  CreateUserOp op{
-      auth::new_id(node.crypto), std::move(user.email), std::move(user.name), user.role, {}, false};
+  contract::NewUser body;
+  const auto check = [&](json::Fields& in) {
+    take_email(in, node.state.accounts(), body.email);
+    check_password(in, "password", body.password, {body.email, body.name});
+  };
+  if (auto problem = read_into(body, call, check)) return std::move(*problem);
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
+  const CreateUserOp op{auth::new_id(node.crypto), body.email, body.name, *role_of(body.role), {}, false};
   const auto created = [&node](const WriteResult& result, Now) { return user_result(node, 201, result); };
-  return hash_password(
-      std::move(user.password), node.client_of(call.request, call.remote).limit_key,
-      [op = std::move(op), by = std::get<AccountWriter>(writer), created](std::string&& stored, Now) mutable {
-        op.password = std::move(stored);
-        return by.write(std::move(op), UserRole::kAdmin, created);
-      });
+  return write_password(by, std::move(body.password), node.client_of(call.request, call.remote).limit_key, op,
+                        UserRole::kAdmin, created);
 }
 
 Step get_user(AccountService& node, Call& call, Now) {
   const User* user = node.state.accounts().user(call.request.segments[3]);
   return user == nullptr ? Step(no_such_user()) : user_response(200, *user, node.state.registry());
-}
-
-struct UserChangesBody {
-  std::optional<std::string> email;
-  std::optional<std::string> name;
-  std::optional<UserRole> role;
-  std::optional<bool> disabled;
-  std::optional<std::string> password;
-};
-const Object kUserChanges{"",
-                          {{"email", optional(kText)},
-                           {"name", optional(kText)},
-                           {"role", optional(kRole)},
-                           {"disabled", optional(kBoolean)},
-                           {"password", optional(kText)}}};
-
-std::variant<UserChangesBody, Problem> read_user_changes(const http::Request& request, const User& user,
-                                                         const Accounts& accounts) {
-  return read_body<UserChangesBody>(
-      request, limits::kAccountBodyBytesMax, [&](json::Fields& in, UserChangesBody& body) {
-        body.email = in.optional_string("email", {.bytes_min = 1, .bytes_max = limits::kEmailBytesMax});
-        if (body.email) {
-          body.email = email_to_store(accounts, *body.email);
-          check_email(in, *body.email);
-        }
-        body.name = in.optional_string("name", {.bytes_min = 1, .bytes_max = limits::kUserNameBytesMax});
-        if (const auto role = in.optional_string("role", {.bytes_min = 1, .bytes_max = 16}))
-          body.role = role_in(in, *role);
-        body.disabled = in.optional_bool("disabled");
-        if (in.has("password")) {
-          const auth::PasswordOwner owner{body.email ? *body.email : user.email,
-                                          body.name ? *body.name : user.name};
-          body.password = new_password(in, "password", owner);
-        }
-      });
 }
 
 Step change_user(AccountService& node, Call& call, Now) {
@@ -116,27 +64,29 @@ Step change_user(AccountService& node, Call& call, Now) {
   Problem problem;
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  std::variant<UserChangesBody, Problem> read = read_user_changes(call.request, *user, node.state.accounts());
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& changes = std::get<UserChangesBody>(read);
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
+  contract::UserChange changes;
+  const auto check = [&](json::Fields& in) {
+    if (changes.email) take_email(in, node.state.accounts(), *changes.email);
+    if (in.has("password") && in.optional_value("password") == nullptr)
+      in.error("password", "is required", json::FieldFault::kMissing);
+    check_password(in, "password", changes.password.value_or(""),
+                   {changes.email.value_or(user->email), changes.name.value_or(user->name)});
+  };
+  if (auto wrong = read_into(changes, call, check)) return std::move(*wrong);
   if (auto refusal = changes.password ? refuse_provider_user(*user) : std::nullopt)
     return std::move(*refusal);
-  if (changes.disabled == true || changes.role.value_or(UserRole::kAdmin) != UserRole::kAdmin) {
+  const std::optional<UserRole> role = changes.role ? role_of(*changes.role) : std::nullopt;
+  if (changes.disabled == true || role.value_or(UserRole::kAdmin) != UserRole::kAdmin) {
     if (auto last = refuse_unseen_last_admin(node.state, *user)) return std::move(*last);
   }
-  UpdateUserOp op{id,           std::move(changes.email), std::move(changes.name),
-                  changes.role, changes.disabled,         std::nullopt,
-                  expected};
+  UpdateUserOp op{
+      id, std::move(changes.email), std::move(changes.name), role, changes.disabled, std::nullopt, expected};
   const auto changed = [&node](const WriteResult& result, Now) { return user_result(node, 200, result); };
-  const auto& by = std::get<AccountWriter>(writer);
   if (!changes.password) return by.write(std::move(op), UserRole::kAdmin, changed);
-  return hash_password(std::move(*changes.password), node.client_of(call.request, call.remote).limit_key,
-                       [op = std::move(op), by, changed](std::string&& stored, Now) mutable {
-                         op.password = std::move(stored);
-                         return by.write(std::move(op), UserRole::kAdmin, changed);
-                       });
+  return write_password(by, std::move(*changes.password), node.client_of(call.request, call.remote).limit_key,
+                        std::move(op), UserRole::kAdmin, changed);
 }
 
 Step delete_user(AccountService& node, Call& call, Now) {
@@ -148,70 +98,59 @@ Step delete_user(AccountService& node, Call& call, Now) {
   Problem problem;
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   if (user != nullptr) {
     if (auto last = refuse_unseen_last_admin(node.state, *user)) return std::move(*last);
   }
-  return std::get<AccountWriter>(writer).write(
-      DeleteUserOp{id, expected}, UserRole::kAdmin, [](const WriteResult& result, Now) -> Step {
-        return result.outcome == Outcome::kOk ? Step(no_content()) : account_problem(result);
-      });
+  return by.write(DeleteUserOp{id, expected}, UserRole::kAdmin, empty_result);
 }
 
 Step rotate_keys(AccountService& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  std::variant<AccountWriter, Problem> writer = account_writer(node, call);
-  if (auto* wrong = std::get_if<Problem>(&writer)) return std::move(*wrong);
-  return std::get<AccountWriter>(writer).write(
-      node.logins.next_key(), UserRole::kAdmin, [](const WriteResult& result, Now) -> Step {
-        return result.outcome == Outcome::kOk ? Step(no_content()) : account_problem(result);
-      });
+  AccountWriter by{call.caller};
+  if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
+  return by.write(node.logins.next_key(), UserRole::kAdmin, empty_result);
 }
 
 const Operation kUserOperations[] = {
-    {.path = "/api/v1/users",
+    {.route = contract::kListUsers,
      .id = "users",
      .summary = "All users",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page.", object(kUsers)}},
+     .results = {{200, "A page.", object<contract::Slice<contract::User>>()}},
      .handler = list_users},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/users",
+    {.route = contract::kCreateUser,
      .id = "createUser",
      .summary = "Creates a user",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .body = {object(kNewUser)},
-     .results = {{201, "Created.", object(kUser)}},
+     .results = {{201, "Created.", object<contract::User>()}},
      .errors = {409},
      .handler = create_user},
-    {.path = "/api/v1/users/{id}",
+    {.route = contract::kGetUser,
      .id = "user",
      .summary = "A user",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The user.", object(kUser), "application/json", {kEtag}}},
+     .results = {{200, "The user.", object<contract::User>(), "application/json", {kEtag}}},
      .errors = {404},
      .handler = get_user},
-    {.method = http::Method::kPut,
-     .path = "/api/v1/users/{id}",
+    {.route = contract::kChangeUser,
      .id = "changeUser",
      .summary = "Changes a user; missing fields stay as they are",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},
-     .body = {object(kUserChanges)},
-     .results = {{200, "The user.", object(kUser), "application/json", {kEtag}}},
+     .results = {{200, "The user.", object<contract::User>(), "application/json", {kEtag}}},
      .errors = {404, 409},
      .handler = change_user},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/users/{id}",
+    {.route = contract::kDeleteUser,
      .id = "deleteUser",
      .summary = "Deletes a user",
      .need = Need::kAdmin,
@@ -221,8 +160,7 @@ const Operation kUserOperations[] = {
      .results = {{204, "Deleted."}},
      .errors = {404, 409},
      .handler = delete_user},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/keys/rotate",
+    {.route = contract::kRotateSigningKeys,
      .id = "rotateKeys",
      .summary = "Signs access tokens with a new key; valid tokens stay valid",
      .need = Need::kAdmin,

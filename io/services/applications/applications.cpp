@@ -8,10 +8,10 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/base/protocol.h"
-#include "io/base/json/writer.h"
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
 #include "io/contract/accounts/group_name.h"
+#include "io/contract/accounts/sessions.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -278,39 +278,23 @@ Step check(View& node, Call& call, Now) {
   return identity(node.state, request, *call.caller);
 }
 
-struct CodeBody {
-  std::string challenge;
-  std::string url;
-};
-const Object kLoginReturn{"",
-                          {{"challenge", kText, "From the address of the login page."},
-                           {"url", kText, "The page to return to, at a host in PATRONUS_APP_HOSTS."}}};
-const Object kLoginCode{"", {{"location", kText}}};
-
 // From the dashboard of a user who is logged in.
 Step make_code(View& node, Call& call, Now now) {
-  std::variant<CodeBody, Problem> read =
-      read_body<CodeBody>(call.request, limits::kAccountBodyBytesMax, [&](json::Fields& in, CodeBody& body) {
-        body.challenge = in.required_string("challenge", {.bytes_max = limits::kAccountBodyBytesMax});
-        body.url = in.required_string("url", {.bytes_max = limits::kAccountBodyBytesMax});
-        if (in.has("challenge") && !auth::is_challenge(body.challenge))
-          in.error("challenge", "was not made by GET /auth/check");
-        if (in.has("url") && !is_applications(node.settings.values(), body.url))
-          in.error("url", "is not a page of an application in PATRONUS_APP_HOSTS, such as https://HOST/");
-      });
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  const auto& [challenge, url] = std::get<CodeBody>(read);
+  contract::LoginReturn body;
+  const auto check_body = [&](json::Fields& in) {
+    if (in.has("challenge") && !auth::is_challenge(body.challenge))
+      in.error("challenge", "was not made by GET /auth/check");
+    if (in.has("url") && !is_applications(node.settings.values(), body.url))
+      in.error("url", "is not a page of an application in PATRONUS_APP_HOSTS, such as https://HOST/");
+  };
+  if (auto problem = read_into(body, call, check_body)) return std::move(*problem);
+  const auto& [challenge, url] = body;
   const int64_t expires_ms = node.cluster_stamp(now).lease_ms + in_ms(limits::kLoginCodeLife);
   const std::string code = auth::make_login_code(
       {call.caller->session, auth::new_id(node.crypto), challenge, expires_ms}, url, node.crypto);
   const size_t path = url.find('/', kSecure.size());
-  std::string text;
-  json::Writer(text)
-      .begin_object()
-      .field("location", url.substr(0, path) + std::string(kExchangePath) + "?code=" + code +
-                             "&to=" + in_query(std::string_view(url).substr(path)))
-      .finish();
-  return json_response(200, std::move(text));
+  return respond_with(contract::Redirection{url.substr(0, path) + std::string(kExchangePath) + "?code=" +
+                                            code + "&to=" + in_query(std::string_view(url).substr(path))});
 }
 
 // The write that uses up a code. If a node dies before it answers, the load balancer repeats the request,
@@ -411,18 +395,16 @@ const Operation kApplicationOperations[] = {
           {403, "The reason, for a browser that opens a page.", kText, "text/html"}},
      .errors = {401, 403, 503},
      .handler = check},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/auth/login-codes",
+    {.route = contract::kCreateLoginCode,
      .id = "createLoginCode",
      .summary = "Creates the address that takes a user back to another application, logged in",
      .need = Need::kMember,
      .programs = Programs::kNone,
-     .body = {object(kLoginReturn)},
      .results =
          {{200,
            "The address. It works once, within a minute, in the browser that began the login. Any other "
            "browser uses it up.",
-           object(kLoginCode)}},
+           object<contract::Redirection>()}},
      .handler = make_code},
     // Not HEAD, since this uses up a code.
     {.path = "/_patronus/login",
