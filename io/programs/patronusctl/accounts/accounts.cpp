@@ -1,6 +1,7 @@
 #include "io/programs/patronusctl/accounts/accounts.h"
 
 #include <cstddef>
+#include <vector>
 
 #include "io/base/limits.h"
 #include "io/base/percent.h"
@@ -59,30 +60,6 @@ std::string token_id(Cluster& cluster, const std::string& token) {
   // Don't repeat the argument: it may be the token's secret.
   throw Stop{kError, ids.empty() ? "no token has this name or id; patronusctl token list shows all"
                                  : "several tokens have this name; give one of their ids: " + shown(ids)};
-}
-
-std::variant<std::string, int> id_of_user(Cluster& cluster, const std::string& user) {
-  return user_id(cluster, user);
-}
-
-std::variant<std::string, int> id_of_token(Cluster& cluster, const std::string& token) {
-  return token_id(cluster, token);
-}
-
-std::variant<NamesById, int> names_by_id(Cluster& cluster, const std::string& path,
-                                         const std::string& member) {
-  const std::variant<picojson::array, int> items = all_items(cluster, path);
-  if (const int* code = std::get_if<int>(&items)) return *code;
-  NamesById names;
-  for (const picojson::value& one : std::get<picojson::array>(items))
-    names.emplace(text_of(one, "id"), text_of(one, member));
-  return names;
-}
-
-std::string comma_list(const picojson::array& texts) {
-  std::string list;
-  for (const picojson::value& text : texts) list += (list.empty() ? "" : ", ") + text.to_str();
-  return list.empty() ? "-" : list;
 }
 
 }  // namespace patronus::ctl
