@@ -76,7 +76,7 @@ void add_audit_commands(const Verb& top) {
             {{"--user", given.user, "only what this user did, by email address or id"},
              {"--action", given.action, "only this action, such as site.create"},
              Option("--limit", given.limit, "at most so many records")
-                 .range(1, limits::kAuditKept)
+                 .range(size_t{1}, limits::kAuditKept)
                  .with_default()});
   audit.add("show", "One record.", {show_record, given}, {{"REVISION", given.revision, "from audit list"}});
 }

@@ -31,9 +31,8 @@ void Option::add_to(CLI::App& app) const {
   if (takes_one_) option->allow_extra_args(false);
   if (range_)
     option->check(
-        std::holds_alternative<uint64_t*>(place_)
-            ? CLI::Range(static_cast<uint64_t>(range_->first), static_cast<uint64_t>(range_->second))
-            : CLI::Range(range_->first, range_->second));
+        is_unsigned_ ? CLI::Range(static_cast<uint64_t>(range_->first), static_cast<uint64_t>(range_->second))
+                     : CLI::Range(range_->first, range_->second));
   if (shows_default_) option->capture_default_str();
   if (has_commas_) option->delimiter(',');
   if (is_repeated_) option->expected(1)->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -37,7 +38,11 @@ class Option {
   // The help doesn't show its choices.
   Option unlisted() const { return with(&Option::hides_choices_, true); }
   Option in_any_case() const { return with(&Option::ignores_case_, true); }
-  Option range(int64_t min, int64_t max) const { return with(&Option::range_, std::pair(min, max)); }
+  // The help says whether the type of `min` is unsigned.
+  Option range(auto min, int64_t max) const {
+    return with(&Option::range_, std::pair(static_cast<int64_t>(min), max))
+        .with(&Option::is_unsigned_, std::is_unsigned_v<decltype(min)>);
+  }
   Option env(std::string_view variable) const { return with(&Option::variable_, variable); }
   // The heading under which the help shows it. An empty one hides it.
   Option under(std::string_view heading) const { return with(&Option::heading_, heading); }
@@ -65,6 +70,7 @@ class Option {
   bool shows_default_ = false;
   bool has_commas_ = false;
   bool is_repeated_ = false;
+  bool is_unsigned_ = false;
   bool takes_one_ = false;
   bool hides_choices_ = false;
   bool ignores_case_ = false;
