@@ -14,8 +14,15 @@ void Option::add_to(CLI::App& app) const {
   const auto add = [&]<typename T>(T* place) {
     const std::string name(name_);
     const std::string help(help_);
-    if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, std::optional<bool>>) {
+    if constexpr (std::is_same_v<T, bool>) {
       return app.add_flag(name, *place, help);
+    } else if constexpr (std::is_same_v<T, std::optional<bool>>) {
+      // add_flag() would set the place to false, although the flag isn't typed.
+      return app.add_option_function<bool>(
+                    name, [place](bool is_on) { *place = is_on; }, help)
+          ->type_size(0)
+          ->expected(0)
+          ->take_last();
     } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
       return app.add_option_function<std::string>(
           name, [place](const std::string& value) { *place = value; }, help);
