@@ -1,0 +1,146 @@
+// The snapshots that a node keeps, and their restore into the running cluster.
+#pragma once
+
+#include "io/contract/fields.h"
+#include "io/contract/limits.h"
+#include "io/contract/route.h"
+
+namespace patronus::contract {
+
+struct KeptSnapshot {
+  std::string id = {};
+  Index revision = {};
+  uint64_t bytes = 0;
+  int64_t made_ms = 0;
+
+  Object table() {
+    return {"Snapshot", {{"id", id}, {"revision", revision}, {"bytes", bytes}, {"made_ms", made_ms}}};
+  }
+};
+
+struct NextPart {
+  uint64_t offset = 0;
+
+  Object table() { return {{"offset", offset}}; }
+};
+
+struct RestoreRequest {
+  std::string id = {};
+  bool keep_sessions = false;
+  bool dry_run = false;
+  bool other_cluster = false;
+
+  Object table() {
+    return {{"id", id, text(limits::kOperatorBodyBytesMax)},
+            {"keep_sessions", keep_sessions, kDefaulted},
+            {"dry_run", dry_run, kDefaulted},
+            {"other_cluster", other_cluster, kDefaulted}};
+  }
+};
+
+struct LeftOut {
+  std::string ns = {};
+  uint64_t keys = 0;
+
+  Object table() { return {"LeftOut", {{"namespace", ns}, {"keys", keys}}}; }
+};
+
+inline constexpr const char* kAboutLeftOut =
+    "Keys of the snapshot that are not restored: those whose lease has ended. A cluster at version 1 leaves "
+    "out all with a time to live or a lease.";
+
+struct RestorePlan {
+  std::string id = {};
+  bool dry_run = false;
+  std::string cluster_id = {};
+  bool same_cluster = false;
+  Index revision = {};
+  uint64_t keys = 0;
+  uint64_t sites = 0;
+  uint64_t policies = 0;
+  uint64_t keys_left_out = 0;
+  std::vector<LeftOut> left_out = {};
+  std::string left_out_text = {};
+  Time taken_at = {};
+  int64_t age_ms = 0;
+  uint64_t keys_now = 0;
+  uint64_t sites_now = 0;
+  uint64_t policies_now = 0;
+  bool replaces_tables = false;
+  bool restores_settings = false;
+  uint64_t sessions_end = 0;
+
+  Object table() {
+    return {{"id", id},
+            {"dry_run", dry_run},
+            {"cluster_id", cluster_id},
+            {"same_cluster", same_cluster},
+            {"revision", revision},
+            {"keys", keys},
+            {"sites", sites},
+            {"policies", policies},
+            {"keys_left_out", keys_left_out, kAboutLeftOut},
+            {"left_out", left_out, "Their first 32 namespaces."},
+            {"left_out_text", left_out_text, kOptional, "The same as a sentence, with the reasons."},
+            {"taken_at", taken_at},
+            {"age_ms", age_ms},
+            {"keys_now", keys_now},
+            {"sites_now", sites_now},
+            {"policies_now", policies_now},
+            {"replaces_tables", replaces_tables, "Always true; for programs of the first release."},
+            {"restores_settings", restores_settings,
+             "Of namespaces that have none. False until an upgrade is finished."},
+            {"sessions_end", sessions_end}};
+  }
+};
+
+struct RestoreStatus {
+  std::string state = {};
+  std::string id = {};
+  std::optional<std::string> by = {};
+  std::optional<bool> driven_here = {};
+  std::optional<uint64_t> rows_done = {};
+  std::optional<uint64_t> rows_total = {};
+  std::optional<uint64_t> keys_left_out = {};
+  std::optional<std::vector<LeftOut>> left_out = {};
+  std::string left_out_text = {};
+  std::optional<Time> began_at = {};
+  std::optional<Time> ended_at = {};
+  Index revision = {};
+  std::optional<uint64_t> keys_put = {};
+  std::optional<uint64_t> keys_deleted = {};
+  std::optional<uint64_t> keys_unchanged = {};
+  std::optional<uint64_t> sessions_ended = {};
+  std::string error = {};
+
+  Object table() {
+    return {"Restore",
+            {{"state", state, one_of("none checking beginning staging finishing discarding done failed")},
+             {"id", id, kOptional, "The snapshot."},
+             {"by", by, kOptional, "The id of the user who requested it."},
+             {"driven_here", driven_here, kOptional, "By the node that answers."},
+             {"rows_done", rows_done, kOptional},
+             {"rows_total", rows_total, kOptional},
+             {"keys_left_out", keys_left_out, kOptional, kAboutLeftOut},
+             {"left_out", left_out, kOptional, "Their first 32 namespaces."},
+             {"left_out_text", left_out_text, kOptional, "The same as a sentence, with the reasons."},
+             {"began_at", began_at, kOptional},
+             {"ended_at", ended_at, kOptional},
+             {"revision", revision, kOptional},
+             {"keys_put", keys_put, kOptional, "Keys, sites and policies, as in the next two."},
+             {"keys_deleted", keys_deleted, kOptional},
+             {"keys_unchanged", keys_unchanged, kOptional},
+             {"sessions_ended", sessions_ended, kOptional},
+             {"error", error, kOptional}}};
+  }
+};
+
+constexpr Route<List<KeptSnapshot>> kListSnapshots{"/api/v1/snapshots"};
+constexpr Route<KeptSnapshot> kMakeSnapshot{kListSnapshots.path, Method::kPost};
+constexpr Route<> kReadSnapshot{"/api/v1/snapshots/{id}"};
+constexpr Route<KeptSnapshot> kUploadSnapshot{kReadSnapshot.path, Method::kPut};
+constexpr Route<RestoreStatus> kGetRestore{"/api/v1/snapshots/restore"};
+// The plan is the answer to a dry run. A restore that begins answers with its status.
+constexpr Route<RestorePlan, RestoreRequest> kBeginRestore{kGetRestore.path, Method::kPost};
+
+}  // namespace patronus::contract

@@ -1,0 +1,76 @@
+// How nodes and load balancers get their certificates from the cluster.
+#pragma once
+
+#include "io/contract/fields.h"
+#include "io/contract/limits.h"
+#include "io/contract/route.h"
+
+namespace patronus::contract {
+
+struct Invitation {
+  std::string token = {};
+  Time expires_at = {};
+
+  Object table() { return {{"token", token}, {"expires_at", expires_at}}; }
+};
+
+struct JoinRequest {
+  std::string id = {};
+  std::string balancer = {};
+  std::string certificate = {};
+  std::vector<std::string> names = {};
+  std::string certificate_request = {};
+
+  Object table() {
+    return {
+        {"id", id, optional(text(limits::kAccountBodyBytesMax)), "The node's id."},
+        {"balancer", balancer, optional(text(1, limits::kJoinNameBytesMax)),
+         "Instead of id: the name under which clients reach the load balancer."},
+        {"certificate", certificate, optional(text(limits::kJoinRecordBytesMax)),
+         "Instead of id, to renew: the load balancer's present certificate, in PEM."},
+        {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
+         "Host names and addresses under which clients reach it."},
+        {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax), "PKCS #10, in PEM."}};
+  }
+};
+
+struct Machine {
+  std::string id = {};
+  std::string address = {};
+  std::string zone = {};
+
+  Object table() { return {{"id", id}, {"address", address}, {"zone", zone, kOptional}}; }
+};
+
+struct JoinAnswer {
+  std::string node = {};
+  std::string balancer = {};
+  std::string certificate = {};
+  Time not_after = {};
+  std::string authorities = {};
+  std::string revocations = {};
+  std::string cluster_secret = {};
+  std::string trusted_proxies = {};
+  std::optional<std::vector<Machine>> peers = {};
+  std::vector<Machine> nodes = {};
+
+  Object table() {
+    return {{"node", node, kOptional},
+            {"balancer", balancer, kOptional},
+            {"certificate", certificate},
+            {"not_after", not_after},
+            {"authorities", authorities},
+            {"revocations", revocations},
+            {"cluster_secret", cluster_secret, kOptional, "Only for a node that has nothing yet."},
+            {"trusted_proxies", trusted_proxies, kOptional},
+            {"peers", peers, kOptional, "For a node."},
+            {"nodes", nodes, kOptional, "For a load balancer: where clients reach them."}};
+  }
+};
+
+constexpr Route<Invitation> kCreateJoinToken{"/api/v1/cluster/join-tokens", Method::kPost};
+constexpr Route<JoinAnswer, JoinRequest> kJoinCluster{"/api/v1/cluster/join", Method::kPost};
+constexpr Route<JoinAnswer, JoinRequest> kRenewOwnCertificate{"/api/v1/cluster/renewal", Method::kPost};
+constexpr Route<> kGetAuthorities{"/pki/ca.crt"};
+
+}  // namespace patronus::contract
