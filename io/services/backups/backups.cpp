@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "io/base/json/writer.h"
 #include "io/base/time_text.h"
+#include "io/contract/backups/backups.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
@@ -56,37 +56,22 @@ std::string text_of(const backup::LogPosition& position) {
   return to_hex(position.index).substr(8) + ":" + std::to_string(position.offset);
 }
 
-void write_target(json::Writer& out, const backup::TargetReport& target, const backup::Report& report,
-                  int64_t now_ms) {
-  out.begin_object().field("name", target.name).field("url", target.url);
-  json::text_or_null(out, "generation", target.generation);
-  json::text_or_null(out, "position", target.replica ? text_of(*target.replica) : "");
-  json::text_or_null(out, "local_position", target.generation.empty() ? "" : text_of(report.shadow));
-  out.key("lag_ms");
-  if (target.covered_ms == 0)
-    out.null();
-  else
-    out.value(std::max<int64_t>(0, now_ms - target.covered_ms));
-  time_or_null(out, "last_success", target.covered_ms);
-  out.key("state_revision");
-  if (target.state_revision == 0)
-    out.null();
-  else
-    out.value(target.state_revision);
-  time_or_null(out, "state_at", target.state_ms);
-  json::text_or_null(out, "state_problem", target.state_fault);
-  out.key("verified");
-  const auto verified =
-      std::find_if(report.verified.begin(), report.verified.end(),
-                   [&](const backup::VerifyReport& one) { return one.target == target.name; });
-  if (verified == report.verified.end()) {
-    out.null();
-  } else {
-    out.begin_object().field("ok", verified->ok).field("at", rfc3339(verified->at_ms));
-    out.field("revision", verified->revision).field("rows", verified->rows);
-    out.field("detail", verified->detail).end();
-  }
-  out.end();
+contract::BackupTarget target_body(const backup::TargetReport& target, const backup::Report& report,
+                                   int64_t now_ms) {
+  contract::BackupTarget body{.name = target.name,
+                              .url = target.url,
+                              .generation = target.generation,
+                              .position = target.replica ? text_of(*target.replica) : "",
+                              .local_position = target.generation.empty() ? "" : text_of(report.shadow),
+                              .last_success = {target.covered_ms},
+                              .state_at = {target.state_ms},
+                              .state_problem = target.state_fault};
+  if (target.covered_ms != 0) body.lag_ms = std::max<int64_t>(0, now_ms - target.covered_ms);
+  if (target.state_revision != 0) body.state_revision = target.state_revision;
+  const auto test = std::ranges::find(report.verified, target.name, &backup::VerifyReport::target);
+  if (test != report.verified.end())
+    body.verified = {test->ok, {test->at_ms}, test->revision, test->rows, test->detail};
+  return body;
 }
 
 }  // namespace
@@ -112,21 +97,17 @@ BackupFigures backup_figures(const BackupView& view, int64_t now_ms) {
 http::Response backup_status_response(const BackupView& view, const std::string& node, int64_t now_ms) {
   static const backup::Report kNone;
   const backup::Report& report = view.report ? *view.report : kNone;
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("node", node);
-  json::text_or_null(out, "problem", process_problem(view, now_ms));
-  json::text_or_null(out, "warning", target_problem(view, now_ms));
-  json::text_or_null(out, "cluster_id", report.cluster);
-  out.field("litestream", report.runs);
-  time_or_null(out, "reported_at", report.at_ms);
-  out.begin_array("targets");
-  for (const backup::TargetReport& target : report.targets) write_target(out, target, report, now_ms);
-  out.end().begin_object("now").field("request", report.now_done);
-  time_or_null(out, "covered", report.now_ms);
-  json::text_or_null(out, "problem", report.now_fault);
-  out.end().begin_object("verify").field("request", report.verify_done).finish();
-  return json_response(200, std::move(body));
+  contract::BackupStatus body{.node = node,
+                              .problem = process_problem(view, now_ms),
+                              .warning = target_problem(view, now_ms),
+                              .cluster_id = report.cluster,
+                              .litestream = report.runs,
+                              .reported_at = {report.at_ms},
+                              .now = {report.now_done, {report.now_ms}, report.now_fault},
+                              .verify = {report.verify_done}};
+  for (const backup::TargetReport& target : report.targets)
+    body.targets.push_back(target_body(target, report, now_ms));
+  return respond_with(body);
 }
 
 std::variant<backup::Requests, Problem> ask_backup(BackupTask task, const BackupView& view,
@@ -151,34 +132,6 @@ std::variant<backup::Requests, Problem> ask_backup(BackupTask task, const Backup
 
 namespace {
 
-const Object kVerified{
-    "", {{"ok", kBoolean}, {"at", kTime}, {"revision", kInteger}, {"rows", kInteger}, {"detail", kText}}};
-const Object kBackupTarget{"",
-                           {{"name", kText},
-                            {"url", kText},
-                            {"generation", or_null(kText)},
-                            {"position", or_null(kText)},
-                            {"local_position", or_null(kText)},
-                            {"lag_ms", or_null(kInteger), "How much of the latest changes the copy lacks."},
-                            {"last_success", or_null(kTime)},
-                            {"state_revision", or_null(kInteger)},
-                            {"state_at", or_null(kTime)},
-                            {"state_problem", or_null(kText)},
-                            {"verified", or_null(object(kVerified)), "The last test restore."}}};
-const Object kLastCopy{"", {{"request", kInteger}, {"covered", or_null(kTime)}, {"problem", or_null(kText)}}};
-const Object kBackupRequest{"", {{"request", kInteger}}};
-const Object kBackupStatus{
-    "Backup",
-    {{"node", kText},
-     {"problem", or_null(kText), "Why nothing is copied."},
-     {"warning", or_null(kText), "What is wrong with the first target that has a problem."},
-     {"cluster_id", or_null(kText)},
-     {"litestream", kBoolean},
-     {"reported_at", or_null(kTime)},
-     {"targets", list_of(kBackupTarget)},
-     {"now", object(kLastCopy)},
-     {"verify", object(kBackupRequest)}}};
-
 Step get_backup_status(BackupService& node, Call&, Now now) {
   return backup_status_response(node.backup, node.self, now.wall.unix_ms);
 }
@@ -191,12 +144,7 @@ Step request_backup(BackupService& node, BackupTask task, Now now) {
   if (!node.ports.ask_backup(next))
     return Problem::unavailable("backup_not_running", "this node has no database");
   node.backup_requests = next;
-  std::string body;
-  json::Writer(body)
-      .begin_object()
-      .field("request", task == BackupTask::kCopy ? next.now : next.verify)
-      .finish();
-  return json_response(202, std::move(body));
+  return respond_with(contract::BackupRequest{task == BackupTask::kCopy ? next.now : next.verify}, 202);
 }
 
 Step back_up_now(BackupService& node, Call&, Now now) {
@@ -210,27 +158,25 @@ Step verify_backup(BackupService& node, Call&, Now now) {
 }
 
 const Operation kBackupOperations[] = {
-    {.path = "/api/v1/backup/status",
+    {.route = contract::kGetBackupStatus,
      .id = "backupStatus",
      .summary = "The off-site copies of this node's database",
      .description = "Reported by `patronusctl backup run` beside this node. Each node has copies of its own.",
      .need = Need::kViewer,
      .is_diagnostic = true,
      .query = {kAboutNode},
-     .results = {{200, "Their state.", object(kBackupStatus)}},
+     .results = {{200, "Their state.", object<contract::BackupStatus>()}},
      .handler = get_backup_status},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/backup/now",
+    {.route = contract::kBackUpNow,
      .id = "backupNow",
      .summary = "Copies everything that this node has written so far to all targets",
      .description = "Done once `now.request` in the status is at least the number in the response.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{202, "Requested.", object(kBackupRequest)}},
+     .results = {{202, "Requested.", object<contract::BackupRequest>()}},
      .handler = back_up_now},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/backup/verify",
+    {.route = contract::kVerifyBackup,
      .id = "backupVerify",
      .summary = "Restores each copy into a temporary directory and compares it with the node's data",
      .description =
@@ -238,7 +184,7 @@ const Operation kBackupOperations[] = {
          "each target has the result.",
      .need = Need::kAdmin,
      .query = {kAboutNode},
-     .results = {{202, "Requested.", object(kBackupRequest)}},
+     .results = {{202, "Requested.", object<contract::BackupRequest>()}},
      .handler = verify_backup},
 };
 

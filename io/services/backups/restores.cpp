@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "core/node/node.h"
-#include "io/base/json/writer.h"
 #include "io/base/time_text.h"
+#include "io/contract/backups/snapshots.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -18,13 +18,6 @@ namespace patronus::api {
 namespace {
 
 constexpr Duration kQueryRetry = std::chrono::milliseconds(50);
-
-struct RestoreBody {
-  std::string id;
-  bool keep_sessions = false;
-  bool dry_run = false;
-  bool other_cluster = false;
-};
 
 std::string_view text_of(RestoreRun::Stage stage) {
   switch (stage) {
@@ -58,31 +51,24 @@ std::string_view text_of(RestoreStage stage) {
 
 std::string name_of(const BeginRestoreOp& begun) { return snapshot_id({begun.snapshot, begun.hash, 0}); }
 
-void put_left_out(json::Writer& out, const KeysLeftOut& left_out) {
-  out.field("keys_left_out", left_out.all()).begin_array("left_out");
-  for (const auto& [ns, keys] : left_out.namespaces)
-    out.begin_object().field("namespace", ns).field("keys", keys).end();
-  out.end();
-  if (left_out.all() > 0) out.field("left_out_text", left_out.text());
+// For a plan or a status.
+void put_left_out(auto& body, const KeysLeftOut& left_out) {
+  std::vector<contract::LeftOut> namespaces;
+  for (const auto& [ns, keys] : left_out.namespaces) namespaces.push_back({ns, keys});
+  body.left_out = std::move(namespaces);
+  body.keys_left_out = left_out.all();
+  if (left_out.all() > 0) body.left_out_text = left_out.text();
 }
 
 }  // namespace
 
-std::optional<http::Response> RestoreHandler::begin(RequestId request, const http::Request& body,
-                                                    const Caller& caller, const Origin& origin, Now now) {
-  std::variant<RestoreBody, Problem> read =
-      read_body<RestoreBody>(body, limits::kOperatorBodyBytesMax, [](json::Fields& in, RestoreBody& into) {
-        into.id = in.required_string("id", {.bytes_max = limits::kOperatorBodyBytesMax});
-        into.keep_sessions = in.optional_bool("keep_sessions").value_or(false);
-        into.dry_run = in.optional_bool("dry_run").value_or(false);
-        into.other_cluster = in.optional_bool("other_cluster").value_or(false);
-      });
-  if (const auto* wrong = std::get_if<Problem>(&read)) return problem_response(*wrong, origin);
-  const auto& wish = std::get<RestoreBody>(read);
-  if (!is_snapshot_id(wish.id))
-    return problem_response(Problem::invalid("bad_snapshot", "id is not the name of a snapshot"), origin);
-  if (const auto wrong = obstacle(now)) return problem_response(*wrong, origin);
-  asked_ = Asked{request, origin, caller, wish.id, wish.keep_sessions, wish.dry_run, wish.other_cluster};
+std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
+  contract::RestoreRequest wish;
+  if (auto wrong = read_into(wish, call, nullptr, {limits::kOperatorBodyBytesMax})) return wrong;
+  if (!is_snapshot_id(wish.id)) return Problem::invalid("bad_snapshot", "id is not the name of a snapshot");
+  if (auto wrong = obstacle(now)) return wrong;
+  asked_ = Asked{call.id,      call.origin,       *call.caller, wish.id, wish.keep_sessions,
+                 wish.dry_run, wish.other_cluster};
   target_ = {node_.store().version(),
              std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
              node_.store().quota()};
@@ -195,23 +181,26 @@ bool RestoreHandler::is_own(const ClusterId& cluster) const {
 
 http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) const {
   const size_t sessions = node_.store().accounts().session_count();
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("id", asked_->snapshot).field("dry_run", true);
-  out.field("cluster_id", content.cluster.hex()).field("same_cluster", is_own(content.cluster));
-  out.field("revision", content.snapshot.index.value).field("keys", content.keys);
-  out.field("sites", content.sites).field("policies", content.policies);
-  put_left_out(out, content.left_out);
-  out.field("taken_at", rfc3339(content.wall_ms));
-  out.field("age_ms", std::max<int64_t>(0, node_.cluster_stamp(now).wall_ms - content.wall_ms));
-  out.field("keys_now", uint64_t{node_.store().keys()});
-  out.field("sites_now", uint64_t{node_.store().tables().sites().size()});
-  out.field("policies_now", uint64_t{node_.store().tables().policies().size()});
-  out.field("replaces_tables", true)
-      .field("restores_settings", target_.version >= protocol::kRestoredSettings);
-  // The caller's own session is kept.
-  out.field("sessions_end", uint64_t{asked_->keep_sessions || sessions == 0 ? 0 : sessions - 1}).finish();
-  return json_response(200, std::move(body));
+  contract::RestorePlan plan{
+      .id = asked_->snapshot,
+      .dry_run = true,
+      .cluster_id = content.cluster.hex(),
+      .same_cluster = is_own(content.cluster),
+      .revision = content.snapshot.index,
+      .keys = content.keys,
+      .sites = content.sites,
+      .policies = content.policies,
+      .taken_at = {content.wall_ms},
+      .age_ms = std::max<int64_t>(0, node_.cluster_stamp(now).wall_ms - content.wall_ms),
+      .keys_now = node_.store().keys(),
+      .sites_now = node_.store().tables().sites().size(),
+      .policies_now = node_.store().tables().policies().size(),
+      .replaces_tables = true,
+      .restores_settings = target_.version >= protocol::kRestoredSettings,
+      // The caller's own session is kept.
+      .sessions_end = asked_->keep_sessions || sessions == 0 ? 0 : sessions - 1};
+  put_left_out(plan, content.left_out);
+  return respond_with(plan);
 }
 
 void RestoreHandler::start(const SnapshotContent& content, Now now) {
@@ -227,11 +216,9 @@ void RestoreHandler::start(const SnapshotContent& content, Now now) {
   told_ = Told{id, asked_->snapshot, asked_->caller.user, "", 0, content.rows, "", {}, content.left_out};
   if (content.left_out.all() > 0) *notice_ += "; " + content.left_out.text();
   tell(now);
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("id", asked_->snapshot).field("state", told_->state);
-  out.field("rows_done", uint64_t{0}).field("rows_total", content.rows).finish();
-  answer_ = {asked_->request, json_response(202, std::move(body))};
+  const contract::RestoreStatus status{
+      .state = told_->state, .id = asked_->snapshot, .rows_done = 0, .rows_total = content.rows};
+  answer_ = {asked_->request, respond_with(status, 202)};
 }
 
 // Answers the request without starting a restore.
@@ -291,121 +278,60 @@ Instant RestoreHandler::deadline() const {
 }
 
 http::Response RestoreHandler::show() const {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object();
-  if (asked_ && !run_) {
-    out.field("state", "checking").field("id", asked_->snapshot).field("by", asked_->caller.user);
-    out.field("driven_here", true).finish();
-    return json_response(200, std::move(body));
-  }
+  if (asked_ && !run_)
+    return respond_with(contract::RestoreStatus{"checking", asked_->snapshot, asked_->caller.user, true});
   const std::optional<Restoration>& last = node_.store().staging().last();
   // Report this node's own run, unless the log shows a later one by another node.
   const bool is_told_here =
       told_ && (!last || last->begun.id == told_->id || run_ || last->since <= told_->as_of);
   const bool is_same = last && told_ && last->begun.id == told_->id;
   const Restoration* of_log = last && (!is_told_here || is_same) ? &*last : nullptr;
-  if (!is_told_here && of_log == nullptr) {
-    out.field("state", "none").finish();
-    return json_response(200, std::move(body));
+  contract::RestoreStatus status{.state = "none"};
+  if (is_told_here) {
+    status = {told_->state, told_->snapshot, told_->by, true, told_->rows_done, told_->rows_total};
+    status.error = told_->error;
+    put_left_out(status, told_->left_out);
+  } else if (of_log != nullptr) {
+    status = {std::string(text_of(of_log->stage)), name_of(of_log->begun), of_log->by, false};
+    if (of_log->stage == RestoreStage::kAbandoned)
+      status.error = "it was given up; the node that it was asked of says why";
   }
-  const bool is_done = of_log != nullptr && of_log->stage == RestoreStage::kDone;
-  const std::string_view state = is_done        ? "done"
-                                 : is_told_here ? std::string_view(told_->state)
-                                                : text_of(of_log->stage);
-  out.field("state", state);
-  out.field("id", is_told_here ? told_->snapshot : name_of(of_log->begun));
-  out.field("by", is_told_here ? told_->by : of_log->by).field("driven_here", is_told_here);
-  out.field("rows_done", of_log != nullptr ? of_log->rows : told_->rows_done);
-  out.field("rows_total", of_log != nullptr ? of_log->begun.rows : told_->rows_total);
-  if (is_told_here) put_left_out(out, told_->left_out);
-  if (of_log != nullptr) out.field("began_at", rfc3339(of_log->began_wall_ms));
-  if (is_done) {
-    out.field("ended_at", rfc3339(of_log->ended_wall_ms)).field("revision", of_log->revision.value);
-    out.field("keys_put", of_log->counts.put).field("keys_deleted", of_log->counts.deleted);
-    out.field("keys_unchanged", of_log->counts.unchanged)
-        .field("sessions_ended", of_log->counts.sessions_ended);
+  if (of_log == nullptr) return respond_with(status);
+  status.rows_done = of_log->rows;
+  status.rows_total = of_log->begun.rows;
+  status.began_at = contract::Time{of_log->began_wall_ms};
+  if (of_log->stage == RestoreStage::kDone) {
+    status.state = "done";
+    status.error.clear();
+    status.ended_at = contract::Time{of_log->ended_wall_ms};
+    status.revision = of_log->revision;
+    status.keys_put = of_log->counts.put;
+    status.keys_deleted = of_log->counts.deleted;
+    status.keys_unchanged = of_log->counts.unchanged;
+    status.sessions_ended = of_log->counts.sessions_ended;
   }
-  const bool is_abandoned = !is_told_here && of_log->stage == RestoreStage::kAbandoned;
-  const std::string error = is_done        ? ""
-                            : is_abandoned ? "it was given up; the node that it was asked of says why"
-                            : is_told_here ? told_->error
-                                           : "";
-  if (!error.empty()) out.field("error", error);
-  out.finish();
-  return json_response(200, std::move(body));
+  return respond_with(status);
 }
 
 namespace {
 
-const Object kLeftOut{"LeftOut", {{"namespace", kText}, {"keys", kInteger}}};
-constexpr std::string_view kAboutLeftOut =
-    "Keys of the snapshot that are not restored: those whose lease has ended. A cluster at version 1 leaves "
-    "out all with a time to live or a lease.";
-const Object kRestore{"Restore",
-                      {{"state", one_of("none checking beginning staging finishing discarding done failed")},
-                       {"id", optional(kText), "The snapshot."},
-                       {"by", optional(kText), "The id of the user who requested it."},
-                       {"driven_here", optional(kBoolean), "By the node that answers."},
-                       {"rows_done", optional(kInteger)},
-                       {"rows_total", optional(kInteger)},
-                       {"began_at", optional(kTime)},
-                       {"ended_at", optional(kTime)},
-                       {"revision", optional(kInteger)},
-                       {"keys_put", optional(kInteger), "Keys, sites and policies, as in the next two."},
-                       {"keys_deleted", optional(kInteger)},
-                       {"keys_unchanged", optional(kInteger)},
-                       {"keys_left_out", optional(kInteger), kAboutLeftOut},
-                       {"left_out", optional(list_of(kLeftOut)), "Their first 32 namespaces."},
-                       {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
-                       {"sessions_ended", optional(kInteger)},
-                       {"error", optional(kText)}}};
-const Object kRestoreRequest{"",
-                             {{"id", kText},
-                              {"keep_sessions", optional(kBoolean)},
-                              {"dry_run", optional(kBoolean)},
-                              {"other_cluster", optional(kBoolean)}}};
-const Object kRestorePlan{
-    "",
-    {{"id", kText},
-     {"dry_run", kBoolean},
-     {"cluster_id", kText},
-     {"same_cluster", kBoolean},
-     {"revision", kInteger},
-     {"keys", kInteger},
-     {"sites", kInteger},
-     {"policies", kInteger},
-     {"keys_left_out", kInteger, kAboutLeftOut},
-     {"left_out", list_of(kLeftOut), "Their first 32 namespaces."},
-     {"left_out_text", optional(kText), "The same as a sentence, with the reasons."},
-     {"taken_at", kTime},
-     {"age_ms", kInteger},
-     {"keys_now", kInteger},
-     {"sites_now", kInteger},
-     {"policies_now", kInteger},
-     {"replaces_tables", kBoolean, "Always true; for programs of the first release."},
-     {"restores_settings", kBoolean, "Of namespaces that have none. False until an upgrade is finished."},
-     {"sessions_end", kInteger}}};
-
 Step get_restore(BackupService& node, Call&, Now) { return node.restore.show(); }
 
 Step begin_restore(BackupService& node, Call& call, Now now) {
-  if (auto refused = node.restore.begin(call.id, call.request, *call.caller, call.origin, now))
-    return std::move(*refused);
+  if (auto refused = node.restore.begin(call, now)) return std::move(*refused);
   return Later{};
 }
 
 const Operation kRestoreOperations[] = {
-    {.path = "/api/v1/snapshots/restore",
+    {.route = contract::kGetRestore,
      .id = "restoreStatus",
      .summary = "The current restore into the running cluster, or the last one",
      .description = "Any node answers. The one that received the request knows most, such as why it failed.",
      .need = Need::kAdmin,
      .query = {kAboutNode},
-     .results = {{200, "Its progress or result.", object(kRestore)}},
+     .results = {{200, "Its progress or result.", object<contract::RestoreStatus>()}},
      .handler = get_restore},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/snapshots/restore",
+    {.route = contract::kBeginRestore,
      .id = "restore",
      .summary = "Restores keys, sites and policies of the running cluster from a snapshot of this node",
      .description =
@@ -425,11 +351,10 @@ const Operation kRestoreOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .body = {object(kRestoreRequest)},
      .results = {{200, "The snapshot is intact; this is what a restore would do (dry_run).",
-                  object(kRestorePlan)},
+                  object<contract::RestorePlan>()},
                  {202, "The snapshot is intact, and the restore has begun; GET shows its progress.",
-                  object(kRestore)}},
+                  object<contract::RestoreStatus>()}},
      .errors = {404, 409},
      .handler = begin_restore},
 };

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "io/node/operations/access.h"
+#include "io/node/operations/call.h"
 #include "io/node/operations/problem.h"
 #include "io/node/operations/subjects.h"
 #include "io/protocols/auth/crypto.h"
@@ -28,10 +29,9 @@ class RestoreHandler final : public Job {
  public:
   RestoreHandler(const Node& node, auth::Crypto& crypto) : node_(node), crypto_(crypto) {}
 
-  // POST /snapshots/restore, by an administrator. Returns an answer at once, or nullopt while the snapshot is
+  // POST /snapshots/restore, by an administrator. Returns a refusal at once, or nullopt while the snapshot is
   // checked; take_answer() then has the answer.
-  [[nodiscard]] std::optional<http::Response> begin(RequestId request, const http::Request& body,
-                                                    const Caller& caller, const Origin& origin, Now now);
+  [[nodiscard]] std::optional<Problem> begin(const Call& call, Now now);
   // GET: the progress of the current restore, or the result of the last one, on any node.
   [[nodiscard]] http::Response show() const;
 

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "io/contract/backups/snapshots.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
@@ -12,12 +13,8 @@
 namespace patronus::api {
 namespace {
 
-const Object kSnapshot{"Snapshot",
-                       {{"id", kText}, {"revision", kInteger}, {"bytes", kInteger}, {"made_ms", kInteger}}};
-
-void put(json::Writer& out, const SnapshotInfo& info) {
-  out.begin_object().field("id", info.id).field("revision", info.index.value).field("bytes", info.bytes);
-  out.field("made_ms", info.made.unix_ms).end();
+contract::KeptSnapshot snapshot_body(const SnapshotInfo& info) {
+  return {info.id, info.index, info.bytes, info.made.unix_ms};
 }
 
 Problem snapshot_failed(std::string&& why) { return Problem::unavailable("snapshot_failed", std::move(why)); }
@@ -46,10 +43,7 @@ std::variant<SnapshotQuery, Problem> part_query(const http::Request& request) {
 
 Step made_response(SnapshotAnswer&& answer) {
   if (!answer.failure.empty()) return snapshot_failed(std::move(answer.failure));
-  std::string body;
-  json::Writer out(body);
-  put(out, answer.found.front());
-  return json_response(201, std::move(body));
+  return respond_with(snapshot_body(answer.found.front()), 201);
 }
 
 Step part_response(SnapshotAnswer&& answer) {
@@ -80,9 +74,7 @@ Step kept_response(SnapshotAnswer&& answer, const Origin& origin) {
                              .with_errors({{"offset", "must be " + wanted, json::FieldFault::kInvalid}}),
                          origin);
   } else {
-    std::string body;
-    json::Writer(body).begin_object().field("offset", answer.wanted).finish();
-    response = json_response(202, std::move(body));
+    response = respond_with(contract::NextPart{answer.wanted}, 202);
   }
   response.headers.push_back({"X-Patronus-Snapshot-Offset", wanted});
   return response;
@@ -90,17 +82,13 @@ Step kept_response(SnapshotAnswer&& answer, const Origin& origin) {
 
 namespace {
 
-const Object kSnapshots{"", {{"items", list_of(kSnapshot)}}};
-
 Step list_snapshots(BackupService&, Call&, Now) {
   return AskSnapshots{SnapshotQuery{}, [](SnapshotAnswer&& answer, Now) -> Step {
                         if (!answer.failure.empty()) return snapshot_failed(std::move(answer.failure));
-                        std::string body;
-                        json::Writer out(body);
-                        out.begin_object().begin_array("items");
-                        for (const SnapshotInfo& info : answer.found) put(out, info);
-                        out.finish();
-                        return json_response(200, std::move(body));
+                        contract::List<contract::KeptSnapshot> list;
+                        for (const SnapshotInfo& info : answer.found)
+                          list.items.push_back(snapshot_body(info));
+                        return respond_with(list);
                       }};
 }
 
@@ -126,19 +114,17 @@ Step put_part(BackupService&, Call& call, Now) {
                       }};
 }
 
-const Object kNextPart{"", {{"offset", kInteger}}};
 constexpr Parameter kOffset{"offset", integer(0), "Where the part begins, in bytes."};
 
 const Operation kSnapshotOperations[] = {
-    {.path = "/api/v1/snapshots",
+    {.route = contract::kListSnapshots,
      .id = "listSnapshots",
      .summary = "The snapshots of this node, the latest first",
      .need = Need::kAdmin,
      .query = {kAboutNode},
-     .results = {{200, "The latest four.", object(kSnapshots)}},
+     .results = {{200, "The latest four.", object<contract::List<contract::KeptSnapshot>>()}},
      .handler = list_snapshots},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/snapshots",
+    {.route = contract::kMakeSnapshot,
      .id = "makeSnapshot",
      .summary = "Creates a snapshot of everything that is acknowledged, on this node",
      .description =
@@ -147,9 +133,9 @@ const Operation kSnapshotOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{201, "Created.", object(kSnapshot)}},
+     .results = {{201, "Created.", object<contract::KeptSnapshot>()}},
      .handler = make_snapshot},
-    {.path = "/api/v1/snapshots/{id}",
+    {.route = contract::kReadSnapshot,
      .id = "readSnapshot",
      .summary = "A part of a snapshot",
      .description =
@@ -164,8 +150,7 @@ const Operation kSnapshotOperations[] = {
                   {{"X-Patronus-Snapshot-Bytes", kInteger, "The size of the whole file."}}}},
      .errors = {404},
      .handler = get_part},
-    {.method = http::Method::kPut,
-     .path = "/api/v1/snapshots/{id}",
+    {.route = contract::kUploadSnapshot,
      .id = "uploadSnapshot",
      .summary = "Uploads a snapshot to this node, one part at a time",
      .description =
@@ -176,10 +161,10 @@ const Operation kSnapshotOperations[] = {
      .need = Need::kAdmin,
      .query = {kOffset, kAboutNode},
      .body = {.schema = kBytes, .media_type = "application/octet-stream", .is_large = true},
-     .results = {{201, "Complete and intact.", object(kSnapshot)},
+     .results = {{201, "Complete and intact.", object<contract::KeptSnapshot>()},
                  {202,
                   "The part is kept.",
-                  object(kNextPart),
+                  object<contract::NextPart>(),
                   "application/json",
                   {{"X-Patronus-Snapshot-Offset", kInteger, "Where the next part begins."}}}},
      .errors = {409, 422},

@@ -1,4 +1,5 @@
 // What clients need to trust the nodes' certificates.
+#include "io/contract/cluster/joins.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
 #include "io/services/cluster/join_records.h"
@@ -38,7 +39,7 @@ const Operation kCertificateOperations[] = {
      .results = {{200, "The list, in DER.", kBytes, "application/pkix-crl"}},
      .errors = {404},
      .handler = get_revocations},
-    {.path = "/pki/ca.crt",
+    {.route = contract::kGetAuthorities,
      .id = "authorities",
      .summary = "The certificates that clients and nodes trust",
      .results = {{200, "The certificates, in PEM.", kText, "application/x-pem-file"}},

@@ -6,8 +6,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "io/base/json/base64.h"
-#include "io/base/json/writer.h"
-#include "io/base/time_text.h"
+#include "io/contract/cluster/joins.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -52,41 +51,18 @@ Problem invalid_token() {
       "the join token is unknown, used or older than an hour; make another with patronusctl node invite");
 }
 
-struct JoinBody {
-  std::string id;                  // of a node; empty for a load balancer
-  std::vector<std::string> names;  // the first one is a load balancer's own
-  std::string request;
-
-  // What the machine is called, in the record of who used a token.
-  const std::string& name() const { return id.empty() ? names.front() : id; }
-};
-
-std::variant<JoinBody, Problem> read_join(const http::Request& request) {
-  return read_body<JoinBody>(request, limits::kAccountBodyBytesMax, [](json::Fields& in, JoinBody& read) {
-    const json::StringLimits name{.bytes_min = 1, .bytes_max = limits::kJoinNameBytesMax};
+// Afterwards a load balancer has no id, and its own name is the first of `names`.
+std::optional<Problem> read_join(contract::JoinRequest& wanted, const Call& call) {
+  return read_into(wanted, call, [&](json::Fields& in) {
     const bool is_balancer = in.has("balancer");
-    const std::string balancer = is_balancer ? in.required_string("balancer", name) : "";
-    if (!is_balancer) read.id = in.required_string("id", {.bytes_max = limits::kAccountBodyBytesMax});
-    if (in.has("id") && (!is_node_id(read.id) || read.id == "." || read.id == ".."))
+    const char* name = is_balancer ? "balancer" : "id";
+    if (in.optional_value(name) == nullptr) in.error(name, "is required", json::FieldFault::kMissing);
+    if (in.has("id") && (is_balancer || !is_node_id(wanted.id) || wanted.id == "." || wanted.id == ".."))
       in.error("id", "is not a node's id, such as node-4");
-    read.names =
-        in.optional_strings("names", limits::kJoinNamesMax, name).value_or(std::vector<std::string>{});
-    if (is_balancer) read.names.insert(read.names.begin(), balancer);
-    read.request = in.required_string("certificate_request", {.bytes_max = limits::kJoinRecordBytesMax});
+    if (in.has("certificate")) in.error("certificate", "is not a known field", json::FieldFault::kUnknown);
+    if (is_balancer && in.has("id")) in.error("id", "is not a known field", json::FieldFault::kUnknown);
+    if (is_balancer) wanted.names.insert(wanted.names.begin(), wanted.balancer);
   });
-}
-
-struct RenewalBody {
-  std::string certificate;
-  std::string request;
-};
-
-std::variant<RenewalBody, Problem> read_renewal(const http::Request& request) {
-  return read_body<RenewalBody>(
-      request, limits::kAccountBodyBytesMax, [](json::Fields& in, RenewalBody& read) {
-        read.certificate = in.required_string("certificate", {.bytes_max = limits::kJoinRecordBytesMax});
-        read.request = in.required_string("certificate_request", {.bytes_max = limits::kJoinRecordBytesMax});
-      });
 }
 
 // A running node would conflict with the new one. A node that is down may be replaced.
@@ -102,8 +78,6 @@ std::optional<Problem> refuse_name(const std::string& id, const ClusterService& 
                            "the cluster has a node " + id + ", which is up; choose another name with --node")
       .with_retry_after(noticed.count());
 }
-
-const Object kJoinToken{"", {{"token", kText}, {"expires_at", kTime}}};
 
 Step create_join_token(ClusterService& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
@@ -131,35 +105,15 @@ Step create_join_token(ClusterService& node, Call& call, Now now) {
   const int64_t expires_ms = now_ms + in_ms(limits::kJoinTokenLife);
   op.then.push_back(
       put(token_key(auth::join_token_id(token.secret, node.crypto)), encode(StoredToken{expires_ms, ""})));
-  std::string body;
-  json::Writer out(body);
-  out.begin_object()
-      .field("token", auth::format_join_token(token))
-      .field("expires_at", rfc3339(expires_ms))
-      .finish();
+  const contract::Invitation body{auth::format_join_token(token), {expires_ms}};
   return Write{write_by(*call.caller, std::move(op)),
-               [response = json_response(201, std::move(body))](const WriteResult& result, Now) -> Step {
+               [response = respond_with(body, 201)](const WriteResult& result, Now) -> Step {
                  return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
                }};
 }
 
-const Object kMachine{"", {{"id", kText}, {"address", kText}, {"zone", optional(kText)}}};
-const Object kJoined{
-    "",
-    {{"node", optional(kText)},
-     {"balancer", optional(kText)},
-     {"certificate", kText},
-     {"not_after", kTime},
-     {"authorities", kText},
-     {"revocations", kText},
-     {"cluster_secret", optional(kText), "Only for a node that has nothing yet."},
-     {"trusted_proxies", optional(kText)},
-     {"peers", optional(list_of(kMachine)), "For a node."},
-     {"nodes", optional(list_of(kMachine)), "For a load balancer: where clients reach them."}}};
-
 // Everything a machine needs. `joins`: it has nothing yet, so a node gets the cluster secret.
-std::variant<http::Response, Problem> issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked,
-                                            bool joins, Now now) {
+Step issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked, bool joins, Now now) {
   const JoinSettings& settings = node.joins;
   const std::optional<StoredAuthority> authority = stored_authority(node.state);
   const Configuration& configuration = node.gateway.configuration();
@@ -182,49 +136,39 @@ std::variant<http::Response, Problem> issue(const ClusterService& node, auth::No
     return Problem::invalid("invalid_certificate_request", *why);
   const auto& made = std::get<auth::NodeIssuer::Issued>(issued);
   const bool is_node = !asked.node.empty();
-  std::string body;
-  json::Writer out(body);
-  out.begin_object()
-      .field(is_node ? "node" : "balancer", is_node ? asked.node : asked.names.front())
-      .field("certificate", made.certificate + authority->certificate);
-  out.field("not_after", rfc3339(made.not_after * 1000)).field("authorities", authority->roots);
-  out.field("revocations", node.revocations_pem);
+  contract::JoinAnswer body{.node = asked.node,
+                            .balancer = is_node ? "" : asked.names.front(),
+                            .certificate = made.certificate + authority->certificate,
+                            .not_after = {made.not_after * 1000},
+                            .authorities = authority->roots,
+                            .revocations = node.revocations_pem};
   // A renewing node has the secret already. Don't send it, since an observer of such a request could repeat
   // it.
-  if (joins && is_node) out.field("cluster_secret", node.crypto.text());
+  if (joins && is_node) body.cluster_secret = node.crypto.text();
   const SettingTexts& own = node.settings.own().texts;
-  if (const auto proxies = own.find("trusted_proxies");
-      joins && is_node && proxies != own.end() && !proxies->second.empty())
-    out.field("trusted_proxies", proxies->second);
-  out.begin_array(is_node ? "peers" : "nodes");
+  if (const auto proxies = own.find("trusted_proxies"); joins && is_node && proxies != own.end())
+    body.trusted_proxies = proxies->second;
+  std::vector<contract::Machine>& machines = is_node ? body.peers.emplace() : body.nodes;
   for (const Member& member : configuration.members) {
     if (member.id == asked.node) continue;
     const std::string& address = is_node ? member.peer_address : member.api_address;
-    out.begin_object().field("id", member.id).field("address", address);
-    if (const std::string zone = zone_of(node.state, member.id); !zone.empty()) out.field("zone", zone);
-    out.end();
+    machines.push_back({member.id, address, zone_of(node.state, member.id)});
   }
-  out.finish();
-  return json_response(200, std::move(body));
-}
-
-Step issued_or_problem(std::variant<http::Response, Problem>&& issued) {
-  return std::visit([](auto&& one) { return Step(std::move(one)); }, std::move(issued));
+  return respond_with(body);
 }
 
 // A node that renews its certificate proves with the cluster secret that it is a member.
-Step renew_node(const ClusterService& node, const http::Request& request, std::string_view token, Now now) {
+Step renew_node(const ClusterService& node, const Call& call, std::string_view token, Now now) {
   if (!auth::is_authentic(token, node.crypto,
-                          [&](auth::Crypto& one) { return auth::renewal_token(request.body, one); }))
+                          [&](auth::Crypto& one) { return auth::renewal_token(call.request.body, one); }))
     return Problem::unauthenticated("invalid_renewal", "this was not made with the cluster's secret");
-  std::variant<JoinBody, Problem> body = read_join(request);
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  const auto& wanted = std::get<JoinBody>(body);
+  contract::JoinRequest wanted;
+  if (auto wrong = read_join(wanted, call)) return std::move(*wrong);
   // A removed node still has the secret.
   if (node.state.members().wanted(wanted.id) == nullptr)
     return Problem::unauthenticated("invalid_renewal",
                                     "node " + wanted.id + " does not belong to the cluster");
-  return issued_or_problem(issue(node, {{}, {}, wanted.request, wanted.id, wanted.names, 0}, false, now));
+  return issue(node, {{}, {}, wanted.certificate_request, wanted.id, wanted.names, 0}, false, now);
 }
 
 // For its own certificate a node needs no leader: there is none while all certificates are expired. It can
@@ -232,49 +176,51 @@ Step renew_node(const ClusterService& node, const http::Request& request, std::s
 Step renew_own(ClusterService& node, Call& call, Now now) {
   const std::string* header = call.request.header("authorization");
   const auto token = header == nullptr ? std::nullopt : auth::credentials_of(*header, "renewal");
-  const std::variant<JoinBody, Problem> body = read_join(call.request);
-  if (const auto* problem = std::get_if<Problem>(&body)) return *problem;
-  if (!token || std::get<JoinBody>(body).id != node.self)
+  contract::JoinRequest wanted;
+  if (auto wrong = read_join(wanted, call)) return std::move(*wrong);
+  if (!token || wanted.id != node.self)
     return Problem::unauthenticated("invalid_renewal",
                                     "this is for patronusctl node renew on this node's machine");
-  return renew_node(node, call.request, *token, now);
+  return renew_node(node, call, *token, now);
 }
 
 // A load balancer proves that it has the key of its present certificate.
-Step renew_balancer(const ClusterService& node, const http::Request& request, Now now) {
-  const std::variant<RenewalBody, Problem> body = read_renewal(request);
+Step renew_balancer(const ClusterService& node, const Call& call, Now now) {
+  contract::JoinRequest given;
+  bool is_renewal = false;
+  const std::optional<Problem> wrong = read_into(given, call, [&](json::Fields& in) {
+    is_renewal = in.optional_value("certificate") != nullptr && !in.has("id") && !in.has("balancer") &&
+                 !in.has("names");
+  });
   const std::optional<StoredAuthority> authority = stored_authority(node.state);
   // Without a token, only this request is possible.
-  if (std::holds_alternative<Problem>(body) || !authority || !node.joins.issuer) return invalid_token();
-  const auto& given = std::get<RenewalBody>(body);
-  auto names = node.joins.issuer->check({authority->certificate, given.certificate, given.request,
+  if (wrong || !is_renewal || !authority || !node.joins.issuer) return invalid_token();
+  auto names = node.joins.issuer->check({authority->certificate, given.certificate, given.certificate_request,
                                          node.revocations_pem, node.cluster_stamp(now).wall_ms / 1000});
   if (const auto* why = std::get_if<std::string>(&names)) {
     return Problem::unauthenticated(
         "invalid_renewal",
         *why + "; set the load balancer up again with a token from patronusctl node invite");
   }
-  return issued_or_problem(
-      issue(node, {{}, {}, given.request, {}, std::get<std::vector<std::string>>(std::move(names)), 0}, false,
-            now));
+  return issue(
+      node, {{}, {}, given.certificate_request, {}, std::get<std::vector<std::string>>(std::move(names)), 0},
+      false, now);
 }
 
 // A repeated request gets another certificate for the same key.
-Step join_with_token(ClusterService& node, const http::Request& request, const std::string& secret, Now now) {
+Step join_with_token(ClusterService& node, const Call& call, const std::string& secret, Now now) {
   const std::string id = auth::join_token_id(secret, node.crypto);
   const std::optional<StoredToken> token = stored_token(node.state, id);
   if (!token || token->expires_ms <= node.cluster_stamp(now).wall_ms) return invalid_token();
-  std::variant<JoinBody, Problem> body = read_join(request);
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  const auto& wanted = std::get<JoinBody>(body);
+  contract::JoinRequest wanted;
+  if (auto wrong = read_join(wanted, call)) return std::move(*wrong);
   // A load balancer's request must not count as repeated if it then asks as a node, which gets the secret.
-  const std::string kind = wanted.id.empty() ? "balancer\n" : "node\n";
-  const std::string used_by = node.crypto.mac("join-request", kind + wanted.name() + '\n' + wanted.request);
+  const std::string machine = wanted.id.empty() ? "balancer\n" + wanted.balancer : "node\n" + wanted.id;
+  const std::string used_by = node.crypto.mac("join-request", machine + '\n' + wanted.certificate_request);
   if (!token->used_by.empty() && token->used_by != used_by && !MUTANT(kJoinTwice)) return invalid_token();
   if (auto taken = refuse_name(wanted.id, node)) return std::move(*taken);
-  std::variant<http::Response, Problem> issued =
-      issue(node, {{}, {}, wanted.request, wanted.id, wanted.names, 0}, true, now);
-  if (auto* wrong = std::get_if<Problem>(&issued)) return std::move(*wrong);
+  Step issued = issue(node, {{}, {}, wanted.certificate_request, wanted.id, wanted.names, 0}, true, now);
+  if (std::holds_alternative<Problem>(issued)) return issued;
   ClientWrite write;
   BatchOp op = batch();
   if (!MUTANT(kJoinTwice)) op.compare.push_back(equals(token_key(id), encode(*token)));
@@ -293,45 +239,32 @@ Step join_with_token(ClusterService& node, const http::Request& request, const s
 }
 
 Step join(ClusterService& node, Call& call, Now now) {
-  const http::Request& request = call.request;
   // The answer contains the cluster secret.
   if (!call.remote.secure) {
     return Problem::forbidden("https_required", "a node joins by HTTPS alone; use this node's HTTPS address");
   }
-  const std::string* header = request.header("authorization");
-  if (header == nullptr) return renew_balancer(node, request, now);
+  const std::string* header = call.request.header("authorization");
+  if (header == nullptr) return renew_balancer(node, call, now);
   if (const auto renewal = auth::credentials_of(*header, "renewal"))
-    return renew_node(node, request, *renewal, now);
+    return renew_node(node, call, *renewal, now);
   const auto given = auth::credentials_of(*header, "join");
   const std::optional<std::string> secret = given ? json::base64url_decode(*given) : std::nullopt;
   if (!secret || secret->size() != auth::kJoinSecretBytes) return invalid_token();
-  return join_with_token(node, request, *secret, now);
+  return join_with_token(node, call, *secret, now);
 }
 
-const Object kJoinRequest{
-    "",
-    {{"id", optional(kText), "The node's id."},
-     {"balancer", optional(kText), "Instead of id: the name under which clients reach the load balancer."},
-     {"certificate", optional(kText),
-      "Instead of id, to renew: the load balancer's present certificate, in PEM."},
-     {"names", optional(list_of(kText, limits::kJoinNamesMax)),
-      "Host names and addresses under which clients reach it."},
-     {"certificate_request", kText, "PKCS #10, in PEM."}}};
-
 const Operation kJoinOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/join-tokens",
+    {.route = contract::kCreateJoinToken,
      .id = "createJoinToken",
      .summary = "Creates a token with which one machine can join within an hour",
      .description = "409 if the cluster has no authority for nodes (PATRONUS_NODE_CA).",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{201, "The token. It is shown only now.", object(kJoinToken)}},
+     .results = {{201, "The token. It is shown only now.", object<contract::Invitation>()}},
      .errors = {409},
      .handler = create_join_token},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/join",
+    {.route = contract::kJoinCluster,
      .id = "join",
      .summary = "Returns what a machine needs to join, as a node or as a load balancer",
      .description =
@@ -340,19 +273,16 @@ const Operation kJoinOperations[] = {
          "with that certificate and a request for the same key.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .body = {object(kJoinRequest)},
-     .results = {{200, "Certificates in PEM, and the nodes.", object(kJoined)}},
+     .results = {{200, "Certificates in PEM, and the nodes.", object<contract::JoinAnswer>()}},
      .errors = {401, 403, 409},
      .handler = join},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/cluster/renewal",
+    {.route = contract::kRenewOwnCertificate,
      .id = "renewOwnCertificate",
      .summary = "Signs the next certificate of this node, also without a leader",
      .description =
          "With Authorization: Renewal TOKEN, which `patronusctl node renew` makes of the cluster secret.",
      .freshness = Freshness::kOwn,
-     .body = {object(kJoinRequest)},
-     .results = {{200, "Certificates in PEM, and the nodes.", object(kJoined)}},
+     .results = {{200, "Certificates in PEM, and the nodes.", object<contract::JoinAnswer>()}},
      .errors = {401, 409},
      .handler = renew_own},
 };

@@ -5,6 +5,7 @@
 #include "io/base/json/fields.h"
 #include "io/base/json/json.h"
 #include "io/base/json/writer.h"
+#include "io/contract/codec.h"
 #include "io/services/backups/offsite/limits.h"
 
 namespace patronus::backup {
@@ -14,70 +15,52 @@ constexpr int64_t kFormat = 1;
 constexpr size_t kTextMax = 500;
 constexpr size_t kUrlMax = 2 * limits::kBackupTargetBytesMax;
 
-std::string_view cut(std::string_view text, size_t bytes_max = kTextMax) { return text.substr(0, bytes_max); }
+constexpr contract::Schema kWhole = contract::integer(0);
+constexpr contract::Schema kName = contract::text(kTextMax);
+// The writer may have replaced each invalid UTF-8 byte by three bytes.
+constexpr contract::Schema kSentence = contract::text(3 * kTextMax);
+constexpr contract::Schema kPerTarget = contract::at_most(limits::kBackupTargetsMax);
 
-uint64_t whole(json::Fields& in, std::string_view name) {
-  return static_cast<uint64_t>(in.required_int(name, 0));
+struct RequestsFile {
+  Requests value;
+
+  contract::Object table() {
+    return {{"now", value.now, kWhole},
+            {"verify", value.verify, kWhole},
+            {"now_revision", value.now_revision, kWhole},
+            {"now_asked_ms", value.now_asked_ms, kWhole}};
+  }
+};
+
+struct VerifyOutput {
+  std::vector<VerifyReport> value;
+
+  contract::Object table() { return {{"verified", value, kPerTarget}}; }
+};
+
+struct PutOutput {
+  std::vector<StatePut> value;
+
+  contract::Object table() { return {{"puts", value, kPerTarget}}; }
+};
+
+void cut(std::initializer_list<std::string*> texts, size_t bytes_max = kTextMax) {
+  for (std::string* text : texts) text->resize(std::min(text->size(), bytes_max));
 }
 
-void write(json::Writer& out, std::string_view name, const LogPosition& position) {
-  out.begin_object(name).field("index", position.index).field("offset", position.offset).end();
+template <typename Message>
+std::string with_format(const Message& message) {
+  std::string text;
+  json::Writer out(text);
+  contract::write_fields(out.begin_object().field("format", kFormat), contract::table_of<Message>(),
+                         &message);
+  out.finish();
+  return text;
 }
 
-LogPosition read_position(json::Fields& in) {
-  LogPosition position;
-  position.index = whole(in, "index");
-  position.offset = whole(in, "offset");
-  return position;
-}
-
-void write(json::Writer& out, const TargetReport& target) {
-  out.begin_object().field("name", cut(target.name)).field("url", cut(target.url, kUrlMax));
-  out.field("generation", cut(target.generation));
-  if (target.replica) write(out, "replica", *target.replica);
-  out.field("covered_ms", target.covered_ms).field("state_revision", target.state_revision);
-  out.field("state_ms", target.state_ms).field("state_fault", cut(target.state_fault)).end();
-}
-
-TargetReport read_target(json::Fields& in) {
-  TargetReport target;
-  target.name = in.required_string("name", {.bytes_max = kTextMax});
-  target.url = in.required_string("url", {.bytes_max = kUrlMax});
-  target.generation = in.required_string("generation", {.bytes_max = kTextMax});
-  in.optional_object("replica", [&](json::Fields& fields) { target.replica = read_position(fields); });
-  target.covered_ms = in.required_int("covered_ms", 0);
-  target.state_revision = whole(in, "state_revision");
-  target.state_ms = in.required_int("state_ms", 0);
-  // The writer may have replaced each invalid UTF-8 byte by three bytes.
-  target.state_fault = in.required_string("state_fault", {.bytes_max = 3 * kTextMax});
-  return target;
-}
-
-void write(json::Writer& out, const VerifyReport& verified) {
-  out.begin_object()
-      .field("target", cut(verified.target))
-      .field("ok", verified.ok)
-      .field("at_ms", verified.at_ms);
-  out.field("revision", verified.revision)
-      .field("rows", verified.rows)
-      .field("detail", cut(verified.detail))
-      .end();
-}
-
-VerifyReport read_verified(json::Fields& in) {
-  VerifyReport verified;
-  verified.target = in.required_string("target", {.bytes_max = kTextMax});
-  verified.ok = in.required_bool("ok");
-  verified.at_ms = in.required_int("at_ms", 0);
-  verified.revision = whole(in, "revision");
-  verified.rows = whole(in, "rows");
-  verified.detail = in.required_string("detail", {.bytes_max = 3 * kTextMax});
-  return verified;
-}
-
-// Nullopt if the text isn't valid JSON in this format, or has fields that `read` doesn't expect.
-template <typename Value, typename Read>
-std::optional<Value> decode(std::string_view text, const Read& read) {
+// Nullopt if the text isn't valid JSON in this format, or has fields that the table lacks.
+template <typename Value>
+std::optional<Value> decode(std::string_view text) {
   const json::ParseLimits bounds{
       .bytes_max = limits::kBackupReportBytesMax, .depth_max = 8, .members_max = 1'000};
   std::variant<picojson::value, json::Error> parsed = json::parse(text, bounds);
@@ -86,12 +69,53 @@ std::optional<Value> decode(std::string_view text, const Read& read) {
   json::Fields in(*value);
   Value got;
   if (in.required_int("format", kFormat, kFormat) != kFormat) return std::nullopt;
-  read(in, got);
+  contract::read_fields(in, contract::table_of<Value>(), &got);
   if (!in.finish()) return std::nullopt;
   return got;
 }
 
 }  // namespace
+
+contract::Object TargetReport::table() {
+  return {{"name", name, kName},
+          {"url", url, contract::text(kUrlMax)},
+          {"generation", generation, kName},
+          {"replica", replica, contract::kOptional},
+          {"covered_ms", covered_ms, kWhole},
+          {"state_revision", state_revision, kWhole},
+          {"state_ms", state_ms, kWhole},
+          {"state_fault", state_fault, kSentence}};
+}
+
+contract::Object VerifyReport::table() {
+  return {{"target", target, kName}, {"ok", ok},
+          {"at_ms", at_ms, kWhole},  {"revision", revision, kWhole},
+          {"rows", rows, kWhole},    {"detail", detail, kSentence}};
+}
+
+contract::Object Report::table() {
+  return {{"node", node, kName},
+          {"cluster", cluster, kName},
+          {"at_ms", at_ms, kWhole},
+          {"runs", runs},
+          {"detail", detail, kSentence},
+          {"shadow", shadow},
+          {"targets", targets, kPerTarget},
+          {"verified", verified, kPerTarget},
+          {"state_kept_ms", state_kept_ms, kWhole},
+          {"now_done", now_done, kWhole},
+          {"now_ms", now_ms, kWhole},
+          {"now_fault", now_fault, kSentence},
+          {"verify_done", verify_done, kWhole}};
+}
+
+contract::Object StatePut::table() {
+  return {{"target", target, kName},
+          {"revision", revision, kWhole},
+          {"fault", fault, kSentence},
+          {"keys", keys, kName},
+          {"copied", is_copied}};
+}
 
 std::string mailbox_of(const std::string& database) {
   const size_t slash = database.rfind('/');
@@ -108,108 +132,45 @@ bool has_same_targets(const Report& one, const Report& other) {
 }
 
 std::string encode(const Report& report) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object()
-      .field("format", kFormat)
-      .field("node", cut(report.node))
-      .field("cluster", cut(report.cluster));
-  out.field("at_ms", report.at_ms).field("runs", report.runs).field("detail", cut(report.detail));
-  write(out, "shadow", report.shadow);
-  out.begin_array("targets");
-  for (const TargetReport& target : report.targets) write(out, target);
-  out.end().begin_array("verified");
-  for (const VerifyReport& verified : report.verified) write(out, verified);
-  out.end()
-      .field("state_kept_ms", report.state_kept_ms)
-      .field("now_done", report.now_done)
-      .field("now_ms", report.now_ms);
-  out.field("now_fault", cut(report.now_fault)).field("verify_done", report.verify_done).finish();
-  return text;
+  Report brief = report;
+  cut({&brief.node, &brief.cluster, &brief.detail, &brief.now_fault});
+  for (TargetReport& target : brief.targets) {
+    cut({&target.name, &target.generation, &target.state_fault});
+    cut({&target.url}, kUrlMax);
+  }
+  for (VerifyReport& one : brief.verified) cut({&one.target, &one.detail});
+  return with_format(brief);
 }
 
-std::string encode(const Requests& requests) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object()
-      .field("format", kFormat)
-      .field("now", requests.now)
-      .field("verify", requests.verify)
-      .field("now_revision", requests.now_revision)
-      .field("now_asked_ms", requests.now_asked_ms)
-      .finish();
-  return text;
-}
-
-std::optional<Report> decode_report(std::string_view text) {
-  return decode<Report>(text, [](json::Fields& in, Report& report) {
-    report.node = in.required_string("node", {.bytes_max = kTextMax});
-    report.cluster = in.required_string("cluster", {.bytes_max = kTextMax});
-    report.at_ms = in.required_int("at_ms", 0);
-    report.runs = in.required_bool("runs");
-    report.detail = in.required_string("detail", {.bytes_max = 3 * kTextMax});
-    in.required_object("shadow", [&](json::Fields& fields) { report.shadow = read_position(fields); });
-    in.required_objects("targets", limits::kBackupTargetsMax,
-                        [&](json::Fields& fields) { report.targets.push_back(read_target(fields)); });
-    in.required_objects("verified", limits::kBackupTargetsMax,
-                        [&](json::Fields& fields) { report.verified.push_back(read_verified(fields)); });
-    report.state_kept_ms = in.required_int("state_kept_ms", 0);
-    report.now_done = whole(in, "now_done");
-    report.now_ms = in.required_int("now_ms", 0);
-    report.now_fault = in.required_string("now_fault", {.bytes_max = 3 * kTextMax});
-    report.verify_done = whole(in, "verify_done");
-  });
-}
-
-std::optional<Requests> decode_requests(std::string_view text) {
-  return decode<Requests>(text, [](json::Fields& in, Requests& requests) {
-    requests.now = whole(in, "now");
-    requests.verify = whole(in, "verify");
-    requests.now_revision = whole(in, "now_revision");
-    requests.now_asked_ms = in.required_int("now_asked_ms", 0);
-  });
-}
+std::string encode(const Requests& requests) { return with_format(RequestsFile{requests}); }
 
 std::string encode(const std::vector<VerifyReport>& verified) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().field("format", kFormat).begin_array("verified");
-  for (const VerifyReport& one : verified) write(out, one);
-  out.finish();
-  return text;
+  VerifyOutput output{verified};
+  for (VerifyReport& one : output.value) cut({&one.target, &one.detail});
+  return with_format(output);
 }
 
 std::string encode(const std::vector<StatePut>& puts) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().field("format", kFormat).begin_array("puts");
-  for (const StatePut& one : puts) {
-    out.begin_object().field("target", cut(one.target)).field("revision", one.revision);
-    out.field("fault", cut(one.fault)).field("keys", cut(one.keys)).field("copied", one.is_copied).end();
-  }
-  out.finish();
-  return text;
+  PutOutput output{puts};
+  for (StatePut& one : output.value) cut({&one.target, &one.fault, &one.keys});
+  return with_format(output);
+}
+
+std::optional<Report> decode_report(std::string_view text) { return decode<Report>(text); }
+
+std::optional<Requests> decode_requests(std::string_view text) {
+  const auto read = decode<RequestsFile>(text);
+  return read ? std::optional(read->value) : std::nullopt;
 }
 
 std::optional<std::vector<VerifyReport>> decode_verified(std::string_view text) {
-  return decode<std::vector<VerifyReport>>(text, [](json::Fields& in, std::vector<VerifyReport>& verified) {
-    in.required_objects("verified", limits::kBackupTargetsMax,
-                        [&](json::Fields& fields) { verified.push_back(read_verified(fields)); });
-  });
+  const auto read = decode<VerifyOutput>(text);
+  return read ? std::optional(read->value) : std::nullopt;
 }
 
 std::optional<std::vector<StatePut>> decode_puts(std::string_view text) {
-  return decode<std::vector<StatePut>>(text, [](json::Fields& in, std::vector<StatePut>& puts) {
-    in.required_objects("puts", limits::kBackupTargetsMax, [&](json::Fields& fields) {
-      StatePut put;
-      put.target = fields.required_string("target", {.bytes_max = kTextMax});
-      put.revision = whole(fields, "revision");
-      put.fault = fields.required_string("fault", {.bytes_max = 3 * kTextMax});
-      put.keys = fields.required_string("keys", {.bytes_max = kTextMax});
-      put.is_copied = fields.required_bool("copied");
-      puts.push_back(std::move(put));
-    });
-  });
+  const auto read = decode<PutOutput>(text);
+  return read ? std::optional(read->value) : std::nullopt;
 }
 
 }  // namespace patronus::backup

@@ -26,6 +26,7 @@ struct TargetReport {
   int64_t state_ms = 0;
   std::string state_fault;  // why the last snapshot wasn't stored; empty on success
 
+  contract::Object table();
   friend bool operator==(const TargetReport&, const TargetReport&) = default;
 };
 
@@ -38,6 +39,7 @@ struct VerifyReport {
   uint64_t rows = 0;      // in all tables of the copy
   std::string detail;     // for the operator: what was compared, or the error
 
+  contract::Object table();
   friend bool operator==(const VerifyReport&, const VerifyReport&) = default;
 };
 
@@ -58,6 +60,7 @@ struct Report {
   std::string now_fault;  // why `backup now` failed; empty on success
   uint64_t verify_done = 0;
 
+  contract::Object table();
   friend bool operator==(const Report&, const Report&) = default;
 };
 
@@ -71,6 +74,7 @@ struct StatePut {
   std::string keys;        // hash of all namespaces' keys in it
   bool is_copied = false;  // false if the target had the same keys already
 
+  contract::Object table();
   friend bool operator==(const StatePut&, const StatePut&) = default;
 };
 

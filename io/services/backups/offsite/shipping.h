@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "io/contract/fields.h"
+
 namespace patronus::backup {
 
 // A position in one generation's WAL.
@@ -17,6 +19,9 @@ struct LogPosition {
   uint64_t index = 0;
   uint64_t offset = 0;
 
+  contract::Object table() {
+    return {{"index", index, contract::integer(0)}, {"offset", offset, contract::integer(0)}};
+  }
   friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
 };
 

@@ -62,8 +62,11 @@ class Restores : public ::testing::Test {
     request.headers = {{"content-type", "application/json"}};
     request.body = R"({"id":")" + std::string(kId) + '"' + options + "}";
     const RequestId id{++number_};
-    if (const auto refusal = handler_.begin(id, request, {"u", "s", UserRole::kAdmin}, {}, now_))
-      return {refusal->status, "", refusal->body};
+    const Call call{.request = request, .caller = Caller{"u", "s", UserRole::kAdmin}, .id = id};
+    if (const auto problem = handler_.begin(call, now_)) {
+      const http::Response refusal = problem_response(*problem, {});
+      return {refusal.status, "", refusal.body};
+    }
     SnapshotAnswer first;
     first.found = intact().found;
     read(SnapshotTask::kCheck, true, first);
