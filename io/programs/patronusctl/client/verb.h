@@ -63,7 +63,8 @@ class Option {
 
   std::string_view name_;
   std::variant<bool*, std::optional<bool>*, std::string*, std::optional<std::string>*,
-               std::vector<std::string>*, int*, int64_t*, uint64_t*, std::optional<uint64_t>*, double*>
+               std::vector<std::string>*, int*, uint16_t*, int64_t*, uint64_t*, std::optional<uint64_t>*,
+               double*>
       place_;
   std::string_view help_;
   bool is_required_;
@@ -98,6 +99,10 @@ struct Act {
   template <typename Given>
   Act(int (*act)(const Connection&, const Given&), const Given& given)
       : run([act, &given](Cluster*, const Connection& all) { return act(all, given); }),
+        needs_cluster(false) {}
+  template <typename Given>
+  Act(int (*act)(const Given&, Format), const Given& given)
+      : run([act, &given](Cluster*, const Connection& all) { return act(given, all.format); }),
         needs_cluster(false) {}
 
   std::function<int(Cluster*, const Connection&)> run;
