@@ -1,15 +1,15 @@
 // patronusctl backup: status of the off-site copies, and operations on them.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <chrono>
-#include <cstdlib>
-#include <memory>
 #include <thread>
 
-#include "io/base/json/writer.h"
+#include "io/contract/backups/backups.h"
+#include "io/contract/cluster/nodes.h"
 #include "io/programs/patronusctl/backups/backup_local.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/services/backups/offsite/limits.h"
 
@@ -23,88 +23,69 @@ constexpr auto kVerifyPatience = 10min;
 
 struct BackupGiven : LocalBackup {
   std::string node;  // empty: all nodes
+  std::optional<std::string> database_here;
 };
 
-struct NodeAddress {
-  std::string id;
-  std::string address;
+// In the list of states, for a node that tells none.
+struct UnknownBackup {
+  std::string node;
+  std::string error;
+
+  contract::Object table() { return {{"node", node}, {"error", error}}; }
 };
 
-// The named node, or all nodes. An exit code on an error.
-std::variant<std::vector<NodeAddress>, int> nodes_of(Cluster& cluster, const std::string& only) {
-  const HttpReply reply = cluster.ask(get("/api/v1/cluster/nodes"));
-  if (reply.status != 200) return explain(reply);
-  std::vector<NodeAddress> nodes;
-  const picojson::value body = json_of(reply);
-  const char* list = body.contains("items") ? "items" : "nodes";
-  for (const picojson::value& node : array_of(body, list)) {
-    if (only.empty() || text_of(node, "id") == only)
-      nodes.push_back({text_of(node, "id"), text_of(node, "address")});
-  }
-  if (nodes.empty()) {
-    print_error(only.empty() ? "the cluster has no nodes" : "there is no node " + only);
-    return kUsage;
-  }
+using BackupAnswer = Answer<contract::BackupStatus>;
+
+// The named node, or all nodes.
+std::vector<contract::NodeView> nodes_of(Cluster& cluster, const std::string& only) {
+  std::vector<contract::NodeView> nodes = call(cluster, to(contract::kListNodes))->nodes;
+  std::erase_if(nodes, [&](const contract::NodeView& node) { return !only.empty() && node.id != only; });
+  if (nodes.empty())
+    throw Stop{kUsage, only.empty() ? "the cluster has no nodes" : "there is no node " + only};
   return nodes;
 }
 
-bool is_behind(const picojson::value& target) {
-  return text_of(target, "lag_ms") == "-" ||
-         std::strtoll(text_of(target, "lag_ms").c_str(), nullptr, 10) > in_ms(limits::kBackupLagMax);
+BackupAnswer backup_of(Cluster& cluster, const contract::NodeView& node) {
+  return BackupAnswer(cluster.ask_about(node.id, node.address, to(contract::kGetBackupStatus)));
 }
 
 std::string fault_of(const HttpReply& reply) {
-  return reply.status == 0 ? reply.error : text_of(json_of(reply), "detail");
+  return reply.status == 0 ? reply.error : shown(problem_of(reply).detail);
 }
 
 // Adds a row for each target of the node. False if something is wrong there.
-bool add_rows(const NodeAddress& node, const HttpReply& reply, Table& rows) {
-  if (reply.status != 200) {
-    rows.push_back({node.id, "-", "-", "-", "-", "-", "-", fault_of(reply)});
-    return false;
-  }
-  const picojson::value body = json_of(reply);
-  const std::string problem = text_of(body, "problem");
-  bool is_well = problem == "-";
-  if (array_of(body, "targets").empty()) rows.push_back({node.id, "-", "-", "-", "-", "-", "-", problem});
-  for (const picojson::value& target : array_of(body, "targets")) {
-    const std::string fault = text_of(target, "state_problem");
-    const picojson::value& verified = target.get("verified");
-    const std::string outcome = !verified.is<picojson::object>() ? "never"
-                                : text_of(verified, "ok") == "true"
-                                    ? "ok, " + text_of(verified, "at")
-                                    : "NOT OK: " + text_of(verified, "detail");
-    is_well = is_well && fault == "-" && !is_behind(target) && !outcome.starts_with("NOT");
-    rows.push_back({node.id, text_of(target, "name"), text_of(target, "generation"),
-                    text_of(target, "position"), text_of(target, "lag_ms"), text_of(target, "last_success"),
-                    text_of(target, "state_revision"),
-                    problem != "-" ? problem
-                    : fault != "-" ? fault
-                                   : "verified: " + outcome});
+bool add_rows(const std::string& node, const BackupAnswer& reply, Table& rows) {
+  const std::string problem = reply.status == 200 ? reply->problem : fault_of(reply);
+  bool is_well = reply.status == 200 && problem.empty();
+  if (reply->targets.empty()) rows.push_back({node, "-", "-", "-", "-", "-", "-", shown(problem)});
+  for (const contract::BackupTarget& target : reply->targets) {
+    const std::string& fault = problem.empty() ? target.state_problem : problem;
+    const auto& verified = target.verified;
+    const std::string outcome = !verified      ? "never"
+                                : verified->ok ? "ok, " + shown(verified->at)
+                                               : "NOT OK: " + verified->detail;
+    const bool is_behind = !target.lag_ms || *target.lag_ms > in_ms(limits::kBackupLagMax);
+    is_well = is_well && fault.empty() && !is_behind && (!verified || verified->ok);
+    rows.push_back({node, target.name, shown(target.generation), shown(target.position), shown(target.lag_ms),
+                    shown(target.last_success), shown(target.state_revision),
+                    fault.empty() ? "verified: " + outcome : fault});
   }
   return is_well;
 }
 
 int status(Cluster& cluster, const BackupGiven& given) {
-  const std::variant<std::vector<NodeAddress>, int> found = nodes_of(cluster, given.node);
-  if (const auto* code = std::get_if<int>(&found)) return *code;
   Table rows;
   bool is_well = true;
-  std::string all;
-  json::Writer out(all);
-  out.begin_object().begin_array("items");
-  for (const NodeAddress& node : std::get<std::vector<NodeAddress>>(found)) {
-    const HttpReply reply = cluster.ask_about(node.id, node.address, get("/api/v1/backup/status"));
+  contract::List<contract::Json> all;
+  for (const contract::NodeView& node : nodes_of(cluster, given.node)) {
+    const BackupAnswer reply = backup_of(cluster, node);
     if (reply.status == 401 || reply.status == 403) return explain(reply);
-    is_well = add_rows(node, reply, rows) && is_well;
-    if (reply.status == 200)
-      out.raw(json_of(reply).serialize());
-    else
-      out.begin_object().field("node", node.id).field("error", fault_of(reply)).end();
+    is_well = add_rows(node.id, reply, rows) && is_well;
+    all.items.push_back({reply.status == 200 ? json_of(reply).serialize()
+                                             : contract::to_json(UnknownBackup{node.id, fault_of(reply)})});
   }
-  out.finish();
   if (cluster.format() == Format::kJson) {
-    print_line(all);
+    print_line(contract::to_json(all));
   } else {
     print_table({"NODE", "TARGET", "GENERATION", "POSITION", "LAG MS", "LAST SUCCESS", "STATE", ""}, rows);
   }
@@ -114,55 +95,52 @@ int status(Cluster& cluster, const BackupGiven& given) {
 // Sends a request to one node and waits until its backup supervisor has completed it.
 class Asking {
  public:
-  Asking(Cluster& cluster, NodeAddress node, std::string what)
-      : cluster_(cluster), node_(std::move(node)), what_(std::move(what)) {}
+  enum class Task : uint8_t { kCopy, kVerify };
+
+  Asking(Cluster& cluster, contract::NodeView node, Task task)
+      : cluster_(cluster), node_(std::move(node)), copies_(task == Task::kCopy) {}
 
   const NodeId& node() const { return node_.id; }
   int ask() {
-    Question question;
-    question.method = "POST";
-    question.path = "/api/v1/backup/" + what_;
-    question.is_safe_to_repeat = true;
-    const HttpReply asked = cluster_.ask_about(node_.id, node_.address, question);
-    if (asked.status != 202) return explain(asked);
-    request_ = std::strtoll(text_of(json_of(asked), "request").c_str(), nullptr, 10);
-    return kOk;
+    const Question question = to(copies_ ? contract::kBackUpNow : contract::kVerifyBackup).repeatable();
+    const Answer<contract::BackupRequest> asked(cluster_.ask_about(node_.id, node_.address, question));
+    request_ = asked->request;
+    return asked.status == 202 ? kOk : explain(asked);
   }
-  // Call this after ask() has succeeded.
+  // Call this after ask() has succeeded. For programs it prints the status that shows the result.
   int wait(std::chrono::nanoseconds patience) {
     const auto until = std::chrono::steady_clock::now() + patience;
+    std::string problem;
     while (std::chrono::steady_clock::now() < until) {
       std::this_thread::sleep_for(kReportPollInterval);
-      const HttpReply reply = cluster_.ask_about(node_.id, node_.address, get("/api/v1/backup/status"));
+      const BackupAnswer reply = backup_of(cluster_, node_);
       if (reply.status == 0 || reply.status == 503) continue;
       if (reply.status != 200) return explain(reply);
-      body_ = json_of(reply);
-      const long long done = std::strtoll(text_of(body_.get(what_), "request").c_str(), nullptr, 10);
-      if (done >= request_) return kOk;
-      if (text_of(body_, "problem") != "-") problem_ = text_of(body_, "problem");
+      body_ = *reply;
+      if (!body_.problem.empty()) problem = ": " + body_.problem;
+      if ((copies_ ? body_.now.request : body_.verify.request) < request_) continue;
+      if (cluster_.format() == Format::kJson) print_line(json_of(reply).serialize());
+      return kOk;
     }
-    print_error("node " + node_.id + " has not done it yet" + (problem_.empty() ? "" : ": " + problem_));
+    print_error("node " + node_.id + " has not done it yet" + problem);
     return kError;
   }
-  const picojson::value& body() const { return body_; }
+  const contract::BackupStatus& body() const { return body_; }
 
  private:
   Cluster& cluster_;
-  NodeAddress node_;
-  std::string what_;
-  long long request_ = 0;
-  std::string problem_;
-  picojson::value body_;
+  contract::NodeView node_;
+  bool copies_;
+  uint64_t request_ = 0;
+  contract::BackupStatus body_;
 };
 
 int back_up_now(Cluster& cluster, const BackupGiven& given) {
-  const std::variant<std::vector<NodeAddress>, int> found = nodes_of(cluster, given.node);
-  if (const auto* code = std::get_if<int>(&found)) return *code;
   int worst = kOk;
   // Send all requests first, so that the nodes work at the same time.
   std::vector<Asking> asked;
-  for (const NodeAddress& node : std::get<std::vector<NodeAddress>>(found)) {
-    Asking asking(cluster, node, "now");
+  for (const contract::NodeView& node : nodes_of(cluster, given.node)) {
+    Asking asking(cluster, node, Asking::Task::kCopy);
     if (const int code = asking.ask(); code != kOk) {
       worst = code;
     } else {
@@ -174,40 +152,39 @@ int back_up_now(Cluster& cluster, const BackupGiven& given) {
       worst = code;
       continue;
     }
-    const picojson::value& done = asking.body().get("now");
-    const bool is_well = text_of(done, "problem") == "-";
+    const contract::LastCopy& done = asking.body().now;
+    const bool is_well = done.problem.empty();
     if (!is_well) worst = kError;
-    if (cluster.format() == Format::kJson) {
-      print_line(asking.body().serialize());
-    } else {
+    if (cluster.format() != Format::kJson) {
       print_line(asking.node() + ": " +
-                 (is_well ? "every target has all that was written before " + text_of(done, "covered")
-                          : "NOT DONE: " + text_of(done, "problem")));
+                 (is_well ? "every target has all that was written before " + shown(done.covered)
+                          : "NOT DONE: " + done.problem));
     }
   }
   return worst;
 }
 
-int verify(Cluster& cluster, const BackupGiven& given) {
-  const std::variant<std::vector<NodeAddress>, int> found = nodes_of(cluster, given.node);
-  if (const auto* code = std::get_if<int>(&found)) return *code;
+int verify(const Connection& connection, const BackupGiven& given) {
+  if (given.database_here)
+    return verify_here(connection.format,
+                       {given.targets, *given.database_here, given.data_directory, given.litestream});
+  Cluster cluster(connection);
+  if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
   int worst = kOk;
-  for (const NodeAddress& node : std::get<std::vector<NodeAddress>>(found)) {
-    Asking asking(cluster, node, "verify");
+  for (const contract::NodeView& node : nodes_of(cluster, given.node)) {
+    Asking asking(cluster, node, Asking::Task::kVerify);
     int code = asking.ask();
     if (code == kOk) code = asking.wait(kVerifyPatience);
     if (code != kOk) {
       worst = code;
       continue;
     }
-    if (cluster.format() == Format::kJson) print_line(asking.body().serialize());
-    for (const picojson::value& target : array_of(asking.body(), "targets")) {
-      const picojson::value& verified = target.get("verified");
-      const bool is_well = text_of(verified, "ok") == "true";
+    for (const contract::BackupTarget& target : asking.body().targets) {
+      const bool is_well = target.verified && target.verified->ok;
       if (!is_well) worst = kError;
       if (cluster.format() != Format::kJson)
-        print_line(node.id + ", " + text_of(target, "name") + ": " + (is_well ? "ok, " : "NOT OK: ") +
-                   text_of(verified, "detail"));
+        print_line(node.id + ", " + target.name + ": " + (is_well ? "ok, " : "NOT OK: ") +
+                   (target.verified ? target.verified->detail : "-"));
     }
   }
   return worst;
@@ -216,40 +193,24 @@ int verify(Cluster& cluster, const BackupGiven& given) {
 }  // namespace
 
 void add_backup_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<BackupGiven>();
-  CLI::App* backup = app.add_subcommand("backup", "The copies off site that Litestream keeps.");
-  backup->require_subcommand(1);
-  CLI::App* verb = backup->add_subcommand(
+  auto& given = top.keep<BackupGiven>();
+  const Verb backup = top.group("backup", "The copies off site that Litestream keeps.");
+  backup.add(
       "status",
-      "For each node and target: generation, position, how far behind. Exit code 3 if something is wrong.");
-  verb->add_option("--node", given->node, "only this one");
-  let_do(verb, connection, run, [given](Cluster& cluster) { return status(cluster, *given); });
-  verb = backup->add_subcommand("now", "Waits until every target has all that was written by now.");
-  verb->add_option("--node", given->node, "only of this one");
-  let_do(verb, connection, run, [given](Cluster& cluster) { return back_up_now(cluster, *given); });
-  verb = backup->add_subcommand("verify",
-                                "Has each node restore its copies into a scratch place, check them, and "
-                                "compare them with what it has. With --db "
-                                "this is done here, beside one node.");
-  verb->add_option("--node", given->node, "only of this one");
-  CLI::Option* here = verb->add_option("--db", given->database, "of the database at this path, here");
-  add_targets_option(verb, *given);
-  add_litestream_option(verb, *given);
-  verb->callback([&connection, &run, given, here] {
-    run = [&connection, given, here] {
-      if (here->count() > 0) return verify_here(connection.format, *given);
-      Cluster cluster(connection);
-      if (cluster.fault()) {
-        print_error(*cluster.fault());
-        return static_cast<int>(kUsage);
-      }
-      return verify(cluster, *given);
-    };
-  });
-  add_local_backup_commands(backup, connection.format, run);
+      "For each node and target: generation, position, how far behind. Exit code 3 if something is wrong.",
+      {status, given}, {{"--node", given.node, "only this one"}});
+  backup.add("now", "Waits until every target has all that was written by now.", {back_up_now, given},
+             {{"--node", given.node, "only of this one"}});
+  backup.add("verify",
+             "Has each node restore its copies into a scratch place, check them, and "
+             "compare them with what it has. With --db "
+             "this is done here, beside one node.",
+             {verify, given},
+             {{"--node", given.node, "only of this one"},
+              {"--db", given.database_here, "of the database at this path, here"},
+              targets_option(given),
+              litestream_option(given)});
+  add_local_backup_commands(backup);
 }
 
 }  // namespace patronus::ctl

@@ -2,11 +2,9 @@
 
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <array>
 #include <csignal>
 #include <filesystem>
-#include <memory>
 
 #include "io/base/process_state.h"
 #include "io/base/values/duration.h"
@@ -66,7 +64,7 @@ bool read_interval(const std::string& text, const std::string& name, Zero zero, 
   return false;
 }
 
-int run_beside(const RunGiven& given) {
+int run_beside(const Connection&, const RunGiven& given) {
   const std::optional<std::vector<backup::Target>> targets = read_targets(given);
   backup::RunOptions options;
   if (!targets ||
@@ -108,7 +106,7 @@ int run_beside(const RunGiven& given) {
 }
 
 // `backup run` starts this as a child process, since a damaged checkpoint store can crash it.
-int put_state(const PutGiven& given) {
+int put_state(const Connection&, const PutGiven& given) {
   const std::optional<std::vector<backup::Target>> targets = read_targets(given);
   if (!targets) return kUsage;
   const std::string database = database_of(given);
@@ -153,7 +151,7 @@ int put_state(const PutGiven& given) {
   return kOk;
 }
 
-int render(const RenderGiven& given) {
+int render(const Connection&, const RenderGiven& given) {
   const std::optional<std::vector<backup::Target>> targets = read_targets(given);
   if (!targets) return kUsage;
   if (!given.cluster.empty() && !backup::parse_cluster_id(given.cluster)) {
@@ -176,28 +174,26 @@ int render(const RenderGiven& given) {
 
 }  // namespace
 
-void add_targets_option(CLI::App* verb, LocalBackup& given) {
-  verb->add_option("--targets", given.targets,
-                   "where to: file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix, "
-                   "gcs://bucket/prefix; several with commas or blanks between [PATRONUS_BACKUP_TARGETS]")
-      ->envname("PATRONUS_BACKUP_TARGETS");
+Option targets_option(LocalBackup& given) {
+  return Option("--targets", given.targets,
+                "where to: file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix, "
+                "gcs://bucket/prefix; several with commas or blanks between [PATRONUS_BACKUP_TARGETS]")
+      .env("PATRONUS_BACKUP_TARGETS");
 }
-void add_database_option(CLI::App* verb, LocalBackup& given) {
-  verb->add_option("--db", given.database,
-                   "the node's database [PATRONUS_DB_PATH, else dashboard.db in or beside --data-dir]")
-      ->envname("PATRONUS_DB_PATH");
+Option database_option(LocalBackup& given) {
+  return Option("--db", given.database,
+                "the node's database [PATRONUS_DB_PATH, else dashboard.db in or beside --data-dir]")
+      .env("PATRONUS_DB_PATH");
 }
-void add_data_directory_option(CLI::App* verb, LocalBackup& given) {
-  verb->add_option("--data-dir", given.data_directory, "the node's data directory [PATRONUS_DATA_DIR]")
-      ->envname("PATRONUS_DATA_DIR")
-      ->capture_default_str();
+Option data_directory_option(LocalBackup& given) {
+  return Option("--data-dir", given.data_directory, "the node's data directory [PATRONUS_DATA_DIR]")
+      .env("PATRONUS_DATA_DIR")
+      .with_default();
 }
-void add_litestream_option(CLI::App* verb, LocalBackup& given) {
-  verb->add_option(
-          "--litestream", given.litestream,
-          "the program, of version " + std::string(backup::kLitestreamVersion) + " [PATRONUS_LITESTREAM]")
-      ->envname("PATRONUS_LITESTREAM")
-      ->capture_default_str();
+Option litestream_option(LocalBackup& given) {
+  static const std::string kHelp =
+      "the program, of version " + std::string(backup::kLitestreamVersion) + " [PATRONUS_LITESTREAM]";
+  return Option("--litestream", given.litestream, kHelp).env("PATRONUS_LITESTREAM").with_default();
 }
 
 std::string database_of(const LocalBackup& given) {
@@ -250,69 +246,62 @@ int verify_here(Format format, const LocalBackup& given) {
   return is_well ? kOk : kError;
 }
 
-void add_local_backup_commands(CLI::App* backup, const Format& format, std::function<int()>& run) {
-  auto given = std::make_shared<RunGiven>();
-  CLI::App* verb = backup->add_subcommand(
+void add_local_backup_commands(const Verb& backup) {
+  auto& given = backup.keep<RunGiven>();
+  backup.add(
       "run",
       "Runs beside a node for as long as that does: waits until the node knows its cluster, keeps Litestream "
-      "going, puts copies of the whole state beside what it ships, verifies the copies, and tells the node.");
-  add_targets_option(verb, *given);
-  add_database_option(verb, *given);
-  add_data_directory_option(verb, *given);
-  add_litestream_option(verb, *given);
-  verb->add_option("--metrics-addr", given->metrics_addr, "where Litestream serves its metrics")
-      ->envname("PATRONUS_BACKUP_METRICS_ADDR")
-      ->capture_default_str();
-  verb->add_option("--state-interval", given->state_interval, "between copies of the whole state")
-      ->envname("PATRONUS_BACKUP_STATE_INTERVAL")
-      ->capture_default_str();
-  verb->add_option("--state-kept", given->states_kept,
-                   "copies of the state that stay at each target, one an hour")
-      ->envname("PATRONUS_BACKUP_STATE_KEPT")
-      ->check(CLI::Range(size_t{1}, limits::kBackupStatesKeptMax))
-      ->capture_default_str();
-  verb->add_option("--verify-interval", given->verify_interval,
-                   "between two times that copies are verified; 0: never")
-      ->envname("PATRONUS_BACKUP_VERIFY_INTERVAL")
-      ->capture_default_str();
-  verb->callback([&run, given] { run = [given] { return run_beside(*given); }; });
+      "going, puts copies of the whole state beside what it ships, verifies the copies, and tells the node.",
+      {run_beside, given},
+      {targets_option(given), database_option(given), data_directory_option(given), litestream_option(given),
+       Option("--metrics-addr", given.metrics_addr, "where Litestream serves its metrics")
+           .env("PATRONUS_BACKUP_METRICS_ADDR")
+           .with_default(),
+       Option("--state-interval", given.state_interval, "between copies of the whole state")
+           .env("PATRONUS_BACKUP_STATE_INTERVAL")
+           .with_default(),
+       Option("--state-kept", given.states_kept, "copies of the state that stay at each target, one an hour")
+           .env("PATRONUS_BACKUP_STATE_KEPT")
+           .range(size_t{1}, limits::kBackupStatesKeptMax)
+           .with_default(),
+       Option("--verify-interval", given.verify_interval,
+              "between two times that copies are verified; 0: never")
+           .env("PATRONUS_BACKUP_VERIFY_INTERVAL")
+           .with_default()});
 
-  auto putting = std::make_shared<PutGiven>();
-  verb = backup->add_subcommand("put-state", "Puts the state of the node at every target; run does this.");
-  verb->group("");
-  add_targets_option(verb, *putting);
-  add_database_option(verb, *putting);
-  add_data_directory_option(verb, *putting);
-  verb->add_option("--keep", putting->states_kept, "how many stay")
-      ->check(CLI::Range(size_t{1}, limits::kBackupStatesKeptMax));
-  verb->add_flag("--recent", putting->is_recent, "it is not one of those that are kept for long");
-  verb->add_option("--from-revision", putting->from, "it must hold this entry");
-  verb->add_option("--known-keys", putting->known_keys, "hash of the keys that need no copy");
-  verb->callback([&run, putting] { run = [putting] { return put_state(*putting); }; });
+  auto& putting = backup.keep<PutGiven>();
+  backup
+      .add("put-state", "Puts the state of the node at every target; run does this.", {put_state, putting},
+           {targets_option(putting),
+            database_option(putting),
+            data_directory_option(putting),
+            Option("--keep", putting.states_kept, "how many stay")
+                .range(size_t{1}, limits::kBackupStatesKeptMax),
+            {"--recent", putting.is_recent, "it is not one of those that are kept for long"},
+            {"--from-revision", putting.from, "it must hold this entry"},
+            {"--known-keys", putting.known_keys, "hash of the keys that need no copy"}})
+      .hide();
 
-  add_restore_lost_command(backup, format, run);
+  add_restore_lost_command(backup);
 }
 
 void add_render_command(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  auto given = std::make_shared<RenderGiven>();
-  CLI::App* render_verb = app.add_subcommand("render", "Configuration of the programs around the nodes.");
-  render_verb->require_subcommand(1);
-  CLI::App* verb = render_verb->add_subcommand(
-      "litestream", "The configuration of Litestream " + std::string(backup::kLitestreamVersion) +
-                        " for one node. backup run makes and uses it by itself; this is for who runs "
-                        "Litestream otherwise. Without "
-                        "--cluster-id or --node-id Litestream is to take them from PATRONUS_CLUSTER_ID and "
-                        "PATRONUS_NODE_ID.");
-  add_targets_option(verb, *given);
-  add_database_option(verb, *given);
-  add_data_directory_option(verb, *given);
-  verb->add_option("--cluster-id", given->cluster, "of the cluster; patronusctl status shows it");
-  verb->add_option("--node-id", given->node, "of the node");
-  verb->add_option("--metrics-addr", given->metrics_addr, "where Litestream serves its metrics")
-      ->capture_default_str();
-  verb->callback([&run, given] { run = [given] { return render(*given); }; });
+  auto& given = top.keep<RenderGiven>();
+  const Verb render_verb = top.group("render", "Configuration of the programs around the nodes.");
+  render_verb.add(
+      "litestream",
+      "The configuration of Litestream " + std::string(backup::kLitestreamVersion) +
+          " for one node. backup run makes and uses it by itself; this is for who runs "
+          "Litestream otherwise. Without "
+          "--cluster-id or --node-id Litestream is to take them from PATRONUS_CLUSTER_ID and "
+          "PATRONUS_NODE_ID.",
+      {render, given},
+      {targets_option(given),
+       database_option(given),
+       data_directory_option(given),
+       {"--cluster-id", given.cluster, "of the cluster; patronusctl status shows it"},
+       {"--node-id", given.node, "of the node"},
+       Option("--metrics-addr", given.metrics_addr, "where Litestream serves its metrics").with_default()});
 }
 
 }  // namespace patronus::ctl

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "io/programs/patronusctl/base/output.h"
-#include "io/programs/patronusctl/base/parser_fwd.h"
+#include "io/programs/patronusctl/client/verb.h"
 #include "io/storage/archive/target.h"
 
 namespace patronus::ctl {
@@ -19,10 +19,10 @@ struct LocalBackup {
   std::string data_directory = "/data/raft";
   std::string litestream = "litestream";
 };
-void add_targets_option(CLI::App* verb, LocalBackup& given);
-void add_database_option(CLI::App* verb, LocalBackup& given);
-void add_data_directory_option(CLI::App* verb, LocalBackup& given);
-void add_litestream_option(CLI::App* verb, LocalBackup& given);
+[[nodiscard]] Option targets_option(LocalBackup& given);
+[[nodiscard]] Option database_option(LocalBackup& given);
+[[nodiscard]] Option data_directory_option(LocalBackup& given);
+[[nodiscard]] Option litestream_option(LocalBackup& given);
 
 // The given path, or the node's default.
 [[nodiscard]] std::string database_of(const LocalBackup& given);

@@ -12,8 +12,11 @@
 #include <utility>
 
 #include "io/base/json/writer.h"
-#include "io/base/percent.h"
+#include "io/contract/backups/snapshots.h"
+#include "io/contract/cluster/nodes.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/storage/file.h"
 #include "io/storage/restore.h"
@@ -36,22 +39,18 @@ class Restoring {
 
   int run() {
     const std::variant<SnapshotSummary, std::string> checked = check_snapshot(given_.file);
-    if (const auto* fault = std::get_if<std::string>(&checked)) {
-      print_error(*fault);
-      return kError;
-    }
+    if (const auto* fault = std::get_if<std::string>(&checked)) throw Stop{kError, *fault};
     const std::variant<SnapshotContent, std::string> content =
         restorable_content(given_.file, {cluster_version()});
-    if (const auto* fault = std::get_if<std::string>(&content)) {
-      print_error(*fault);
-      return kError;
-    }
+    if (const auto* fault = std::get_if<std::string>(&content)) throw Stop{kError, *fault};
     content_ = std::get<SnapshotContent>(content);
     id_ = snapshot_id(content_.snapshot);
     print_stake(cluster_, "before");
-    if (const int code = choose_node(); code != kOk) return code;
-    bool is_there = false;
-    if (const int code = look_for_it(is_there); code != kOk) return code;
+    // The first node that answers is used for everything, since the snapshot is uploaded there.
+    node_ = call(cluster_, to(contract::kListSnapshots)).header("x-patronus-node");
+    address_ = call(cluster_, to(contract::kGetNode, node_))->address;
+    const Answer<contract::List<contract::KeptSnapshot>> kept(successful(ask(to(contract::kListSnapshots))));
+    const bool is_there = std::ranges::count(kept->items, id_, &contract::KeptSnapshot::id) > 0;
     if (given_.dry_run && !is_there) {
       tell_without_node();
       return kOk;
@@ -71,49 +70,23 @@ class Restoring {
   bool for_people() const { return cluster_.format() != Format::kJson; }
 
   Question post(bool dry_run) const {
-    Question question;
-    question.method = "POST";
-    question.path = "/api/v1/snapshots/restore";
-    question.body.emplace();
-    json::Writer out(*question.body);
-    out.begin_object().field("id", id_).field("keep_sessions", given_.keep_sessions);
-    out.field("dry_run", dry_run).field("other_cluster", given_.other_cluster).finish();
+    Question question =
+        to(contract::kBeginRestore).with({id_, given_.keep_sessions, dry_run, given_.other_cluster});
     question.is_safe_to_repeat = dry_run;
     question.patience = kSnapshotAnswer;
     return question;
   }
 
-  // Uses the first node that answers for everything, since the snapshot is uploaded there.
-  int choose_node() {
-    const HttpReply reply = cluster_.ask(get("/api/v1/snapshots"));
-    if (reply.status != 200) return explain(reply);
-    node_ = std::string(reply.header("x-patronus-node"));
-    const HttpReply found = cluster_.ask(get("/api/v1/cluster/nodes/" + percent_encoded(node_)));
-    if (found.status != 200) return explain(found);
-    address_ = text_of(json_of(found), "address");
-    return kOk;
-  }
-
-  int look_for_it(bool& is_there) {
-    const HttpReply reply = ask(get("/api/v1/snapshots"));
-    if (reply.status != 200) return explain(reply);
-    const picojson::value body = json_of(reply);
-    for (const picojson::value& one : array_of(body, "items"))
-      is_there = is_there || text_of(one, "id") == id_;
-    return kOk;
-  }
-
   protocol::Version cluster_version() {
-    const picojson::value status = json_of(cluster_.ask_status());
-    const auto told = std::strtoul(text_of(status, "cluster_version").c_str(), nullptr, 10);
+    const uint64_t told = status_of(cluster_)->cluster_version.value_or(0);
     return std::max(static_cast<protocol::Version>(told), protocol::kOldest);
   }
 
   // The node knows more than the file: which leases live.
-  void tell_left_out(const picojson::value& answer = {}) const {
-    if (const std::string text = text_of(answer, "left_out_text"); text != "-") return print_line(text);
+  void tell_left_out(const contract::RestoreStatus& answer = {}) const {
+    if (!answer.left_out_text.empty()) return print_line(answer.left_out_text);
     if (content_.left_out.all() > 0) print_line(content_.left_out.text());
-    if (content_.leased > 0 && text_of(answer, "keys_left_out") == "-")
+    if (content_.leased > 0 && !answer.keys_left_out)
       print_line("keys with a lease return only if it still lives; the snapshot has " +
                  std::to_string(content_.leased));
   }
@@ -140,10 +113,7 @@ class Restoring {
   // Uploads the file in parts. The node says which offset it needs next, since it may have a part already.
   int bring() {
     std::variant<File, std::string> opened = File::open(given_.file, O_RDONLY);
-    if (const auto* failed = std::get_if<std::string>(&opened)) {
-      print_error(*failed);
-      return kError;
-    }
+    if (const auto* failed = std::get_if<std::string>(&opened)) throw Stop{kError, *failed};
     const auto& file = std::get<File>(opened);
     const uint64_t all = content_.snapshot.bytes;
     uint64_t at = 0;
@@ -151,17 +121,13 @@ class Restoring {
     while (true) {
       std::string part(std::min<uint64_t>(limits::kSnapshotPartBytes, all - std::min(at, all)), '\0');
       const ssize_t n = ::pread(file.fd(), part.data(), part.size(), static_cast<off_t>(at));
-      if (n <= 0) {
-        print_error(n < 0 ? error_text("read", given_.file) : given_.file + " changed while it was read");
-        return kError;
-      }
+      if (n <= 0)
+        throw Stop{kError,
+                   n < 0 ? error_text("read", given_.file) : given_.file + " changed while it was read"};
       part.resize(static_cast<size_t>(n));
-      Question question;
-      question.method = "PUT";
-      question.path = "/api/v1/snapshots/" + id_ + "?offset=" + std::to_string(at);
+      Question question = to(contract::kUploadSnapshot, id_).query("offset", std::to_string(at)).repeatable();
       question.content_type = "application/octet-stream";
       question.body = std::move(part);
-      question.is_safe_to_repeat = true;
       const HttpReply reply = ask(question);
       if (reply.status == 201) return kOk;
       const std::string wanted(reply.header("x-patronus-snapshot-offset"));
@@ -185,24 +151,23 @@ class Restoring {
     const HttpReply reply = ask(post(true));
     if (reply.status != 200) return explain(reply);
     if (!for_people()) {
-      if (given_.dry_run) print_json(reply);
+      if (given_.dry_run) print_line(reply.body);
       return kOk;
     }
-    const picojson::value body = json_of(reply);
-    print_line("snapshot " + id_ + " of cluster " + text_of(body, "cluster_id") + ", taken at " +
-               text_of(body, "taken_at") +
-               (text_of(body, "same_cluster") == "true" ? "" : ": another cluster than this"));
+    const auto body = contract::from_json<contract::RestorePlan>(reply.body);
+    print_line("snapshot " + id_ + " of cluster " + body.cluster_id + ", taken at " + shown(body.taken_at) +
+               (body.same_cluster ? "" : ": another cluster than this"));
     print_line((given_.dry_run ? "would make" : "will make") + std::string(" the cluster's keys, ") +
-               text_of(body, "keys_now") + " by now, the " + text_of(body, "keys") + " of revision " +
-               text_of(body, "revision") + "; what was written since is lost, in one step on every node");
-    print_line("so " + text_of(body, "sites") + " sites and " + text_of(body, "policies") +
-               " policies take the place of " + text_of(body, "sites_now") + " and " +
-               text_of(body, "policies_now"));
-    print_line(text_of(body, "sessions_end") +
+               shown(body.keys_now) + " by now, the " + shown(body.keys) + " of revision " +
+               shown(body.revision) + "; what was written since is lost, in one step on every node");
+    print_line("so " + shown(body.sites) + " sites and " + shown(body.policies) +
+               " policies take the place of " + shown(body.sites_now) + " and " + shown(body.policies_now));
+    print_line(shown(body.sessions_end) +
                " sessions end; users, passwords, roles, keys that sign and nodes stay as they are now");
-    if (is_true(body, "restores_settings"))
+    if (body.restores_settings)
       print_line("a namespace that has no settings gets those of the snapshot, with their grants");
-    tell_left_out(body);
+    // A status has the same fields for this, and tells whether the node has sent them.
+    tell_left_out(contract::from_json<contract::RestoreStatus>(reply.body));
     return kOk;
   }
 
@@ -218,45 +183,44 @@ class Restoring {
     auto heard = std::chrono::steady_clock::now();
     while (true) {
       std::this_thread::sleep_for(kPollInterval);
-      HttpReply reply = ask(get("/api/v1/snapshots/restore"));
+      HttpReply reply = ask(to(contract::kGetRestore));
       // The node may have failed. Other nodes know whether the restore is complete.
       if (reply.status == 0 || reply.status == 503) {
-        const HttpReply elsewhere = cluster_.ask(get("/api/v1/snapshots/restore"));
+        const HttpReply elsewhere = cluster_.ask(to(contract::kGetRestore));
         if (elsewhere.status == 200) reply = elsewhere;
       }
-      const picojson::value body = json_of(reply);
+      const auto body = contract::from_json<contract::RestoreStatus>(reply.body);
       const auto now = std::chrono::steady_clock::now();
-      const bool is_of_it = reply.status == 200 && text_of(body, "id") == id_;
-      const std::string state = is_of_it ? text_of(body, "state") : "unknown";
+      const bool is_of_it = reply.status == 200 && body.id == id_;
+      const std::string state = is_of_it ? body.state : "unknown";
       if (reply.status == 401 || reply.status == 403) return explain(reply);
       if (state == "done") return report(reply, body);
       if (state == "failed") {
-        if (!for_people()) print_json(reply);
-        print_error("the cluster is as it was: " + text_of(body, "error"));
+        if (!for_people()) print_line(reply.body);
+        print_error("the cluster is as it was: " + shown(body.error));
         return kError;
       }
-      const bool goes_on = is_of_it && text_of(body, "driven_here") == "true";
+      const bool goes_on = is_of_it && body.driven_here.value_or(false);
       if (goes_on) {
         heard = now;
-        tell(state + ": " + text_of(body, "rows_done") + " of " + text_of(body, "rows_total") + " rows");
-      } else if (now - heard > kSilencePatience) {
-        print_error(
-            "node " + node_ +
-            ", which restores, does not answer; what is staged is dropped and the cluster stays as it is, "
-            "unless it was done already: see GET /api/v1/snapshots/restore of another node");
-        return kError;
-      }
+        tell(state + ": " + shown(body.rows_done) + " of " + shown(body.rows_total) + " rows");
+      } else if (now - heard > kSilencePatience)
+        throw Stop{kError,
+                   "node " + node_ +
+                       ", which restores, does not answer; what is staged is dropped and the cluster stays "
+                       "as it is, "
+                       "unless it was done already: see GET /api/v1/snapshots/restore of another node"};
     }
   }
 
-  int report(const HttpReply& reply, const picojson::value& body) {
+  int report(const HttpReply& reply, const contract::RestoreStatus& body) {
     if (!for_people()) {
-      print_json(reply);
+      print_line(reply.body);
       return kOk;
     }
-    print_line("restored at revision " + text_of(body, "revision") + ": " + text_of(body, "keys_put") +
-               " keys, sites and policies put, " + text_of(body, "keys_deleted") + " deleted, " +
-               text_of(body, "keys_unchanged") + " as they were; " + text_of(body, "sessions_ended") +
+    print_line("restored at revision " + shown(body.revision) + ": " + shown(body.keys_put) +
+               " keys, sites and policies put, " + shown(body.keys_deleted) + " deleted, " +
+               shown(body.keys_unchanged) + " as they were; " + shown(body.sessions_ended) +
                " sessions ended");
     tell_left_out(body);
     print_stake(cluster_, "after");

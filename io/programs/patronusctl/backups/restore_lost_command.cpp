@@ -1,7 +1,6 @@
 // patronusctl backup restore: restores a lost cluster from its off-site copies.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <memory>
@@ -159,7 +158,7 @@ std::optional<int> join_instead(const RestoreLostGiven& given, const ClusterId& 
   return kOk;
 }
 
-int restore_lost(Format format, const RestoreLostGiven& given) {
+int restore_lost(const RestoreLostGiven& given, Format format) {
   backup::RestoreLost wanted;
   std::variant<backup::Source, std::string> source = backup::parse_source(given.from);
   if (const auto* fault = std::get_if<std::string>(&source)) return usage("--from: " + *fault);
@@ -228,36 +227,32 @@ int restore_lost(Format format, const RestoreLostGiven& given) {
 
 }  // namespace
 
-void add_restore_lost_command(CLI::App* backup, const Format& format, std::function<int()>& run) {
-  auto given = std::make_shared<RestoreLostGiven>();
-  CLI::App* verb = backup->add_subcommand("restore",
-                                          "When all nodes are lost: finds the furthest copy at a target, and "
-                                          "makes an empty data directory the first node of "
-                                          "a new cluster that has what it has. Needs Litestream.");
-  verb->add_option("--from", given->from, "the target, or <target>/<cluster id>")->required();
-  verb->add_option("--cluster", given->cluster,
-                   "the lost cluster's id; needed where several have backups there");
-  verb->add_option("--at", given->at, "as of this time: RFC 3339, such as 2026-03-01T12:00:00Z; or latest")
-      ->capture_default_str();
-  verb->add_option("--node", given->nodes, "only this node's copy; may be repeated. Needed with GCS")
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  add_data_directory_option(verb, *given);
-  verb->add_option("--node-id", given->founder,
-                   "the id of the node whose data directory it is [PATRONUS_NODE_ID]")
-      ->envname("PATRONUS_NODE_ID");
-  add_litestream_option(verb, *given);
-  // patronusd uses this flag for PATRONUS_RESTORE.
-  verb->add_flag("--once", given->once, "not if it was done before: then the node joins what came of it")
-      ->group("");
-  verb->add_option("--peer", given->peers, "with --once: not if the node at this address is in a cluster")
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->group("");
-  verb->add_option("--peer-cert", given->peer_certificate, "as PATRONUS_PEER_CERT")->group("");
-  verb->add_option("--peer-key", given->peer_key, "as PATRONUS_PEER_KEY")->group("");
-  verb->add_option("--peer-ca", given->peer_authority, "as PATRONUS_PEER_CA")->group("");
-  verb->callback([&format, &run, given] { run = [&format, given] { return restore_lost(format, *given); }; });
+void add_restore_lost_command(const Verb& backup) {
+  auto& given = backup.keep<RestoreLostGiven>();
+  backup.add(
+      "restore",
+      "When all nodes are lost: finds the furthest copy at a target, and "
+      "makes an empty data directory the first node of "
+      "a new cluster that has what it has. Needs Litestream.",
+      {restore_lost, given},
+      {Option("--from", given.from, "the target, or <target>/<cluster id>").required(),
+       {"--cluster", given.cluster, "the lost cluster's id; needed where several have backups there"},
+       Option("--at", given.at, "as of this time: RFC 3339, such as 2026-03-01T12:00:00Z; or latest")
+           .with_default(),
+       Option("--node", given.nodes, "only this node's copy; may be repeated. Needed with GCS").repeated(),
+       data_directory_option(given),
+       Option("--node-id", given.founder, "the id of the node whose data directory it is [PATRONUS_NODE_ID]")
+           .env("PATRONUS_NODE_ID"),
+       litestream_option(given),
+       // patronusd uses this flag for PATRONUS_RESTORE.
+       Option("--once", given.once, "not if it was done before: then the node joins what came of it")
+           .under(""),
+       Option("--peer", given.peers, "with --once: not if the node at this address is in a cluster")
+           .repeated()
+           .under(""),
+       Option("--peer-cert", given.peer_certificate, "as PATRONUS_PEER_CERT").under(""),
+       Option("--peer-key", given.peer_key, "as PATRONUS_PEER_KEY").under(""),
+       Option("--peer-ca", given.peer_authority, "as PATRONUS_PEER_CA").under("")});
 }
 
 }  // namespace patronus::ctl

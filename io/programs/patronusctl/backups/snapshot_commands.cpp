@@ -4,23 +4,24 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
-#include <memory>
 
 #include "io/base/json/writer.h"
 #include "io/base/random_word.h"
 #include "io/base/time_text.h"
+#include "io/contract/backups/snapshots.h"
+#include "io/contract/cluster/nodes.h"
 #include "io/programs/patronusctl/backups/restore_command.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/storage/file.h"
 #include "io/storage/restore.h"
@@ -77,97 +78,64 @@ class Progress {
 };
 
 // Downloads all parts of a snapshot from the node that has it.
-int fetch(Cluster& cluster, const std::string& node, const std::string& address, const std::string& id,
-          uint64_t bytes, File& file) {
+void fetch(Cluster& cluster, const std::string& node, const std::string& address, const std::string& id,
+           uint64_t bytes, File& file) {
   Progress progress;
   for (uint64_t at = 0; at < bytes;) {
-    const HttpReply part =
-        cluster.ask_about(node, address, get("/api/v1/snapshots/" + id + "?offset=" + std::to_string(at)));
-    if (part.status != 200) return explain(part);
-    if (part.body.empty() || part.body.size() > bytes - at) {
-      print_error("the node gave a part of the snapshot that can't be one");
-      return kError;
-    }
-    if (const auto failed = file.write_at(at, part.body)) {
-      print_error(*failed);
-      return kError;
-    }
+    const HttpReply part = successful(cluster.ask_about(
+        node, address, to(contract::kReadSnapshot, id).query("offset", std::to_string(at))));
+    if (part.body.empty() || part.body.size() > bytes - at)
+      throw Stop{kError, "the node gave a part of the snapshot that can't be one"};
+    if (const auto failed = file.write_at(at, part.body)) throw Stop{kError, *failed};
     at += part.body.size();
     progress(at, bytes);
   }
-  if (const auto failed = file.sync_data()) {
-    print_error(*failed);
-    return kError;
-  }
-  return kOk;
+  if (const auto failed = file.sync_data()) throw Stop{kError, *failed};
 }
 
-// Has a node make a snapshot, and fetches and checks it. Returns an exit code if that fails.
-std::variant<SnapshotSummary, int> download(Cluster& cluster, const std::string& path) {
-  Question question;
-  question.method = "POST";
-  question.path = "/api/v1/snapshots";
-  question.is_safe_to_repeat = true;
-  question.patience = kSnapshotAnswer;
-  const HttpReply made = cluster.ask(question);
-  if (made.status != 201) return explain(made);
-  const picojson::value info = json_of(made);
-  const std::string node(made.header("x-patronus-node"));
-  const HttpReply found = cluster.ask(get("/api/v1/cluster/nodes/" + node));
-  if (found.status != 200) return explain(found);
-  std::variant<File, std::string> opened = File::open(path, O_RDWR | O_CREAT | O_TRUNC);
-  if (const auto* failed = std::get_if<std::string>(&opened)) {
-    print_error(*failed);
-    return kError;
-  }
-  const uint64_t bytes = std::strtoull(text_of(info, "bytes").c_str(), nullptr, 10);
-  const int code = fetch(cluster, node, text_of(json_of(found), "address"), text_of(info, "id"), bytes,
-                         std::get<File>(opened));
-  if (code != kOk) return code;
-  const std::variant<SnapshotSummary, std::string> checked = check_snapshot(path);
-  if (const auto* fault = std::get_if<std::string>(&checked)) {
-    print_error(*fault);
-    return kError;
-  }
+SnapshotSummary sound_summary(const std::variant<SnapshotSummary, std::string>& checked) {
+  if (const auto* fault = std::get_if<std::string>(&checked)) throw Stop{kError, *fault};
   return std::get<SnapshotSummary>(checked);
+}
+
+// Has a node make a snapshot, and fetches and checks it.
+SnapshotSummary download(Cluster& cluster, const std::string& path) {
+  auto request = to(contract::kMakeSnapshot).repeatable();
+  request.patience = kSnapshotAnswer;
+  const auto made = call(cluster, request);
+  const std::string node(made.header("x-patronus-node"));
+  const std::string address = call(cluster, to(contract::kGetNode, node))->address;
+  std::variant<File, std::string> opened = File::open(path, O_RDWR | O_CREAT | O_TRUNC);
+  if (const auto* failed = std::get_if<std::string>(&opened)) throw Stop{kError, *failed};
+  fetch(cluster, node, address, made->id, made->bytes, std::get<File>(opened));
+  return sound_summary(check_snapshot(path));
 }
 
 // By way of a file, so that nothing is written unless the snapshot is whole and sound.
 int save_to_output(Cluster& cluster) {
-  if (::isatty(STDOUT_FILENO) == 1) {
-    print_error("a snapshot is no text; redirect the output, or name a file");
-    return kUsage;
-  }
+  if (::isatty(STDOUT_FILENO) == 1)
+    throw Stop{kUsage, "a snapshot is no text; redirect the output, or name a file"};
   const Scratch scratch;
-  if (scratch.path().empty()) {
-    print_error(scratch.fault());
-    return kError;
-  }
+  if (scratch.path().empty()) throw Stop{kError, scratch.fault()};
   const std::string path = scratch.path() + "/snapshot";
-  const std::variant<SnapshotSummary, int> saved = download(cluster, path);
-  if (const int* code = std::get_if<int>(&saved)) return *code;
+  download(cluster, path);
   std::cout << std::ifstream(path, std::ios::binary).rdbuf();
   return kOk;
 }
 
 int save(Cluster& cluster, const SnapshotGiven& given) {
   if (given.file == kStandardStream) return save_to_output(cluster);
-  if (is_there(given.file)) {
-    print_error(given.file + " is there already; name another file");
-    return kUsage;
-  }
+  if (is_there(given.file)) throw Stop{kUsage, given.file + " is there already; name another file"};
   const std::string unfinished = given.file + ".part";
-  std::variant<SnapshotSummary, int> saved = download(cluster, unfinished);
-  if (std::holds_alternative<SnapshotSummary>(saved) &&
-      std::rename(unfinished.c_str(), given.file.c_str()) != 0) {
-    print_error(error_text("create", given.file));
-    saved = kError;
-  }
-  if (const int* code = std::get_if<int>(&saved)) {
+  try {
+    const SnapshotSummary saved = download(cluster, unfinished);
+    if (std::rename(unfinished.c_str(), given.file.c_str()) != 0)
+      throw Stop{kError, error_text("create", given.file)};
+    print_summary(cluster.format(), saved, given.file);
+  } catch (const Stop&) {
     ::unlink(unfinished.c_str());
-    return *code;
+    throw;
   }
-  print_summary(cluster.format(), std::get<SnapshotSummary>(saved), given.file);
   return kOk;
 }
 
@@ -176,10 +144,7 @@ int with_file(SnapshotGiven given, const std::function<int(const SnapshotGiven&)
   given.name = given.file;
   if (given.file != kStandardStream) return act(given);
   const Scratch scratch;
-  if (scratch.path().empty()) {
-    print_error(scratch.fault());
-    return kError;
-  }
+  if (scratch.path().empty()) throw Stop{kError, scratch.fault()};
   given.file = scratch.path() + "/standard-input";
   std::ofstream copy(given.file, std::ios::binary);
   if ((copy << std::cin.rdbuf()).flush()) return act(given);
@@ -187,33 +152,22 @@ int with_file(SnapshotGiven given, const std::function<int(const SnapshotGiven&)
   return kError;
 }
 
-int list(Cluster& cluster) {
-  const HttpReply reply = cluster.ask(get("/api/v1/snapshots"));
-  if (reply.status != 200) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
+int list_snapshots(Cluster& cluster) {
+  const auto reply = call(cluster, to(contract::kListSnapshots));
+  if (cluster.format() == Format::kJson) return tell(cluster, reply, "");
   Table rows;
-  const picojson::value body = json_of(reply);
-  for (const picojson::value& one : array_of(body, "items")) {
-    const picojson::value& made = one.get("made_ms");
-    rows.push_back({text_of(one, "id"), text_of(one, "revision"), text_of(one, "bytes"),
-                    made.is<int64_t>() ? rfc3339(made.get<int64_t>()) : "-"});
-  }
+  for (const contract::KeptSnapshot& one : reply->items)
+    rows.push_back({one.id, shown(one.revision), shown(one.bytes), rfc3339(one.made_ms)});
   print_line("kept by node " + std::string(reply.header("x-patronus-node")));
   print_table({"SNAPSHOT", "REVISION", "BYTES", "MADE"}, rows);
   return kOk;
 }
 
-int show(Format format, const SnapshotGiven& given) {
-  const std::variant<SnapshotSummary, std::string> checked = check_snapshot(given.file);
-  if (const auto* fault = std::get_if<std::string>(&checked)) {
-    print_error(*fault);
-    return kError;
-  }
-  print_summary(format, std::get<SnapshotSummary>(checked), given.name);
-  return kOk;
+int show_snapshot(const SnapshotGiven& given, Format format) {
+  return with_file(given, [&](const SnapshotGiven& read) {
+    print_summary(format, sound_summary(check_snapshot(read.file)), read.name);
+    return kOk;
+  });
 }
 
 int restore(Format format, const SnapshotGiven& given) {
@@ -223,16 +177,8 @@ int restore(Format format, const SnapshotGiven& given) {
   options.keep_sessions = given.keep_sessions;
   options.incarnation = Incarnation{random_word()};
   options.cluster = ClusterId{{random_word(), random_word()}};
-  const std::variant<SnapshotSummary, std::string> restored = restore_snapshot(options);
-  if (const auto* fault = std::get_if<std::string>(&restored)) {
-    print_error(*fault);
-    return kError;
-  }
-  if (const auto failed = give_with_parent(given.directory)) {
-    print_error(*failed);
-    return kError;
-  }
-  const auto& summary = std::get<SnapshotSummary>(restored);
+  const SnapshotSummary summary = sound_summary(restore_snapshot(options));
+  if (const auto failed = give_with_parent(given.directory)) throw Stop{kError, *failed};
   print_summary(format, summary, given.name);
   if (format == Format::kJson) return kOk;
   print_line("start patronusd with PATRONUS_DATA_DIR=" + given.directory + ": it founds cluster " +
@@ -243,62 +189,48 @@ int restore(Format format, const SnapshotGiven& given) {
   return kOk;
 }
 
+int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
+  if (!given.into_cluster) {
+    if (given.directory.empty()) throw Stop{kUsage, "say where to: --into-cluster, or --data-dir DIRECTORY"};
+    return with_file(given, [&](const SnapshotGiven& read) { return restore(connection.format, read); });
+  }
+  Cluster cluster(connection);
+  if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+  return with_file(given, [&](const SnapshotGiven& read) {
+    return restore_into_cluster(
+        cluster, {read.file, read.keep_sessions, read.other_cluster, read.dry_run, connection.yes});
+  });
+}
+
 }  // namespace
 
 void add_snapshot_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<SnapshotGiven>();
-  CLI::App* snapshot = app.add_subcommand("snapshot", "The whole state in a file, and a cluster out of one.");
-  snapshot->require_subcommand(1);
-  CLI::App* verb = snapshot->add_subcommand("save",
-                                            "Has a node take a snapshot of all that is acknowledged, fetches "
-                                            "it and checks that it can be restored.");
-  verb->add_option("FILE", given->file, "where to write it; - for standard output")->required();
-  let_do(verb, connection, run, [given](Cluster& cluster) { return save(cluster, *given); });
-  let_do(snapshot->add_subcommand("list", "The snapshots that the node that answers keeps."), connection, run,
-         [](Cluster& cluster) { return list(cluster); });
-  verb = snapshot->add_subcommand("status", "Reads a snapshot to its end and says what is in it.");
-  verb->add_option("FILE", given->file, "the snapshot; - for standard input")->required();
-  verb->callback([&connection, &run, given] {
-    run = [&connection, given] {
-      return with_file(*given, [&](const SnapshotGiven& read) { return show(connection.format, read); });
-    };
-  });
-  verb = snapshot->add_subcommand("restore",
-                                  "Makes the keys of the cluster that runs those of the snapshot, in one "
-                                  "step; or makes an empty data directory the "
-                                  "first node of a new cluster that has what the snapshot has.");
-  verb->add_option("FILE", given->file, "the snapshot; - for standard input")->required();
-  CLI::Option* into = verb->add_flag("--into-cluster", given->into_cluster, "the cluster that runs");
-  verb->add_option("--data-dir", given->directory, "PATRONUS_DATA_DIR of the node; empty")->excludes(into);
-  verb->add_flag("--other-cluster", given->other_cluster, "the snapshot may be another cluster's")
-      ->needs(into);
-  verb->add_flag("--dry-run", given->dry_run, "says what would be done, and does nothing")->needs(into);
-  verb->add_flag(
-      "--keep-sessions", given->keep_sessions,
-      "who is logged in stays so; into an empty directory, also with sessions that were ended after the "
-      "snapshot");
-  verb->callback([&connection, &run, given] {
-    run = [&connection, given] {
-      if (!given->into_cluster && given->directory.empty()) {
-        print_error("say where to: --into-cluster, or --data-dir DIRECTORY");
-        return static_cast<int>(kUsage);
-      }
-      if (!given->into_cluster)
-        return with_file(*given, [&](const SnapshotGiven& read) { return restore(connection.format, read); });
-      Cluster cluster(connection);
-      if (cluster.fault()) {
-        print_error(*cluster.fault());
-        return static_cast<int>(kUsage);
-      }
-      return with_file(*given, [&](const SnapshotGiven& read) {
-        return restore_into_cluster(
-            cluster, {read.file, read.keep_sessions, read.other_cluster, read.dry_run, connection.yes});
-      });
-    };
-  });
+  auto& given = top.keep<SnapshotGiven>();
+  const Verb snapshot = top.group("snapshot", "The whole state in a file, and a cluster out of one.");
+  snapshot.add("save",
+               "Has a node take a snapshot of all that is acknowledged, fetches "
+               "it and checks that it can be restored.",
+               {save, given}, {{"FILE", given.file, "where to write it; - for standard output"}});
+  snapshot.add("list", "The snapshots that the node that answers keeps.", list_snapshots);
+  snapshot.add("status", "Reads a snapshot to its end and says what is in it.", {show_snapshot, given},
+               {{"FILE", given.file, "the snapshot; - for standard input"}});
+  snapshot.add(
+      "restore",
+      "Makes the keys of the cluster that runs those of the snapshot, in one "
+      "step; or makes an empty data directory the "
+      "first node of a new cluster that has what the snapshot has.",
+      {restore_anywhere, given},
+      {{"FILE", given.file, "the snapshot; - for standard input"},
+       {"--into-cluster", given.into_cluster, "the cluster that runs"},
+       Option("--data-dir", given.directory, "PATRONUS_DATA_DIR of the node; empty")
+           .excludes("--into-cluster"),
+       Option("--other-cluster", given.other_cluster, "the snapshot may be another cluster's")
+           .needs("--into-cluster"),
+       Option("--dry-run", given.dry_run, "says what would be done, and does nothing")
+           .needs("--into-cluster"),
+       {"--keep-sessions", given.keep_sessions,
+        "who is logged in stays so; into an empty directory, also with sessions that were ended after the "
+        "snapshot"}});
 }
 
 }  // namespace patronus::ctl

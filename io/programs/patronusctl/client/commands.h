@@ -70,9 +70,9 @@ void add_state_file_commands(const Verb& top);
 // site, alarm. The verb `site` must exist.
 void add_site_commands(const Verb& top);
 // backup run and its child processes
-void add_local_backup_commands(CLI::App* backup, const Format& format, Run& run);
+void add_local_backup_commands(const Verb& backup);
 // backup restore
-void add_restore_lost_command(CLI::App* backup, const Format& format, Run& run);
+void add_restore_lost_command(const Verb& backup);
 
 // Logs in and stores the session for later commands. Prints the result and returns the exit code.
 [[nodiscard]] int log_in(Cluster& cluster, const std::string& email, const std::string& password);

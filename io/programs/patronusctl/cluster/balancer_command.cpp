@@ -4,7 +4,6 @@
 
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <cerrno>
 #include <memory>
 #include <sstream>
@@ -12,14 +11,16 @@
 #include <utility>
 #include <vector>
 
-#include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
+#include "io/contract/cluster/joins.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/surroundings.h"
 #include "io/protocols/auth/join_token.h"
@@ -74,27 +75,27 @@ std::shared_ptr<const tls::RevocationLists> lists_in(const std::string& pem, con
 
 // The lists for HAProxy: the present ones, unless those that a node sent are as new. That node may have
 // missed the latest list, and what was revoked must stay so.
-std::string newest_revocations(const picojson::value& answer) {
-  const std::string authorities = text_of(answer, "authorities");
-  std::string received = text_of(answer, "revocations");
+std::string newest_revocations(const contract::JoinAnswer& answer) {
   std::string present = is_there(kRevocations) ? read_small_file(kRevocations).content : "";
-  const auto before = lists_in(present, authorities);
-  const auto after = lists_in(received, authorities);
+  const auto before = lists_in(present, answer.authorities);
+  const auto after = lists_in(answer.revocations, answer.authorities);
   const bool is_older = before != nullptr && (after == nullptr || !after->older_than(*before).empty());
-  return is_older ? present : received;
+  return is_older ? present : answer.revocations;
 }
 
 // What the cluster sent. The certificate comes last, so that an interrupted renewal is repeated.
-std::vector<Content> contents_of(const picojson::value& answer, const std::string& key,
+std::vector<Content> contents_of(const contract::JoinAnswer& answer, const std::string& key,
                                  bool with_certificate) {
-  const NodeAddresses nodes = members_in(contract::from_json<contract::NodeList>(answer).nodes);
+  NodeAddresses nodes;
+  for (const contract::Machine& node : answer.nodes)
+    nodes.push_back({node.id, node.address, is_node_id(node.zone) ? node.zone : ""});
   std::vector<Content> all{
-      {kAuthorities, text_of(answer, "authorities"), kPublic, "authority of the nodes' certificates"},
+      {kAuthorities, answer.authorities, kPublic, "authority of the nodes' certificates"},
       {kRevocations, newest_revocations(answer), kPublic, "revoked certificates"},
       {kNodes, haproxy_nodes(nodes), kPublic, std::to_string(nodes.size()) + " nodes"}};
   if (with_certificate) {
-    all.push_back({kCertificate, text_of(answer, "certificate") + key, kPrivate,
-                   "certificate for clients, until " + text_of(answer, "not_after")});
+    all.push_back({kCertificate, answer.certificate + key, kPrivate,
+                   "certificate for clients, until " + shown(answer.not_after)});
   }
   return all;
 }
@@ -121,7 +122,11 @@ std::optional<std::string> systemctl(const backup::Command& arguments) {
   return done.code == 0 ? std::nullopt : std::optional(done.output);
 }
 
-int set_up(const BalancerGiven& given, Duration timeout, Format format) {
+Duration balancer_timeout(const Connection& connection) {
+  return parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
+}
+
+int set_up(const Connection& connection, const BalancerGiven& given) {
   for (const std::string& name : given.names) {
     if (!tls::is_alternative_name(name))
       return fail("--name '" + name + "' is neither a host name nor an IP address", kUsage);
@@ -135,15 +140,13 @@ int set_up(const BalancerGiven& given, Duration timeout, Format format) {
   const auto made = tls::make_signing_request();
   if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no key: " + *why);
   const auto& own = std::get<tls::KeyAndRequest>(made);
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("balancer", given.host).begin_array("names");
-  for (const std::string& name : given.names) out.value(name);
-  out.end().field("certificate_request", own.request).finish();
-  const auto reply = send_join(std::get<auth::JoinToken>(token), body, timeout);
+  const contract::JoinRequest body{
+      .balancer = given.host, .names = given.names, .certificate_request = own.request};
+  const auto reply =
+      send_join(std::get<auth::JoinToken>(token), contract::to_json(body), balancer_timeout(connection));
   if (const auto* fault = std::get_if<JoinFault>(&reply)) return fail(fault->text, fault->code);
-  const picojson::value answer = json_of(std::get<HttpReply>(reply));
-  if (text_of(answer, "revocations").empty()) {
+  const auto answer = contract::from_json<contract::JoinAnswer>(std::get<HttpReply>(reply).body);
+  if (answer.revocations.empty()) {
     return fail(
         "the nodes have no list of revoked certificates, which HAProxy needs; make one with patronusctl "
         "tls crl and name it in PATRONUS_TLS_CRL");
@@ -165,8 +168,8 @@ int set_up(const BalancerGiven& given, Duration timeout, Format format) {
     if (const auto failed = systemctl({"daemon-reload"}))
       return fail("systemd doesn't read '" + std::string(kUnit) + "': " + *failed);
   }
-  report(written, format);
-  if (format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
+  report(written, connection.format);
+  if (connection.format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
   return kOk;
 }
 
@@ -178,7 +181,7 @@ HttpReply ask_nodes(const std::string& body, Duration timeout) {
   for (const std::string& address : addresses_in(read_small_file(kNodes).content)) {
     HttpRequest request;
     request.method = "POST";
-    request.url = "https://" + address + "/api/v1/cluster/join";
+    request.url = "https://" + address + to(contract::kJoinCluster).path;
     request.headers = {"Content-Type: application/json"};
     request.body = body;
     request.has_body = true;
@@ -197,7 +200,7 @@ int reload_haproxy() {
   return kOk;
 }
 
-int renew(bool always, Duration timeout, Format format) {
+int renew(const Connection& connection, const bool& always) {
   const ReadFile file = read_small_file(kCertificate);
   if (!file.error.empty()) return fail(file.error + "; run patronusctl balancer setup first");
   const auto certificates = tls::parse_certificates(file.content);
@@ -211,26 +214,20 @@ int renew(bool always, Duration timeout, Format format) {
   const auto made = tls::make_signing_request_for(std::get<tls::PrivateKey>(key).get());
   if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no request: " + *why);
   const auto& own = std::get<tls::KeyAndRequest>(made);
-  std::string body;
-  json::Writer out(body);
-  out.begin_object()
-      .field("certificate", tls::to_pem(present))
-      .field("certificate_request", own.request)
-      .finish();
-  const HttpReply reply = ask_nodes(body, timeout);
-  if (reply.status == 401) return fail(text_of(json_of(reply), "detail"), kNotAllowed);
+  const contract::JoinRequest body{.certificate = tls::to_pem(present), .certificate_request = own.request};
+  const Answer<contract::JoinAnswer> reply(ask_nodes(contract::to_json(body), balancer_timeout(connection)));
+  if (reply.status == 401) return fail(shown(problem_of(reply).detail), kNotAllowed);
   if (reply.status != 200) return explain(reply);
   const bool is_due = always || tls::not_after(present) - ctl::now() <= kBalancerRenewDays * kDay;
   std::vector<std::pair<std::string, std::string>> written;
-  if (const auto failed = write_changed(contents_of(json_of(reply), own.key, is_due), written))
-    return fail(*failed);
+  if (const auto failed = write_changed(contents_of(*reply, own.key, is_due), written)) return fail(*failed);
   if (written.empty() && !is_there(kReloadDue)) {
     report(
         {{kCertificate, "lasts until " + rfc3339_seconds(tls::not_after(present)) + "; nothing has changed"}},
-        format);
+        connection.format);
     return kOk;
   }
-  report(written, format);
+  report(written, connection.format);
   return reload_haproxy();
 }
 
@@ -251,41 +248,28 @@ std::string with_our_configuration(const std::string& defaults) {
 }
 
 void add_balancer_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  CLI::App* balancer =
-      app.add_subcommand("balancer", "HAProxy on this machine as the cluster's load balancer.");
-  balancer->require_subcommand(1);
-  const auto timeout = [&connection] {
-    return parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
-  };
-  auto given = std::make_shared<BalancerGiven>();
-  CLI::App* verb = balancer->add_subcommand("setup",
-                                            "Gets a certificate and the nodes' addresses from the cluster, "
-                                            "and writes HAProxy's configuration. Then "
-                                            "systemctl restart haproxy starts it.");
-  verb->add_option("--join", given->token, "a token that patronusctl node invite printed")->required();
-  verb->add_option("--host", given->host, "the name that clients use, such as dashboard.example.org")
-      ->required();
-  verb->add_option("--name", given->names, "another name or address that clients use; may be repeated")
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  verb->callback([given, timeout, &connection, &run] {
-    run = [given, timeout, &connection] { return set_up(*given, timeout(), connection.format); };
-  });
+  const Verb balancer = top.group("balancer", "HAProxy on this machine as the cluster's load balancer.");
+  auto& given = top.keep<BalancerGiven>();
+  balancer.add(
+      "setup",
+      "Gets a certificate and the nodes' addresses from the cluster, "
+      "and writes HAProxy's configuration. Then "
+      "systemctl restart haproxy starts it.",
+      {set_up, given},
+      {Option("--join", given.token, "a token that patronusctl node invite printed").required(),
+       Option("--host", given.host, "the name that clients use, such as dashboard.example.org").required(),
+       Option("--name", given.names, "another name or address that clients use; may be repeated")
+           .repeated()});
 
-  auto always = std::make_shared<bool>(false);
-  verb = balancer->add_subcommand("renew",
-                                  "Gets the present nodes and the list of revoked certificates from the "
-                                  "cluster, and another certificate if "
-                                  "this one ends within 120 days. Reloads HAProxy if something has changed. "
-                                  "A timer of the package does it "
-                                  "every day.");
-  verb->add_flag("--now", *always, "another certificate however long the present one lasts");
-  verb->callback([always, timeout, &connection, &run] {
-    run = [always, timeout, &connection] { return renew(*always, timeout(), connection.format); };
-  });
+  auto& always = top.keep<bool>();
+  balancer.add("renew",
+               "Gets the present nodes and the list of revoked certificates from the "
+               "cluster, and another certificate if "
+               "this one ends within 120 days. Reloads HAProxy if something has changed. "
+               "A timer of the package does it "
+               "every day.",
+               {renew, always},
+               {{"--now", always, "another certificate however long the present one lasts"}});
 }
 
 }  // namespace patronus::ctl

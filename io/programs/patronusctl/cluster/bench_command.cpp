@@ -1,11 +1,9 @@
 // patronusctl bench: says whether a machine is fast enough for a node.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <memory>
 #include <string>
 #include <variant>
 #include <vector>
@@ -73,21 +71,18 @@ int bench_disk(const std::string& directory, Format format) {
 }  // namespace
 
 void add_bench_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Format& format = top.line().connection.format;
-  CLI::App* bench = app.add_subcommand("bench", "Whether a machine is fast enough for a node.");
-  bench->require_subcommand(1);
-  auto directory = std::make_shared<std::string>(".");
-  CLI::App* verb = bench->add_subcommand(
+  const Verb bench = top.group("bench", "Whether a machine is fast enough for a node.");
+  auto& directory = top.keep<std::string>();
+  directory = ".";
+  bench.add(
       "disk",
       "Measures how long a small durable append takes, which every write waits for. Takes at most some ten "
       "seconds, and slows down a node on the same disk meanwhile. "
-      "Exit code 3 if the disk is too slow for the default timeouts.");
-  verb->add_option("DIRECTORY", *directory, "on the disk, such as a node's PATRONUS_DATA_DIR")
-      ->capture_default_str();
-  verb->callback(
-      [directory, &format, &run] { run = [directory, &format] { return bench_disk(*directory, format); }; });
+      "Exit code 3 if the disk is too slow for the default timeouts.",
+      {bench_disk, directory},
+      {Option("DIRECTORY", directory, "on the disk, such as a node's PATRONUS_DATA_DIR")
+           .required(false)
+           .with_default()});
 }
 
 }  // namespace patronus::ctl

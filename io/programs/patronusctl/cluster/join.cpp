@@ -10,11 +10,13 @@
 #include <thread>
 
 #include "io/base/json/base64.h"
-#include "io/base/json/writer.h"
+#include "io/contract/cluster/joins.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/tls/certificate.h"
@@ -43,7 +45,7 @@ std::string fingerprint(const X509* certificate) {
 std::variant<std::string, JoinFault> fetch_root(const std::string& endpoint, const std::string& pin,
                                                 Duration timeout) {
   HttpRequest request;
-  request.url = "https://" + endpoint + "/pki/ca.crt";
+  request.url = "https://" + endpoint + to(contract::kGetAuthorities).path;
   request.trusts_anyone = true;
   const HttpReply reply = HttpClient("", timeout).ask(request);
   if (reply.status == 0) return JoinFault{endpoint + " does not answer: " + reply.error, kError};
@@ -58,31 +60,24 @@ std::variant<std::string, JoinFault> fetch_root(const std::string& endpoint, con
 }
 
 std::string body_of(const NodeSpot& spot, const std::vector<std::string>& names, const std::string& request) {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("id", spot.id).begin_array("names");
-  out.value(spot.host);
-  for (const std::string& name : names) {
-    if (name != spot.host) out.value(name);
-  }
-  out.end().field("certificate_request", request).finish();
-  return body;
+  contract::JoinRequest body{.id = spot.id, .names = names, .certificate_request = request};
+  std::erase(body.names, spot.host);
+  body.names.insert(body.names.begin(), spot.host);
+  return contract::to_json(body);
 }
 
 Joined read_answer(const HttpReply& reply, const std::string& key) {
-  const picojson::value body = json_of(reply);
+  const auto body = contract::from_json<contract::JoinAnswer>(reply.body);
   Joined joined;
-  joined.files = {text_of(body, "certificate"), key, text_of(body, "authorities"),
-                  text_of(body, "revocations"), "",  text_of(body, "cluster_secret")};
-  if (const picojson::value& proxies = body.get("trusted_proxies"); proxies.is<std::string>())
-    joined.proxies = proxies.get<std::string>();
-  for (const picojson::value& peer : array_of(body, "peers"))
-    joined.peers.emplace_back(text_of(peer, "id"), text_of(peer, "address"));
+  joined.files = {body.certificate, key, body.authorities, body.revocations, "", body.cluster_secret};
+  joined.proxies = body.trusted_proxies;
+  for (const contract::Machine& peer : body.peers.value_or(std::vector<contract::Machine>()))
+    joined.peers.emplace_back(peer.id, peer.address);
   return joined;
 }
 
 bool says_node_is_up(const HttpReply& reply) {
-  return reply.status == 409 && text_of(json_of(reply), "code") == "node_is_up";
+  return reply.status == 409 && problem_of(reply).code == "node_is_up";
 }
 
 // The machine that this one replaces may have been switched off only a moment ago. The cluster says how long
@@ -112,7 +107,7 @@ std::optional<std::variant<HttpReply, JoinFault>> ask(const std::string& endpoin
                                                       bool& may_have_answered) {
   HttpRequest request;
   request.method = "POST";
-  request.url = "https://" + endpoint + "/api/v1/cluster/join";
+  request.url = "https://" + endpoint + to(contract::kJoinCluster).path;
   request.headers = {"Content-Type: application/json",
                      "Authorization: Join " + json::base64url_encode(token.secret)};
   request.body = body;
@@ -123,12 +118,12 @@ std::optional<std::variant<HttpReply, JoinFault>> ask(const std::string& endpoin
   if (reply.status == 0 || reply.status == 503 || reply.status == 504) {
     may_have_answered = may_have_answered || reply.was_sent;
     last = {endpoint + (reply.status == 0 ? " does not answer: " + reply.error
-                                          : ": " + text_of(json_of(reply), "detail")),
+                                          : ": " + shown(problem_of(reply).detail)),
             reply.status == 0 ? kError : kNoQuorum};
     return std::nullopt;
   }
   const int code = reply.status == 401 ? kNotAllowed : reply.status == 409 ? kConflict : kError;
-  return JoinFault{text_of(json_of(reply), "detail"), code};
+  return JoinFault{shown(problem_of(reply).detail), code};
 }
 
 }  // namespace

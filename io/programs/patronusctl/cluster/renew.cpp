@@ -6,16 +6,18 @@
 #include <algorithm>
 
 #include "io/base/json/base64.h"
-#include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
+#include "io/contract/cluster/joins.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/uv/own_addresses.h"
 #include "io/protocols/auth/openssl_crypto.h"
@@ -43,14 +45,9 @@ std::variant<Config, std::string> read_node(const std::string& path) {
 }
 
 std::string body_of(const NodeId& node, const tls::CertificateInfo& before, const std::string& request) {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("id", node).begin_array("names");
-  for (const std::string& name : before.names) {
-    if (name != node) out.value(name);
-  }
-  out.end().field("certificate_request", request).finish();
-  return body;
+  contract::JoinRequest body{.id = node, .names = before.names, .certificate_request = request};
+  std::erase(body.names, node);
+  return contract::to_json(body);
 }
 
 HttpRequest renewal_at(const Config& config, const std::string& url, const std::string& body) {
@@ -82,10 +79,10 @@ HttpReply ask_node(const Config& config, const std::string& endpoint, const X509
                    const std::string& body, Duration timeout) {
   const bool shows_it = config.https_tls->certificate.path == config.peer_tls->certificate.path;
   HttpClient client(shows_it ? config.peer_tls->authority.path : "", timeout);
-  HttpReply reply = client.ask(renewal_at(config, endpoint + "/api/v1/cluster/join", body));
+  HttpReply reply = client.ask(renewal_at(config, endpoint + to(contract::kJoinCluster).path, body));
   if (!reply.certificate_expired && reply.status != 503) return reply;
   HttpRequest request =
-      renewal_at(config, "https://" + config.advertised_api + "/api/v1/cluster/renewal", body);
+      renewal_at(config, "https://" + config.advertised_api + to(contract::kRenewOwnCertificate).path, body);
   request.trusts_anyone = shows_it;
   if (shows_it) request.pinned_key = pin_of(own);
   HttpReply alone = client.ask(request);
@@ -94,7 +91,7 @@ HttpReply ask_node(const Config& config, const std::string& endpoint, const X509
 
 }  // namespace
 
-int renew_node(const RenewOptions& options, const std::string& timeout, Format format) {
+int renew_node(const Connection& connection, const RenewOptions& options) {
   const auto read = read_node(options.config_file);
   if (const auto* why = std::get_if<std::string>(&read)) return fail(*why);
   const Config& config = std::get<Config>(read);
@@ -107,35 +104,37 @@ int renew_node(const RenewOptions& options, const std::string& timeout, Format f
   const X509* own = std::get<std::vector<tls::Certificate>>(parsed).front().get();
   const tls::CertificateInfo before = tls::describe(own);
   if (!options.always && before.not_after - now() > kRenewNodeDays * kDay) {
-    report({{path, "lasts until " + rfc3339_seconds(before.not_after) + ", and is not renewed yet"}}, format);
+    report({{path, "lasts until " + rfc3339_seconds(before.not_after) + ", and is not renewed yet"}},
+           connection.format);
     return kOk;
   }
   const auto made = tls::make_signing_request();
   if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no key: " + *why);
   const auto& [key, request] = std::get<tls::KeyAndRequest>(made);
   std::string endpoint =
-      options.endpoints.empty() ? "https://" + config.advertised_api : options.endpoints.front();
+      connection.endpoints.empty() ? "https://" + config.advertised_api : connection.endpoints.front();
   if (const auto fault = endpoint_fault(endpoint)) return fail(*fault, kUsage);
-  const HttpReply reply = ask_node(config, endpoint, own, body_of(config.node_id, before, request),
-                                   parse_duration(timeout).value_or(limits::kRequestTimeoutDefault));
-  if (reply.certificate_expired && options.endpoints.empty())
+  const HttpReply reply =
+      ask_node(config, endpoint, own, body_of(config.node_id, before, request),
+               parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault));
+  if (reply.certificate_expired && connection.endpoints.empty())
     return fail(
         "this node's certificate has expired, so it can't sign the next one; name another node with "
         "--endpoint https://HOST:8443");
   if (reply.status != 200) return explain(reply);
-  const picojson::value answer = json_of(reply);
+  const Answer<contract::JoinAnswer> answer(reply);
   const ReadFile former = read_small_file(key_path);
   if (!former.error.empty()) return fail(former.error);
   // First write both keys, then the certificate, then only the new key. So key and certificate match whenever
   // the node starts, also after a power failure.
   for (const auto& [where, content, mode] :
-       {std::tuple(key_path, key + former.content, kPrivate),
-        std::tuple(path, text_of(answer, "certificate"), kPublic), std::tuple(key_path, key, kPrivate)}) {
+       {std::tuple(key_path, key + former.content, kPrivate), std::tuple(path, answer->certificate, kPublic),
+        std::tuple(key_path, key, kPrivate)}) {
     if (const auto failed = write_file(where, content, mode, IfThere::kReplace)) return fail(*failed);
     if (const auto failed = give_to_service(where)) return fail(*failed);
   }
-  report({{path, "certificate of node " + config.node_id + ", until " + text_of(answer, "not_after")}},
-         format);
+  report({{path, "certificate of node " + config.node_id + ", until " + shown(answer->not_after)}},
+         connection.format);
   return kOk;
 }
 

@@ -2,20 +2,17 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
-#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/cluster.h"
 
 namespace patronus::ctl {
 
 struct RenewOptions {
   std::string config_file;
   bool always = false;  // renew even if the certificate is valid for long
-  // Any node of the cluster can sign. Empty: the node on this machine, which can't once its own certificate
-  // has expired.
-  std::vector<std::string> endpoints{};
 };
-// Prints what it did and returns the exit code.
-[[nodiscard]] int renew_node(const RenewOptions& options, const std::string& timeout, Format format);
+// Prints what it did and returns the exit code. Any node of the cluster can sign. Without an endpoint it asks
+// the node on this machine.
+[[nodiscard]] int renew_node(const Connection& connection, const RenewOptions& options);
 
 }  // namespace patronus::ctl

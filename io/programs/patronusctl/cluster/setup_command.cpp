@@ -4,13 +4,11 @@
 
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <system_error>
 
@@ -18,12 +16,15 @@
 #include "io/base/limits.h"
 #include "io/base/values/address.h"
 #include "io/base/values/duration.h"
+#include "io/contract/cluster/joins.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/renew.h"
@@ -231,7 +232,8 @@ int become_node(const SetupGiven& given) {
   return fail("'" + given.program + "' can't be started: " + std::generic_category().message(errno));
 }
 
-int set_up(SetupGiven given, const Connection& connection) {
+int set_up(const Connection& connection, const SetupGiven& typed) {
+  SetupGiven given = typed;
   if (!given.program.empty() && is_there(given.place.config_file())) return become_node(given);
   ask_for_rest(given, connection.format == Format::kTable && !connection.yes && isatty(STDIN_FILENO) == 1);
   if (const std::string error = check(given); !error.empty()) return fail(error, kUsage);
@@ -242,19 +244,10 @@ int set_up(SetupGiven given, const Connection& connection) {
 }
 
 int invite(Cluster& cluster) {
-  Question question;
-  question.method = "POST";
-  question.path = "/api/v1/cluster/join-tokens";
-  const HttpReply reply = cluster.ask(question);
-  if (reply.status != 201) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
-  const picojson::value body = json_of(reply);
-  print_line("On the new machine, until " + text_of(body, "expires_at") +
-             " and once:\n\n  patronusctl setup --join " + shell_quoted(text_of(body, "token")));
-  return kOk;
+  const auto made = call(cluster, to(contract::kCreateJoinToken));
+  return tell(cluster, made,
+              "On the new machine, until " + shown(made->expires_at) +
+                  " and once:\n\n  patronusctl setup --join " + shell_quoted(made->token));
 }
 
 std::string default_authority() {
@@ -266,56 +259,42 @@ std::string default_authority() {
 }  // namespace
 
 void add_setup_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<SetupGiven>();
-  given->authority = default_authority();
-  CLI::App* verb = app.add_subcommand("setup", kAboutSetup);
-  verb->add_option("--join", given->token, "the token that patronusctl node invite printed");
-  verb->add_option("--node", given->spot.id, "the node's name in the cluster [the host's name]");
-  verb->add_option("--host", given->spot.host,
-                   "name or address under which other machines reach this one [its IP address]");
-  verb->add_option("--name", given->names, "another name or address that clients use; may be repeated")
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  verb->add_option(
-      "--proxy", given->spot.proxies,
-      "addresses of load balancers in front, with commas between them: nodes believe what these say of "
-      "a client's address; machines that join take them over");
-  verb->add_option("--port", given->spot.api_port, "of HTTPS")->capture_default_str();
-  verb->add_option("--peer-port", given->spot.peer_port, "for the other nodes")->capture_default_str();
-  verb->add_option("--config-dir", given->place.configuration, "for settings and certificates")
-      ->capture_default_str();
-  verb->add_option("--data", given->place.data, "for the node's data")->capture_default_str();
-  verb->add_option(
-      "--then-run", given->program,
-      "become this program once the machine is set up, at once if it was before: patronusd, in a container");
-  verb->add_option("--authority", given->authority,
-                   "of a new cluster: where its authority is, or is made if it is not there")
-      ->capture_default_str();
-  verb->callback(
-      [given, &connection, &run] { run = [given, &connection] { return set_up(*given, connection); }; });
+  auto& given = top.keep<SetupGiven>();
+  given.authority = default_authority();
+  top.add(
+      "setup", kAboutSetup, {set_up, given},
+      {{"--join", given.token, "the token that patronusctl node invite printed"},
+       {"--node", given.spot.id, "the node's name in the cluster [the host's name]"},
+       {"--host", given.spot.host,
+        "name or address under which other machines reach this one [its IP address]"},
+       Option("--name", given.names, "another name or address that clients use; may be repeated").repeated(),
+       {"--proxy", given.spot.proxies,
+        "addresses of load balancers in front, with commas between them: nodes believe what these say of "
+        "a client's address; machines that join take them over"},
+       Option("--port", given.spot.api_port, "of HTTPS").with_default(),
+       Option("--peer-port", given.spot.peer_port, "for the other nodes").with_default(),
+       Option("--config-dir", given.place.configuration, "for settings and certificates").with_default(),
+       Option("--data", given.place.data, "for the node's data").with_default(),
+       {"--then-run", given.program,
+        "become this program once the machine is set up, at once if it was before: patronusd, in a "
+        "container"},
+       Option("--authority", given.authority,
+              "of a new cluster: where its authority is, or is made if it is not there")
+           .with_default()});
 
-  auto renewed = std::make_shared<RenewOptions>();
-  renewed->config_file = NodePlace().config_file();
-  verb = app.get_subcommand("node")->add_subcommand("renew",
-                                                    "Gets this machine's node another certificate from its "
-                                                    "cluster, if the present one ends within 120 days. A "
-                                                    "timer of the package does it. With --endpoint it asks "
-                                                    "another node, if this one's certificate has expired.");
-  verb->add_option("--config", renewed->config_file, "the node's settings")->capture_default_str();
-  verb->add_flag("--now", renewed->always, "however long the present one lasts");
-  verb->callback([renewed, &connection, &run] {
-    run = [renewed, &connection] {
-      renewed->endpoints = connection.endpoints;
-      return renew_node(*renewed, connection.timeout, connection.format);
-    };
-  });
+  auto& renewed = top.keep<RenewOptions>();
+  renewed.config_file = NodePlace().config_file();
+  top.group("node").add("renew",
+                        "Gets this machine's node another certificate from its "
+                        "cluster, if the present one ends within 120 days. A "
+                        "timer of the package does it. With --endpoint it asks "
+                        "another node, if this one's certificate has expired.",
+                        {renew_node, renewed},
+                        {Option("--config", renewed.config_file, "the node's settings").with_default(),
+                         {"--now", renewed.always, "however long the present one lasts"}});
 
-  let_do(app.get_subcommand("node")->add_subcommand(
-             "invite", "Makes a token with which one new machine can join, within an hour."),
-         connection, run, invite);
+  top.group("node").add("invite", "Makes a token with which one new machine can join, within an hour.",
+                        invite);
 }
 
 }  // namespace patronus::ctl
