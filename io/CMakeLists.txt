@@ -101,7 +101,7 @@ patronus_library(dev programs/dev/*
 
 # patronusctl without its main(), so that tests can use it.
 patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* WITHOUT main
-  PRIVATE patronus_process patronus_curl lib::libpq ${CMAKE_DL_LIBS}
+  PRIVATE patronus_process patronus_curl patronus_redis lib::libpq ${CMAKE_DL_LIBS}
   PUBLIC lib::cli11 patronus_backup patronus_dev patronus_grpc patronus_node_settings patronus_secrets patronus_sheets)
 
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
