@@ -23,6 +23,7 @@ inline constexpr size_t kAccountBodyBytesMax = 16 * kKiB;
 inline constexpr size_t kImportJsonMembersMax = 32 * kSitesMax;
 inline constexpr size_t kImportErrorsMax = 1'000;  // then the rest of a sheet isn't checked
 inline constexpr size_t kImportItemsShown = 100;   // changes or errors in the response
+inline constexpr size_t kAlarmPoliciesShown = 50;  // of one alarm
 inline constexpr size_t kHoldingsShown = 20;       // waiters of a lock, and keys of a lease
 
 // Reports about nodes and copies.

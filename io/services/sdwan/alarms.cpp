@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "io/base/json/members.h"
+#include "io/contract/sdwan/alarms.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
@@ -25,39 +25,18 @@ sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
   return sdwan::find_alarms(tables, node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId());
 }
 
-const Object kNamedEntity{"", {{"id", kText}, {"name", kText}}};
-const Object kAlarm{"Alarm",
-                    {{"code", one_of(sdwan::kAlarmCodes)},
-                     {"severity", one_of("warning critical")},
-                     {"text", kText},
-                     {"remedy", kText},
-                     {"since", or_null(kTime)},
-                     {"site", or_null(object(kNamedEntity)), "Where the cause is."},
-                     {"endpoint", or_null(kText), "The address of the line that is down."},
-                     {"policies", list_of(kNamedEntity, limits::kAlarmPoliciesShown),
-                      "The first of those that have no usable path for this cause."},
-                     {"policy_count", kInteger}}};
-const Object kAlarms{"",
-                     {{"items", list_of(kAlarm)}, {"total", kInteger}, {"sites_in_maintenance", kInteger}}};
-
-void put_named(json::Writer& out, const auto& entity) {
-  out.begin_object().field("id", entity.id).field("name", entity.fields.name).end();
-}
-
-void put_alarm(json::Writer& out, const sdwan::Alarm& alarm) {
-  out.begin_object().field("code", alarm.code).field("severity", alarm.severity());
-  out.field("text", alarm.text).field("remedy", alarm.remedy);
-  time_or_null(out, "since", alarm.since_wall_ms);
-  if (alarm.site == nullptr) {
-    out.key("site").null();
-  } else {
-    put_named(out.key("site"), *alarm.site);
-  }
-  json::text_or_null(out, "endpoint", alarm.line == nullptr ? std::string() : alarm.line->address);
-  out.begin_array("policies");
+contract::AlarmView alarm_view(const sdwan::Alarm& alarm) {
+  contract::AlarmView view{std::string(alarm.code),
+                           std::string(alarm.severity()),
+                           alarm.text,
+                           alarm.remedy,
+                           {alarm.since_wall_ms}};
+  if (alarm.site != nullptr) view.site = {alarm.site->id, alarm.site->fields.name};
+  if (alarm.line != nullptr) view.endpoint = alarm.line->address;
   for (size_t i = 0; i < std::min(alarm.policies.size(), limits::kAlarmPoliciesShown); ++i)
-    put_named(out, *alarm.policies[i]);
-  out.end().field("policy_count", alarm.policies.size()).end();
+    view.policies.push_back({alarm.policies[i]->id, alarm.policies[i]->fields.name});
+  view.policy_count = alarm.policies.size();
+  return view;
 }
 
 Step list_alarms(SdwanService& node, Call& call, Now now) {
@@ -65,17 +44,14 @@ Step list_alarms(SdwanService& node, Call& call, Now now) {
   const std::optional<PageWanted> page = page_wanted(call.request, problem);
   if (!page) return problem;
   const sdwan::Alarms alarms = current_alarms(node, now);
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().begin_array("items");
-  for (size_t i = 0; i < std::min(alarms.all.size(), page->limit); ++i) put_alarm(out, alarms.all[i]);
-  out.end().field("total", alarms.all.size());
-  out.field("sites_in_maintenance", alarms.sites_in_maintenance).finish();
-  return json_response(200, std::move(body));
+  contract::AlarmList list{.total = alarms.all.size(), .sites_in_maintenance = alarms.sites_in_maintenance};
+  for (size_t i = 0; i < std::min(alarms.all.size(), page->limit); ++i)
+    list.items.push_back(alarm_view(alarms.all[i]));
+  return respond_with(list);
 }
 
 const Operation kAlarmOperations[] = {
-    {.path = "/api/v1/alarms",
+    {.route = contract::kListAlarms,
      .id = "alarms",
      .summary = "What is wrong with sites, lines and policies, grouped by cause",
      .description = "From this node's own state, also without a leader. The most serious alarm comes first.",
@@ -83,7 +59,7 @@ const Operation kAlarmOperations[] = {
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
      .query = {kLimit},
-     .results = {{200, "The alarms.", object(kAlarms)}},
+     .results = {{200, "The alarms.", object<contract::AlarmList>()}},
      .handler = list_alarms},
 };
 

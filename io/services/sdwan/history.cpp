@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "io/base/time_text.h"
+#include "io/contract/sdwan/timeseries.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
 #include "io/services/sdwan/service.h"
@@ -88,34 +89,6 @@ void write_history(json::Writer& out, const history::Answer& answer, const std::
 
 namespace {
 
-const Object kNodeSample{
-    "",
-    {{"at", kTime},
-     {"disk_ms", or_null(kNumber), "Time of a write to the log. null: there was none."},
-     {"max_disk_ms", or_null(kNumber)},
-     {"pause_ms", or_null(kNumber), "How long there was no leader."},
-     {"max_pause_ms", or_null(kNumber)},
-     {"lag_entries", or_null(kNumber), "Entries behind the leader."},
-     {"max_lag_entries", or_null(kNumber)},
-     {"requests_per_second", or_null(kNumber)},
-     {"max_requests_per_second", or_null(kNumber)},
-     {"cpu_pct", or_null(kNumber), "Of one processor."},
-     {"max_cpu_pct", or_null(kNumber)},
-     {"loop_delay_ms", or_null(kNumber), "How long the event loop was busy."},
-     {"max_loop_delay_ms", or_null(kNumber)},
-     {"request_ms", optional(or_null(kNumber)),
-      "Mean time of HTTP requests, without those that wait by design. null: there was none."},
-     {"max_request_ms", optional(or_null(kNumber)), "The highest mean of a second."}}};
-const Object kPeerSample{"", {{"at", kTime}, {"reachable_pct", or_null(kNumber), "Of the time."}}};
-const Object kPeer{"", {{"node", kText}, {"samples", list_of(kPeerSample)}}};
-const Object kTimeseries{"",
-                         {{"node", kText},
-                          {"from", kTime},
-                          {"to", kTime},
-                          {"step_seconds", kInteger},
-                          {"samples", list_of(kNodeSample)},
-                          {"others", list_of(kPeer), "The other nodes, as this one sees them."}}};
-
 Step get_timeseries(SdwanService& node, Call& call, Now now) {
   std::variant<history::Query, Problem> understood =
       history_query(call.request, node.cluster_stamp(now).wall_ms);
@@ -140,7 +113,7 @@ Step get_timeseries(SdwanService& node, Call& call, Now now) {
 }
 
 const Operation kHistoryOperations[] = {
-    {.path = "/api/v1/metrics/timeseries",
+    {.route = contract::kGetTimeseries,
      .id = "timeseries",
      .summary = "What this node has measured of itself and of the others, for up to 30 days",
      .description = "Each sample has the mean of `step_seconds`, and the highest value as `max_...`. Samples "
@@ -150,7 +123,7 @@ const Operation kHistoryOperations[] = {
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
      .query = {kHistoryFrom, kHistoryTo, kHistoryPoints, kAboutNode},
-     .results = {{200, "Samples, the oldest first.", object(kTimeseries)}},
+     .results = {{200, "Samples, the oldest first.", object<contract::Timeseries>()}},
      .handler = get_timeseries},
 };
 

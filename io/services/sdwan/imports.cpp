@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/state/tables/table_changes.h"
 #include "io/base/unicode.h"
+#include "io/contract/sdwan/files.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/auth/refresh_token.h"
@@ -24,38 +25,21 @@ namespace {
 // The rest of an entry is its origin, user and Idempotency-Key.
 constexpr size_t kImportOpBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
 
-const Object kImportChange{
-    "",
-    {{"name", kText},
-     {"action", one_of("create change")},
-     {"fields", list_of(kText), "Those that change; empty for a new one."},
-     {"text", optional(kText), "Of a change: old and new values, and the policies that lose a path."}}};
-const Object kImported{
-    "Import",
-    {{"dry_run", kBoolean},
-     {"created", kInteger},
-     {"changed", kInteger},
-     {"unchanged", kInteger},
-     {"changes", list_of(kImportChange, limits::kImportItemsShown), "The first ones."},
-     {"removals", kInteger,
-      "How many of the changes remove a line of a site, or a limit of a policy. They are listed first."},
-     {"notes", list_of(kText), "What was assumed or ignored."}}};
-
-std::vector<std::string_view> differing(std::initializer_list<std::pair<std::string_view, bool>> are_equal) {
-  std::vector<std::string_view> names;
+std::vector<std::string> differing(std::initializer_list<std::pair<std::string_view, bool>> are_equal) {
+  std::vector<std::string> names;
   for (const auto& [name, is_equal] : are_equal) {
-    if (!is_equal) names.push_back(name);
+    if (!is_equal) names.emplace_back(name);
   }
   return names;
 }
 
-std::vector<std::string_view> changed_fields(const SiteContent& a, const SiteContent& b) {
+std::vector<std::string> changed_fields(const SiteContent& a, const SiteContent& b) {
   return differing({{"endpoints", a.endpoints == b.endpoints},
                     {"tags", a.details.tags == b.details.tags},
                     {"coordinates", a.details.coordinates == b.details.coordinates}});
 }
 
-std::vector<std::string_view> changed_fields(const PolicyFields& a, const PolicyFields& b) {
+std::vector<std::string> changed_fields(const PolicyFields& a, const PolicyFields& b) {
   return differing({{"enabled", a.enabled == b.enabled},
                     {"source_site", a.source_site == b.source_site},
                     {"destination_site", a.destination_site == b.destination_site},
@@ -76,44 +60,25 @@ bool removes_something(const PolicyFields& a, const PolicyFields& b) {
          (a.max_loss_ppm && !b.max_loss_ppm);
 }
 
-struct ImportReport {
-  bool is_dry_run = false;
-  size_t rows = 0;
-  int64_t removals = 0;
-  std::string changes;  // a JSON array
-  std::vector<std::string> notes;
-
-  http::Response response(const ImportCounts& counts) const {
-    std::string body;
-    json::Writer out(body);
-    out.begin_object().field("dry_run", is_dry_run);
-    out.field("created", counts.created).field("changed", counts.changed);
-    out.field("unchanged", rows - std::min<size_t>(rows, counts.created + counts.changed));
-    out.field("removals", removals).key("changes").raw(changes).begin_array("notes");
-    for (const std::string& note : notes) out.value(note);
-    out.finish();
-    return json_response(200, std::move(body));
-  }
-};
+// `report` counts all rows as unchanged.
+http::Response import_response(contract::TableImport report, const ImportCounts& counts) {
+  report.created = counts.created;
+  report.changed = counts.changed;
+  report.unchanged -= std::min(report.unchanged, report.created + report.changed);
+  return respond_with(report);
+}
 
 template <typename Fields>
-std::string changes_of(const Tables& tables, const ImportPlan<Fields>& plan) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_array();
+std::vector<contract::ImportChange> changes_of(const Tables& tables, const ImportPlan<Fields>& plan) {
+  std::vector<contract::ImportChange> changes;
   for (size_t i = 0; i < std::min(plan.steps.size(), limits::kImportItemsShown); ++i) {
     const auto& step = plan.steps[i];
-    out.begin_object().field("name", step.fields.name);
-    out.field("action", step.before == nullptr ? "create" : "change").begin_array("fields");
-    if (step.before != nullptr) {
-      for (const std::string_view field : changed_fields(step.before->fields, step.fields)) out.value(field);
-    }
-    out.end();
-    if (step.before != nullptr) out.field("text", describe_change(tables, *step.before, step.fields));
-    out.end();
+    changes.push_back({step.fields.name, step.before == nullptr ? "create" : "change"});
+    if (step.before == nullptr) continue;
+    changes.back().fields = changed_fields(step.before->fields, step.fields);
+    changes.back().text = describe_change(tables, *step.before, step.fields);
   }
-  out.finish();
-  return text;
+  return changes;
 }
 
 // A new name that differs from another one only in case, or in how its accents are encoded, is probably meant
@@ -173,17 +138,20 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
   const auto harmless = std::ranges::stable_partition(plan.steps, [](const auto& step) {
     return step.before != nullptr && removes_something(step.before->fields, step.fields);
   });
-  ImportReport report{*is_dry_run, file.op.rows.size(), harmless.begin() - plan.steps.begin(),
-                      changes_of(node.state.tables(), plan), std::move(file.notes)};
+  contract::TableImport report{.dry_run = *is_dry_run,
+                               .unchanged = file.op.rows.size(),
+                               .removals = plan.steps.size() - harmless.size(),
+                               .changes = changes_of(node.state.tables(), plan),
+                               .notes = std::move(file.notes)};
   if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
   // With a key, the log may have the response to an earlier attempt.
   if (*is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
-    return report.response({plan.created, plan.steps.size() - plan.created});
+    return import_response(report, {plan.created, plan.steps.size() - plan.created});
   if (plan.steps.empty()) file.op.rows.clear();
   return write_for(call, TableOp{std::move(file.op)},
                    [what, report = std::move(report)](const WriteResult& result, Now) -> Step {
                      if (result.outcome != Outcome::kOk) return table_problem(what, result);
-                     return report.response(ImportCounts::of(result.number));
+                     return import_response(report, ImportCounts::of(result.number));
                    });
 }
 
@@ -239,8 +207,7 @@ constexpr std::string_view kAboutImports =
     "errors by row and column.";
 
 const Operation kImportOperations[] = {
-    {.method = http::Method::kPost,
-     .path = "/api/v1/sites/import",
+    {.route = contract::kImportSites,
      .id = "importSites",
      .summary = "Creates and changes sites from a file",
      .description = kAboutImports,
@@ -250,10 +217,10 @@ const Operation kImportOperations[] = {
      .query = {kDryRun, kRedirect},
      .headers = {kIdempotencyKey},
      .body = kTableFile,
-     .results = {{200, "What was done.", object(kImported)}},
+     .results = {{200, "What was done.", object<contract::TableImport>()}},
      .errors = {409, 422},
      .handler = import_sites},
-    {.path = "/api/v1/sites/export",
+    {.route = contract::kExportSites,
      .id = "exportSites",
      .summary = "All sites as a file",
      .need = Need::kViewer,
@@ -261,8 +228,7 @@ const Operation kImportOperations[] = {
      .results = {{200, "As JSON.", kAnything, "application/json", {kStaleness}},
                  {200, "As CSV.", kText, "text/csv", {kStaleness}}},
      .handler = export_table},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/policies/import",
+    {.route = contract::kImportPolicies,
      .id = "importPolicies",
      .summary = "Creates and changes policies from a file",
      .description = kAboutImports,
@@ -272,10 +238,10 @@ const Operation kImportOperations[] = {
      .query = {kDryRun, kRedirect},
      .headers = {kIdempotencyKey},
      .body = kTableFile,
-     .results = {{200, "What was done.", object(kImported)}},
+     .results = {{200, "What was done.", object<contract::TableImport>()}},
      .errors = {409, 422},
      .handler = import_policies},
-    {.path = "/api/v1/policies/export",
+    {.route = contract::kExportPolicies,
      .id = "exportPolicies",
      .summary = "All policies as a file",
      .need = Need::kViewer,

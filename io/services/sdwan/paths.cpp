@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "io/base/time_text.h"
+#include "io/contract/sdwan/policies.h"
+#include "io/contract/sdwan/summary.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
 #include "io/services/sdwan/history.h"
@@ -16,43 +18,23 @@
 namespace patronus::api {
 namespace {
 
-constexpr std::string_view kPathStatuses = "up degraded down";
-
-const Object kPath{"Path",
-                   {{"id", kText},
-                    {"source_site", kText},
-                    {"destination_site", kText},
-                    {"source_endpoint", kText},
-                    {"destination_endpoint", kText},
-                    {"status", or_null(one_of(kPathStatuses)), "null: not probed yet, like the rest."},
-                    {"latency_ms", or_null(kNumber)},
-                    {"jitter_ms", or_null(kNumber)},
-                    {"packet_loss_pct", or_null(kNumber)},
-                    {"score", or_null(kInteger)},
-                    {"since", or_null(kTime)}}};
-const Object kPaths{"", {{"items", list_of(kPath)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
-
-void put_path(json::Writer& out, const PathKey& key, const std::optional<PathState>& state) {
-  out.begin_object().field("id", path_id(key)).field("source_site", key.source_site);
-  out.field("destination_site", key.destination_site).field("source_endpoint", key.source_endpoint);
-  out.field("destination_endpoint", key.destination_endpoint);
-  if (state) {
-    const PathVerdict& verdict = state->verdict;
-    out.field("status", sdwan::path_status_text(verdict.status));
-    out.field("latency_ms", verdict.latency_us / 1e3).field("jitter_ms", verdict.jitter_us / 1e3);
-    out.field("packet_loss_pct", verdict.loss_ppm / 1e4).field("score", static_cast<unsigned>(verdict.score));
-    time_or_null(out, "since", state->since_wall_ms);
-  } else {
-    for (const char* name : {"status", "latency_ms", "jitter_ms", "packet_loss_pct", "score", "since"})
-      out.key(name).null();
-  }
-  out.end();
+contract::PathView path_view(const PathKey& key, const std::optional<PathState>& state) {
+  contract::PathView view{path_id(key), key.source_site, key.destination_site, key.source_endpoint,
+                          key.destination_endpoint};
+  if (!state) return view;
+  view.status = sdwan::path_status_text(state->verdict.status);
+  view.latency_ms = state->verdict.latency_us / 1e3;
+  view.jitter_ms = state->verdict.jitter_us / 1e3;
+  view.packet_loss_pct = state->verdict.loss_ppm / 1e4;
+  view.score = state->verdict.score;
+  view.since = {state->since_wall_ms};
+  return view;
 }
 
 // A path's id doesn't show its position, so search for the cursor. The number of paths is small enough.
 Step paths_response(SdwanService& node, const http::Request& request, const ReadResult& read, Now) {
   const PageWanted wanted = page_in(request);
-  Page page(wanted, read);
+  Pager<contract::PathView> page(wanted, read);
   bool is_past_cursor = wanted.after.empty();
   for (const auto& [key, state] : node.state.tables().paths()) {
     node.gateway.meter().add(limits::kRedisFindWork);
@@ -65,12 +47,9 @@ Step paths_response(SdwanService& node, const http::Request& request, const Read
         matches(request.param("source_site"), key.source_site) &&
         matches(request.param("destination_site"), key.destination_site) &&
         matches(request.param("status"), state ? sdwan::path_status_text(state->verdict.status) : "");
-    if (!fits) continue;
-    // A structured binding can't be captured.
-    const auto put = [&path = key, &found = state](json::Writer& out) { put_path(out, path, found); };
-    if (!page.add(std::move(id), put)) break;
+    if (fits && !page.add(std::move(id), path_view(key, state))) break;
   }
-  return std::move(page).finish();
+  return page.response();
 }
 
 Step list_paths(SdwanService& node, Call& call, Now) {
@@ -91,10 +70,7 @@ Step get_path(SdwanService& node, Call& call, Now) {
                       const Tables& tables = now_node.state.tables();
                       const auto path = path_of(tables, request.segments[3]);
                       if (path == tables.paths().end()) return no_such("path");
-                      std::string body;
-                      json::Writer out(body);
-                      put_path(out, path->first, path->second);
-                      return json_response(200, std::move(body));
+                      return respond_with(path_view(path->first, path->second));
                     });
 }
 
@@ -194,32 +170,7 @@ Step get_samples(SdwanService& node, Call& call, Now now) {
   return read_state(node, call, Consistency::kStale, samples_response);
 }
 
-const Object kSiteCounts{
-    "",
-    {{"total", kInteger},
-     {"active", kInteger},
-     {"degraded", kInteger},
-     {"inactive", kInteger},
-     {"never_seen", kInteger,
-      "Of the inactive: those that have never answered, so probably have no responder."}}};
-const Object kEndpointCounts{"", {{"total", kInteger}, {"reachable", kInteger}}};
-const Object kPathCounts{"",
-                         {{"total", kInteger},
-                          {"up", kInteger},
-                          {"degraded", kInteger},
-                          {"down", kInteger},
-                          {"unknown", kInteger},
-                          {"mean_latency_ms", or_null(kNumber), "Of paths that aren't down."},
-                          {"mean_packet_loss_pct", or_null(kNumber)},
-                          {"mean_score", or_null(kNumber)}}};
-const Object kSummary{"",
-                      {{"sites", object(kSiteCounts)},
-                       {"endpoints", object(kEndpointCounts)},
-                       {"paths", object(kPathCounts)},
-                       {"policies", kInteger},
-                       {"revision", kInteger}}};
-
-void put_path_counts(json::Writer& out, const Tables& tables) {
+contract::PathCounts path_counts(const Tables& tables) {
   std::array<size_t, 4> counts{};  // unknown, up, degraded, down
   uint64_t latency_us = 0;
   uint64_t loss_ppm = 0;
@@ -232,41 +183,29 @@ void put_path_counts(json::Writer& out, const Tables& tables) {
     score += state->verdict.score;
   }
   const size_t alive = counts[1] + counts[2];
-  out.field("total", tables.paths().size()).field("up", counts[1]).field("degraded", counts[2]);
-  out.field("down", counts[3]).field("unknown", counts[0]);
-  const auto mean = [&](const char* name, double sum) {
-    if (alive == 0) {
-      out.key(name).null();
-    } else {
-      out.field(name, sum / static_cast<double>(alive));
-    }
-  };
-  mean("mean_latency_ms", static_cast<double>(latency_us) / 1e3);
-  mean("mean_packet_loss_pct", static_cast<double>(loss_ppm) / 1e4);
-  mean("mean_score", static_cast<double>(score));
+  contract::PathCounts paths{tables.paths().size(), counts[1], counts[2], counts[3], counts[0]};
+  if (alive == 0) return paths;
+  paths.mean_latency_ms = static_cast<double>(latency_us) / 1e3 / static_cast<double>(alive);
+  paths.mean_packet_loss_pct = static_cast<double>(loss_ppm) / 1e4 / static_cast<double>(alive);
+  paths.mean_score = static_cast<double>(score) / static_cast<double>(alive);
+  return paths;
 }
 
 Step summary_response(SdwanService& node, const http::Request&, const ReadResult& read, Now) {
   const Tables& tables = node.state.tables();
   node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kRedisFindWork);
-  std::array<size_t, 3> sites{};  // active, degraded, inactive
-  size_t reachable = 0;
-  size_t never_seen = 0;
+  contract::SiteCounts sites{tables.sites().size()};
+  contract::LineCounts lines{tables.endpoint_count()};
   for (const auto& [id, site] : tables.sites()) {
     const sdwan::SiteHealth health = sdwan::health_of(tables, site);
-    reachable += health.reachable;
-    if (health.seen_wall_ms == 0) ++never_seen;
-    ++sites[health.status == "active" ? 0 : health.status == "degraded" ? 1 : 2];
+    lines.reachable += health.reachable;
+    if (health.seen_wall_ms == 0) ++sites.never_seen;
+    ++(health.status == "active"     ? sites.active
+       : health.status == "degraded" ? sites.degraded
+                                     : sites.inactive);
   }
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().begin_object("sites").field("total", tables.sites().size());
-  out.field("active", sites[0]).field("degraded", sites[1]).field("inactive", sites[2]);
-  out.field("never_seen", never_seen).end();
-  out.begin_object("endpoints").field("total", tables.endpoint_count()).field("reachable", reachable).end();
-  put_path_counts(out.begin_object("paths"), tables);
-  out.end().field("policies", tables.policies().size()).field("revision", read.revision.value).finish();
-  return json_response(200, std::move(body));
+  return respond_with(
+      contract::NetworkSummary{sites, lines, path_counts(tables), tables.policies().size(), read.revision});
 }
 
 Step get_summary(SdwanService& node, Call& call, Now) {
@@ -274,7 +213,7 @@ Step get_summary(SdwanService& node, Call& call, Now) {
 }
 
 const Operation kPathOperations[] = {
-    {.path = "/api/v1/paths",
+    {.route = contract::kListPaths,
      .id = "paths",
      .summary = "The paths of all policies, between the endpoints of their sites",
      .need = Need::kViewer,
@@ -285,15 +224,16 @@ const Operation kPathOperations[] = {
                kCursor,
                {"source_site", kText, "Only from this site."},
                {"destination_site", kText, "Only to this site."},
-               {"status", one_of(kPathStatuses), "Only with this status."}},
-     .results = {{200, "A page.", object(kPaths), "application/json", {kStaleness}}},
+               {"status", contract::kPathStatus, "Only with this status."}},
+     .results =
+         {{200, "A page.", object<contract::Page<contract::PathView>>(), "application/json", {kStaleness}}},
      .handler = list_paths},
-    {.path = "/api/v1/paths/{id}",
+    {.route = contract::kGetPath,
      .id = "path",
      .summary = "A path",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The path.", object(kPath), "application/json", {kStaleness}}},
+     .results = {{200, "The path.", object<contract::PathView>(), "application/json", {kStaleness}}},
      .errors = {404},
      .handler = get_path},
     {.path = "/api/v1/paths/{id}/metrics",
@@ -315,12 +255,12 @@ const Operation kPathOperations[] = {
      .results = {{200, "Samples, the oldest first.", object(kSamples), "application/json", {kStaleness}}},
      .errors = {404},
      .handler = get_samples},
-    {.path = "/api/v1/metrics/summary",
+    {.route = contract::kGetSummary,
      .id = "summary",
      .summary = "Numbers of sites, endpoints, paths and policies",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The numbers.", object(kSummary), "application/json", {kStaleness}}},
+     .results = {{200, "The numbers.", object<contract::NetworkSummary>(), "application/json", {kStaleness}}},
      .handler = get_summary},
 };
 

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "io/base/text.h"
+#include "io/contract/codec.h"
 #include "io/services/sdwan/file_reading.h"
 #include "io/services/sdwan/policy_json.h"
 #include "io/services/sdwan/table_files.h"
@@ -125,9 +126,7 @@ std::string policies_file(const Tables& tables, bool as_json) {
     const std::string& destination = tables.site(fields.destination_site)->fields.name;
     if (as_json) {
       text += text.ends_with('[') ? "\n" : ",\n";
-      json::Writer out(text);
-      put_policy_fields(out.begin_object(), fields, source, destination);
-      out.finish();
+      text += contract::to_json(policy_body(fields, source, destination));
     } else {
       sheet.add_row({sheets::text_cell(fields.name), sheets::text_cell(source),
                      sheets::text_cell(destination), fields.enabled ? "yes" : "no",

@@ -19,12 +19,8 @@ ImportedPolicy::Limit read_threshold(json::Fields& in, const char* name, double 
   return std::make_optional(value ? std::optional(static_cast<uint32_t>(*value)) : std::nullopt);
 }
 
-void put_threshold(json::Writer& out, const char* name, const std::optional<uint32_t>& value, double factor) {
-  if (value) {
-    out.field(name, *value / factor);
-  } else {
-    out.key(name).null();
-  }
+std::optional<double> threshold_in(std::optional<uint32_t> value, double factor) {
+  return value ? std::optional(*value / factor) : std::nullopt;
 }
 
 }  // namespace
@@ -66,14 +62,16 @@ PolicyFields with_defaults(const ImportedPolicy& policy) {
           policy.max_loss_ppm.value_or(std::nullopt)};
 }
 
-void put_policy_fields(json::Writer& out, const PolicyFields& fields, std::string_view source,
-                       std::string_view destination) {
-  out.field("name", fields.name).field("enabled", fields.enabled);
-  out.field("source_site", source).field("destination_site", destination);
-  out.field("prefer", preference_text(fields.prefer));
-  put_threshold(out, "max_latency_ms", fields.max_latency_us, 1e3);
-  put_threshold(out, "max_jitter_ms", fields.max_jitter_us, 1e3);
-  put_threshold(out, "max_packet_loss_pct", fields.max_loss_ppm, 1e4);
+contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
+                                   std::string_view destination) {
+  return {fields.name,
+          fields.enabled,
+          std::string(source),
+          std::string(destination),
+          std::string(preference_text(fields.prefer)),
+          threshold_in(fields.max_latency_us, 1e3),
+          threshold_in(fields.max_jitter_us, 1e3),
+          threshold_in(fields.max_loss_ppm, 1e4)};
 }
 
 }  // namespace patronus::api

@@ -7,11 +7,10 @@
 
 #include "core/state/tables/table_ops.h"
 #include "io/base/json/fields.h"
-#include "io/base/json/writer.h"
+#include "io/contract/sdwan/policies.h"
 
 namespace patronus::api {
 
-inline constexpr std::string_view kPreferences = "score latency loss cost";
 [[nodiscard]] std::string_view preference_text(PathPreference prefer);
 [[nodiscard]] std::optional<PathPreference> preference_of(std::string_view text);
 
@@ -20,8 +19,7 @@ inline constexpr std::string_view kPreferences = "score latency loss cost";
 // With the default value for each field that isn't given.
 [[nodiscard]] PolicyFields with_defaults(const ImportedPolicy& policy);
 
-// Adds fields to an object.
-void put_policy_fields(json::Writer& out, const PolicyFields& fields, std::string_view source,
-                       std::string_view destination);
+[[nodiscard]] contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
+                                                 std::string_view destination);
 
 }  // namespace patronus::api

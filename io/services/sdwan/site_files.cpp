@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "io/base/json/writer.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/tables.h"
@@ -155,6 +156,25 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site) {
   }
 }
 
+void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint) {
+  out.field("address", endpoint.address).field("interface_type", endpoint.interface_type);
+  out.field("cost_per_gb", static_cast<double>(endpoint.cost_or_zero()) / kMicros);
+  // Clients send back what they have read, and nodes of earlier releases refuse this field.
+  if (!endpoint.has_cost()) out.field("cost_unknown", true);
+}
+
+void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details) {
+  out.begin_array("tags");
+  for (const std::string& tag : details.tags) out.value(tag);
+  out.end();
+  if (details.coordinates) {
+    out.field("latitude", static_cast<double>(details.coordinates->latitude) / kMicros);
+    out.field("longitude", static_cast<double>(details.coordinates->longitude) / kMicros);
+  } else {
+    out.key("latitude").null().key("longitude").null();
+  }
+}
+
 }  // namespace
 }  // namespace site_sheet
 
@@ -197,10 +217,10 @@ std::string sites_file(const Tables& tables, bool as_json) {
     json::Writer out(text);
     out.begin_object().field("name", site->fields.name).begin_array("endpoints");
     for (const SiteEndpoint& endpoint : site->fields.endpoints) {
-      put_endpoint_fields(out.begin_object(), endpoint);
+      site_sheet::put_endpoint_fields(out.begin_object(), endpoint);
       out.end();
     }
-    put_tags_and_coordinates(out.end(), site->fields.details);
+    site_sheet::put_tags_and_coordinates(out.end(), site->fields.details);
     out.finish();
   }
   return text + "\n]}\n";

@@ -83,23 +83,4 @@ std::vector<json::FieldError> fit_to_cluster(SiteFields& site, const Site* befor
   return errors;
 }
 
-void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint) {
-  out.field("address", endpoint.address).field("interface_type", endpoint.interface_type);
-  out.field("cost_per_gb", static_cast<double>(endpoint.cost_or_zero()) / kMicros);
-  // Clients send back what they have read, and nodes of earlier releases refuse this field.
-  if (!endpoint.has_cost()) out.field("cost_unknown", true);
-}
-
-void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details) {
-  out.begin_array("tags");
-  for (const std::string& tag : details.tags) out.value(tag);
-  out.end();
-  if (details.coordinates) {
-    out.field("latitude", static_cast<double>(details.coordinates->latitude) / kMicros);
-    out.field("longitude", static_cast<double>(details.coordinates->longitude) / kMicros);
-  } else {
-    out.key("latitude").null().key("longitude").null();
-  }
-}
-
 }  // namespace patronus::api

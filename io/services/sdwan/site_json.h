@@ -7,7 +7,6 @@
 #include "core/state/tables/table_ops.h"
 #include "core/state/tables/tables.h"
 #include "io/base/json/fields.h"
-#include "io/base/json/writer.h"
 
 namespace patronus::api {
 
@@ -21,10 +20,6 @@ namespace patronus::api {
                                                            protocol::Version version);
 // Checks the rules of the state.
 void judge_site(json::Fields& in, const ImportedSite& site);
-
-// These add fields to an object.
-void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint);
-void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details);
 
 // True if the site, which may be null, has this line with the cost 0.
 [[nodiscard]] bool is_free(const Site* site, const std::string& address);

@@ -5,6 +5,7 @@
 #include "core/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
+#include "io/contract/sdwan/sites.h"
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
@@ -17,64 +18,36 @@
 namespace patronus::api {
 namespace {
 
-const Object kEndpoint{"",
-                       {{"address", kText, "host:port of the site's probe responder, UDP."},
-                        {"interface_type", kText},
-                        {"cost_per_gb", kNumber, "0 if it is unknown."},
-                        {"cost_unknown", optional(kBoolean), "Present only if it is true."},
-                        {"reachable", or_null(kBoolean), "null: not probed yet."}}};
-const Object kMaintenance{"", {{"from", kTime}, {"until", kTime}, {"reason", kText}}};
-const Object kSite{
-    "Site",
-    {{"id", kText},
-     {"name", kText},
-     {"status", one_of("active degraded inactive")},
-     {"endpoints", list_of(kEndpoint)},
-     {"tags", list_of(kText)},
-     {"latitude", or_null(kNumber)},
-     {"longitude", or_null(kNumber)},
-     {"maintenance", or_null(object(kMaintenance)), "While it lasts, the site raises no alarms."},
-     {"last_seen", or_null(kTime)},
-     {"key_generation", kInteger},
-     {"created_at", kTime},
-     {"create_revision", kInteger},
-     {"mod_revision", kInteger},
-     {"version", kInteger}}};
-const Object kSites{"", {{"items", list_of(kSite)}, {"cursor", or_null(kText)}, {"revision", kInteger}}};
-
-void put_site(json::Writer& out, const Tables& tables, const Site& site) {
+contract::SiteView site_view(const Tables& tables, const Site& site) {
   const sdwan::SiteHealth health = sdwan::health_of(tables, site);
-  out.begin_object().field("id", site.id).field("name", site.fields.name).field("status", health.status);
-  out.begin_array("endpoints");
-  for (const SiteEndpoint& endpoint : site.fields.endpoints) {
-    const EndpointState* state = tables.endpoint(site.id, endpoint.address);
-    put_endpoint_fields(out.begin_object(), endpoint);
-    out.key("reachable");
-    if (state == nullptr) {
-      out.null();
-    } else {
-      out.value(state->reachable);
-    }
-    out.end();
+  const SiteDetails& details = site.fields.details;
+  contract::SiteView view{.id = site.id,
+                          .name = site.fields.name,
+                          .status = std::string(health.status),
+                          .tags = details.tags,
+                          .last_seen = {health.seen_wall_ms},
+                          .key_generation = site.fields.key_generation,
+                          .created_at = {site.created_wall_ms},
+                          .create_revision = site.create_revision,
+                          .mod_revision = site.mod_revision,
+                          .version = site.version};
+  for (const SiteEndpoint& line : site.fields.endpoints) {
+    view.endpoints.push_back({line.address, line.interface_type,
+                              static_cast<double>(line.cost_or_zero()) / kMicros, !line.has_cost()});
+    if (const EndpointState* state = tables.endpoint(site.id, line.address))
+      view.endpoints.back().reachable = state->reachable;
   }
-  put_tags_and_coordinates(out.end(), site.fields.details);
-  if (const std::optional<Maintenance>& window = site.fields.details.maintenance) {
-    out.begin_object("maintenance").field("from", rfc3339(window->from_wall_ms));
-    out.field("until", rfc3339(window->until_wall_ms)).field("reason", window->reason).end();
-  } else {
-    out.key("maintenance").null();
+  if (details.coordinates) {
+    view.latitude = static_cast<double>(details.coordinates->latitude) / kMicros;
+    view.longitude = static_cast<double>(details.coordinates->longitude) / kMicros;
   }
-  time_or_null(out, "last_seen", health.seen_wall_ms);
-  out.field("key_generation", site.fields.key_generation);
-  put_entity(out, site);
-  out.end();
+  if (const std::optional<Maintenance>& window = details.maintenance)
+    view.maintenance = {{window->from_wall_ms}, {window->until_wall_ms}, window->reason};
+  return view;
 }
 
 http::Response site_response(const Tables& tables, const Site& site) {
-  std::string body;
-  json::Writer out(body);
-  put_site(out, tables, site);
-  return object_response(200, std::move(body), site.mod_revision);
+  return object_response(200, contract::to_json(site_view(tables, site)), site.mod_revision);
 }
 
 Step list_sites(SdwanService& node, Call& call, Now) {
@@ -83,17 +56,16 @@ Step list_sites(SdwanService& node, Call& call, Now) {
       [](SdwanService& now_node, const http::Request& request, const ReadResult& read, Now) -> Step {
         const Tables& tables = now_node.state.tables();
         const PageWanted wanted = page_in(request);
-        Page page(wanted, read);
+        Pager<contract::SiteView> page(wanted, read);
         if (const std::string* name = request.param("name")) {
           const Site* site = tables.site_by_name(*name);
-          if (site != nullptr)
-            (void)page.add(site->id, [&](json::Writer& out) { put_site(out, tables, *site); });
-          return std::move(page).finish();
+          if (site != nullptr) (void)page.add(site->id, site_view(tables, *site));
+          return page.response();
         }
         for (auto at = tables.sites().upper_bound(wanted.after); at != tables.sites().end(); ++at) {
-          if (!page.add(at->first, [&](json::Writer& out) { put_site(out, tables, at->second); })) break;
+          if (!page.add(at->first, site_view(tables, at->second))) break;
         }
-        return std::move(page).finish();
+        return page.response();
       });
 }
 
@@ -106,8 +78,6 @@ Step get_site(SdwanService& node, Call& call, Now) {
                     });
 }
 
-const Object kProbeKey{"", {{"site", kText}, {"key_generation", kInteger}, {"key", kText, "In base64url."}}};
-
 Step get_probe_key(SdwanService& node, Call& call, Now) {
   return read_state(node, call, Consistency::kLinearizable,
                     [](SdwanService& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
@@ -116,29 +86,6 @@ Step get_probe_key(SdwanService& node, Call& call, Now) {
                       return json_response(200, sdwan::probe_key_answer(*site, now_node.crypto));
                     });
 }
-
-const Object kNewEndpoint{
-    "",
-    {{"address", text(limits::kEndpointAddressBytesMax), "host:port of the site's probe responder, UDP."},
-     {"interface_type", text(limits::kInterfaceTypeBytesMax)},
-     {"cost_per_gb", optional(or_null(kNumber)),
-      "null or missing: unknown. If it is missing, a cost of 0 stays."},
-     {"cost_unknown", optional(kBoolean), "Ignored if cost_per_gb is above 0."}}};
-const Object kNewMaintenance{"",
-                             {{"from", optional(kTime), "Without it: now."},
-                              {"until", kTime},
-                              {"reason", optional(text(limits::kTableNameBytesMax))}}};
-const Object kSiteFields{
-    "SiteFields",
-    {{"name", text(limits::kTableNameBytesMax)},
-     {"endpoints", list_of(kNewEndpoint, limits::kSiteEndpointsMax)},
-     {"tags", optional(list_of(kText, limits::kSiteTagsMax)),
-      "If it is missing, it stays as it is, like the next three. null removes those."},
-     {"latitude", optional(or_null(kNumber))},
-     {"longitude", optional(or_null(kNumber))},
-     {"maintenance", optional(or_null(object(kNewMaintenance)))},
-     {"key_generation", optional(integer(1, 1'000'000'000)),
-      "Of the key with which the site's responder proves itself. If it is missing, it stays as it is."}}};
 
 Maintenance read_maintenance(json::Fields& in, int64_t now_ms) {
   const auto time_of = [&](const char* name, const std::optional<std::string>& text) {
@@ -174,12 +121,12 @@ Step put_site_as(SdwanService& node, const Call& call, std::string id, bool crea
   Expected expected;
   if (!write_conditions(call.request, expected, problem)) return problem;
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
-  std::variant<ImportedSite, Problem> body =
-      read_body<ImportedSite>(call.request, kTableBodyBytesMax, [&](json::Fields& in, ImportedSite& site) {
-        read_site(in, site, node.state, node.state.tables().site(id), now_ms);
-      });
-  if (auto* wrong = std::get_if<Problem>(&body)) return std::move(*wrong);
-  auto& [fields, details] = std::get<ImportedSite>(body);
+  ImportedSite wanted;
+  const auto read = [&](json::Fields& in) {
+    read_site(in, wanted, node.state, node.state.tables().site(id), now_ms);
+  };
+  if (contract::Nothing none; auto wrong = read_into(none, call, read, {kTableBodyBytesMax})) return *wrong;
+  auto& [fields, details] = wanted;
   // No site has details yet, so a request that only removes them needs no upgrade.
   if (node.state.version() < protocol::kSiteDetails && details.applied_to({}) == SiteDetails{}) details = {};
   PutSiteOp op{std::move(id), create, std::move(fields), expected, std::move(details)};
@@ -214,7 +161,7 @@ Step delete_site(SdwanService&, Call& call, Now) {
 }
 
 const Operation kSiteOperations[] = {
-    {.path = "/api/v1/sites",
+    {.route = contract::kListSites,
      .id = "sites",
      .summary = "All sites",
      .need = Need::kViewer,
@@ -224,42 +171,38 @@ const Operation kSiteOperations[] = {
                kLimit,
                kCursor,
                {"name", kText, "Only the site of this name."}},
-     .results = {{200, "A page.", object(kSites), "application/json", {kStaleness}}},
+     .results =
+         {{200, "A page.", object<contract::Page<contract::SiteView>>(), "application/json", {kStaleness}}},
      .handler = list_sites},
-    {.method = http::Method::kPost,
-     .path = "/api/v1/sites",
+    {.route = contract::kCreateSite,
      .id = "createSite",
      .summary = "Creates a site",
      .need = Need::kOperator,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .body = {object(kSiteFields)},
-     .results = {{201, "Created.", object(kSite), "application/json", {kEtag, {"Location"}}}},
+     .results = {{201, "Created.", object<contract::SiteView>(), "application/json", {kEtag, {"Location"}}}},
      .errors = {409},
      .handler = create_site},
-    {.path = "/api/v1/sites/{id}",
+    {.route = contract::kGetSite,
      .id = "site",
      .summary = "A site",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The site.", object(kSite), "application/json", {kEtag, kStaleness}}},
+     .results = {{200, "The site.", object<contract::SiteView>(), "application/json", {kEtag, kStaleness}}},
      .errors = {404},
      .handler = get_site},
-    {.method = http::Method::kPut,
-     .path = "/api/v1/sites/{id}",
+    {.route = contract::kPutSite,
      .id = "changeSite",
      .summary = "Replaces a site",
      .need = Need::kOperator,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIfMatch, kIdempotencyKey},
-     .body = {object(kSiteFields)},
-     .results = {{200, "Replaced.", object(kSite), "application/json", {kEtag}}},
+     .results = {{200, "Replaced.", object<contract::SiteView>(), "application/json", {kEtag}}},
      .errors = {404, 409},
      .handler = change_site},
-    {.method = http::Method::kDelete,
-     .path = "/api/v1/sites/{id}",
+    {.route = contract::kDeleteSite,
      .id = "deleteSite",
      .summary = "Deletes a site; 409 while a policy uses it",
      .need = Need::kOperator,
@@ -269,12 +212,12 @@ const Operation kSiteOperations[] = {
      .results = {{204, "Deleted."}},
      .errors = {404, 409},
      .handler = delete_site},
-    {.path = "/api/v1/sites/{id}/probe-key",
+    {.route = contract::kGetProbeKey,
      .id = "probeKey",
      .summary = "The key that the site's probe responder needs",
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The key.", object(kProbeKey), "application/json", {kStaleness}}},
+     .results = {{200, "The key.", object<contract::ProbeKey>(), "application/json", {kStaleness}}},
      .errors = {404},
      .handler = get_probe_key},
 };

@@ -14,23 +14,6 @@
 
 namespace patronus::ctl {
 
-std::variant<picojson::array, int> all_items(Cluster& cluster, const std::string& path) {
-  picojson::array all;
-  std::string query;
-  for (size_t pages = 0; pages < limits::kCtlPagesMax; ++pages) {
-    const HttpReply reply = cluster.ask(get(path + query));
-    if (reply.status != 200) return explain(reply);
-    const picojson::value page = json_of(reply);
-    const picojson::array& items = array_of(page, "items");
-    all.insert(all.end(), items.begin(), items.end());
-    if (text_of(page, "cursor") == "-") return all;
-    query = (path.find('?') == std::string::npos ? "?cursor=" : "&cursor=") +
-            percent_encoded(text_of(page, "cursor"));
-  }
-  print_error("the list " + path + " doesn't end");
-  return kError;
-}
-
 std::string password_in(const std::variant<Typed, std::string>& typed) {
   if (const auto* fault = std::get_if<std::string>(&typed)) throw Stop{kUsage, *fault};
   return std::get<Typed>(typed).password;

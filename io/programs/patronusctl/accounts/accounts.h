@@ -4,14 +4,10 @@
 #include <string>
 #include <variant>
 
-#include "io/base/json/value.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
 #include "io/programs/patronusctl/client/cluster.h"
 
 namespace patronus::ctl {
-
-// All items of a paged list. After an error, which is printed, an exit code.
-[[nodiscard]] std::variant<picojson::array, int> all_items(Cluster& cluster, const std::string& path);
 
 // Throws Stop if none was typed.
 [[nodiscard]] std::string password_in(const std::variant<Typed, std::string>& typed);

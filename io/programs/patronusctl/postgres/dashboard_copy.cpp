@@ -6,6 +6,10 @@
 
 #include "io/base/json/members.h"
 #include "io/base/json/value.h"
+#include "io/contract/accounts/users.h"
+#include "io/contract/sdwan/policies.h"
+#include "io/contract/sdwan/sites.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/postgres/failure.h"
 #include "io/programs/patronusctl/postgres/source.h"
 #include "io/programs/patronusctl/postgres/tables.h"
@@ -39,8 +43,8 @@ void export_list(Cluster& cluster, Schema& schema, const ExportTable& table, con
 bool export_audit(Cluster& cluster, Schema& schema, uint64_t revision, bool replaces) {
   const uint64_t stored = replaces ? 0 : schema.latest_audit_revision();
   // The latest records come first, and most rounds need none.
-  const std::string path =
-      "/api/v1/audit?consistency=linearizable&limit=" + std::to_string(stored ? 100 : 1000);
+  const std::string path = to(contract::kListAudit).path +
+                           "?consistency=linearizable&limit=" + std::to_string(stored ? 100 : 1000);
   RowList rows;
   bool concerns_tables = false;
   read_list(cluster, path, [&](const picojson::array& records) {
@@ -64,13 +68,15 @@ bool export_audit(Cluster& cluster, Schema& schema, uint64_t revision, bool repl
 void export_dashboard(Cluster& cluster, Schema& schema) {
   const std::string query = "?consistency=linearizable&limit=1000";
   RowList endpoints;
-  export_list(cluster, schema, kSitesTable, "/api/v1/sites" + query, [&](const picojson::value& site) {
-    for (const std::string& row : endpoint_rows_of(site)) endpoints.add(row);
-  });
+  export_list(cluster, schema, kSitesTable, to(contract::kListSites).path + query,
+              [&](const picojson::value& site) {
+                for (const std::string& row : endpoint_rows_of(site)) endpoints.add(row);
+              });
   schema.replace(schema.endpoints_table(), endpoints);
-  export_list(cluster, schema, kPoliciesTable, "/api/v1/policies" + query);
-  export_list(cluster, schema, kPathsTable, "/api/v1/paths" + query);
-  export_list(cluster, schema, schema.users_table(), "/api/v1/users?limit=1000");  // always linearizable
+  export_list(cluster, schema, kPoliciesTable, to(contract::kListPolicies).path + query);
+  export_list(cluster, schema, kPathsTable, to(contract::kListPaths).path + query);
+  export_list(cluster, schema, schema.users_table(),
+              to(contract::kListUsers).path + "?limit=1000");  // always linearizable
 }
 
 }  // namespace patronus::ctl::postgres

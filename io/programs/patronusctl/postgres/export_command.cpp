@@ -3,12 +3,10 @@
 
 #include <pthread.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <ctime>
-#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -180,54 +178,48 @@ int export_to_postgres(Cluster& cluster, const Connection& connection, const Exp
 }  // namespace postgres
 
 void add_export_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<postgres::ExportArguments>();
-  CLI::App* group = app.add_subcommand("export", "Keeps a copy of the cluster's data in another database.");
-  group->require_subcommand(1);
-  CLI::App* verb = group->add_subcommand("postgres",
-                                         "Brings a PostgreSQL schema up to date with sites, endpoints, "
-                                         "policies, paths, users, the audit log and "
-                                         "chosen namespaces. No password hash or secret of the cluster is "
-                                         "copied. Needs an administrator's rights "
-                                         "and libpq.");
-  verb->add_option(
-          "URL", given->url,
-          "postgres://USER@HOST:5432/DATABASE; of several hosts, separated by commas, the primary is "
-          "used. The password may be in PGPASSWORD or ~/.pgpass")
-      ->envname("PATRONUS_EXPORT_URL")
-      ->required();
-  verb->add_flag(
-      "--follow", given->follows,
-      "go on until stopped, also through failovers. Of several exporters one works, and the others "
-      "wait");
-  verb->add_option("--namespace", given->namespaces,
-                   "also copy its keys; may be repeated. The rows of other namespaces are deleted")
-      ->envname("PATRONUS_EXPORT_NAMESPACES");
-  verb->add_option("--schema", given->schema, "where the tables are; it is created if necessary")
-      ->envname("PATRONUS_EXPORT_SCHEMA")
-      ->capture_default_str();
-  verb->add_option("--replace", given->replaced,
-                   "if the schema is a copy of the cluster with this id, overwrite it")
-      ->envname("PATRONUS_EXPORT_REPLACE");
-  verb->add_option("--interval", given->interval, "the pause between two transactions of --follow")
-      ->envname("PATRONUS_EXPORT_INTERVAL")
-      ->capture_default_str();
-  verb->add_option("--ttl", given->ttl, "how long other exporters wait if this one dies; at least 5s")
-      ->envname("PATRONUS_EXPORT_TTL")
-      ->capture_default_str();
-  verb->add_option("--metrics-addr", given->metrics_address,
-                   "where Prometheus reads /metrics, such as 127.0.0.1:9191 [nowhere]")
-      ->envname("PATRONUS_EXPORT_METRICS_ADDR");
-  let_do(verb, connection, run, [given, &connection](Cluster& cluster) {
+  auto& given = top.keep<postgres::ExportArguments>();
+  const auto act =
+      +[](Cluster& cluster, const Connection& connection, const postgres::ExportArguments& arguments) -> int {
     try {
-      return postgres::export_to_postgres(cluster, connection, *given);
+      return postgres::export_to_postgres(cluster, connection, arguments);
     } catch (const postgres::Failure& failure) {
-      print_error(failure.what());
-      return failure.exit_code();
+      throw Stop{failure.exit_code(), failure.what()};
     }
-  });
+  };
+  const Verb group = top.group("export", "Keeps a copy of the cluster's data in another database.");
+  group.add(
+      "postgres",
+      "Brings a PostgreSQL schema up to date with sites, endpoints, policies, paths, users, the "
+      "audit log and chosen namespaces. No password hash or secret of the cluster is copied. Needs "
+      "an administrator's rights and libpq.",
+      {act, given},
+      {Option("URL", given.url,
+              "postgres://USER@HOST:5432/DATABASE; of several hosts, separated by commas, the primary is "
+              "used. The password may be in PGPASSWORD or ~/.pgpass")
+           .env("PATRONUS_EXPORT_URL")
+           .required(),
+       Option("--follow", given.follows,
+              "go on until stopped, also through failovers. Of several exporters one works, and the others "
+              "wait"),
+       Option("--namespace", given.namespaces,
+              "also copy its keys; may be repeated. The rows of other namespaces are deleted")
+           .env("PATRONUS_EXPORT_NAMESPACES"),
+       Option("--schema", given.schema, "where the tables are; it is created if necessary")
+           .env("PATRONUS_EXPORT_SCHEMA")
+           .with_default(),
+       Option("--replace", given.replaced,
+              "if the schema is a copy of the cluster with this id, overwrite it")
+           .env("PATRONUS_EXPORT_REPLACE"),
+       Option("--interval", given.interval, "the pause between two transactions of --follow")
+           .env("PATRONUS_EXPORT_INTERVAL")
+           .with_default(),
+       Option("--ttl", given.ttl, "how long other exporters wait if this one dies; at least 5s")
+           .env("PATRONUS_EXPORT_TTL")
+           .with_default(),
+       Option("--metrics-addr", given.metrics_address,
+              "where Prometheus reads /metrics, such as 127.0.0.1:9191 [nowhere]")
+           .env("PATRONUS_EXPORT_METRICS_ADDR")});
 }
 
 }  // namespace patronus::ctl

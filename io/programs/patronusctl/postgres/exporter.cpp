@@ -5,9 +5,11 @@
 #include <thread>
 #include <utility>
 
+#include "io/contract/accounts/users.h"
 #include "io/contract/cluster/export_record.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/postgres/dashboard_copy.h"
 #include "io/programs/patronusctl/postgres/failure.h"
 #include "io/programs/patronusctl/postgres/key_copy.h"
@@ -57,7 +59,8 @@ int Exporter::run(const Report& report) {
 void Exporter::connect_and_export(const Report& report) {
   const std::string cluster_id = cluster_id_of(cluster_);
   // A caller without the rights must not create the schema, or take the lock from one who has them.
-  (void)read_pages(cluster_, "/api/v1/audit?limit=1", [](const auto&) { return false; });
+  (void)read_pages(cluster_, to(contract::kListAudit).query("limit", "1").path,
+                   [](const auto&) { return false; });
   Schema schema(options_.url, options_.schema, cluster_id, options_.timeout);
   const Claim claim = await_lock(schema, cluster_id);
   schema.claim(claim, options_.replaced);

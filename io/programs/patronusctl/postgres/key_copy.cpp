@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "io/base/json/value.h"
-#include "io/base/percent.h"
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/postgres/failure.h"
 #include "io/programs/patronusctl/postgres/limits.h"
 #include "io/programs/patronusctl/postgres/tables.h"
@@ -74,7 +75,7 @@ class KeyChanges {
 };
 
 std::string list_path(const std::string& ns, uint64_t revision) {
-  return "/api/v1/state/" + percent_encoded(ns) + "?revision=" + std::to_string(revision);
+  return to(contract::kListKeys, ns).query("revision", std::to_string(revision)).path;
 }
 
 bool history_reaches(Cluster& cluster, const std::string& ns, uint64_t revision) {

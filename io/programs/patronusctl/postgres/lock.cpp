@@ -4,12 +4,14 @@
 #include <string_view>
 #include <utility>
 
-#include "io/base/json/members.h"
-#include "io/base/json/writer.h"
 #include "io/base/percent.h"
 #include "io/base/values/duration.h"
 #include "io/contract/cluster/export_record.h"
+#include "io/contract/keys/keys.h"
+#include "io/contract/keys/locks.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/http_client.h"
 #include "io/programs/patronusctl/postgres/failure.h"
 #include "io/programs/patronusctl/postgres/limits.h"
@@ -18,15 +20,6 @@ namespace patronus::ctl::postgres {
 namespace {
 
 constexpr int kRenewalsPerTtl = 5;
-
-Question repeatable(std::string method, std::string path, std::optional<std::string> body = std::nullopt) {
-  Question question;
-  question.method = std::move(method);
-  question.path = std::move(path);
-  question.body = std::move(body);
-  question.is_safe_to_repeat = true;
-  return question;
-}
 
 Connection for_renewals(Connection connection, Duration ttl) {
   connection.timeout = format_duration(ttl / kRenewalsPerTtl);
@@ -52,34 +45,27 @@ void ExportLock::forget_lease() {
 
 std::optional<uint64_t> ExportLock::acquire(Cluster& cluster, const std::string& name, Duration wait) {
   if (lease().empty()) {
-    const HttpReply reply = cluster.ask(
-        repeatable("POST", "/api/v1/leases", "{\"ttl_seconds\":" + std::to_string(ttl_.count()) + "}"));
+    const auto reply = attempt(cluster, to(contract::kGrantLease).with({ttl_.count()}).repeatable());
     if (reply.status != 201) throw failure_of(reply);
     const std::scoped_lock guard(mutex_);
-    lease_ = text_of(json_of(reply), "id");
+    lease_ = shown(reply->id);
   }
   name_ = name;
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("lease", lease());
-  out.field("wait_seconds", std::chrono::ceil<std::chrono::seconds>(wait).count()).finish();
-  Question question = repeatable(
-      "POST", "/api/v1/locks/" + std::string(kExportNamespace) + "/" + percent_encoded(name), body);
-  question.patience = 2 * wait;
-  const HttpReply reply = cluster.ask(question);
-  const picojson::value response = json_of(reply);
-  if (reply.status == 200) return token_ = integer_of(response, "fencing_token");
-  if (text_of(response, "code") == "lock_held") return std::nullopt;
+  auto request = to(contract::kAcquireLock, kExportNamespace, name).repeatable();
+  request.with({.lease = lease(), .wait_seconds = std::chrono::ceil<std::chrono::seconds>(wait).count()});
+  request.patience = 2 * wait;
+  const HttpReply reply = cluster.ask(request);
+  if (reply.status == 200) return token_ = integer_of(json_of(reply), "fencing_token");
+  if (problem_of(reply).code == "lock_held") return std::nullopt;
   throw failure_of(reply);
 }
 
 Marker ExportLock::write_marker(Cluster& cluster) {
   const std::string key = std::string(kExportNamespace) + "/" + percent_encoded(name_);
-  const HttpReply reply =
-      cluster.ask(repeatable("PUT",
-                             "/api/v1/state/" + key + "?lease=" + lease() + "&lock=" + key +
-                                 "&fencing_token=" + std::to_string(token_),
-                             "{}"));
+  auto request = to(contract::kPutKey, kExportNamespace, name_).repeatable();
+  request.path += "?lease=" + lease() + "&lock=" + key;
+  request.body = "{}";
+  const HttpReply reply = cluster.ask(request.query("fencing_token", shown(token_)));
   if (reply.status == 404 || reply.status == 412)
     throw Failure::passing("the lock " + key + " was lost; nothing was written", kConflict);
   if (reply.status != 200 && reply.status != 201) throw failure_of(reply);
@@ -89,16 +75,11 @@ Marker ExportLock::write_marker(Cluster& cluster) {
 // If it fails, the next one is written some seconds later.
 void ExportLock::write_report(Cluster& cluster, const std::string& place, uint64_t revision,
                               Duration interval) {
-  std::string body;
-  json::Writer out(body);
-  out.begin_object().field("place", place).field("revision", revision);
-  out.field("interval_ms", in_ms(interval)).finish();
   // The lock's name ends with a table's oid, which a restored database changes.
   const std::string key = std::string(kExportRecordPrefix) + name_.substr(0, name_.find('-'));
-  (void)cluster.ask(repeatable("PUT",
-                               "/api/v1/state/" + std::string(kExportNamespace) + "/" + percent_encoded(key) +
-                                   "?ttl_seconds=" + std::to_string(in_ms(kExportRecordLife) / 1000),
-                               body));
+  auto request = to(contract::kPutKey, kExportNamespace, key).repeatable();
+  request.body = contract::to_json(ExportRecord{place, static_cast<int64_t>(revision), in_ms(interval)});
+  (void)cluster.ask(request.query("ttl_seconds", shown(in_ms(kExportRecordLife) / 1000)));
 }
 
 bool ExportLock::end_lease(const std::string& lease) const {
@@ -106,7 +87,7 @@ bool ExportLock::end_lease(const std::string& lease) const {
   // A client of its own, since another thread may call this.
   Cluster cluster(connection_);
   cluster.end_by(std::chrono::steady_clock::now() + limits::kExportReleaseTimeout);
-  const HttpReply reply = cluster.ask(repeatable("DELETE", "/api/v1/leases/" + lease));
+  const HttpReply reply = cluster.ask(to(contract::kEndLease, lease).repeatable());
   return reply.status == 204 || reply.status == 404;
 }
 
@@ -130,7 +111,7 @@ void ExportLock::renew_until(const std::stop_token& stop) {
                             [&] { return stop.stop_requested(); })) {
     const std::string lease = lease_;
     guard.unlock();
-    if (!lease.empty()) (void)cluster.ask(repeatable("POST", "/api/v1/leases/" + lease));
+    if (!lease.empty()) (void)cluster.ask(to(contract::kRenewLease, lease).repeatable());
     guard.lock();
   }
 }

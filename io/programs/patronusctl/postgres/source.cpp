@@ -9,9 +9,9 @@
 
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
-#include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/percent.h"
+#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/event_stream.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -22,17 +22,10 @@ namespace {
 constexpr int kCompacted = 410;
 
 Question watch_request(const std::set<std::string>& namespaces, uint64_t seen, const Marker& marker) {
-  Question question;
-  question.method = "POST";
-  question.path = "/api/v1/state/watch";
-  question.is_safe_to_repeat = true;
-  json::Writer out(question.body.emplace());
-  out.begin_object().begin_array("watches");
-  for (const std::string& ns : namespaces)
-    out.begin_object().field("namespace", ns).field("from_revision", seen + 1).end();
-  out.begin_object().field("namespace", marker.ns).field("prefix", marker.key);
-  out.field("from_revision", marker.revision).finish();
-  return question;
+  contract::WantedWatches wanted;
+  for (const std::string& ns : namespaces) wanted.watches.push_back({ns, "", Index{seen + 1}});
+  wanted.watches.push_back({marker.ns, marker.key, Index{marker.revision}});
+  return to(contract::kWatchLists).with(wanted).repeatable();
 }
 
 void take_event(const WatchEvent& event, const std::set<std::string>& namespaces, const TakeChange& take) {
@@ -75,9 +68,8 @@ HttpReply watch_until(Cluster& cluster, const std::set<std::string>& namespaces,
 
 Failure failure_of(const HttpReply& reply) {
   if (reply.status == 0) return Failure::passing(reply.error);
-  const picojson::value problem = json_of(reply);
-  const std::string detail = problem.contains("detail") ? text_of(problem, "detail")
-                                                        : "the node answers " + std::to_string(reply.status);
+  std::string detail = problem_of(reply).detail;
+  if (detail.empty()) detail = "the node answers " + std::to_string(reply.status);
   if (reply.status == 401 || reply.status == 403) {
     return Failure::lasting(detail +
                                 "; the export needs an administrator's login, or PATRONUS_TOKEN from "
@@ -95,9 +87,9 @@ uint64_t integer_of(const picojson::value& object, const std::string& field) {
 }
 
 std::string cluster_id_of(Cluster& cluster) {
-  const HttpReply reply = cluster.ask_status();
+  const auto reply = status_of(cluster);
   if (reply.status != 200) throw failure_of(reply);
-  std::string id = text_of(json_of(reply), "cluster_id");
+  std::string id = reply->cluster_id;
   if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos)
     throw Failure::passing("the node belongs to no cluster yet", kNoQuorum);
   return id;
@@ -106,7 +98,7 @@ std::string cluster_id_of(Cluster& cluster) {
 bool read_pages(Cluster& cluster, const std::string& path, const TakePage& take) {
   std::string cursor;
   while (true) {
-    const HttpReply reply = cluster.ask(get(path + cursor));
+    const HttpReply reply = cluster.ask(question_to(http::Method::kGet, path + cursor, {}));
     if (reply.status == kCompacted) return false;
     if (reply.status != 200) throw failure_of(reply);
     const picojson::value page = json_of(reply);

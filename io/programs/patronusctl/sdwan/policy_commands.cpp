@@ -1,18 +1,16 @@
 // patronusctl policy and path.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include "io/base/percent.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/sdwan/tables.h"
 #include "io/protocols/sheets/cells.h"
 
@@ -33,34 +31,29 @@ struct PolicyGiven {
   std::string status;  // of a list of paths
 };
 
-int list_policies(Cluster& cluster, const PolicyGiven&) {
-  const OrExit<picojson::array> found = items_by_name(cluster, "/api/v1/policies");
-  if (const int* code = std::get_if<int>(&found)) return *code;
+int list_policies(Cluster& cluster) {
+  const std::vector<TableItem> found = items_by_name(cluster, to(contract::kListPolicies));
   const auto sites = names_of_sites(cluster);
   Table rows;
-  for (const picojson::value& policy : std::get<picojson::array>(found)) {
-    rows.push_back(
-        {text_of(policy, "id"), text_of(policy, "name"), is_true(policy, "enabled") ? "enabled" : "disabled",
-         name_in(sites, text_of(policy, "source_site")), name_in(sites, text_of(policy, "destination_site")),
-         text_of(policy, "prefer"), text_of(policy, "selected_path")});
+  for (const TableItem& item : found) {
+    const auto policy = contract::from_json<contract::PolicyView>(item.json);
+    const contract::WantedPolicy& fields = policy.fields;
+    rows.push_back({policy.id, fields.name, fields.enabled ? "enabled" : "disabled",
+                    name_in(sites, fields.source_site), name_in(sites, fields.destination_site),
+                    fields.prefer, shown(policy.selected_path)});
   }
-  print_items(cluster, std::get<picojson::array>(found),
-              {"POLICY", "NAME", "STATE", "SOURCE SITE", "DESTINATION SITE", "PREFER", "SELECTED PATH"},
-              rows);
-  return kOk;
+  return print_items(
+      cluster, found,
+      {"POLICY", "NAME", "STATE", "SOURCE SITE", "DESTINATION SITE", "PREFER", "SELECTED PATH"}, rows);
 }
 
-// Prints these members, with the names of the sites.
-void print_with_sites(Cluster& cluster, Rows rows) {
-  for (auto& [member, value] : rows) {
-    if (!member.ends_with("_site")) continue;
-    const HttpReply site = cluster.ask(get("/api/v1/sites/" + percent_encoded(value)));
-    if (site.status == 200) value = text_of(json_of(site), "name") + " (" + value + ")";
-  }
-  print_rows(rows);
+std::string site_with_name(Cluster& cluster, const std::string& id) {
+  if (cluster.format() == Format::kJson) return id;
+  const auto site = attempt(cluster, to(contract::kGetSite, id));
+  return is_success(site) ? site->name + " (" + id + ")" : id;
 }
 
-std::string reason_text(const picojson::value& change) {
+std::string reason_text(const contract::SwitchView& change) {
   static const std::map<std::string, std::string> kTexts{{"usable", "a path became usable"},
                                                          {"down", "the path was down"},
                                                          {"latency", "latency, in ms: "},
@@ -68,34 +61,42 @@ std::string reason_text(const picojson::value& change) {
                                                          {"loss", "loss, in percent: "},
                                                          {"better", "another path was clearly better"},
                                                          {"changed", "the policy or a site was changed"}};
-  const std::string value = decimal_of(change, "value");
-  return name_in(kTexts, text_of(change, "reason")) + (value == "-" ? "" : value);
+  return name_in(kTexts, change.reason) + (change.value == 0 ? "" : decimal_of(change.value));
 }
 
 int show_policy(Cluster& cluster, const PolicyGiven& given) {
   constexpr size_t kSwitchesShown = 10;
-  const OrExit<picojson::value> found = find_entity(cluster, kPolicyKind, given.id);
-  if (const int* code = std::get_if<int>(&found)) return *code;
-  const auto& policy = std::get<picojson::value>(found);
+  const TableItem found = find_entity(cluster, kPolicyKind, given.id);
   if (cluster.format() == Format::kJson) {
-    print_line(policy.serialize());
+    print_line(found.json);
     return kOk;
   }
-  Rows facts = members_of(
-      policy, {"id", "name", "enabled", "source_site", "destination_site", "prefer", "max_latency_ms",
-               "max_jitter_ms", "max_packet_loss_pct", "selected_path", "created_at", "mod_revision"});
-  const picojson::value past =
-      json_of(cluster.ask(get("/api/v1/policies/" + text_of(policy, "id") + "/switches")));
-  if (past.contains("within_limits_pct")) {
-    for (const auto& [period, share] : members_of(past.get("within_limits_pct"), {"day", "week", "month"}))
-      facts.emplace_back("within limits, last " + period, share == "-" ? share : share + " %");
+  const auto policy = contract::from_json<contract::PolicyView>(found.json);
+  const contract::WantedPolicy& fields = policy.fields;
+  Rows facts{{"id", policy.id},
+             {"name", fields.name},
+             {"enabled", fields.enabled ? "true" : "false"},
+             {"source_site", site_with_name(cluster, fields.source_site)},
+             {"destination_site", site_with_name(cluster, fields.destination_site)},
+             {"prefer", fields.prefer},
+             {"max_latency_ms", decimal_of(fields.max_latency_ms)},
+             {"max_jitter_ms", decimal_of(fields.max_jitter_ms)},
+             {"max_packet_loss_pct", decimal_of(fields.max_packet_loss_pct)},
+             {"selected_path", shown(policy.selected_path)},
+             {"created_at", shown(policy.created_at)},
+             {"mod_revision", shown(policy.mod_revision)}};
+  const auto past = attempt(cluster, to(contract::kGetSwitches, policy.id));
+  if (is_success(past)) {
+    const auto& [day, week, month] = past->within_limits_pct;
+    for (const auto& [period, share] : {std::pair("day", day), {"week", week}, {"month", month}})
+      facts.emplace_back(std::string("within limits, last ") + period,
+                         share ? decimal_of(share) + " %" : "-");
   }
-  print_with_sites(cluster, facts);
+  print_rows(facts);
   Table rows;
-  for (const picojson::value& change : array_of(past, "items")) {
+  for (const contract::SwitchView& change : past->items) {
     if (rows.size() == kSwitchesShown) break;
-    rows.push_back(
-        {text_of(change, "at"), text_of(change, "from"), text_of(change, "to"), reason_text(change)});
+    rows.push_back({shown(change.at), shown(change.from), shown(change.to), reason_text(change)});
   }
   if (rows.empty()) return kOk;
   print_line("");
@@ -103,148 +104,110 @@ int show_policy(Cluster& cluster, const PolicyGiven& given) {
   return kOk;
 }
 
-// Adds the ids of the sites that are given. Returns the exit code.
-int add_site_ids(Cluster& cluster, const PolicyGiven& given, picojson::object& fields) {
-  for (const auto& [field, text] :
-       {std::pair("source_site", given.source), std::pair("destination_site", given.destination)}) {
-    if (!text) continue;
-    const OrExit<picojson::value> site = find_entity(cluster, kSiteKind, *text);
-    if (const int* code = std::get_if<int>(&site)) return *code;
-    fields[field] = std::get<picojson::value>(site).get("id");
-  }
-  return kOk;
+contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy policy,
+                                      const PolicyGiven& given) {
+  if (given.latency) policy.max_latency_ms = number_argument("--max-latency", *given.latency, "ms", true);
+  if (given.jitter) policy.max_jitter_ms = number_argument("--max-jitter", *given.jitter, "ms", true);
+  if (given.loss) policy.max_packet_loss_pct = number_argument("--max-loss", *given.loss, "%", true);
+  if (given.name) policy.name = sheets::cleaned(*given.name);
+  if (given.prefer) policy.prefer = *given.prefer;
+  if (given.enables || given.disables) policy.enabled = given.enables;
+  if (given.source) policy.source_site = find_entity(cluster, kSiteKind, *given.source).id;
+  if (given.destination) policy.destination_site = find_entity(cluster, kSiteKind, *given.destination).id;
+  return policy;
 }
 
-int put_policy(Cluster& cluster, const PolicyGiven& given, const picojson::value* before) {
-  picojson::object fields;
-  for (const auto& [field, option, unit, text] :
-       {std::tuple("max_latency_ms", "--max-latency", "ms", given.latency),
-        std::tuple("max_jitter_ms", "--max-jitter", "ms", given.jitter),
-        std::tuple("max_packet_loss_pct", "--max-loss", "%", given.loss)}) {
-    if (!text) continue;
-    fields[field] = picojson::value();
-    if (*text == "none") continue;
-    const std::optional<double> limit = number_argument(option, *text, unit, true);
-    if (!limit) return kUsage;
-    fields[field] = picojson::value(*limit);
-  }
-  if (given.name || before == nullptr)
-    fields["name"] = picojson::value(sheets::cleaned(given.name.value_or(given.id)));
-  if (given.prefer) fields["prefer"] = picojson::value(*given.prefer);
-  if (given.enables || given.disables) fields["enabled"] = picojson::value(given.enables);
-  if (const int code = add_site_ids(cluster, given, fields); code != kOk) return code;
-  if (fields.empty()) {
-    print_error("say what to change; patronusctl policy set --help lists the options");
-    return kUsage;
-  }
-  for (const char* field : {"name", "enabled", "source_site", "destination_site", "prefer", "max_latency_ms",
-                            "max_jitter_ms", "max_packet_loss_pct"}) {
-    if (before != nullptr) fields.try_emplace(field, before->get(field));
-  }
-  return put_entity(cluster, kPolicyKind, before, fields);
+int add_policy(Cluster& cluster, const PolicyGiven& given) {
+  const contract::WantedPolicy policy = changed_policy(cluster, {sheets::cleaned(given.id)}, given);
+  return put_entity(cluster, kPolicyKind, to(contract::kCreatePolicy).with(policy));
 }
 
 int set_policy(Cluster& cluster, const PolicyGiven& given) {
-  const OrExit<picojson::value> found = find_entity(cluster, kPolicyKind, given.id);
-  if (const int* code = std::get_if<int>(&found)) return *code;
-  return put_policy(cluster, given, &std::get<picojson::value>(found));
+  const auto before =
+      contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, given.id).json);
+  if (!given.name && !given.source && !given.destination && !given.prefer && !given.latency &&
+      !given.jitter && !given.loss && !given.enables && !given.disables)
+    throw Stop{kUsage, "say what to change; patronusctl policy set --help lists the options"};
+  const contract::WantedPolicy policy = changed_policy(cluster, before.fields, given);
+  return put_entity(cluster, kPolicyKind, to(contract::kPutPolicy, before.id).with(policy),
+                    before.mod_revision);
 }
 
 int list_paths(Cluster& cluster, const PolicyGiven& given) {
-  picojson::object filters;
-  if (const int code = add_site_ids(cluster, given, filters); code != kOk) return code;
-  if (!given.status.empty()) filters["status"] = picojson::value(given.status);
-  std::string path = "/api/v1/paths";
-  for (const auto& [name, value] : filters)
-    path.append(path.ends_with("paths") ? "?" : "&").append(name).append("=").append(value.to_str());
-  const OrExit<picojson::array> found = items_by_name(cluster, path);
-  if (const int* code = std::get_if<int>(&found)) return *code;
+  auto list = to(contract::kListPaths).query("status", given.status);
+  if (given.source) list.query("source_site", find_entity(cluster, kSiteKind, *given.source).id);
+  if (given.destination)
+    list.query("destination_site", find_entity(cluster, kSiteKind, *given.destination).id);
+  const std::vector<TableItem> found = items_by_name(cluster, list);
   const auto sites = names_of_sites(cluster);
   Table rows;
-  for (const picojson::value& one : std::get<picojson::array>(found)) {
-    rows.push_back({text_of(one, "id"), text_of(one, "source_endpoint"), text_of(one, "destination_endpoint"),
-                    text_of(one, "status"), decimal_of(one, "latency_ms"), decimal_of(one, "jitter_ms"),
-                    decimal_of(one, "packet_loss_pct"), text_of(one, "score"), text_of(one, "since"),
-                    name_in(sites, text_of(one, "source_site")),
-                    name_in(sites, text_of(one, "destination_site"))});
+  for (const TableItem& item : found) {
+    const auto one = contract::from_json<contract::PathView>(item.json);
+    rows.push_back({one.id, one.source_endpoint, one.destination_endpoint, shown(one.status),
+                    decimal_of(one.latency_ms), decimal_of(one.jitter_ms), decimal_of(one.packet_loss_pct),
+                    shown(one.score), shown(one.since), name_in(sites, one.source_site),
+                    name_in(sites, one.destination_site)});
   }
   std::ranges::stable_sort(rows, {},
                            [](const auto& row) { return std::tie(row[row.size() - 2], row.back()); });
-  print_items(cluster, std::get<picojson::array>(found),
-              {"PATH", "FROM", "TO", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "SINCE",
-               "SOURCE SITE", "DESTINATION SITE"},
-              rows);
-  return kOk;
+  return print_items(cluster, found,
+                     {"PATH", "FROM", "TO", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "SINCE",
+                      "SOURCE SITE", "DESTINATION SITE"},
+                     rows);
 }
 
 int show_path(Cluster& cluster, const PolicyGiven& given) {
-  const HttpReply reply = cluster.ask(get("/api/v1/paths/" + percent_encoded(given.id)));
-  if (reply.status != 200) return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
-  print_with_sites(
-      cluster, members_of(json_of(reply),
-                          {"id", "status", "since", "source_site", "source_endpoint", "destination_site",
-                           "destination_endpoint", "latency_ms", "jitter_ms", "packet_loss_pct", "score"}));
-  return kOk;
-}
-
-void add_policy_options(CLI::App* verb, PolicyGiven& given, bool is_new) {
-  verb->add_option("--source", given.source, "the site where the traffic begins, by name or id")
-      ->required(is_new);
-  verb->add_option("--destination", given.destination, "the site where it ends")->required(is_new);
-  verb->add_option("--prefer", given.prefer,
-                   "what decides between usable paths: score, latency, loss or cost")
-      ->check(CLI::IsMember({"score", "latency", "loss", "cost"}));
-  verb->add_option("--max-latency", given.latency, "of a usable path, in ms; or none");
-  verb->add_option("--max-jitter", given.jitter, "in ms; or none");
-  verb->add_option("--max-loss", given.loss, "in percent; or none");
-  auto* disable = verb->add_flag("--disable", given.disables, "it selects no path");
-  if (!is_new) verb->add_flag("--enable", given.enables, "it selects a path again")->excludes(disable);
+  const auto path = call(cluster, to(contract::kGetPath, given.id));
+  return tell_rows(cluster, path,
+                   {{"id", path->id},
+                    {"status", shown(path->status)},
+                    {"since", shown(path->since)},
+                    {"source_site", site_with_name(cluster, path->source_site)},
+                    {"source_endpoint", path->source_endpoint},
+                    {"destination_site", site_with_name(cluster, path->destination_site)},
+                    {"destination_endpoint", path->destination_endpoint},
+                    {"latency_ms", decimal_of(path->latency_ms)},
+                    {"jitter_ms", decimal_of(path->jitter_ms)},
+                    {"packet_loss_pct", decimal_of(path->packet_loss_pct)},
+                    {"score", shown(path->score)}});
 }
 
 }  // namespace
 
 void add_policy_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<PolicyGiven>();
-  const auto does = [&](CLI::App* verb, int (*act)(Cluster&, const PolicyGiven&)) {
-    let_do(verb, connection, run, [given, act](Cluster& cluster) { return act(cluster, *given); });
-  };
-  CLI::App* policy =
-      app.add_subcommand("policy", "Policies, each of which selects a path between two sites.");
-  policy->require_subcommand(1);
-  does(policy->add_subcommand("list", "All policies, by name."), list_policies);
-  CLI::App* verb = policy->add_subcommand("show", "One policy with its limits and latest switches.");
-  verb->add_option("ID", given->id, "its name or id")->required();
-  does(verb, show_policy);
-  verb = policy->add_subcommand("add", "Creates a policy.");
-  verb->add_option("NAME", given->id)->required();
-  add_policy_options(verb, *given, true);
-  does(verb,
-       [](Cluster& cluster, const PolicyGiven& wanted) { return put_policy(cluster, wanted, nullptr); });
-  verb = policy->add_subcommand("set", "Changes a policy. What isn't given stays as it is.");
-  verb->add_option("ID", given->id, "its name or id")->required();
-  verb->add_option("--name", given->name, "a new name");
-  add_policy_options(verb, *given, false);
-  does(verb, set_policy);
-  add_shared_table_verbs(policy, kPolicyKind, connection, run);
+  auto& given = top.keep<PolicyGiven>();
+  const Option id("ID", given.id, "its name or id");
+  const Option source("--source", given.source, "the site where the traffic begins, by name or id");
+  const Option destination("--destination", given.destination, "the site where it ends");
+  const Options fields{
+      Option("--prefer", given.prefer, "what decides between usable paths: score, latency, loss or cost")
+          .one_of(contract::kPreference.choices),
+      {"--max-latency", given.latency, "of a usable path, in ms; or none"},
+      {"--max-jitter", given.jitter, "in ms; or none"},
+      {"--max-loss", given.loss, "in percent; or none"},
+      {"--disable", given.disables, "it selects no path"}};
+  const Verb policy = top.group("policy", "Policies, each of which selects a path between two sites.");
+  policy.add("list", "All policies, by name.", list_policies);
+  policy.add("show", "One policy with its limits and latest switches.", {show_policy, given}, {id});
+  policy
+      .add("add", "Creates a policy.", {add_policy, given},
+           {{"NAME", given.id}, source.required(), destination.required()})
+      .with(fields);
+  policy
+      .add("set", "Changes a policy. What isn't given stays as it is.", {set_policy, given},
+           {id, {"--name", given.name, "a new name"}, source, destination})
+      .with(fields)
+      .with({Option("--enable", given.enables, "it selects a path again").excludes("--disable")});
+  add_shared_table_verbs(policy, kPolicyKind);
 
-  CLI::App* path = app.add_subcommand("path", "Measured paths between the sites of policies.");
-  path->require_subcommand(1);
-  verb = path->add_subcommand("list", "All paths, or some of them.");
-  verb->add_option("--source", given->source, "only from this site, by name or id");
-  verb->add_option("--destination", given->destination, "only to this site");
-  verb->add_option("--status", given->status, "only these: up, degraded or down")
-      ->check(CLI::IsMember({"up", "degraded", "down"}));
-  does(verb, list_paths);
-  verb = path->add_subcommand("show", "One path with its latest measurements.");
-  verb->add_option("ID", given->id, "from path list")->required();
-  does(verb, show_path);
+  const Verb path = top.group("path", "Measured paths between the sites of policies.");
+  path.add("list", "All paths, or some of them.", {list_paths, given},
+           {{"--source", given.source, "only from this site, by name or id"},
+            {"--destination", given.destination, "only to this site"},
+            Option("--status", given.status, "only these: up, degraded or down")
+                .one_of(contract::kPathStatus.choices)});
+  path.add("show", "One path with its latest measurements.", {show_path, given},
+           {{"ID", given.id, "from path list"}});
 }
 
 }  // namespace patronus::ctl

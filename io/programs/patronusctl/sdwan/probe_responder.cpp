@@ -166,7 +166,7 @@ class Process final : private sdwan::ResponderWorld {
 // Prints an error and returns nullopt if an option is wrong.
 std::optional<LineFaults> line_faults(const ProbeResponder& given) {
   LineFaults faults;
-  faults.loss_pct = given.loss_pct;
+  faults.loss_pct = static_cast<uint32_t>(given.loss_pct);
   for (const auto& [name, text, duration] :
        {std::tuple("--delay", &given.delay, &faults.delay),
         std::tuple("--jitter", &given.jitter, &faults.jitter),

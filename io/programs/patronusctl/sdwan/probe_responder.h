@@ -15,7 +15,7 @@ struct ProbeResponder {
   // What the line does to everything that the responder sends, for demonstrations. Durations as in settings.
   std::string delay = "0ms";
   std::string jitter = "0ms";
-  uint32_t loss_pct = 0;
+  uint64_t loss_pct = 0;
   std::string outage = "0s";
   std::string outage_every = "60s";
 };

@@ -1,21 +1,18 @@
 // patronusctl site and alarm.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "io/base/percent.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
-#include "io/programs/patronusctl/keys/consequences.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/sdwan/tables.h"
 #include "io/protocols/sheets/cells.h"
 
@@ -36,54 +33,52 @@ struct SiteGiven {
   std::string reason;
 };
 
-std::string joined(const picojson::array& items, const char* member) {
+std::string line_addresses(const auto& lines) {
   std::string text;
-  for (const picojson::value& item : items)
-    text += (text.empty() ? "" : ", ") + (member == nullptr ? item.to_str() : text_of(item, member));
-  return text.empty() ? "-" : text;
+  for (const auto& line : lines) text += (text.empty() ? "" : ", ") + line.address;
+  return shown(text);
 }
 
 int list_sites(Cluster& cluster, const SiteGiven& given) {
-  OrExit<picojson::array> found =
-      items_by_name(cluster, "/api/v1/sites" + (given.name ? "?name=" + percent_encoded(*given.name) : ""));
-  if (const int* code = std::get_if<int>(&found)) return *code;
-  auto& sites = std::get<picojson::array>(found);
-  std::erase_if(sites, [&](const picojson::value& site) {
-    return !given.tag.empty() && std::ranges::count(array_of(site, "tags"), picojson::value(given.tag)) == 0;
-  });
+  std::vector<TableItem> sites;
   Table rows;
-  for (const picojson::value& site : sites) {
-    rows.push_back({text_of(site, "id"), text_of(site, "name"), text_of(site, "status"),
-                    joined(array_of(site, "endpoints"), "address"), text_of(site, "last_seen"),
-                    joined(array_of(site, "tags"), nullptr)});
+  for (TableItem& item :
+       items_by_name(cluster, to(contract::kListSites).query("name", given.name.value_or("")))) {
+    const auto site = contract::from_json<contract::SiteView>(item.json);
+    if (given.name == "" || (!given.tag.empty() && std::ranges::count(site.tags, given.tag) == 0)) continue;
+    rows.push_back({site.id, site.name, site.status, line_addresses(site.endpoints), shown(site.last_seen),
+                    shown(site.tags)});
+    sites.push_back(std::move(item));
   }
-  print_items(cluster, sites, {"SITE", "NAME", "STATUS", "ENDPOINTS", "LAST SEEN", "TAGS"}, rows);
-  return kOk;
+  return print_items(cluster, sites, {"SITE", "NAME", "STATUS", "ENDPOINTS", "LAST SEEN", "TAGS"}, rows);
 }
 
 int show_site(Cluster& cluster, const SiteGiven& given) {
-  const OrExit<picojson::value> found = find_entity(cluster, kSiteKind, given.site);
-  if (const int* code = std::get_if<int>(&found)) return *code;
-  const auto& site = std::get<picojson::value>(found);
+  const TableItem found = find_entity(cluster, kSiteKind, given.site);
   if (cluster.format() == Format::kJson) {
-    print_line(site.serialize());
+    print_line(found.json);
     return kOk;
   }
-  Rows facts = members_of(site, {"id", "name", "status", "last_seen", "key_generation", "created_at",
-                                 "mod_revision", "latitude", "longitude"});
-  facts.emplace_back("tags", joined(array_of(site, "tags"), nullptr));
-  if (text_of(site, "maintenance") != "-") {
-    const picojson::value& window = site.get("maintenance");
-    facts.emplace_back("maintenance",
-                       std::string(trimmed(text_of(window, "from") + " to " + text_of(window, "until") + " " +
-                                           text_of(window, "reason"))));
-  }
+  const auto site = contract::from_json<contract::SiteView>(found.json);
+  Rows facts{{"id", site.id},
+             {"name", site.name},
+             {"status", site.status},
+             {"last_seen", shown(site.last_seen)},
+             {"key_generation", shown(site.key_generation)},
+             {"created_at", shown(site.created_at)},
+             {"mod_revision", shown(site.mod_revision)},
+             {"latitude", decimal_of(site.latitude)},
+             {"longitude", decimal_of(site.longitude)},
+             {"tags", shown(site.tags)}};
+  if (const auto& window = site.maintenance)
+    facts.emplace_back("maintenance", trimmed(rfc3339(window->from.unix_ms) + " to " + shown(window->until) +
+                                              " " + window->reason));
   print_rows(facts);
   Table rows;
-  for (const picojson::value& one : array_of(site, "endpoints")) {
-    rows.push_back({text_of(one, "address"), text_of(one, "interface_type"),
-                    is_true(one, "cost_unknown") ? "-" : decimal_of(one, "cost_per_gb"),
-                    text_of(one, "reachable")});
+  for (const contract::LineView& one : site.endpoints) {
+    const char* reachable = one.reachable.value_or(false) ? "true" : "false";
+    rows.push_back({one.address, one.interface_type, one.cost_unknown ? "-" : decimal_of(one.cost_per_gb),
+                    one.reachable.has_value() ? reachable : "-"});
   }
   if (rows.empty()) return kOk;
   print_line("");
@@ -91,76 +86,52 @@ int show_site(Cluster& cluster, const SiteGiven& given) {
   return kOk;
 }
 
-// These print what is wrong with an option, and return false then.
-
-bool change_endpoints(const SiteGiven& given, picojson::array& endpoints) {
+void change_endpoints(const SiteGiven& given, std::vector<contract::WantedLine>& endpoints) {
   const auto find = [&](const std::string& address) {
-    return std::ranges::find_if(endpoints,
-                                [&](const auto& one) { return text_of(one, "address") == address; });
+    return std::ranges::find(endpoints, address, &contract::WantedLine::address);
   };
   for (const std::string& address : given.removed_endpoints) {
-    if (find(address) == endpoints.end()) {
-      print_error("the site has no endpoint " + address + "; it has " + joined(endpoints, "address"));
-      return false;
-    }
+    if (find(address) == endpoints.end())
+      throw Stop{kUsage, "the site has no endpoint " + address + "; it has " + line_addresses(endpoints)};
     endpoints.erase(find(address));
   }
   for (const std::string& text : given.endpoints) {
     const size_t first = text.find(',');
-    if (first == std::string::npos) {
-      print_error("--endpoint '" + text + "' lacks the kind of line; write for example " + text + ",fiber");
-      return false;
-    }
+    if (first == std::string::npos)
+      throw Stop{kUsage,
+                 "--endpoint '" + text + "' lacks the kind of line; write for example " + text + ",fiber"};
     const size_t second = std::min(text.find(',', first + 1), text.size());
     const std::string address(trimmed(text.substr(0, first)));
-    if (find(address) == endpoints.end())
-      endpoints.emplace_back(picojson::object{{"address", picojson::value(address)}});
-    auto& endpoint = find(address)->get<picojson::object>();
-    endpoint["interface_type"] = picojson::value(sheets::cleaned(text.substr(first + 1, second - first - 1)));
+    if (find(address) == endpoints.end()) endpoints.push_back({address});
+    contract::WantedLine& endpoint = *find(address);
+    endpoint.interface_type = sheets::cleaned(text.substr(first + 1, second - first - 1));
     if (second == text.size()) continue;
-    endpoint.erase("cost_unknown");
-    endpoint["cost_per_gb"] = picojson::value();
-    if (trimmed(text.substr(second + 1)) == "unknown") continue;
-    const std::optional<double> cost =
-        number_argument("the cost of --endpoint", text.substr(second + 1), "", true);
-    if (!cost) return false;
-    endpoint["cost_per_gb"] = picojson::value(*cost);
+    const std::string cost = text.substr(second + 1);
+    endpoint.cost_per_gb.emplace();
+    if (trimmed(cost) != "unknown")
+      *endpoint.cost_per_gb = number_argument("the cost of --endpoint", cost, "", true, "unknown");
   }
-  for (picojson::value& endpoint : endpoints) {
-    if (is_true(endpoint, "cost_unknown")) endpoint.get("cost_per_gb") = picojson::value();
-    for (const char* read_only : {"reachable", "cost_unknown"})
-      endpoint.get<picojson::object>().erase(read_only);
-  }
-  return true;
 }
 
-bool change_place(const SiteGiven& given, picojson::object& fields) {
+void change_place(const SiteGiven& given, contract::WantedSite& site) {
   if (given.tags) {
-    picojson::array tags;
+    site.tags.emplace();
     for (size_t at = 0; at < given.tags->size();) {
       const size_t end = std::min(given.tags->find(',', at), given.tags->size());
       const std::string tag = sheets::cleaned(given.tags->substr(at, end - at));
-      if (!tag.empty()) tags.emplace_back(tag);
+      if (!tag.empty()) site.tags->push_back(tag);
       at = end + 1;
     }
-    fields["tags"] = picojson::value(tags);
   }
-  for (const auto& [name, text] :
-       {std::pair("latitude", given.latitude), std::pair("longitude", given.longitude)}) {
-    if (!text) continue;
-    fields[name] = picojson::value();
-    if (*text == "none") continue;
-    const std::optional<double> degrees = number_argument(std::string("--") + name, *text, "\u00B0", false);
-    if (!degrees) return false;
-    fields[name] = picojson::value(*degrees);
-  }
-  return true;
+  if (given.latitude) site.latitude.emplace(number_argument("--latitude", *given.latitude, "\u00B0", false));
+  if (given.longitude)
+    site.longitude.emplace(number_argument("--longitude", *given.longitude, "\u00B0", false));
 }
 
-bool change_maintenance(const SiteGiven& given, picojson::object& fields) {
-  if (!given.maintenance) return true;
-  fields["maintenance"] = picojson::value();
-  if (*given.maintenance == "off") return true;
+void change_maintenance(const SiteGiven& given, contract::WantedSite& site) {
+  if (!given.maintenance) return;
+  auto& window = site.maintenance.emplace();
+  if (*given.maintenance == "off") return;
   const std::optional<int64_t> from =
       given.maintenance_from.empty() ? wall_now_ms() : parse_time(given.maintenance_from);
   // A number alone could mean hours as well as seconds.
@@ -168,122 +139,95 @@ bool change_maintenance(const SiteGiven& given, picojson::object& fields) {
   const std::optional<Duration> length = has_unit ? parse_duration(*given.maintenance) : std::nullopt;
   const std::optional<int64_t> until =
       length ? std::optional(from.value_or(0) + in_ms(*length)) : parse_time(*given.maintenance);
-  if (!from || !until) {
-    print_error(std::string(from ? "--maintenance takes off, a duration such as 2h, or" : "--from takes") +
-                " a time with its zone, such as 2030-01-31T22:00:00+01:00");
-    return false;
+  if (!from || !until)
+    throw Stop{kUsage,
+               std::string(from ? "--maintenance takes off, a duration such as 2h, or" : "--from takes") +
+                   " a time with its zone, such as 2030-01-31T22:00:00+01:00"};
+  window = contract::WantedMaintenance{.until = {*until}, .reason = given.reason};
+  if (!given.maintenance_from.empty()) window->from = contract::Time{*from};
+}
+
+bool may_take_paths(Cluster& cluster, const std::string& site) {
+  std::vector<std::string> names;
+  for (const auto& one :
+       items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
+    if (one.fields.source_site == site || one.fields.destination_site == site)
+      names.push_back(one.fields.name);
   }
-  picojson::object window{{"until", picojson::value(rfc3339(*until))},
-                          {"reason", picojson::value(given.reason)}};
-  if (!given.maintenance_from.empty()) window["from"] = picojson::value(rfc3339(*from));
-  fields["maintenance"] = picojson::value(window);
-  return true;
+  return names.empty() || may_go_on(cluster, "take paths from these policies: " + shown(names));
 }
 
-bool may_take_paths(Cluster& cluster, const picojson::value& site) {
-  picojson::array policies = visible_items(cluster, "/api/v1/policies");
-  std::erase_if(policies, [id = text_of(site, "id")](const picojson::value& one) {
-    return text_of(one, "source_site") != id && text_of(one, "destination_site") != id;
-  });
-  return policies.empty() ||
-         may_go_on(cluster, "take paths from these policies: " + joined(policies, "name"));
+contract::WantedSite changed_site(const contract::SiteView& before, const SiteGiven& given) {
+  contract::WantedSite site{given.name ? sheets::cleaned(*given.name) : before.name};
+  for (const contract::LineView& line : before.endpoints) {
+    site.endpoints.push_back({line.address, line.interface_type, line.cost_per_gb});
+    if (line.cost_unknown) site.endpoints.back().cost_per_gb.emplace();
+  }
+  change_endpoints(given, site.endpoints);
+  change_place(given, site);
+  change_maintenance(given, site);
+  return site;
 }
 
-int put_site(Cluster& cluster, const SiteGiven& given, const picojson::value* before) {
-  picojson::array endpoints = before == nullptr ? picojson::array() : array_of(*before, "endpoints");
-  picojson::object fields;
-  if (!change_endpoints(given, endpoints) || !change_place(given, fields) ||
-      !change_maintenance(given, fields))
-    return kUsage;
-  if (before != nullptr && !given.removed_endpoints.empty() && !may_take_paths(cluster, *before))
-    return kUsage;
-  fields["endpoints"] = picojson::value(endpoints);
-  fields["name"] = before != nullptr && !given.name
-                       ? before->get("name")
-                       : picojson::value(sheets::cleaned(given.name.value_or(given.site)));
-  return put_entity(cluster, kSiteKind, before, fields);
+int add_site(Cluster& cluster, const SiteGiven& given) {
+  const contract::WantedSite site = changed_site({.name = sheets::cleaned(given.site)}, given);
+  return put_entity(cluster, kSiteKind, to(contract::kCreateSite).with(site));
 }
 
 int set_site(Cluster& cluster, const SiteGiven& given) {
   if (!given.name && !given.tags && !given.latitude && !given.maintenance && given.endpoints.empty() &&
-      given.removed_endpoints.empty()) {
-    print_error("say what to change; patronusctl site set --help lists the options");
-    return kUsage;
-  }
-  const OrExit<picojson::value> found = find_entity(cluster, kSiteKind, given.site);
-  if (const int* code = std::get_if<int>(&found)) return *code;
-  return put_site(cluster, given, &std::get<picojson::value>(found));
+      given.removed_endpoints.empty())
+    throw Stop{kUsage, "say what to change; patronusctl site set --help lists the options"};
+  const auto before =
+      contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, given.site).json);
+  const contract::WantedSite site = changed_site(before, given);
+  if (!given.removed_endpoints.empty() && !may_take_paths(cluster, before.id)) return kUsage;
+  return put_entity(cluster, kSiteKind, to(contract::kPutSite, before.id).with(site), before.mod_revision);
 }
 
-int list_alarms(Cluster& cluster, const SiteGiven&) {
-  const HttpReply reply = cluster.ask_diagnostic("/api/v1/alarms?limit=1000");
-  if (reply.status != 200) return explain_diagnostic(cluster, reply);
-  if (cluster.format() == Format::kJson) {
-    print_json(reply);
-    return kOk;
-  }
-  const picojson::value alarms = json_of(reply);
+int list_alarms(Cluster& cluster) {
+  const auto alarms = diagnose(cluster, to(contract::kListAlarms).query("limit", "1000"));
   Table rows;
-  for (const picojson::value& one : array_of(alarms, "items"))
-    rows.push_back({text_of(one, "severity"), text_of(one, "since"), text_of(one, "text")});
-  if (!rows.empty()) print_table({"SEVERITY", "SINCE", "ALARM"}, rows);
-  print_line("alarms: " + text_of(alarms, "total") +
-             "; sites in maintenance: " + text_of(alarms, "sites_in_maintenance"));
-  return kOk;
-}
-
-void add_site_options(CLI::App* verb, SiteGiven& given) {
-  verb->add_option("--endpoint", given.endpoints,
-                   "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may be "
-                   "unknown. May be "
-                   "repeated. One with the same address is changed")
-      ->allow_extra_args(false);
-  verb->add_option("--tags", given.tags, "with commas, such as europe,hub; '' removes them");
-  auto* latitude = verb->add_option("--latitude", given.latitude, "in degrees, such as 46.95; or none");
-  auto* longitude = verb->add_option("--longitude", given.longitude, "in degrees, such as 7.45; or none");
-  latitude->needs(longitude);
-  longitude->needs(latitude);
-  auto* window = verb->add_option("--maintenance", given.maintenance,
-                                  "silences its alarms for a duration such as 2h, or until a time; or off");
-  verb->add_option("--from", given.maintenance_from, "when the maintenance begins [now]")->needs(window);
-  verb->add_option("--reason", given.reason, "of the maintenance")->needs(window);
+  for (const contract::AlarmView& one : alarms->items)
+    rows.push_back({one.severity, shown(one.since), one.text});
+  if (!rows.empty() && cluster.format() != Format::kJson) print_table({"SEVERITY", "SINCE", "ALARM"}, rows);
+  return tell(
+      cluster, alarms,
+      "alarms: " + shown(alarms->total) + "; sites in maintenance: " + shown(alarms->sites_in_maintenance));
 }
 
 }  // namespace
 
 void add_site_commands(const Verb& top) {
-  CLI::App& app = top.app();
-  Run& run = top.line().run;
-  const Connection& connection = top.line().connection;
-  auto given = std::make_shared<SiteGiven>();
-  const auto does = [&](CLI::App* verb, int (*act)(Cluster&, const SiteGiven&)) {
-    let_do(verb, connection, run, [given, act](Cluster& cluster) { return act(cluster, *given); });
-  };
-  CLI::App* site = app.get_subcommand("site");
-  CLI::App* verb = site->add_subcommand("list", "All sites, by name.");
-  verb->add_option("--name", given->name, "only the site with this name");
-  verb->add_option("--tag", given->tag, "only sites with this tag");
-  does(verb, list_sites);
-  verb = site->add_subcommand("show", "One site with its endpoints.");
-  verb->add_option("ID", given->site, "its name or id")->required();
-  does(verb, show_site);
-  verb = site->add_subcommand("add", "Creates a site.");
-  verb->add_option("NAME", given->site)->required();
-  add_site_options(verb, *given);
-  does(verb, [](Cluster& cluster, const SiteGiven& wanted) { return put_site(cluster, wanted, nullptr); });
-  verb = site->add_subcommand("set", "Changes a site. What isn't given stays as it is.");
-  verb->add_option("ID", given->site, "its name or id")->required();
-  verb->add_option("--name", given->name, "a new name");
-  add_site_options(verb, *given);
-  verb->add_option("--remove-endpoint", given->removed_endpoints, "by its address; may be repeated")
-      ->allow_extra_args(false);
-  does(verb, set_site);
-  add_shared_table_verbs(site, kSiteKind, connection, run);
+  auto& given = top.keep<SiteGiven>();
+  const Option id("ID", given.site, "its name or id");
+  const Options fields{
+      Option("--endpoint", given.endpoints,
+             "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may be "
+             "unknown. May be repeated. One with the same address is changed")
+          .one_at_a_time(),
+      {"--tags", given.tags, "with commas, such as europe,hub; '' removes them"},
+      Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
+      Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
+      {"--maintenance", given.maintenance,
+       "silences its alarms for a duration such as 2h, or until a time; or off"},
+      Option("--from", given.maintenance_from, "when the maintenance begins [now]").needs("--maintenance"),
+      Option("--reason", given.reason, "of the maintenance").needs("--maintenance")};
+  const Verb site = top.group("site");
+  site.add("list", "All sites, by name.", {list_sites, given},
+           {{"--name", given.name, "only the site with this name"},
+            {"--tag", given.tag, "only sites with this tag"}});
+  site.add("show", "One site with its endpoints.", {show_site, given}, {id});
+  site.add("add", "Creates a site.", {add_site, given}, {{"NAME", given.site}}).with(fields);
+  site.add("set", "Changes a site. What isn't given stays as it is.", {set_site, given},
+           {id, {"--name", given.name, "a new name"}})
+      .with(fields)
+      .with({Option("--remove-endpoint", given.removed_endpoints, "by its address; may be repeated")
+                 .one_at_a_time()});
+  add_shared_table_verbs(site, kSiteKind);
 
-  CLI::App* alarm = app.add_subcommand("alarm", "What is wrong with sites, lines and policies.");
-  alarm->require_subcommand(1);
-  let_diagnose(alarm->add_subcommand("list", "The most serious first, one for each cause."), connection, run,
-               [given](Cluster& cluster) { return list_alarms(cluster, *given); });
+  top.group("alarm", "What is wrong with sites, lines and policies.")
+      .add_diagnostic("list", "The most serious first, one for each cause.", list_alarms);
 }
 
 }  // namespace patronus::ctl

@@ -11,9 +11,6 @@
 
 namespace patronus::sdwan {
 
-inline constexpr std::string_view kAlarmCodes =
-    "probes_cut_off site_down line_down sites_never_seen policy_no_path policy_outside_limits";
-
 // The pointers are valid until the tables change.
 struct Alarm {
   std::string_view code;

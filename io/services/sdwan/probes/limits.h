@@ -52,8 +52,7 @@ inline constexpr int kProbeSocketBytes = 1 << 20;  // for responses that haven't
 
 // Alarms and metrics.
 inline constexpr size_t kAlarmFindingsMax = 20;
-inline constexpr size_t kAlarmPoliciesShown = 50;  // of one alarm
-inline constexpr size_t kMeasuredObjects = 500;    // sites, paths, policies and alarms with metrics, each
+inline constexpr size_t kMeasuredObjects = 500;  // sites, paths, policies and alarms with metrics, each
 
 // Names of endpoints.
 inline constexpr size_t kProbeLookUpsMax = 2;         // at the same time

@@ -2,8 +2,8 @@
 
 #include "core/base/bytes.h"
 #include "io/base/json/base64.h"
-#include "io/base/json/json.h"
-#include "io/base/json/writer.h"
+#include "io/contract/codec.h"
+#include "io/contract/sdwan/sites.h"
 #include "io/services/sdwan/probes/probe.h"
 
 namespace patronus::sdwan {
@@ -30,11 +30,8 @@ std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& 
 }
 
 std::string probe_key_answer(const Site& site, auth::Crypto& crypto) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().field("site", site.id).field("key_generation", site.fields.key_generation);
-  out.field("key", json::base64url_encode(probe_key(site.id, site.fields.key_generation, crypto))).finish();
-  return text;
+  const std::string key = json::base64url_encode(probe_key(site.id, site.fields.key_generation, crypto));
+  return contract::to_json(contract::ProbeKey{site.id, site.fields.key_generation, key});
 }
 
 std::optional<std::string> read_probe_key(std::string_view text, std::string_view site) {
@@ -42,12 +39,8 @@ std::optional<std::string> read_probe_key(std::string_view text, std::string_vie
   if (end == std::string_view::npos) return std::nullopt;
   text = text.substr(0, end + 1);
   if (text.front() != '{') return key_of(text);
-  const std::variant<picojson::value, json::Error> parsed = json::parse(text);
-  const auto* value = std::get_if<picojson::value>(&parsed);
-  if (value == nullptr || !value->get("site").is<std::string>() || !value->get("key").is<std::string>() ||
-      value->get("site").get<std::string>() != site)
-    return std::nullopt;
-  return key_of(value->get("key").get<std::string>());
+  const auto answer = contract::from_json<contract::ProbeKey>(text);
+  return answer.site == site ? key_of(answer.key) : std::nullopt;
 }
 
 }  // namespace patronus::sdwan
