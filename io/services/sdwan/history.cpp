@@ -28,6 +28,16 @@ void write_value(json::Writer& out, std::string_view name, const history::Summar
 
 }  // namespace
 
+std::optional<int64_t> number_in(const http::Request& request, const Parameter& parameter) {
+  const std::string* text = request.param(parameter.name);
+  if (text == nullptr) return parameter.schema.standard;
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), number);
+  if (error != std::errc() || end != text->data() + text->size()) return std::nullopt;
+  return number < parameter.schema.min || number > parameter.schema.max ? std::nullopt
+                                                                        : std::optional(number);
+}
+
 bool wants_history(const http::Request& request) {
   return std::any_of(request.query.begin(), request.query.end(), [](const http::QueryParam& one) {
     return one.name == kHistoryFrom.name || one.name == kHistoryTo.name || one.name == kHistoryPoints.name;
@@ -48,17 +58,13 @@ std::variant<history::Query, Problem> history_query(const http::Request& request
   if (!to || !from)
     return Problem::bad_request("bad_parameter", "from and to are times such as 2026-03-01T12:00:00Z");
   if (*from >= *to) return Problem::bad_request("bad_parameter", "from must be before to");
-  int64_t points = limits::kHistoryPointsDefault;
-  if (const std::string* text = request.param(kHistoryPoints.name)) {
-    const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), points);
-    if (error != std::errc() || end != text->data() + text->size() || points < 3 ||
-        points > limits::kHistoryPointsMax)
-      return Problem::bad_request(
-          "bad_parameter", "points is a whole number from 3 to " + std::to_string(limits::kHistoryPointsMax));
-  }
+  const std::optional<int64_t> points = number_in(request, kHistoryPoints);
+  if (!points)
+    return Problem::bad_request(
+        "bad_parameter", "points is a whole number from 3 to " + std::to_string(limits::kHistoryPointsMax));
   query.from = *from;
   query.to = *to;
-  query.step = history::step_for(*from, *to, points);
+  query.step = history::step_for(*from, *to, *points);
   return query;
 }
 

@@ -1,6 +1,7 @@
 // Requests for what this node has measured over the last 30 days.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <variant>
@@ -31,5 +32,7 @@ void write_samples(json::Writer& out, std::span<const history::Point> points,
 // Writes the range, and the samples of one track.
 void write_history(json::Writer& out, const history::Answer& answer, const std::string& track,
                    std::span<const history::Column> columns);
+// The value of a parameter that has bounds and a default; nullopt if it is invalid.
+[[nodiscard]] std::optional<int64_t> number_in(const http::Request& request, const Parameter& parameter);
 
 }  // namespace patronus::api

@@ -1,7 +1,6 @@
 // Paths between the endpoints of sites, what probes have measured on them, and a summary of all tables.
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include "io/base/time_text.h"
@@ -74,19 +73,8 @@ Step get_path(SdwanService& node, Call& call, Now) {
                     });
 }
 
-constexpr int64_t kMinutesDefault = 10;
-
-// How far back samples go; nullopt if the parameter is invalid.
-std::optional<int64_t> minutes_of(const http::Request& request) {
-  const std::string* text = request.param("minutes");
-  if (text == nullptr) return kMinutesDefault;
-  int64_t minutes = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), minutes);
-  if (error != std::errc() || end != text->data() + text->size() || minutes < 1 ||
-      minutes > limits::kSampleMinutesMax)
-    return std::nullopt;
-  return minutes;
-}
+constexpr Parameter kMinutes{"minutes", integer(1, limits::kSampleMinutesMax, 10),
+                             "How far back samples go."};
 
 const Object kSample{"",
                      {{"at", kTime},
@@ -123,7 +111,7 @@ Step samples_response(SdwanService& node, const http::Request& request, const Re
   const auto path = path_of(tables, id);
   if (path == tables.paths().end()) return no_such("path");
   const int64_t since_ms =
-      node.cluster_stamp(now).wall_ms - minutes_of(request).value_or(kMinutesDefault) * 60'000;
+      node.cluster_stamp(now).wall_ms - number_in(request, kMinutes).value_or(0) * 60'000;
   std::string body;
   json::Writer out(body);
   out.begin_object().field("path", id).begin_array("samples");
@@ -162,7 +150,7 @@ Step get_past_samples(SdwanService& node, const Call& call, Now now) {
 
 Step get_samples(SdwanService& node, Call& call, Now now) {
   if (wants_history(call.request)) return get_past_samples(node, call, now);
-  if (!minutes_of(call.request)) {
+  if (!number_in(call.request, kMinutes)) {
     return Problem::bad_request("bad_parameter", "minutes is a whole number from 1 to " +
                                                      std::to_string(limits::kSampleMinutesMax) + ", not '" +
                                                      *call.request.param("minutes") + "'");
@@ -243,14 +231,7 @@ const Operation kPathOperations[] = {
          "The latest samples, one a second. With `from`, `to` or `points`: the history of up to 30 days, in "
          "steps of `step_seconds`, with the mean and the worst value of each.",
      .need = Need::kViewer,
-     .query = {kConsistency,
-               kMinRevision,
-               kMaxStaleness,
-               {"minutes", integer(1, limits::kSampleMinutesMax, kMinutesDefault),
-                "How far back samples go."},
-               kHistoryFrom,
-               kHistoryTo,
-               kHistoryPoints,
+     .query = {kConsistency, kMinRevision, kMaxStaleness, kMinutes, kHistoryFrom, kHistoryTo, kHistoryPoints,
                kAboutNode},
      .results = {{200, "Samples, the oldest first.", object(kSamples), "application/json", {kStaleness}}},
      .errors = {404},
