@@ -13,6 +13,7 @@
 #include <system_error>
 #include <utility>
 
+#include "io/contract/backups/backups.h"
 #include "io/contract/cluster/health.h"
 #include "io/contract/findings/findings.h"
 #include "io/contract/findings/zones.h"
@@ -88,13 +89,10 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   one.ready = ask(to(contract::kGetReady).query("verbose", "1"))->components;
   add_figures(ask(to(contract::kGetMetrics)).body, one);
   one.report = ask(to(contract::kGetNode, one.node))->report.value_or(contract::NodeReport());
-  const picojson::value backup =
-      json_of(there.ask_node(address, cluster.diagnostic("/api/v1/backup/status")));
-  if (backup.contains("reported_at")) one.has_backups = text_of(backup, "reported_at") != "-";
-  if (one.has_backups == true) {
-    for (const char* member : {"warning", "problem"})
-      if (text_of(backup, member) != "-") one.backup_problem = text_of(backup, member);
-  }
+  const auto backup = ask(to(contract::kGetBackupStatus));
+  if (is_success(backup)) one.has_backups = backup->reported_at.unix_ms != 0;
+  if (one.has_backups == true)
+    one.backup_problem = backup->problem.empty() ? backup->warning : backup->problem;
   return one;
 }
 

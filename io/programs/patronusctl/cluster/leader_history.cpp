@@ -6,6 +6,7 @@
 
 #include "io/base/time_text.h"
 #include "io/contract/cluster/history.h"
+#include "io/contract/sdwan/timeseries.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
@@ -15,13 +16,12 @@ namespace {
 // An estimate counts from the last entry, and an idle cluster writes none. A node's measurements show when it
 // last had a leader.
 int64_t narrowed(Cluster& cluster, int64_t end_ms, int64_t estimate_ms) {
-  const picojson::value measured = json_of(
-      cluster.ask(cluster.diagnostic("/api/v1/metrics/timeseries?points=1000&from=" +
-                                     rfc3339(end_ms - estimate_ms - 1'000) + "&to=" + rfc3339(end_ms))));
-  for (const picojson::value& sample : array_of(measured, "samples")) {
-    const int64_t before_ms = end_ms - parse_time(text_of(sample, "at")).value_or(0);
-    const picojson::value& pause = sample.get("max_pause_ms");
-    if (pause.is<double>() && pause.get<double>() <= 0) estimate_ms = std::min(estimate_ms, before_ms);
+  auto request = to(contract::kGetTimeseries).query("points", "1000");
+  request.query("from", rfc3339(end_ms - estimate_ms - 1'000)).query("to", rfc3339(end_ms));
+  const Answer<contract::Timeseries> measured(cluster.ask(cluster.diagnostic(request.path)));
+  for (const contract::NodeSample& sample : measured->samples) {
+    if (sample.max_pause_ms && *sample.max_pause_ms <= 0)
+      estimate_ms = std::min(estimate_ms, end_ms - sample.at.unix_ms);
   }
   return estimate_ms;
 }
