@@ -9,8 +9,8 @@
 #include "io/contract/accounts/users.h"
 #include "io/programs/patronusctl/accounts/accounts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/programs/patronusctl/keys/consequences.h"
 
 namespace patronus::ctl {
 namespace {

@@ -17,8 +17,8 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
 #include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/programs/patronusctl/keys/consequences.h"
 #include "io/protocols/oidc/limits.h"
 
 namespace patronus::ctl {

@@ -15,9 +15,9 @@
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/etcd/importer.h"
-#include "io/programs/patronusctl/keys/consequences.h"
 
 namespace patronus::ctl {
 namespace from_etcd {

@@ -10,9 +10,9 @@
 #include "io/contract/accounts/users.h"
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/accounts/accounts.h"
+#include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/field_options.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/programs/patronusctl/keys/consequences.h"
 
 namespace patronus::ctl {
 namespace {

@@ -12,7 +12,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
-#include "io/programs/patronusctl/keys/consequences.h"
+#include "io/programs/patronusctl/client/consequences.h"
 #include "io/protocols/sheets/cells.h"
 
 namespace patronus::ctl {

@@ -19,9 +19,9 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/field_options.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/programs/patronusctl/keys/consequences.h"
 
 namespace patronus::ctl {
 namespace {

@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/keys/consequences.h"
+#include "io/programs/patronusctl/client/consequences.h"
 
 #include <optional>
 
