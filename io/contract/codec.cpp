@@ -1,6 +1,7 @@
 #include "io/contract/codec.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <variant>
@@ -103,6 +104,10 @@ void take_value(const picojson::value& value, const Schema& schema, const Bindin
     binding.set(member, value.get<bool>() ? 1 : 0);
   } else if (binding.set != nullptr && schema.type == Type::kInteger && value.is<int64_t>()) {
     binding.set(member, value.get<int64_t>());
+  } else if (binding.set != nullptr && schema.type == Type::kInteger && value.is<double>()) {
+    // The reports of earlier releases have whole numbers such as 5.0.
+    if (std::abs(value.get<double>()) < 0x1p63)
+      binding.set(member, static_cast<int64_t>(value.get<double>()));
   } else if (value.is<std::string>()) {
     take_text(value.get<std::string>(), schema, binding, member);
   }

@@ -1,8 +1,6 @@
 // A body of the API is a struct with a table of its fields (README.md).
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>

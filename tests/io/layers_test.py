@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each layer of io includes only lower ones, and the folders within a layer don't include each other in a circle. Few services see
+"""Each layer of io includes only lower ones, and folders don't include each other in a circle. Few services see
 the node, and the code for clients' keys knows only the gateway."""
 
 import collections
@@ -48,18 +48,14 @@ def ways_up(files: Includes) -> Iterator[str]:
         yield from (f"{path} includes {one} of a higher layer" for one in sorted(targets) if one in files and one.parts[1] in higher)
 
 
-def folder_of(path: pathlib.Path) -> pathlib.Path:
-    """A subfolder counts with its parent. Towards folders, a file directly in a layer counts as one, with its header."""
-    return pathlib.Path(*path.parts[:3]).with_suffix("")
-
-
 def circle(files: Includes) -> Iterator[str]:
+    """Among the folders within any folder. Each counts with its subfolders, and a file beside them as one, with its header."""
     graph: dict[pathlib.Path, dict[pathlib.Path, str]] = collections.defaultdict(dict)
     for path, targets in files.items():
-        for target in sorted(targets):
-            is_in_folder = max(len(path.parts), len(target.parts)) > 3
-            if is_in_folder and target.parts[:2] == path.parts[:2] and folder_of(target) != folder_of(path):
-                graph[folder_of(path)][folder_of(target)] = f"{path} includes {target}"
+        for target in sorted(one for one in targets if one.parent != path.parent):
+            depth = next(i for i, (own, other) in enumerate(zip(path.parts, target.parts), 1) if own != other)
+            folder, included = (pathlib.Path(*one.parts[:depth]).with_suffix("") for one in (path, target))
+            graph[folder][included] = f"{path} includes {target}"
     try:
         graphlib.TopologicalSorter(graph).prepare()
     except graphlib.CycleError as error:

@@ -119,7 +119,7 @@ class ApiPage {
           row({code(one.name), type_of(one.schema) + (one.is_required ? "; required" : ""), one.description});
     text += body("request", operation.body.schema, operation.body.media_type);
     for (const Result& result : operation.results)
-      text += body("answer " + std::to_string(result.status), result.schema, result.media_type);
+      text += body("answer " + std::to_string(result.status), operation.schema_of(result), result.media_type);
     return text;
   }
 

@@ -64,10 +64,10 @@ struct ShortReport {
 // It travels between nodes of different releases, so a field never changes its meaning.
 struct NodeReport : ShortReport {
   std::vector<ComponentReport> components = {};
-  std::vector<double> certificate_ends = {};
-  std::optional<double> revocations_end = {};
-  std::optional<double> disk_free_bytes = {};
-  std::optional<double> disk_size_bytes = {};
+  std::vector<int64_t> certificate_ends = {};
+  std::optional<int64_t> revocations_end = {};
+  std::optional<int64_t> disk_free_bytes = {};
+  std::optional<int64_t> disk_size_bytes = {};
   std::string file_system = {};
   uint64_t memory_bytes = 0;  // 0: unknown
   bool addresses_limited = false;

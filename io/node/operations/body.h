@@ -4,10 +4,8 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "io/base/json/fields.h"
-#include "io/base/json/json.h"
 #include "io/contract/fields.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/call.h"
@@ -42,28 +40,6 @@ template <typename Body>
 [[nodiscard]] std::optional<Problem> read_into(Body& body, const Call& call, const CheckBody& check = nullptr,
                                                BodyLimits most = {}) {
   return read_by_table(call, contract::table_of<Body>(), &body, check, most);
-}
-
-// Calls `read(json::Fields&, Body&)`. A body larger than `bytes_max` is refused, and so is one with more than
-// `members_max` members and elements.
-template <typename Body, typename Read>
-[[nodiscard]] std::variant<Body, Problem> read_body(const http::Request& request, size_t bytes_max,
-                                                    const Read& read, size_t members_max = 64) {
-  if (!is_sent_as_json(request)) return not_json();
-  const std::variant<picojson::value, json::Error> parsed = json::parse(
-      json::without_mark(request.body), {.bytes_max = bytes_max, .depth_max = 4, .members_max = members_max});
-  if (const auto* error = std::get_if<json::Error>(&parsed)) {
-    return Problem::bad_request("malformed_json",
-                                error->reason + " at byte " + std::to_string(error->offset));
-  }
-  json::Fields in(std::get<picojson::value>(parsed));
-  Body body;
-  read(in, body);
-  if (in.finish()) return body;
-  constexpr const char* kDetail = "the body has fields that won't do";
-  return (in.only_invalid() ? Problem::invalid("invalid_fields", kDetail)
-                            : Problem::bad_request("bad_fields", kDetail))
-      .with_errors(in.errors());
 }
 
 }  // namespace patronus::api

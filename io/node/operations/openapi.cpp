@@ -148,9 +148,9 @@ class Document {
       std::vector<std::string_view> types;
       std::vector<Schema> schemas;
       for (const Result* result : results) {
-        if (result->schema.type == Type::kNone) continue;
+        if (operation.schema_of(*result).type == Type::kNone) continue;
         types.push_back(result->media_type);
-        schemas.push_back(result->schema);
+        schemas.push_back(operation.schema_of(*result));
       }
       if (errors.contains(status)) {
         types.push_back("application/problem+json");
@@ -232,6 +232,9 @@ class Document {
   }
 
   void write_object(const Object& object, bool is_nullable = false) {
+    // allOf would not admit null.
+    if (object.base != nullptr && is_nullable)
+      return write_object(joined_tables(Object(*object.base), object), true);
     if (object.base != nullptr) {
       out_.begin_array("allOf").begin_object();
       write_reference(api::object(*object.base));

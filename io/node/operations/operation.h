@@ -86,9 +86,9 @@ struct Content {
 struct Result {
   int status = 200;
   std::string_view description;
-  Schema schema = {};  // none: no body
-  std::string_view media_type = "application/json";
   std::initializer_list<Parameter> headers = {};
+  Schema schema = {};  // none: the route's answer up to status 202, and otherwise no body
+  std::string_view media_type = "application/json";
 };
 
 // A route of the contract, without its types.
@@ -135,6 +135,12 @@ struct Operation {
   std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
   Handler handler = {};
   void (*translate)(http::Response&) = route.translate;
+
+  [[nodiscard]] Schema schema_of(const Result& result) const {
+    const bool is_answer =
+        result.schema.type == Type::kNone && route.answer != nullptr && result.status <= 202;
+    return is_answer ? object(*route.answer) : result.schema;
+  }
 };
 
 // True if it reads this header, which is given in lower case.

@@ -6,7 +6,6 @@
 #include <ctime>
 
 #include "core/base/limits.h"
-#include "io/base/time_text.h"
 
 namespace patronus::api {
 namespace {
@@ -39,10 +38,6 @@ http::Response no_content() {
 }
 
 std::string etag(Index revision) { return "\"" + std::to_string(revision.value) + "\""; }
-
-void time_or_null(json::Writer& out, std::string_view name, int64_t unix_ms) {
-  json::text_or_null(out, name, unix_ms == 0 ? std::string() : rfc3339(unix_ms));
-}
 
 Problem upgrade_pending() {
   return Problem::conflict("upgrade_pending",

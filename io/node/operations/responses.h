@@ -1,12 +1,9 @@
 // Responses as JSON, and how values are written there.
 #pragma once
 
-#include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "core/state/command.h"
-#include "io/base/json/writer.h"
 #include "io/contract/codec.h"
 #include "io/node/operations/problem.h"
 #include "io/protocols/http/message.h"
@@ -24,9 +21,6 @@ template <typename Body>
 
 // The entity tag for something last changed at this revision.
 [[nodiscard]] std::string etag(Index revision);
-
-// Adds a field that is null if the time is 0.
-void time_or_null(json::Writer& out, std::string_view name, int64_t unix_ms);
 
 // For a request that needs a higher version than the cluster has.
 [[nodiscard]] Problem upgrade_pending();

@@ -9,11 +9,6 @@
 
 namespace patronus::api {
 
-std::optional<Problem> refuse_version_one(const StateView& store) {
-  if (store.version() >= protocol::kNamespaces) return std::nullopt;
-  return write_problem(refused(Outcome::kTooOld));
-}
-
 Index revision_of_key(const StateView& store, std::string_view ns, std::string_view key) {
   const std::optional<KeyView> stored = store.get(ns, key);
   return stored ? stored->mod_revision : Index{};
@@ -65,14 +60,6 @@ uint64_t history_budgets(const Registry& registry) {
   uint64_t sum = 0;
   for (const auto& [name, settings] : registry.configured()) sum += settings.history_bytes.value_or(0);
   return sum;
-}
-
-void number_or_null(json::Writer& out, std::string_view name, std::optional<uint64_t> number) {
-  if (number) {
-    out.field(name, *number);
-  } else {
-    out.key(name).null();
-  }
 }
 
 }  // namespace patronus::api

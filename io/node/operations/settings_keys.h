@@ -10,14 +10,10 @@
 
 #include "core/state/kv/key_ops.h"
 #include "core/state/state_view.h"
-#include "io/base/json/writer.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/problem.h"
 
 namespace patronus::api {
-
-// 409 upgrade_pending while the cluster's version has no namespaces with settings; otherwise nullopt.
-[[nodiscard]] std::optional<Problem> refuse_version_one(const StateView& store);
 
 // The key's mod_revision; 0 if it doesn't exist.
 [[nodiscard]] Index revision_of_key(const StateView& store, std::string_view ns, std::string_view key);
@@ -38,8 +34,5 @@ namespace patronus::api {
 
 // The sum of all namespaces' own history budgets.
 [[nodiscard]] uint64_t history_budgets(const Registry& registry);
-
-// Adds a field that is null without a number.
-void number_or_null(json::Writer& out, std::string_view name, std::optional<uint64_t> number);
 
 }  // namespace patronus::api

@@ -9,8 +9,6 @@
 #include "core/node/requests/request.h"
 #include "core/state/tables/table_ops.h"
 #include "core/state/tables/tables.h"
-#include "io/base/json/writer.h"
-#include "io/base/time_text.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
@@ -31,47 +29,6 @@ void judge(json::Fields& in, const Fields& fields) {
   if (std::optional<FieldFault> fault = fault_of(fields)) in.error(fault->field, fault->reason);
 }
 
-// Adds the time of its creation and its revisions to an object.
-template <typename Entity>
-void put_entity(json::Writer& out, const Entity& entity) {
-  out.field("created_at", rfc3339(entity.created_wall_ms))
-      .field("create_revision", entity.create_revision.value)
-      .field("mod_revision", entity.mod_revision.value)
-      .field("version", entity.version);
-}
-
-// Builds one page of a list, in the order of a map.
-class Page {
- public:
-  Page(const PageWanted& wanted, const ReadResult& read) : left_(wanted.limit), revision_(read.revision) {
-    out_.begin_object().begin_array("items");
-  }
-  // Returns false if the page is full; then there is at least this one more item.
-  template <typename Put>
-  [[nodiscard]] bool add(std::string id, const Put& put) {
-    if (left_ == 0) {
-      more_ = true;
-      return false;
-    }
-    --left_;
-    put(out_);
-    last_ = std::move(id);
-    return true;
-  }
-  http::Response finish() && {
-    json::text_or_null(out_.end(), "cursor", more_ ? last_ : std::string());
-    out_.field("revision", revision_.value).finish();
-    return json_response(200, std::move(body_));
-  }
-
- private:
-  std::string body_;
-  json::Writer out_{body_};
-  size_t left_;
-  Index revision_;
-  std::string last_;
-  bool more_ = false;
-};
 // Fills one page of a list, in the order of a map.
 template <typename Item>
 class Pager {

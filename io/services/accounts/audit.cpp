@@ -48,11 +48,7 @@ const Operation kAuditOperations[] = {
                kCursor,
                {"user", kText, "Only changes by this user, by id."},
                {"action", kText, "Only this action, for example site.create."}},
-     .results = {{200,
-                  "A page.",
-                  object<contract::Page<contract::AuditRecord>>(),
-                  "application/json",
-                  {kStaleness}}},
+     .results = {{200, "A page.", {kStaleness}}},
      .handler = list_audit},
 };
 

@@ -142,7 +142,7 @@ const Operation kProviderCheckOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{200, "What works and what doesn't.", object<contract::SsoTest>()}},
+     .results = {{200, "What works and what doesn't."}},
      .handler = test_provider},
 };
 

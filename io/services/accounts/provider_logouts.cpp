@@ -108,7 +108,7 @@ const Operation kProviderLogoutOperations[] = {
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .body = {object(kLogoutForm), "application/x-www-form-urlencoded"},
-     .results = {{200, "They have ended.", object(kLoggedOut)}},
+     .results = {{200, "They have ended.", {}, object(kLoggedOut)}},
      .errors = {400, 409},
      .handler = log_out_by_provider},
 };

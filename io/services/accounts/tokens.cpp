@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 #include <utility>
-#include <vector>
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
@@ -174,7 +173,7 @@ const Operation kTokenOperations[] = {
      .summary = "All tokens of programs, without their secrets",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The tokens.", object<contract::List<contract::ListedToken>>()}},
+     .results = {{200, "The tokens."}},
      .handler = list_tokens},
     {.route = contract::kCreateToken,
      .id = "createToken",
@@ -182,7 +181,7 @@ const Operation kTokenOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{201, "The token. Its secret is shown only now.", object<contract::CreatedToken>()}},
+     .results = {{201, "The token. Its secret is shown only now."}},
      .errors = {404, 409},
      .handler = create_token},
     {.route = contract::kRevokeToken,

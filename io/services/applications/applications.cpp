@@ -376,8 +376,6 @@ const Operation kApplicationOperations[] = {
          {{200,
            "The load balancer replaces the client's headers of these names, and removes those that are "
            "missing here.",
-           {},
-           {},
            {{"Remote-User", kText, "The id of the user, or of a program's token."},
             {"Remote-Email", kText, "Missing for a token."},
             {"Remote-Role", kRole},
@@ -388,11 +386,11 @@ const Operation kApplicationOperations[] = {
           {401,
            "Nobody is logged in. If there is a Set-Cookie, the load balancer passes both headers on, as a "
            "redirect or as they are.",
-           kText,
-           "text/html",
            {{"Location", kText, "The login page."},
-            {"Set-Cookie", kText, "Begins a login; only for browsers that open a page."}}},
-          {403, "The reason, for a browser that opens a page.", kText, "text/html"}},
+            {"Set-Cookie", kText, "Begins a login; only for browsers that open a page."}},
+           kText,
+           "text/html"},
+          {403, "The reason, for a browser that opens a page.", {}, kText, "text/html"}},
      .errors = {401, 403, 503},
      .handler = check},
     {.route = contract::kCreateLoginCode,
@@ -403,8 +401,7 @@ const Operation kApplicationOperations[] = {
      .results =
          {{200,
            "The address. It works once, within a minute, in the browser that began the login. Any other "
-           "browser uses it up.",
-           object<contract::Redirection>()}},
+           "browser uses it up."}},
      .handler = make_code},
     // Not HEAD, since this uses up a code.
     {.path = "/_patronus/login",
@@ -414,12 +411,11 @@ const Operation kApplicationOperations[] = {
      .writes = true,
      .has_head = false,
      .query = {{"code", kText, "From the address.", true}, {"to", kText, "The path to return to.", true}},
-     .results = {{302,
-                  "Back to the page; logged in, unless another tab has replaced the attempt.",
-                  {},
-                  {},
-                  {{"Location"}, {"Set-Cookie"}}},
-                 {403, "The code was used, is too old, or this browser began no login.", kText, "text/html"}},
+     .results =
+         {{302,
+           "Back to the page; logged in, unless another tab has replaced the attempt.",
+           {{"Location"}, {"Set-Cookie"}}},
+          {403, "The code was used, is too old, or this browser began no login.", {}, kText, "text/html"}},
      .errors = {404, 409},
      .handler = exchange_code},
 };

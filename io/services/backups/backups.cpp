@@ -165,7 +165,7 @@ const Operation kBackupOperations[] = {
      .need = Need::kViewer,
      .is_diagnostic = true,
      .query = {kAboutNode},
-     .results = {{200, "Their state.", object<contract::BackupStatus>()}},
+     .results = {{200, "Their state."}},
      .handler = get_backup_status},
     {.route = contract::kBackUpNow,
      .id = "backupNow",
@@ -174,7 +174,7 @@ const Operation kBackupOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{202, "Requested.", object<contract::BackupRequest>()}},
+     .results = {{202, "Requested."}},
      .handler = back_up_now},
     {.route = contract::kVerifyBackup,
      .id = "backupVerify",
@@ -184,7 +184,7 @@ const Operation kBackupOperations[] = {
          "each target has the result.",
      .need = Need::kAdmin,
      .query = {kAboutNode},
-     .results = {{202, "Requested.", object<contract::BackupRequest>()}},
+     .results = {{202, "Requested."}},
      .handler = verify_backup},
 };
 

@@ -171,8 +171,7 @@ const Operation kAdminOperations[] = {
      .need = Need::kOperator,
      .query = {kRedirect},
      .body = {.schema = object<contract::NextLeader>(), .is_optional = true},
-     .results = {{200, "Another node leads, and this node has applied its first entry.",
-                  object<contract::ForcedElection>()}},
+     .results = {{200, "Another node leads, and this node has applied its first entry."}},
      .errors = {404, 409},
      .handler = force_election},
     {.route = contract::kDrainNode,
@@ -184,8 +183,7 @@ const Operation kAdminOperations[] = {
      .results =
          {{200,
            "It reports 404 to health checks, transfers leadership, and still serves its clients, until "
-           "undrain or a restart.",
-           object<contract::DrainState>()}},
+           "undrain or a restart."}},
      .errors = {409},
      .handler = drain},
     {.route = contract::kUndrainNode,
@@ -193,7 +191,7 @@ const Operation kAdminOperations[] = {
      .summary = "Ends the drain of the node that receives the request",
      .need = Need::kOperator,
      .query = {kAboutNode},
-     .results = {{200, "Ended.", object<contract::DrainState>()}},
+     .results = {{200, "Ended."}},
      .errors = {409},
      .handler = undrain},
     {.route = contract::kGetRemains,
@@ -201,7 +199,7 @@ const Operation kAdminOperations[] = {
      .summary = "What this node has of a cluster whose majority may be lost",
      .description = "Needs Authorization: Recovery TOKEN, which `patronusctl node recover` derives from the "
                     "cluster secret: without a majority no user can be authenticated.",
-     .results = {{200, "What it has.", object<contract::Remains>()}},
+     .results = {{200, "What it has."}},
      .errors = {401, 409},
      .handler = recover},
     {.route = contract::kForceNewCluster,
@@ -210,7 +208,7 @@ const Operation kAdminOperations[] = {
      .description =
          "All other nodes are abandoned. Needs a token like the GET request. 409 if a leader was heard "
          "recently, or if the node no longer has what the body says.",
-     .results = {{202, "The node restarts as the new cluster.", object<contract::Remains>()}},
+     .results = {{202, "The node restarts as the new cluster."}},
      .errors = {401, 409},
      .handler = recover},
 };

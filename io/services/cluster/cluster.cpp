@@ -142,7 +142,7 @@ const Operation kClusterOperations[] = {
      .need = Need::kAnybody,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "As this node sees it, with or without a leader.", object<contract::ClusterStatus>()}},
+     .results = {{200, "As this node sees it, with or without a leader."}},
      .errors = {401},
      .handler = get_status},
     {.route = contract::kGetClusterHistory,
@@ -153,7 +153,7 @@ const Operation kClusterOperations[] = {
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The changes.", object<contract::ClusterHistory>(), "application/json", {kStaleness}}},
+     .results = {{200, "The changes.", {kStaleness}}},
      .handler = get_history},
     {.route = findings::kGetFindings,
      .id = "findings",
@@ -165,7 +165,7 @@ const Operation kClusterOperations[] = {
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "The findings.", object<findings::FindingList>()}},
+     .results = {{200, "The findings.", {}, object<findings::FindingList>()}},
      .handler = get_findings},
 };
 

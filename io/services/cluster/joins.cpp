@@ -261,7 +261,7 @@ const Operation kJoinOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{201, "The token. It is shown only now.", object<contract::Invitation>()}},
+     .results = {{201, "The token. It is shown only now."}},
      .errors = {409},
      .handler = create_join_token},
     {.route = contract::kJoinCluster,
@@ -273,7 +273,7 @@ const Operation kJoinOperations[] = {
          "with that certificate and a request for the same key.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "Certificates in PEM, and the nodes.", object<contract::JoinAnswer>()}},
+     .results = {{200, "Certificates in PEM, and the nodes."}},
      .errors = {401, 403, 409},
      .handler = join},
     {.route = contract::kRenewOwnCertificate,
@@ -282,7 +282,7 @@ const Operation kJoinOperations[] = {
      .description =
          "With Authorization: Renewal TOKEN, which `patronusctl node renew` makes of the cluster secret.",
      .freshness = Freshness::kOwn,
-     .results = {{200, "Certificates in PEM, and the nodes.", object<contract::JoinAnswer>()}},
+     .results = {{200, "Certificates in PEM, and the nodes."}},
      .errors = {401, 409},
      .handler = renew_own},
 };

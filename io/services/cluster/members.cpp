@@ -96,7 +96,7 @@ Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const Re
                        const contract::NodeChange& change) {
   const StateView& store = node.state;
   const bool is_wanted = store.members().wanted(op.id) != nullptr;
-  if (store.version() < protocol::kRefusals) return write_problem(refused(Outcome::kTooOld));
+  if (store.version() < protocol::kRefusals) return upgrade_pending();
   if (!revoke_node_keys(store, op.id)) {
     if (!is_wanted) return change_result(change, refused(Outcome::kNotFound));
     return Problem::conflict(
@@ -149,7 +149,7 @@ const Operation kMemberOperations[] = {
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "The nodes.", object<contract::NodeList>()}},
+     .results = {{200, "The nodes."}},
      .handler = list_nodes},
     {.route = contract::kAddNode,
      .id = "addNode",
@@ -162,7 +162,7 @@ const Operation kMemberOperations[] = {
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .results = {{202, "Admitted; the list of nodes shows the progress.", object<contract::NodeChange>()}},
+     .results = {{202, "Admitted; the list of nodes shows the progress."}},
      .errors = {409},
      .handler = add_node},
     {.route = contract::kGetNode,
@@ -173,8 +173,7 @@ const Operation kMemberOperations[] = {
      .is_diagnostic = true,
      .results = {{200,
                   "The node. `report` is what it last said about its own health; null if it hasn't for ten "
-                  "seconds.",
-                  object<contract::NodeWithReport>()}},
+                  "seconds."}},
      .errors = {404},
      .handler = get_node},
     {.route = contract::kRemoveNode,
@@ -194,7 +193,7 @@ const Operation kMemberOperations[] = {
            "1: all nodes refuse its certificates from then on. Also for a node that was removed before."},
           kDryRun},
      .headers = {kIdempotencyKey},
-     .results = {{200, "Being removed; it stops when that is done.", object<contract::NodeChange>()}},
+     .results = {{200, "Being removed; it stops when that is done."}},
      .errors = {404, 409},
      .handler = remove_node},
     {.route = contract::kReinitNode,
@@ -208,8 +207,8 @@ const Operation kMemberOperations[] = {
      .writes = true,
      .query = {kRedirect, kDryRun},
      .headers = {kIdempotencyKey},
-     .results = {{200, "A dry run: this is possible.", object<contract::NodeChange>()},
-                 {202, "Begun; the list of nodes shows the progress.", object<contract::NodeChange>()}},
+     .results = {{200, "A dry run: this is possible."},
+                 {202, "Begun; the list of nodes shows the progress."}},
      .errors = {404, 409},
      .handler = reinit_node},
 };

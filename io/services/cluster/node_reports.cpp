@@ -12,11 +12,13 @@ findings::Examined examined(const NodeId& id, const contract::NodeReport& report
   findings::Examined one;
   one.node = id;
   one.report = report;
-  one.certificate_days = findings::days_until_first(report.certificate_ends, now_s);
+  one.certificate_days =
+      findings::days_until_first({report.certificate_ends.begin(), report.certificate_ends.end()}, now_s);
   if (report.revocations_end)
-    one.revocations_days = findings::days_until_first({*report.revocations_end}, now_s);
+    one.revocations_days = findings::days_until_first({static_cast<double>(*report.revocations_end)}, now_s);
   if (report.disk_free_bytes && report.disk_size_bytes)
-    one.disk = findings::DiskRoom{*report.disk_free_bytes, *report.disk_size_bytes};
+    one.disk = findings::DiskRoom{static_cast<double>(*report.disk_free_bytes),
+                                  static_cast<double>(*report.disk_size_bytes)};
   one.backup_problem = report.backup_problem;
   one.has_backups = report.has_backups;
   return one;

@@ -1,5 +1,6 @@
 // What this node says about itself to the others, and what it makes of their reports.
 #include <algorithm>
+#include <cmath>
 #include <utility>
 #include <vector>
 
@@ -28,11 +29,12 @@ contract::NodeTraffic traffic_of(const Metrics& metrics) {
 }
 
 void add_machine(contract::NodeReport& report, const ProcessFigures& figures) {
-  for (const auto& [name, end] : figures.certificates_end) report.certificate_ends.push_back(end);
-  report.revocations_end = figures.revocations_end;
+  for (const auto& [name, end] : figures.certificates_end)
+    report.certificate_ends.push_back(std::llround(end));
+  if (figures.revocations_end) report.revocations_end = std::llround(*figures.revocations_end);
   if (figures.disk) {
-    report.disk_free_bytes = figures.disk->free_bytes;
-    report.disk_size_bytes = figures.disk->size_bytes;
+    report.disk_free_bytes = std::llround(figures.disk->free_bytes);
+    report.disk_size_bytes = std::llround(figures.disk->size_bytes);
     report.file_system = figures.disk->file_system;
   }
   report.memory_bytes = figures.memory_bytes;

@@ -1,10 +1,8 @@
 // The cluster's version: how far an upgrade is, and the hold that lets an operator undo it.
 #include <algorithm>
-#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "core/node/node.h"
@@ -97,14 +95,14 @@ const Operation kUpgradeOperations[] = {
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "As this node sees it.", object<contract::Upgrade>()}},
+     .results = {{200, "As this node sees it."}},
      .handler = get_upgrade},
     {.route = contract::kHoldUpgrade,
      .id = "holdUpgrade",
      .summary = "Keeps the cluster at its version, so that every node can be downgraded",
      .need = Need::kAdmin,
      .writes = true,
-     .results = {{200, "Held, at the version in the answer.", object<contract::Upgrade>()}},
+     .results = {{200, "Held, at the version in the answer."}},
      .handler = hold_upgrade},
     {.route = contract::kFinishUpgrade,
      .id = "finishUpgrade",
@@ -113,7 +111,7 @@ const Operation kUpgradeOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "The hold has ended. The version rises a moment later.", object<contract::Upgrade>()}},
+     .results = {{200, "The hold has ended. The version rises a moment later."}},
      .errors = {409},
      .handler = finish_upgrade},
 };

@@ -3,7 +3,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
 
 #include "io/contract/cluster/upgrade.h"
 #include "io/contract/limits.h"
@@ -62,7 +61,7 @@ const Operation kWeightOperations[] = {
      .query = {{"of", kText, "The id of a node. Without it: the node that responds."},
                {"agent", kFlag,
                 "1: instead of an HTTP response, only the line that HAProxy's agent-check reads."}},
-     .results = {{200, "As this node knows it.", object<contract::NodeWeight>()}},
+     .results = {{200, "As this node knows it."}},
      .handler = get_weight},
     {.route = contract::kPutWeight,
      .id = "setNodeWeight",
@@ -73,7 +72,7 @@ const Operation kWeightOperations[] = {
      .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "Set.", object<contract::NodeWeight>()}},
+     .results = {{200, "Set."}},
      .errors = {404, 409},
      .handler = set_weight},
 };

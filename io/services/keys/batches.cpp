@@ -301,7 +301,7 @@ const Operation kBatchOperations[] = {
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
      .body = {.schema = object<contract::Batch>(), .is_large = true},
-     .results = {{200, "What was done.", object<contract::BatchResults>()}},
+     .results = {{200, "What was done."}},
      .errors = {404, 409, 412},
      .handler = run_batch},
 };

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "core/state/kv/collection.h"
 #include "core/state/redis/redis_ops.h"

@@ -3,7 +3,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "core/state/kv/leases.h"
@@ -113,7 +112,7 @@ const Operation kHolderOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page.", object<contract::Slice<contract::LockOfCluster>>()}},
+     .results = {{200, "A page."}},
      .handler = list_all_locks},
     {.route = contract::kListAllLeases,
      .id = "allLeases",
@@ -121,7 +120,7 @@ const Operation kHolderOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page.", object<contract::Slice<contract::ListedLease>>()}},
+     .results = {{200, "A page."}},
      .handler = list_all_leases},
 };
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include "core/state/kv/item.h"
 #include "io/contract/keys/keys.h"

@@ -1,7 +1,6 @@
 #include "io/services/keys/leases.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
@@ -120,7 +119,7 @@ const Operation kLeaseOperations[] = {
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .results = {{201, "The lease.", object<contract::Lease>()}},
+     .results = {{201, "The lease."}},
      .errors = {404, 409},
      .handler = grant_lease},
     {.route = contract::kGetLease,
@@ -129,7 +128,7 @@ const Operation kLeaseOperations[] = {
      .need = Need::kViewer,
      .programs = Programs::kByAnyNamespace,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The lease.", object<contract::Lease>()}},
+     .results = {{200, "The lease."}},
      .errors = {404, 422},
      .handler = get_lease},
     {.route = contract::kRenewLease,
@@ -140,7 +139,7 @@ const Operation kLeaseOperations[] = {
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .results = {{200, "The lease.", object<contract::Lease>()}},
+     .results = {{200, "The lease."}},
      .errors = {404, 409},
      .handler = renew_lease},
     {.route = contract::kEndLease,

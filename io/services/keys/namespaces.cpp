@@ -3,7 +3,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "core/base/archive.h"
@@ -192,16 +191,14 @@ const Operation kNamespaceOperations[] = {
      .need = Need::kMember,
      .programs = Programs::kAll,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
-     .results =
-         {{200, "A page.", object<contract::Page<contract::Namespace>>(), "application/json", {kStaleness}}},
+     .results = {{200, "A page.", {kStaleness}}},
      .handler = list_namespace_objects},
     {.route = contract::kGetNamespace,
      .id = "namespace",
      .summary = "The settings and usage of a namespace",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results =
-         {{200, "The namespace.", object<contract::Namespace>(), "application/json", {kEtag, kStaleness}}},
+     .results = {{200, "The namespace.", {kEtag, kStaleness}}},
      .errors = {422},
      .handler = get_namespace},
     {.route = contract::kPutNamespace,
@@ -213,8 +210,7 @@ const Operation kNamespaceOperations[] = {
      .writes = true,
      .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
      .body = {.schema = object<contract::Replacement<contract::Namespace>>(), .is_large = true},
-     .results = {{200, "Replaced.", object<contract::Namespace>(), "application/json", {kEtag}},
-                 {201, "It had no settings.", object<contract::Namespace>(), "application/json", {kEtag}}},
+     .results = {{200, "Replaced.", {kEtag}}, {201, "It had no settings.", {kEtag}}},
      .errors = {409},
      .handler = set_namespace},
     {.route = contract::kDeleteNamespace,
@@ -233,7 +229,7 @@ const Operation kNamespaceOperations[] = {
      .need = Need::kOperator,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "Cleared.", object<contract::ClearedKeys>()}},
+     .results = {{200, "Cleared."}},
      .errors = {409, 422},
      .handler = clear_namespace},
 };

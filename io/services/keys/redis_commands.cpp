@@ -175,7 +175,7 @@ const Operation kRedisCommandOperations[] = {
      .description = kRespDescription,
      .need = Need::kViewer,
      .body = {.schema = kBytes, .media_type = kRespType, .is_large = true},
-     .results = {{200, "The replies.", kBytes, kRespType}},
+     .results = {{200, "The replies.", {}, kBytes, kRespType}},
      .errors = {422},
      .handler = read_by_commands},
     {.route = contract::kWriteByCommands,
@@ -185,7 +185,7 @@ const Operation kRedisCommandOperations[] = {
      .need = Need::kOperator,
      .writes = true,
      .body = {.schema = kBytes, .media_type = kRespType, .is_large = true},
-     .results = {{200, "The replies.", kBytes, kRespType}},
+     .results = {{200, "The replies.", {}, kBytes, kRespType}},
      .errors = {409, 422},
      .handler = write_by_commands},
 };

@@ -225,7 +225,7 @@ const Operation kWatchOperations[] = {
      .query = {{"prefix", kText, "Only keys that begin with this."},
                {"from_revision", integer(1), contract::kAboutFromRevision}},
      .headers = {kLastEventId},
-     .results = {{200, "The stream.", kText, "text/event-stream"}},
+     .results = {{200, "The stream.", {}, kText, "text/event-stream"}},
      .errors = {410},
      .handler = watch_keys},
     // A namespace may be called "watch", so only a POST leads here.
@@ -243,7 +243,7 @@ const Operation kWatchOperations[] = {
      .is_exact = true,
      .headers = {kLastEventId},
      .body = {.schema = object<contract::WantedWatches>(), .is_large = true},
-     .results = {{200, "The stream.", kText, "text/event-stream"}},
+     .results = {{200, "The stream.", {}, kText, "text/event-stream"}},
      .errors = {410},
      .handler = watch_lists},
 };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
 
 #include "io/contract/sdwan/alarms.h"
 #include "io/node/operations/operations.h"
@@ -59,7 +58,7 @@ const Operation kAlarmOperations[] = {
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
      .query = {kLimit},
-     .results = {{200, "The alarms.", object<contract::AlarmList>()}},
+     .results = {{200, "The alarms."}},
      .handler = list_alarms},
 };
 

@@ -129,7 +129,7 @@ const Operation kHistoryOperations[] = {
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
      .query = {kHistoryFrom, kHistoryTo, kHistoryPoints, kAboutNode},
-     .results = {{200, "Samples, the oldest first.", object<contract::Timeseries>()}},
+     .results = {{200, "Samples, the oldest first."}},
      .handler = get_timeseries},
 };
 

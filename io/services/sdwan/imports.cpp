@@ -130,7 +130,7 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
   const std::optional<bool> is_dry_run = flag(call.request, "dry_run", problem);
   if (!is_dry_run) return problem;
   if (!file.errors.empty()) return file_problem(std::move(file.errors));
-  if (node.state.version() < protocol::kSiteDetails) return write_problem(refused(Outcome::kTooOld));
+  if (node.state.version() < protocol::kSiteDetails) return upgrade_pending();
   file.op.id = auth::new_id(node.crypto);
   auto plan = node.state.tables().plan(file.op);
   if (plan.outcome != Outcome::kOk) return table_problem(what, refused(plan.outcome));
@@ -217,7 +217,7 @@ const Operation kImportOperations[] = {
      .query = {kDryRun, kRedirect},
      .headers = {kIdempotencyKey},
      .body = kTableFile,
-     .results = {{200, "What was done.", object<contract::TableImport>()}},
+     .results = {{200, "What was done."}},
      .errors = {409, 422},
      .handler = import_sites},
     {.route = contract::kExportSites,
@@ -225,8 +225,8 @@ const Operation kImportOperations[] = {
      .summary = "All sites as a file",
      .need = Need::kViewer,
      .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "As JSON.", kAnything, "application/json", {kStaleness}},
-                 {200, "As CSV.", kText, "text/csv", {kStaleness}}},
+     .results = {{200, "As JSON.", {kStaleness}, kAnything},
+                 {200, "As CSV.", {kStaleness}, kText, "text/csv"}},
      .handler = export_table},
     {.route = contract::kImportPolicies,
      .id = "importPolicies",
@@ -238,7 +238,7 @@ const Operation kImportOperations[] = {
      .query = {kDryRun, kRedirect},
      .headers = {kIdempotencyKey},
      .body = kTableFile,
-     .results = {{200, "What was done.", object<contract::TableImport>()}},
+     .results = {{200, "What was done."}},
      .errors = {409, 422},
      .handler = import_policies},
     {.route = contract::kExportPolicies,
@@ -246,8 +246,8 @@ const Operation kImportOperations[] = {
      .summary = "All policies as a file",
      .need = Need::kViewer,
      .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "As JSON.", kAnything, "application/json", {kStaleness}},
-                 {200, "As CSV.", kText, "text/csv", {kStaleness}}},
+     .results = {{200, "As JSON.", {kStaleness}, kAnything},
+                 {200, "As CSV.", {kStaleness}, kText, "text/csv"}},
      .handler = export_table},
 };
 

@@ -1,6 +1,5 @@
 // The settings that the whole cluster shares, and their history.
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <ranges>
 #include <span>
@@ -272,16 +271,14 @@ Step get_config_history(SettingsService& node, Call& call, Now) {
                   [&node](const ReadResult&, Now) { return respond_with(config_history(node.state)); });
 }
 
-const Result kChangedConfig{
-    200, "The settings.", object<contract::ClusterConfig>(), "application/json", {kEtag}};
+const Result kChangedConfig{200, "The settings.", {kEtag}};
 const Operation kConfigOperations[] = {
     {.route = contract::kGetConfig,
      .id = "clusterConfig",
      .summary = "The settings that the whole cluster shares",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results =
-         {{200, "The settings.", object<contract::ClusterConfig>(), "application/json", {kEtag, kStaleness}}},
+     .results = {{200, "The settings.", {kEtag, kStaleness}}},
      .handler = get_config},
     {.route = contract::kChangeConfig,
      .id = "changeClusterConfig",
@@ -302,7 +299,7 @@ const Operation kConfigOperations[] = {
      .summary = "The latest changes of the cluster's settings, the newest first",
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The changes.", object<contract::ConfigHistory>(), "application/json", {kStaleness}}},
+     .results = {{200, "The changes.", {kStaleness}}},
      .handler = get_config_history},
     {.route = contract::kRollBackConfig,
      .id = "rollBackClusterConfig",

@@ -99,7 +99,7 @@ TEST(BodyCodec, OnlyAFieldThatIsUsedNeedsItsVersion) {
 
 TEST(BodyCodec, AnAnswerOfAnotherReleaseIsReadAsFarAsItIsKnown) {
   const auto body = from_json<Whole>(
-      std::string(R"({"name":"longer","count":"x","colour":"pink","parts":3,"new":1,"revision":5})"));
+      std::string(R"({"name":"longer","count":"x","colour":"pink","parts":3,"new":1,"revision":5.0})"));
   EXPECT_EQ(to_json(body), R"({"name":"longer","count":7,"colour":"red","at":null,"revision":5})");
   EXPECT_EQ(to_json(from_json<Whole>(std::string("<html>"))), to_json(Whole{}));
 }

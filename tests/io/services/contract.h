@@ -94,13 +94,14 @@ class Contract : public ::testing::Test {
     const auto result =
         std::find_if(operation.results.begin(), operation.results.end(), [&](const Result& one) {
           return one.status == answer.status &&
-                 (one.schema.type == Type::kNone ? answer.body.empty() : type.starts_with(one.media_type));
+                 (operation.schema_of(one).type == Type::kNone ? answer.body.empty()
+                                                               : type.starts_with(one.media_type));
         });
     if (type == "application/problem+json" || (operation.translate != nullptr && answer.status >= 400)) {
       EXPECT_TRUE(errors_of(operation).contains(answer.status)) << answer.body;
     } else if (result != operation.results.end() && result->media_type == "application/json") {
-      if (result->schema.type != Type::kNone) {
-        EXPECT_EQ(test::schema_fault(result->schema, answer.json(), "body"), "") << answer.body;
+      if (operation.schema_of(*result).type != Type::kNone) {
+        EXPECT_EQ(test::schema_fault(operation.schema_of(*result), answer.json(), "body"), "") << answer.body;
       }
     } else {
       const bool is_described = std::any_of(operation.results.begin(), operation.results.end(),

@@ -1,10 +1,8 @@
 #include "io/programs/patronusctl/accounts/accounts.h"
 
-#include <cstddef>
 #include <vector>
 
 #include "io/base/limits.h"
-#include "io/base/percent.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/contract/accounts/tokens.h"

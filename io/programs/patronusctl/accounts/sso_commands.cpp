@@ -277,9 +277,8 @@ void add_sso_commands(const Verb& top) {
     names += (names.empty() ? "" : " ") + name_of_setting(one);
     SsoGiven::Value& value = given.values[one.flag];
     set.with({std::holds_alternative<SsoSwitchMember>(one.member) ? Option(one.flag, value.is_on, one.help)
-              : std::holds_alternative<SsoListMember>(one.member)
-                  ? Option(one.flag, value.list, one.help).one_at_a_time()
-                  : Option(one.flag, value.text, one.help)});
+              : std::holds_alternative<SsoListMember>(one.member) ? Option(one.flag, value.list, one.help)
+                                                                  : Option(one.flag, value.text, one.help)});
   }
   set.with({{"--no-client-secret", given.has_no_secret, "for a public client"},
             {"--public-url", given.public_url, "where browsers find the dashboard; sets public_url"}});

@@ -150,8 +150,7 @@ void add_token_commands(const Verb& top) {
           .repeated(),
       Option("--host", given.hosts,
              "it passes the login of the application at this host; may be repeated [none for the role "
-             "member, otherwise all]")
-          .one_at_a_time(),
+             "member, otherwise all]"),
       Option("--redis", wanted.redis_namespace,
              "gives it 16 Redis databases of its own, the namespaces NAME and NAME-1 to NAME-15, and permits "
              "only these and those of --namespace")

@@ -1,12 +1,8 @@
-// The commands of patronusctl. Each function adds its verbs to the parser. The verb that the user typed
-// stores its function in `run`, which returns the exit code.
+// The commands of patronusctl. Each function adds its verbs to the parser.
 #pragma once
 
-#include <functional>
 #include <string>
 
-#include "io/programs/patronusctl/base/output.h"
-#include "io/programs/patronusctl/base/parser_fwd.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/client/verb.h"
 

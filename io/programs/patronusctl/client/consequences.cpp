@@ -30,18 +30,6 @@ bool may_take_steps(const Cluster& cluster, const Steps& steps) {
   return all.empty() || may_go_on(cluster, all);
 }
 
-picojson::array visible_items(Cluster& cluster, const std::string& path) {
-  picojson::array all;
-  std::string query;
-  for (size_t pages = 0; pages < limits::kCtlPagesMax; ++pages) {
-    const picojson::value page = json_of(cluster.ask(get(path + query)));
-    for (const picojson::value& item : array_of(page, "items")) all.push_back(item);
-    if (text_of(page, "cursor") == "-") break;
-    query = "?cursor=" + percent_encoded(text_of(page, "cursor"));
-  }
-  return all;
-}
-
 Steps losses_of_namespace(Cluster& cluster, const contract::Namespace& before,
                           const contract::Namespace& after) {
   const NamespaceSettings& was = before.settings;

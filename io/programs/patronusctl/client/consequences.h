@@ -1,8 +1,6 @@
 // What a change would delete, or open to others, so that a verb can say so first.
 #pragma once
 
-#include <picojson.h>
-
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -17,8 +15,6 @@ using Steps = std::vector<std::string>;  // each as may_go_on() takes it
 
 // Like may_go_on(), with one question for all. True if there are none.
 [[nodiscard]] bool may_take_steps(const Cluster& cluster, const Steps& steps);
-// The items of a list. It prints no error, and is empty if the caller may not read the list.
-[[nodiscard]] picojson::array visible_items(Cluster& cluster, const std::string& path);
 
 [[nodiscard]] Steps losses_of_namespace(Cluster& cluster, const contract::Namespace& before,
                                         const contract::Namespace& after);

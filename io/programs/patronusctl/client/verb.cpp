@@ -35,7 +35,6 @@ void Option::add_to(CLI::App& app) const {
     option->check(ignores_case_ ? CLI::IsMember(list_items(choices_), CLI::ignore_case)
                                 : CLI::IsMember(list_items(choices_)));
   if (hides_choices_) option->get_validator(0)->description("");
-  if (takes_one_) option->allow_extra_args(false);
   if (range_)
     option->check(
         is_unsigned_ ? CLI::Range(static_cast<uint64_t>(range_->first), static_cast<uint64_t>(range_->second))

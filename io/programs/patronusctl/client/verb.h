@@ -33,8 +33,6 @@ class Option {
   Option with_commas() const { return with(&Option::has_commas_, true); }
   // Of a list: each item needs the option's name again.
   Option repeated() const { return with(&Option::is_repeated_, true); }
-  // Of a list: a further word after its value is an argument of the verb.
-  Option one_at_a_time() const { return with(&Option::takes_one_, true); }
   // The help doesn't show its choices.
   Option unlisted() const { return with(&Option::hides_choices_, true); }
   Option in_any_case() const { return with(&Option::ignores_case_, true); }
@@ -72,7 +70,6 @@ class Option {
   bool has_commas_ = false;
   bool is_repeated_ = false;
   bool is_unsigned_ = false;
-  bool takes_one_ = false;
   bool hides_choices_ = false;
   bool ignores_case_ = false;
   std::optional<std::pair<int64_t, int64_t>> range_;
@@ -137,9 +134,7 @@ class Verb {
                       Options options = {}) const;
   Verb with(Options options) const;
   void hide() const;
-
-  CLI::App& app() const { return *app_; }
-  CommandLine& line() const { return *line_; }
+  [[nodiscard]] const Connection& connection() const { return line_->connection; }
 
  private:
   CLI::App* app_;

@@ -1,28 +1,17 @@
 // Functions that all verbs with cluster requests use.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "io/contract/cluster/cluster_status.h"
-#include "io/programs/patronusctl/base/parser_fwd.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/client/verb.h"
 
 namespace patronus::ctl {
 
-// Makes the verb run `act` with the cluster of this connection.
-void let_do(CLI::App* verb, const Connection& connection, std::function<int()>& run,
-            std::function<int(Cluster&)> act);
-
-// The same for a verb that must work in an outage: it also takes the cluster secret instead of a login.
-void let_diagnose(CLI::App* verb, const Connection& connection, std::function<int()>& run,
-                  std::function<int(Cluster&)> act);
 // What somebody can do who isn't logged in.
 [[nodiscard]] std::string how_to_see_more(bool has_leader);
 // Like explain(), but it sends nobody to a login that can't work.
@@ -34,8 +23,6 @@ Answer<Result> diagnose(Cluster& cluster, const Request<Result, Body>& request) 
   if (!is_success(answer)) throw Stop{explain_diagnostic(cluster, answer)};
   return answer;
 }
-
-[[nodiscard]] Question get(std::string path);
 
 // Cluster::ask_status() with its body.
 [[nodiscard]] Answer<contract::ClusterStatus> status_of(Cluster& cluster);
@@ -59,11 +46,5 @@ int print_plan(const Cluster& cluster, std::string_view step);
 // Waits up to ten seconds until the status shows the change, since nodes learn about it a moment later. Call
 // it before you print the status after a destructive verb.
 void await_status(Cluster& cluster, const std::function<bool(const contract::ClusterStatus&)>& shows_it);
-
-// Prints all items of a paged list as a table, with a row for each. `path` must not have a cursor. Returns an
-// exit code. After kCtlPagesMax pages it prints an error and stops; after `items_max` items it just stops.
-[[nodiscard]] int list_pages(Cluster& cluster, const std::string& path, const std::vector<std::string>& names,
-                             const std::function<std::vector<std::string>(const picojson::value&)>& row_of,
-                             size_t items_max = SIZE_MAX);
 
 }  // namespace patronus::ctl

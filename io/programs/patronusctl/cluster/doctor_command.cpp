@@ -278,7 +278,7 @@ void add_doctor_command(const Verb& top) {
   top.add_diagnostic("doctor",
                      "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
                      "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count.",
-                     {doctor, top.line().connection});
+                     {doctor, top.connection()});
 }
 
 }  // namespace patronus::ctl

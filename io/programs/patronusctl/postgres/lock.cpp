@@ -2,7 +2,6 @@
 
 #include <cstdlib>
 #include <string_view>
-#include <utility>
 
 #include "io/base/percent.h"
 #include "io/base/values/duration.h"

@@ -204,8 +204,7 @@ void add_site_commands(const Verb& top) {
   const Options fields{
       Option("--endpoint", given.endpoints,
              "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may be "
-             "unknown. May be repeated. One with the same address is changed")
-          .one_at_a_time(),
+             "unknown. May be repeated. One with the same address is changed"),
       {"--tags", given.tags, "with commas, such as europe,hub; '' removes them"},
       Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
       Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
@@ -222,8 +221,7 @@ void add_site_commands(const Verb& top) {
   site.add("set", "Changes a site. What isn't given stays as it is.", {set_site, given},
            {id, {"--name", given.name, "a new name"}})
       .with(fields)
-      .with({Option("--remove-endpoint", given.removed_endpoints, "by its address; may be repeated")
-                 .one_at_a_time()});
+      .with({Option("--remove-endpoint", given.removed_endpoints, "by its address; may be repeated")});
   add_shared_table_verbs(site, kSiteKind);
 
   top.group("alarm", "What is wrong with sites, lines and policies.")
