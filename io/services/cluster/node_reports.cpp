@@ -1,5 +1,6 @@
 #include "io/services/cluster/node_reports.h"
 
+#include "io/base/json/json.h"
 #include "io/base/json/validator.h"
 #include "io/contract/codec.h"
 #include "io/contract/limits.h"
@@ -43,8 +44,10 @@ ReportsById NodeReports::valid(Instant now) const {
 
 std::string NodeReports::as_sent(const NodeId& id, Instant now) const {
   const auto heard = heard_.find(id);
-  return heard != heard_.end() && now - heard->second.at <= limits::kNodeReportValid ? heard->second.report
-                                                                                     : "null";
+  if (heard == heard_.end() || now - heard->second.at > limits::kNodeReportValid) return "null";
+  // This turns the 5.0 of earlier releases into 5.
+  const auto parsed = json::parse(heard->second.report);
+  return parsed.index() == 0 ? std::get<picojson::value>(parsed).serialize() : "null";
 }
 
 std::vector<findings::Finding> findings_in(const NodeId& self, const contract::ClusterStatus& status,

@@ -6,6 +6,7 @@
 #include "core/base/limits.h"
 #include "io/base/json/base64.h"
 #include "io/node/operations/operations.h"
+#include "io/services/endpoints.h"
 #include "io/services/keys/batches.h"
 #include "tests/io/services/api_node.h"
 
@@ -30,7 +31,7 @@ int refusal(http::Method method, std::string_view path, Headers headers) {
     one.segments.emplace_back(path.substr(0, slash));
     path.remove_prefix(std::min(slash + 1, path.size()));
   }
-  const auto response = refuse(find(one), one, false, {});
+  const auto response = refuse(find(endpoints(), one), one, false, {});
   return response ? response->status : 0;
 }
 
