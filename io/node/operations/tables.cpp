@@ -53,20 +53,15 @@ http::Response object_response(int status, std::string body, Index mod_revision)
   return response;
 }
 
-http::Response put_response(const WriteResult& result, std::string_view place,
-                            std::optional<http::Response>&& object) {
-  if (!object) {
-    std::string body;
-    json::Writer out(body);
-    out.begin_object()
-        .field("id", result.id)
-        .field("mod_revision", result.record.mod_revision.value)
-        .finish();
-    object = json_response(200, std::move(body));
-  }
-  object->status = result.created ? 201 : 200;
-  if (result.created) object->headers.push_back({"Location", std::string(place) + result.id});
-  return std::move(*object);
+Operation like(Operation row, const AnyRoute& route, std::string_view id, std::string_view summary,
+               Handler handler) {
+  row.route = route;
+  row.path = route.path;
+  row.id = id;
+  row.summary = summary;
+  if (route.body != nullptr) row.body.schema = object(*route.body);
+  row.handler = std::move(handler);
+  return row;
 }
 
 }  // namespace patronus::api

@@ -11,23 +11,16 @@
 #include "core/state/tables/tables.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
+#include "io/node/operations/operation.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 
 namespace patronus::api {
 
-inline constexpr size_t kTableBodyBytesMax = 16 * limits::kKiB;
 inline constexpr double kMicros = 1'000'000;
 
 // Converts a decimal number from a body to the log's integer unit; nullopt if it is out of range.
 [[nodiscard]] std::optional<uint64_t> scaled(std::optional<double> value, double factor, double most);
-
-// Checks the rules of the state. The error uses the field's name in the body.
-template <typename Fields>
-void judge(json::Fields& in, const Fields& fields) {
-  if (!in.errors().empty()) return;
-  if (std::optional<FieldFault> fault = fault_of(fields)) in.error(fault->field, fault->reason);
-}
 
 // Fills one page of a list, in the order of a map.
 template <typename Item>
@@ -54,15 +47,24 @@ class Pager {
   std::string last_;
 };
 
-// The page that the request of a Respond function wants. Its handler has checked that with check_page().
+// The page that the request of a Respond function wants. Its handler has checked that.
 [[nodiscard]] PageWanted page_in(const http::Request& request);
-// Reads a page from this node's tables, which may be stale.
+// The handler that answers with read_state(), once it has checked the parameters of a page, if there are any.
 template <typename Service>
-[[nodiscard]] Step read_page(Service& node, Call& call, Respond<Service> respond) {
-  Problem problem;
-  if (!page_wanted(call.request, problem)) return problem;
-  return read_state(node, call, Consistency::kStale, respond);
+[[nodiscard]] Handler reading(Consistency standard,
+                              Step (*respond)(Service&, const http::Request&, const ReadResult&, Now)) {
+  Handler handler;
+  handler.service = &typeid(Service);
+  handler.run = [=](View& node, Call& call, Now) -> Step {
+    if (Problem problem; !page_wanted(call.request, problem)) return problem;
+    return read_state(static_cast<Service&>(node), call, standard, respond);
+  };
+  return handler;
 }
+
+// The same operation for another table: with the role, parameters, results and errors of `row`.
+[[nodiscard]] Operation like(Operation row, const AnyRoute& route, std::string_view id,
+                             std::string_view summary, Handler handler);
 
 [[nodiscard]] inline bool matches(const std::string* wanted, std::string_view is) {
   return wanted == nullptr || *wanted == is;
@@ -74,10 +76,5 @@ template <typename Service>
 [[nodiscard]] Problem table_problem(const std::string& what, const WriteResult& result);
 // An object with its ETag.
 [[nodiscard]] http::Response object_response(int status, std::string body, Index mod_revision);
-// The answer to a write that created or changed an object. `object` shows it as it is now. If it was deleted
-// meanwhile, only its id and revision are shown: a repeated write with the same Idempotency-Key still gets
-// its result. `place`: the path of the table's objects, with a slash at its end.
-[[nodiscard]] http::Response put_response(const WriteResult& result, std::string_view place,
-                                          std::optional<http::Response>&& object);
 
 }  // namespace patronus::api

@@ -34,8 +34,6 @@ Step audit_response(AccountService& node, const http::Request& request, const Re
   return page.response();
 }
 
-Step list_audit(AccountService& node, Call& call, Now) { return read_page(node, call, audit_response); }
-
 const Operation kAuditOperations[] = {
     {.route = contract::kListAudit,
      .id = "audit",
@@ -49,7 +47,7 @@ const Operation kAuditOperations[] = {
                {"user", kText, "Only changes by this user, by id."},
                {"action", kText, "Only this action, for example site.create."}},
      .results = {{200, "A page.", {kStaleness}}},
-     .handler = list_audit},
+     .handler = reading(Consistency::kStale, audit_response)},
 };
 
 }  // namespace

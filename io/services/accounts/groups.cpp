@@ -61,22 +61,12 @@ Step respond_with_groups(AccountService& node, const http::Request& request, con
   return page.response();
 }
 
-Step list_groups(AccountService& node, Call& call, Now) {
-  Problem problem;
-  if (!page_wanted(call.request, problem)) return problem;
-  return read_state(node, call, Consistency::kLinearizable, respond_with_groups);
-}
-
 Step respond_with_group(AccountService& node, const http::Request& request, const ReadResult&, Now) {
   const StateView& store = node.state;
   const std::string& name = request.segments[3];
   const Group* group = store.registry().group(name);
   if (group == nullptr) return no_such_group(name);
   return group_response(200, store, name, *group, revision_of_key(store, kGroupNamespace, name));
-}
-
-Step get_group(AccountService& node, Call& call, Now) {
-  return read_state(node, call, Consistency::kLinearizable, respond_with_group);
 }
 
 // Checks the ids, and sorts them. A deleted user whom the group still has is left out.
@@ -174,7 +164,7 @@ const Operation kGroupOperations[] = {
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
      .results = {{200, "A page.", {kStaleness}}},
-     .handler = list_groups},
+     .handler = reading(Consistency::kLinearizable, respond_with_groups)},
     {.route = contract::kCreateGroup,
      .id = "createGroup",
      .summary = "Creates a group",
@@ -194,7 +184,7 @@ const Operation kGroupOperations[] = {
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The group.", {kEtag, kStaleness}}},
      .errors = {404},
-     .handler = get_group},
+     .handler = reading(Consistency::kLinearizable, respond_with_group)},
     {.route = contract::kPutGroup,
      .id = "putGroup",
      .summary = "Replaces the users of a group, and creates it if necessary",

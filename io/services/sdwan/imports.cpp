@@ -195,60 +195,41 @@ Step export_response(SdwanService& node, const http::Request& request, const Rea
   return response;
 }
 
-Step export_table(SdwanService& node, Call& call, Now) {
-  return read_state(node, call, Consistency::kLinearizable, export_response);
-}
-
 constexpr Parameter kFileFormat{"format", one_of("json csv"), "By default json."};
 constexpr Content kTableFile{.schema = kAnything, .media_type = "*/*", .is_file = true};
 constexpr std::string_view kAboutImports =
     "The body is CSV or JSON, as the export writes it or a spreadsheet saves it. Rows are matched by name; "
     "others stay, and so does what a missing column would say. All rows are imported or none: 422 lists the "
     "errors by row and column.";
+const Operation kSiteImport{.route = contract::kImportSites,
+                            .id = "importSites",
+                            .summary = "Creates and changes sites from a file",
+                            .description = kAboutImports,
+                            .need = Need::kOperator,
+                            .freshness = Freshness::kCaughtUp,
+                            .writes = true,
+                            .query = {kDryRun, kRedirect},
+                            .headers = {kIdempotencyKey},
+                            .body = kTableFile,
+                            .results = {{200, "What was done."}},
+                            .errors = {409, 422},
+                            .handler = import_sites};
+const Operation kSiteExport{.route = contract::kExportSites,
+                            .id = "exportSites",
+                            .summary = "All sites as a file",
+                            .need = Need::kViewer,
+                            .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
+                            .results = {{200, "As JSON.", {kStaleness}, kAnything},
+                                        {200, "As CSV.", {kStaleness}, kText, "text/csv"}},
+                            .handler = reading(Consistency::kLinearizable, export_response)};
 
 const Operation kImportOperations[] = {
-    {.route = contract::kImportSites,
-     .id = "importSites",
-     .summary = "Creates and changes sites from a file",
-     .description = kAboutImports,
-     .need = Need::kOperator,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
-     .query = {kDryRun, kRedirect},
-     .headers = {kIdempotencyKey},
-     .body = kTableFile,
-     .results = {{200, "What was done."}},
-     .errors = {409, 422},
-     .handler = import_sites},
-    {.route = contract::kExportSites,
-     .id = "exportSites",
-     .summary = "All sites as a file",
-     .need = Need::kViewer,
-     .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "As JSON.", {kStaleness}, kAnything},
-                 {200, "As CSV.", {kStaleness}, kText, "text/csv"}},
-     .handler = export_table},
-    {.route = contract::kImportPolicies,
-     .id = "importPolicies",
-     .summary = "Creates and changes policies from a file",
-     .description = kAboutImports,
-     .need = Need::kOperator,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
-     .query = {kDryRun, kRedirect},
-     .headers = {kIdempotencyKey},
-     .body = kTableFile,
-     .results = {{200, "What was done."}},
-     .errors = {409, 422},
-     .handler = import_policies},
-    {.route = contract::kExportPolicies,
-     .id = "exportPolicies",
-     .summary = "All policies as a file",
-     .need = Need::kViewer,
-     .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "As JSON.", {kStaleness}, kAnything},
-                 {200, "As CSV.", {kStaleness}, kText, "text/csv"}},
-     .handler = export_table},
+    kSiteImport,
+    kSiteExport,
+    like(kSiteImport, contract::kImportPolicies, "importPolicies", "Creates and changes policies from a file",
+         import_policies),
+    like(kSiteExport, contract::kExportPolicies, "exportPolicies", "All policies as a file",
+         reading(Consistency::kLinearizable, export_response)),
 };
 
 }  // namespace

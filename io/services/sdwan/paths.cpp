@@ -51,11 +51,11 @@ Step paths_response(SdwanService& node, const http::Request& request, const Read
   return page.response();
 }
 
-Step list_paths(SdwanService& node, Call& call, Now) {
+Step list_paths(SdwanService& node, Call& call, Now now) {
   const std::string* status = call.request.param("status");
   if (status != nullptr && *status != "up" && *status != "degraded" && *status != "down")
     return Problem::bad_request("bad_parameter", "status is up, degraded or down, not '" + *status + "'");
-  return read_page(node, call, paths_response);
+  return reading(Consistency::kStale, paths_response).run(node, call, now);
 }
 
 auto path_of(const Tables& tables, const std::string& id) {
@@ -63,14 +63,10 @@ auto path_of(const Tables& tables, const std::string& id) {
                       [&](const auto& one) { return path_id(one.first) == id; });
 }
 
-Step get_path(SdwanService& node, Call& call, Now) {
-  return read_state(node, call, Consistency::kLinearizable,
-                    [](SdwanService& now_node, const http::Request& request, const ReadResult&, Now) -> Step {
-                      const Tables& tables = now_node.state.tables();
-                      const auto path = path_of(tables, request.segments[3]);
-                      if (path == tables.paths().end()) return no_such("path");
-                      return respond_with(path_view(path->first, path->second));
-                    });
+Step get_path(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
+  const auto path = path_of(node.state.tables(), request.segments[3]);
+  if (path == node.state.tables().paths().end()) return no_such("path");
+  return respond_with(path_view(path->first, path->second));
 }
 
 constexpr Parameter kMinutes{"minutes", integer(1, limits::kSampleMinutesMax, 10),
@@ -196,10 +192,6 @@ Step summary_response(SdwanService& node, const http::Request&, const ReadResult
       contract::NetworkSummary{sites, lines, path_counts(tables), tables.policies().size(), read.revision});
 }
 
-Step get_summary(SdwanService& node, Call& call, Now) {
-  return read_state(node, call, Consistency::kStale, summary_response);
-}
-
 const Operation kPathOperations[] = {
     {.route = contract::kListPaths,
      .id = "paths",
@@ -222,7 +214,7 @@ const Operation kPathOperations[] = {
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The path.", {kStaleness}}},
      .errors = {404},
-     .handler = get_path},
+     .handler = reading(Consistency::kLinearizable, get_path)},
     {.path = "/api/v1/paths/{id}/metrics",
      .id = "pathMetrics",
      .summary = "What this node has measured on a path",
@@ -241,7 +233,7 @@ const Operation kPathOperations[] = {
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The numbers.", {kStaleness}}},
-     .handler = get_summary},
+     .handler = reading(Consistency::kStale, summary_response)},
 };
 
 }  // namespace

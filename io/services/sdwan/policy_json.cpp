@@ -5,10 +5,13 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/state/tables/path_selection.h"
 #include "io/node/operations/tables.h"
 
 namespace patronus::api {
 namespace {
+
+constexpr std::array<std::string_view, 4> kComplianceNames{"", "unmeasured", "within", "outside"};
 
 ImportedPolicy::Limit read_threshold(json::Fields& in, const char* name, double factor, double most) {
   if (!in.has(name)) return std::nullopt;
@@ -72,6 +75,19 @@ contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view 
           threshold_in(fields.max_latency_us, 1e3),
           threshold_in(fields.max_jitter_us, 1e3),
           threshold_in(fields.max_loss_ppm, 1e4)};
+}
+
+contract::PolicyView view_of(const Tables& tables, const Policy& policy) {
+  const PathKey* selected = selected_path(tables, policy);
+  const auto compliance = static_cast<size_t>(survey_paths(tables, policy).compliance);
+  return {.id = policy.id,
+          .fields = policy_body(policy.fields, policy.fields.source_site, policy.fields.destination_site),
+          .selected_path = selected == nullptr ? "" : path_id(*selected),
+          .compliance = std::string(kComplianceNames.at(compliance)),
+          .created_at = {policy.created_wall_ms},
+          .create_revision = policy.create_revision,
+          .mod_revision = policy.mod_revision,
+          .version = policy.version};
 }
 
 }  // namespace patronus::api

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/state/tables/table_ops.h"
+#include "core/state/tables/tables.h"
 #include "io/base/json/fields.h"
 #include "io/contract/sdwan/policies.h"
 
@@ -21,5 +22,6 @@ namespace patronus::api {
 
 [[nodiscard]] contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
                                                  std::string_view destination);
+[[nodiscard]] contract::PolicyView view_of(const Tables& tables, const Policy& policy);
 
 }  // namespace patronus::api

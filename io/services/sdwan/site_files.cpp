@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "io/base/json/writer.h"
 #include "io/base/text.h"
+#include "io/contract/codec.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/tables.h"
 #include "io/services/sdwan/file_reading.h"
@@ -156,23 +156,12 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site) {
   }
 }
 
-void put_endpoint_fields(json::Writer& out, const SiteEndpoint& endpoint) {
-  out.field("address", endpoint.address).field("interface_type", endpoint.interface_type);
-  out.field("cost_per_gb", static_cast<double>(endpoint.cost_or_zero()) / kMicros);
-  // Clients send back what they have read, and nodes of earlier releases refuse this field.
-  if (!endpoint.has_cost()) out.field("cost_unknown", true);
-}
-
-void put_tags_and_coordinates(json::Writer& out, const SiteDetails& details) {
-  out.begin_array("tags");
-  for (const std::string& tag : details.tags) out.value(tag);
-  out.end();
-  if (details.coordinates) {
-    out.field("latitude", static_cast<double>(details.coordinates->latitude) / kMicros);
-    out.field("longitude", static_cast<double>(details.coordinates->longitude) / kMicros);
-  } else {
-    out.key("latitude").null().key("longitude").null();
-  }
+contract::WantedSite exported(const contract::SiteView& view) {
+  contract::WantedSite site{
+      view.name, {}, view.tags, std::make_optional(view.latitude), std::make_optional(view.longitude)};
+  for (const contract::LineView& line : view.endpoints)
+    site.endpoints.push_back({line.address, line.interface_type, line.cost_per_gb, line.cost_unknown});
+  return site;
 }
 
 }  // namespace
@@ -214,14 +203,7 @@ std::string sites_file(const Tables& tables, bool as_json) {
   std::string text = "{\"sites\":[";
   for (const Site* site : sorted_by_name(tables.sites())) {
     text += text.ends_with('[') ? "\n" : ",\n";
-    json::Writer out(text);
-    out.begin_object().field("name", site->fields.name).begin_array("endpoints");
-    for (const SiteEndpoint& endpoint : site->fields.endpoints) {
-      site_sheet::put_endpoint_fields(out.begin_object(), endpoint);
-      out.end();
-    }
-    site_sheet::put_tags_and_coordinates(out.end(), site->fields.details);
-    out.finish();
+    text += contract::to_json(site_sheet::exported(view_of(tables, *site)));
   }
   return text + "\n]}\n";
 }

@@ -7,6 +7,7 @@
 #include "core/state/tables/table_ops.h"
 #include "core/state/tables/tables.h"
 #include "io/base/json/fields.h"
+#include "io/contract/sdwan/sites.h"
 
 namespace patronus::api {
 
@@ -23,5 +24,7 @@ void judge_site(json::Fields& in, const ImportedSite& site);
 
 // True if the site, which may be null, has this line with the cost 0.
 [[nodiscard]] bool is_free(const Site* site, const std::string& address);
+
+[[nodiscard]] contract::SiteView view_of(const Tables& tables, const Site& site);
 
 }  // namespace patronus::api
