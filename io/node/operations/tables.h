@@ -62,7 +62,8 @@ template <typename Service>
   return handler;
 }
 
-// The same operation for another table: with the role, parameters, results and errors of `row`.
+// The same operation for another table: with the role, parameters, results and errors of `row`. That must
+// be a named constant, since a copy only refers to its lists.
 [[nodiscard]] Operation like(Operation row, const AnyRoute& route, std::string_view id,
                              std::string_view summary, Handler handler);
 

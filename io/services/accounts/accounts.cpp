@@ -142,7 +142,9 @@ std::string email_to_store(const Accounts& accounts, std::string_view typed) {
   return user == nullptr ? normal_email(typed) : user->email;
 }
 
-void check_email(json::Fields& in, const std::string& email) {
+void take_email(json::Fields& in, const Accounts& accounts, std::string& email) {
+  if (in.is_wrong("email")) return;
+  email = email_to_store(accounts, email);
   const size_t at = email.find('@');
   const bool printable = std::none_of(
       email.begin(), email.end(), [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; });
@@ -152,12 +154,6 @@ void check_email(json::Fields& in, const std::string& email) {
       email.size() > limits::kEmailBytesMax) {
     in.error("email", "is not an email address; use for example admin@example.org");
   }
-}
-
-void take_email(json::Fields& in, const Accounts& accounts, std::string& email) {
-  if (in.is_wrong("email")) return;
-  email = email_to_store(accounts, email);
-  check_email(in, email);
 }
 
 void check_password(json::Fields& in, std::string_view field, const std::string& password,

@@ -45,7 +45,6 @@ namespace patronus::api {
 // The spelling to write. If a user has this address, it is that user's spelling, so that the log, which
 // compares bytes, finds the conflict.
 [[nodiscard]] std::string email_to_store(const Accounts& accounts, std::string_view typed);
-void check_email(json::Fields& in, const std::string& email);
 // Replaces the field `email` by email_to_store(), and checks that.
 void take_email(json::Fields& in, const Accounts& accounts, std::string& email);
 // The owner is given since a new password must not contain the owner's name or address.

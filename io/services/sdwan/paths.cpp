@@ -89,18 +89,6 @@ const Object kSamples{"",
                        {"to", optional(kTime)},
                        {"step_seconds", optional(kInteger)}}};
 
-void put_sample(json::Writer& out, const sdwan::Sample& sample) {
-  out.begin_object().field("at", rfc3339(sample.at.unix_ms));
-  if (sample.answered) {
-    out.field("latency_ms", sample.latency_us / 1e3).field("jitter_ms", sample.jitter_us / 1e3);
-  } else {
-    out.key("latency_ms").null().key("jitter_ms").null();
-  }
-  out.field("packet_loss_pct", sample.loss_ppm / 1e4)
-      .field("score", static_cast<unsigned>(sample.score))
-      .end();
-}
-
 Step samples_response(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
   const std::string& id = request.segments[3];
   const Tables& tables = node.state.tables();
@@ -113,7 +101,7 @@ Step samples_response(SdwanService& node, const http::Request& request, const Re
   out.begin_object().field("path", id).begin_array("samples");
   if (node.samples != nullptr) {
     for (const sdwan::Sample& sample : node.samples->since(path->first, WallTime{since_ms}))
-      put_sample(out, sample);
+      sdwan::write_measured(out.begin_object().field("at", rfc3339(sample.at.unix_ms)), sample).end();
   }
   out.finish();
   return json_response(200, std::move(body));

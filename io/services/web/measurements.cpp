@@ -31,12 +31,7 @@ std::string path_message(const PathKey& key, const sdwan::Sample& sample) {
   json::Writer out(text);
   out.begin_object().field("type", "path").field("timestamp", rfc3339(sample.at.unix_ms));
   out.field("path_id", path_id(key)).begin_object("metrics");
-  if (sample.answered) {
-    out.field("latency_ms", sample.latency_us / 1e3).field("jitter_ms", sample.jitter_us / 1e3);
-  } else {
-    out.key("latency_ms").null().key("jitter_ms").null();
-  }
-  out.field("packet_loss_pct", sample.loss_ppm / 1e4).field("score", static_cast<unsigned>(sample.score));
+  sdwan::write_measured(out, sample);
   out.finish();
   return text;
 }

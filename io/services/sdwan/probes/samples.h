@@ -9,6 +9,7 @@
 #include "core/base/time.h"
 #include "core/state/tables/table_ops.h"
 #include "core/state/tables/tables.h"
+#include "io/base/json/writer.h"
 
 namespace patronus::sdwan {
 
@@ -23,6 +24,17 @@ struct Sample {
 
   friend bool operator==(const Sample&, const Sample&) = default;
 };
+
+// Adds all but its time to an open object.
+inline json::Writer& write_measured(json::Writer& out, const Sample& sample) {
+  if (sample.answered) {
+    out.field("latency_ms", sample.latency_us / 1e3).field("jitter_ms", sample.jitter_us / 1e3);
+  } else {
+    out.key("latency_ms").null().key("jitter_ms").null();
+  }
+  return out.field("packet_loss_pct", sample.loss_ppm / 1e4)
+      .field("score", static_cast<unsigned>(sample.score));
+}
 
 // For HTTP routes and metrics. For use on the event loop's thread only.
 class Samples {
