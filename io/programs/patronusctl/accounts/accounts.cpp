@@ -12,11 +12,6 @@
 
 namespace patronus::ctl {
 
-std::string password_in(const std::variant<Typed, std::string>& typed) {
-  if (const auto* fault = std::get_if<std::string>(&typed)) throw Stop{kUsage, *fault};
-  return std::get<Typed>(typed).password;
-}
-
 std::string user_id(Cluster& cluster, const std::string& user) {
   if (user.find('@') == std::string::npos) return user;
   // As the nodes do at a login: the exact spelling wins.

@@ -9,7 +9,6 @@
 #include "core/raft/entry.h"
 #include "io/contract/accounts/users.h"
 #include "io/contract/settings/config.h"
-#include "io/programs/patronusctl/accounts/accounts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
@@ -44,15 +43,12 @@ Answer<contract::ClusterStatus> founded(Cluster& cluster) {
 // to look for it in a log.
 std::string token_of(Cluster& cluster, const FirstAdmin& admin) {
   if (!admin.token.empty()) return admin.token;
-  ReadFile file = read_small_file(admin.secret_file);
-  if (!file.error.empty()) {
-    throw Stop{
-        kUsage,
-        file.error +
-            "; name the cluster's secret with --cluster-secret-file, or the setup token of a node's log "
-            "with --setup-token"};
-  }
-  const std::optional<std::string> secret = parse_cluster_secret(file.content);
+  const std::string text =
+      content_of(read_small_file(admin.secret_file),
+                 "; name the cluster's secret with --cluster-secret-file, or the setup token of a node's log "
+                 "with --setup-token",
+                 kUsage);
+  const std::optional<std::string> secret = parse_cluster_secret(text);
   if (!secret) throw Stop{kUsage, "'" + admin.secret_file + "' holds no cluster secret"};
   const auto reply = founded(cluster);
   if (reply.status != 200)
@@ -70,7 +66,7 @@ std::string token_of(Cluster& cluster, const FirstAdmin& admin) {
 int make_first_admin(Cluster& cluster, const FirstAdmin& admin) {
   auto request = to(contract::kInitAdmin).without_token();
   request.headers = {"Authorization: Setup " + token_of(cluster, admin)};
-  const std::string password = password_in(read_new_password("new password of " + admin.email));
+  const std::string password = read_new_password("new password of " + admin.email);
   call(cluster, request.with({admin.email, admin.name.empty() ? admin.email : admin.name, password}));
   return log_in(cluster, admin.email, password);
 }

@@ -7,7 +7,6 @@
 
 #include "io/base/json/writer.h"
 #include "io/contract/accounts/sessions.h"
-#include "io/programs/patronusctl/accounts/accounts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
 #include "io/programs/patronusctl/client/commands.h"
@@ -20,10 +19,8 @@ int keep_session(Cluster& cluster, const Answer<contract::Tokens>& reply) {
   if (reply.status == 401) throw Stop{kNotAllowed, shown(problem_of(reply).detail)};
   if (reply.status != 200) return explain(reply);
   const std::string& email = reply->user.email;
-  if (const auto fault =
-          store_session({cluster.endpoints(), cluster.ca(), email, reply->session_id, reply->access_token,
-                         refresh_cookie_of(reply), std::time(nullptr) + reply->expires_in}))
-    throw Stop{kError, *fault};
+  or_stop(store_session({cluster.endpoints(), cluster.ca(), email, reply->session_id, reply->access_token,
+                         refresh_cookie_of(reply), std::time(nullptr) + reply->expires_in}));
   HttpReply kept;  // without the tokens
   json::Writer(kept.body)
       .begin_object()
@@ -68,7 +65,7 @@ struct LoginGiven {
 
 int log_in_as(Cluster& cluster, const LoginGiven& given) {
   if (!given.email) return log_in_by_browser(cluster);
-  const std::string password = password_in(read_password("password of " + *given.email));
+  const std::string password = read_password("password of " + *given.email);
   const auto reply = send_password(cluster, {*given.email, password, given.code});
   if (problem_of(reply).code != "second_factor_required") return keep_session(cluster, reply);
   const std::optional<std::string> code =

@@ -2,11 +2,9 @@
 // can log in.
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <optional>
 #include <string>
 
 #include "io/contract/accounts/users.h"
-#include "io/programs/patronusctl/accounts/accounts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
@@ -23,9 +21,7 @@ struct RecoverUserGiven {
 };
 
 int recover_user(Cluster& cluster, const RecoverUserGiven& given) {
-  const std::optional<std::string> secret = read_cluster_secret(given.secret_file);
-  if (!secret) return kUsage;
-  auth::OpensslCrypto crypto(*secret);
+  auth::OpensslCrypto crypto(read_cluster_secret(given.secret_file));
   const auto status = call(cluster, to(contract::kGetStatus).without_token());
   // Each request has a token for exactly its body.
   const auto ask = [&](const contract::LostPassword& body) {
@@ -40,7 +36,7 @@ int recover_user(Cluster& cluster, const RecoverUserGiven& given) {
   const auto user = ask({given.email});
   if (user->mod_revision == Index{})
     throw Stop{kError, "the node's answer has no mod_revision; use the patronusctl of the nodes' version"};
-  const std::string password = password_in(read_new_password("new password of " + given.email));
+  const std::string password = read_new_password("new password of " + given.email);
   tell(cluster, ask({given.email, password, user->mod_revision}),
        "user " + user->email + ", who is " + user->role + ", has a new password" +
            (user->factors.empty() ? "" : " and no second factor") + "; all their sessions have ended");

@@ -67,15 +67,11 @@ int make_token_certificate(Cluster& cluster, const std::string& token, const std
   const int64_t now_ms = wall_now_ms();
   if (expires_ms != 0 && expires_ms <= now_ms)
     throw Stop{kError, "the token has expired; patronusctl token add makes another"};
-  const auto made = tls::make_client_certificate(
-      id, {now_ms / 1000 - tls::kBackdatedSeconds, expires_ms != 0 ? expires_ms / 1000 : kNoEndOfValidity});
-  const auto* pair = std::get_if<tls::KeyAndCertificate>(&made);
+  const auto made = or_stop(tls::make_client_certificate(
+      id, {now_ms / 1000 - tls::kBackdatedSeconds, expires_ms != 0 ? expires_ms / 1000 : kNoEndOfValidity}));
   const ClientFiles files = files_named(out, found.name);
-  if (const std::optional<std::string> error =
-          pair == nullptr ? std::get<std::string>(made) : write_client_files(files, *pair))
-    throw Stop{kError, *error};
-  if (const HttpReply reply = register_key(cluster, id, std::get<tls::KeyAndCertificate>(made).certificate);
-      reply.status != 204) {
+  or_stop(write_client_files(files, made));
+  if (const HttpReply reply = register_key(cluster, id, made.certificate); reply.status != 204) {
     (void)std::remove(files.key.c_str());
     (void)std::remove(files.certificate.c_str());
     return explain(reply);

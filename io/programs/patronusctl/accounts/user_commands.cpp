@@ -47,7 +47,7 @@ int list_users(Cluster& cluster) {
 }
 
 int add_user(Cluster& cluster, const UserGiven& given) {
-  const std::string password = password_in(read_new_password("password of the new user " + given.user));
+  const std::string password = read_new_password("password of the new user " + given.user);
   const auto user = call(
       cluster, to(contract::kCreateUser).with({given.user, given.name_or_email(), given.role, password}));
   return tell(cluster, user, "user " + given.user + " is " + given.role + ", with the id " + user->id);
@@ -108,7 +108,7 @@ int change_user(Cluster& cluster, const UserGiven& given, const contract::UserCh
 }
 
 int set_password(Cluster& cluster, const UserGiven& given) {
-  const std::string password = password_in(read_new_password("new password of " + given.user));
+  const std::string password = read_new_password("new password of " + given.user);
   return change_user(cluster, given, {.password = password},
                      "has a new password; all their sessions have ended");
 }

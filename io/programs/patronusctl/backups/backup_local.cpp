@@ -12,6 +12,7 @@
 #include "io/base/values/switch.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/http_client.h"
 #include "io/services/backups/offsite/database_view.h"
@@ -54,40 +55,34 @@ std::string own_path() {
 
 enum class Zero { kRefused, kMeansNever };
 
-bool read_interval(const std::string& text, const std::string& name, Zero zero, Duration& into) {
+Duration read_interval(const std::string& text, const std::string& name, Zero zero) {
   const std::optional<Duration> read = parse_duration(text);
-  if (read && (*read >= std::chrono::seconds(1) || (read->count() == 0 && zero == Zero::kMeansNever))) {
-    into = *read;
-    return true;
-  }
-  print_error(name + " " + text + " is no time, or less than 1s; use for example 1h");
-  return false;
+  if (read && (*read >= std::chrono::seconds(1) || (read->count() == 0 && zero == Zero::kMeansNever)))
+    return *read;
+  throw Stop{kUsage, name + " " + text + " is no time, or less than 1s; use for example 1h"};
+}
+
+std::vector<backup::Target> read_targets(const LocalBackup& given) {
+  return or_stop(backup::parse_targets(given.targets), "PATRONUS_BACKUP_TARGETS: ", kUsage);
 }
 
 int run_beside(const Connection&, const RunGiven& given) {
-  const std::optional<std::vector<backup::Target>> targets = read_targets(given);
   backup::RunOptions options;
-  if (!targets ||
-      !read_interval(given.state_interval, "--state-interval", Zero::kRefused, options.state_interval) ||
-      !read_interval(given.verify_interval, "--verify-interval", Zero::kMeansNever, options.verify_interval))
-    return kUsage;
-  if (parse_switch(given.database) == false && !holds_data(given.database)) {
-    print_error("PATRONUS_DB_PATH is " + given.database +
-                ", but backups are made from the database; turn it on");
-    return kUsage;
-  }
+  options.targets = read_targets(given);
+  options.state_interval = read_interval(given.state_interval, "--state-interval", Zero::kRefused);
+  options.verify_interval = read_interval(given.verify_interval, "--verify-interval", Zero::kMeansNever);
+  if (parse_switch(given.database) == false && !holds_data(given.database))
+    throw Stop{kUsage, "PATRONUS_DB_PATH is " + given.database +
+                           ", but backups are made from the database; turn it on"};
   options.database = database_of(given);
   options.data_directory = given.data_directory;
-  options.targets = *targets;
   options.litestream = given.litestream;
   options.self = own_path();
   options.metrics_addr = given.metrics_addr;
   options.states_kept = given.states_kept;
   HttpClient http("", std::chrono::seconds(2));
   options.get = [&](const std::string& url) -> std::optional<std::string> {
-    HttpRequest request;
-    request.url = url;
-    HttpReply reply = http.ask(request);
+    HttpReply reply = http.ask(url, {});
     if (reply.status != 200) return std::nullopt;
     return std::move(reply.body);
   };
@@ -98,40 +93,25 @@ int run_beside(const Connection&, const RunGiven& given) {
   ::sigaction(SIGQUIT, &action, nullptr);
   ignore_stray_signals();
   backup::Runner runner(std::move(options));
-  if (const std::optional<std::string> fault = runner.run(told_to_stop)) {
-    print_error(*fault);
-    return kError;
-  }
+  or_stop(runner.run(told_to_stop));
   return kOk;
 }
 
 // `backup run` starts this as a child process, since a damaged checkpoint store can crash it.
 int put_state(const Connection&, const PutGiven& given) {
-  const std::optional<std::vector<backup::Target>> targets = read_targets(given);
-  if (!targets) return kUsage;
+  const std::vector<backup::Target> targets = read_targets(given);
   const std::string database = database_of(given);
-  std::variant<backup::DatabaseView, std::string> opened = backup::DatabaseView::open(database, false);
-  std::variant<backup::DatabaseMeta, std::string> meta = std::holds_alternative<std::string>(opened)
-                                                             ? std::move(std::get<std::string>(opened))
-                                                             : std::get<backup::DatabaseView>(opened).meta();
-  if (const auto* fault = std::get_if<std::string>(&meta)) {
-    print_error(*fault);
-    return kError;
-  }
-  const auto& known = std::get<backup::DatabaseMeta>(meta);
+  backup::DatabaseView view = or_stop(backup::DatabaseView::open(database, false));
+  const backup::DatabaseMeta known = or_stop(view.meta());
   // Beside the database, where there is space for a snapshot. TMPDIR may be in memory. What a copy left that
   // was killed is deleted.
   const Scratch scratch = Scratch::beside(backup::mailbox_of(database) + "/state", "copy");
-  if (scratch.path().empty()) {
-    print_error(scratch.fault());
-    return kError;
-  }
   const std::string file = scratch.path() + "/state";
   const std::variant<std::optional<backup::StateWritten>, std::string> written =
       backup::write_state({given.data_directory, known.cluster, Index{given.from}, given.known_keys}, file);
   const backup::StatePlace place{given.is_recent, given.states_kept};
   std::vector<backup::StatePut> puts;
-  for (const backup::Target& target : *targets) {
+  for (const backup::Target& target : targets) {
     backup::StatePut put;
     put.target = target.name;
     const std::unique_ptr<backup::Objects> objects = backup::open_objects(target);
@@ -152,22 +132,17 @@ int put_state(const Connection&, const PutGiven& given) {
 }
 
 int render(const Connection&, const RenderGiven& given) {
-  const std::optional<std::vector<backup::Target>> targets = read_targets(given);
-  if (!targets) return kUsage;
-  if (!given.cluster.empty() && !backup::parse_cluster_id(given.cluster)) {
-    print_error("--cluster-id " + given.cluster + " is no cluster's id; patronusctl status shows it");
-    return kUsage;
-  }
-  if (!given.node.empty() && !is_node_id(given.node)) {
-    print_error("--node-id " + given.node + " is no node's id");
-    return kUsage;
-  }
+  const std::vector<backup::Target> targets = read_targets(given);
+  if (!given.cluster.empty() && !backup::parse_cluster_id(given.cluster))
+    throw Stop{kUsage, "--cluster-id " + given.cluster + " is no cluster's id; patronusctl status shows it"};
+  if (!given.node.empty() && !is_node_id(given.node))
+    throw Stop{kUsage, "--node-id " + given.node + " is no node's id"};
   backup::LitestreamConfig config;
   config.database = database_of(given);
   config.path = (given.cluster.empty() ? "${PATRONUS_CLUSTER_ID}" : given.cluster) + "/" +
                 (given.node.empty() ? "${PATRONUS_NODE_ID}" : given.node);
   config.metrics_addr = given.metrics_addr;
-  config.targets = *targets;
+  config.targets = targets;
   print_bytes(backup::render(config));
   return kOk;
 }
@@ -210,26 +185,12 @@ std::string database_of(const LocalBackup& given) {
   return (is_beside || data == LocalBackup{}.data_directory ? beside : inside).string();
 }
 
-std::optional<std::vector<backup::Target>> read_targets(const LocalBackup& given) {
-  std::variant<std::vector<backup::Target>, std::string> read = backup::parse_targets(given.targets);
-  if (const auto* fault = std::get_if<std::string>(&read)) {
-    print_error("PATRONUS_BACKUP_TARGETS: " + *fault);
-    return std::nullopt;
-  }
-  return std::move(std::get<std::vector<backup::Target>>(read));
-}
-
 int verify_here(Format format, const LocalBackup& given) {
-  const std::optional<std::vector<backup::Target>> targets = read_targets(given);
-  if (!targets) return kUsage;
+  const std::vector<backup::Target> targets = read_targets(given);
   std::vector<backup::VerifyReport> reports;
   bool is_well = true;
-  for (const backup::Target& target : *targets) {
+  for (const backup::Target& target : targets) {
     const Scratch scratch;
-    if (scratch.path().empty()) {
-      print_error(scratch.fault());
-      return kError;
-    }
     backup::Verify what;
     what.database = database_of(given);
     what.scratch = scratch.path();

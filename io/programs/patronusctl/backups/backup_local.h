@@ -2,9 +2,7 @@
 // litestream.
 #pragma once
 
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/verb.h"
@@ -26,9 +24,6 @@ struct LocalBackup {
 
 // The given path, or the node's default.
 [[nodiscard]] std::string database_of(const LocalBackup& given);
-
-// Returns the targets; nullopt after it has printed an error.
-[[nodiscard]] std::optional<std::vector<backup::Target>> read_targets(const LocalBackup& given);
 
 // Verifies the copies of this machine's database now. Returns the exit code.
 [[nodiscard]] int verify_here(Format format, const LocalBackup& given);

@@ -38,12 +38,8 @@ class Restoring {
   Restoring(Cluster& cluster, const RestoreIntoCluster& given) : cluster_(cluster), given_(given) {}
 
   int run() {
-    const std::variant<SnapshotSummary, std::string> checked = check_snapshot(given_.file);
-    if (const auto* fault = std::get_if<std::string>(&checked)) throw Stop{kError, *fault};
-    const std::variant<SnapshotContent, std::string> content =
-        restorable_content(given_.file, {cluster_version()});
-    if (const auto* fault = std::get_if<std::string>(&content)) throw Stop{kError, *fault};
-    content_ = std::get<SnapshotContent>(content);
+    or_stop(check_snapshot(given_.file));
+    content_ = or_stop(restorable_content(given_.file, {cluster_version()}));
     id_ = snapshot_id(content_.snapshot);
     print_stake(cluster_, "before");
     // The first node that answers is used for everything, since the snapshot is uploaded there.
@@ -55,11 +51,12 @@ class Restoring {
       tell_without_node();
       return kOk;
     }
-    if (!is_there) {
-      if (const int code = bring(); code != kOk) return code;
-    }
-    if (const int code = look_ahead(); code != kOk || given_.dry_run) return code;
-    if (!given_.yes && !agreed()) return kUsage;
+    if (!is_there) bring();
+    look_ahead();
+    if (given_.dry_run) return kOk;
+    if (!given_.yes && ::isatty(STDIN_FILENO) == 0)
+      throw Stop{kUsage, "nobody is there to ask; say --yes to restore"};
+    if (!given_.yes && !person_agrees("restore")) return kUsage;
     const HttpReply begun = ask(post(false));
     if (begun.status != 202) return explain(begun);
     return wait();
@@ -111,10 +108,8 @@ class Restoring {
   }
 
   // Uploads the file in parts. The node says which offset it needs next, since it may have a part already.
-  int bring() {
-    std::variant<File, std::string> opened = File::open(given_.file, O_RDONLY);
-    if (const auto* failed = std::get_if<std::string>(&opened)) throw Stop{kError, *failed};
-    const auto& file = std::get<File>(opened);
+  void bring() {
+    const File file = or_stop(File::open(given_.file, O_RDONLY));
     const uint64_t all = content_.snapshot.bytes;
     uint64_t at = 0;
     int tries = 0;
@@ -129,15 +124,15 @@ class Restoring {
       question.content_type = "application/octet-stream";
       question.body = std::move(part);
       const HttpReply reply = ask(question);
-      if (reply.status == 201) return kOk;
+      if (reply.status == 201) return;
       const std::string wanted(reply.header("x-patronus-snapshot-offset"));
       const bool is_told = (reply.status == 202 || reply.status == 409) && !wanted.empty();
       const bool may_try_again = reply.status == 0 || reply.status == 503;
-      if (!is_told && (!may_try_again || ++tries == kPartTriesMax)) return explain(reply);
+      if (!is_told && (!may_try_again || ++tries == kPartTriesMax)) throw Stop{explain(reply)};
       if (is_told) {
         const uint64_t next = std::strtoull(wanted.c_str(), nullptr, 10);
         if (next > at) tries = 0;
-        if (next <= at && ++tries == kPartTriesMax) return explain(reply);
+        if (next <= at && ++tries == kPartTriesMax) throw Stop{explain(reply)};
         at = next;
       } else {
         std::this_thread::sleep_for(500ms);
@@ -147,12 +142,12 @@ class Restoring {
   }
 
   // Shows what the restore would change.
-  int look_ahead() {
+  void look_ahead() {
     const HttpReply reply = ask(post(true));
-    if (reply.status != 200) return explain(reply);
+    if (reply.status != 200) throw Stop{explain(reply)};
     if (!for_people()) {
       if (given_.dry_run) print_line(reply.body);
-      return kOk;
+      return;
     }
     const auto body = contract::from_json<contract::RestorePlan>(reply.body);
     print_line("snapshot " + id_ + " of cluster " + body.cluster_id + ", taken at " + shown(body.taken_at) +
@@ -168,15 +163,6 @@ class Restoring {
       print_line("a namespace that has no settings gets those of the snapshot, with their grants");
     // A status has the same fields for this, and tells whether the node has sent them.
     tell_left_out(contract::from_json<contract::RestoreStatus>(reply.body));
-    return kOk;
-  }
-
-  bool agreed() const {
-    if (::isatty(STDIN_FILENO) == 0) {
-      print_error("nobody is there to ask; say --yes to restore");
-      return false;
-    }
-    return person_agrees("restore");
   }
 
   int wait() {
@@ -197,8 +183,7 @@ class Restoring {
       if (state == "done") return report(reply, body);
       if (state == "failed") {
         if (!for_people()) print_line(reply.body);
-        print_error("the cluster is as it was: " + shown(body.error));
-        return kError;
+        throw Stop{kError, "the cluster is as it was: " + shown(body.error)};
       }
       const bool goes_on = is_of_it && body.driven_here.value_or(false);
       if (goes_on) {
@@ -214,10 +199,7 @@ class Restoring {
   }
 
   int report(const HttpReply& reply, const contract::RestoreStatus& body) {
-    if (!for_people()) {
-      print_line(reply.body);
-      return kOk;
-    }
+    if (!for_people()) return ctl::tell(cluster_, reply, "");
     print_line("restored at revision " + shown(body.revision) + ": " + shown(body.keys_put) +
                " keys, sites and policies put, " + shown(body.keys_deleted) + " deleted, " +
                shown(body.keys_unchanged) + " as they were; " + shown(body.sessions_ended) +

@@ -11,6 +11,7 @@
 #include "io/programs/patronusctl/backups/backup_local.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/services/backups/offsite/claim.h"
 #include "io/services/backups/offsite/find_member.h"
@@ -34,15 +35,6 @@ struct RestoreLostGiven : LocalBackup {
   std::string peer_key;
   std::string peer_authority;
 };
-
-int usage(const std::string& fault) {
-  print_error(fault);
-  return kUsage;
-}
-int failed(const std::string& fault) {
-  print_error(fault);
-  return kError;
-}
 
 void print_restored(Format format, const backup::RestoredLost& restored, const ClusterId& cluster,
                     const std::string& directory) {
@@ -76,21 +68,18 @@ void print_restored(Format format, const backup::RestoredLost& restored, const C
   print_line("nobody is logged in there; users and their passwords are as they were");
 }
 
-// The nodes to ask whether their cluster still runs. Returns the error, or nullopt.
-std::optional<std::string> read_others(const RestoreLostGiven& given, backup::MemberSearch& others) {
+// The nodes to ask whether their cluster still runs.
+backup::MemberSearch read_others(const RestoreLostGiven& given) {
+  backup::MemberSearch others;
   others.self = given.founder;
   others.addresses = given.peers;
-  if (given.peer_certificate.empty()) return std::nullopt;
-  std::variant<tls::Credentials, std::string> read =
-      tls::read_credentials({{"--peer-cert", given.peer_certificate},
-                             {"--peer-key", given.peer_key},
-                             {"--peer-ca", given.peer_authority},
-                             given.founder});
-  if (auto* fault = std::get_if<std::string>(&read)) return std::move(*fault);
-  auto context = tls::Context::make(tls::Role::kPeer, std::get<tls::Credentials>(read));
-  if (auto* fault = std::get_if<std::string>(&context)) return std::move(*fault);
-  others.tls = std::move(std::get<std::shared_ptr<const tls::Context>>(context));
-  return std::nullopt;
+  if (given.peer_certificate.empty()) return others;
+  const tls::Credentials credentials = or_stop(tls::read_credentials({{"--peer-cert", given.peer_certificate},
+                                                                      {"--peer-key", given.peer_key},
+                                                                      {"--peer-ca", given.peer_authority},
+                                                                      given.founder}));
+  others.tls = or_stop(tls::Context::make(tls::Role::kPeer, credentials));
+  return others;
 }
 
 std::string not_lost(const backup::FoundMember& member) {
@@ -122,65 +111,57 @@ const backup::FoundMember* living(const std::vector<backup::FoundMember>& member
   return members.empty() ? nullptr : &members.front();
 }
 
-// For a restore at a node's start. Nullopt if this node must restore; else the exit code. If the restore was
+// For a restore at a node's start. Returns false if this node must restore. If the restore was
 // done before, or a cluster still runs, the node joins that cluster instead of bootstrapping a second one. If
 // this node was interrupted before the end, it makes the same cluster as then: `cluster` is set to that.
-std::optional<int> join_instead(const RestoreLostGiven& given, const ClusterId& lost,
-                                backup::Objects& objects, const backup::MemberSearch& others,
-                                const std::string& scratch, ClusterId& cluster) {
-  std::variant<std::optional<backup::Claim>, std::string> read =
-      backup::read_claim(objects, lost, given.at, scratch);
-  if (const auto* fault = std::get_if<std::string>(&read)) return failed(*fault);
-  const auto& claim = std::get<std::optional<backup::Claim>>(read);
+bool join_instead(const RestoreLostGiven& given, const ClusterId& lost, backup::Objects& objects,
+                  const backup::MemberSearch& others, const std::string& scratch, ClusterId& cluster) {
+  const std::optional<backup::Claim> claim = or_stop(backup::read_claim(objects, lost, given.at, scratch));
   const backup::FoundMembers found = backup::find_members(others);
   const backup::FoundMember* member = living(found.members, claim);
   const bool was_interrupted = claim && was_restoring(given.data_directory, claim->cluster);
   if (claim && !was_interrupted && (member == nullptr || member->cluster == claim->cluster)) {
-    if (auto fault = wait_for_cluster(given.data_directory, claim->cluster)) return failed(*fault);
+    or_stop(wait_for_cluster(given.data_directory, claim->cluster));
     print_warning("this was restored before, by node " + claim->node + " as cluster " + claim->cluster.hex() +
                   "; this node begins empty and joins that one. If that cluster is lost too, delete " +
                   backup::claim_path(lost, given.at) +
                   " at the target and this data directory, and start the node again");
-    return kOk;
+    return true;
   }
   if (was_interrupted) cluster = claim->cluster;
-  if (member == nullptr)
-    return found.doubt.empty() ? std::nullopt : std::optional(failed(unclear(found.doubt)));
+  if (member == nullptr && found.doubt.empty()) return false;
+  if (member == nullptr) throw Stop{kError, unclear(found.doubt)};
   // The claimed cluster was never bootstrapped. With the claim, a later restore would wait for it.
-  if (was_interrupted) {
-    if (auto fault = backup::remove_claim(objects, lost, given.at)) return failed(*fault);
-  }
-  if (auto fault = wait_for_cluster(given.data_directory, member->cluster)) return failed(*fault);
+  if (was_interrupted) or_stop(backup::remove_claim(objects, lost, given.at));
+  or_stop(wait_for_cluster(given.data_directory, member->cluster));
   print_warning(
       not_lost(*member) +
       "; this node begins empty and joins that cluster. To restore in spite of it, stop all its nodes, "
       "delete this data directory, and start this node again");
-  return kOk;
+  return true;
 }
 
 int restore_lost(const RestoreLostGiven& given, Format format) {
   backup::RestoreLost wanted;
-  std::variant<backup::Source, std::string> source = backup::parse_source(given.from);
-  if (const auto* fault = std::get_if<std::string>(&source)) return usage("--from: " + *fault);
-  wanted.source = std::get<backup::Source>(source);
+  wanted.source = or_stop(backup::parse_source(given.from), "--from: ", kUsage);
   if (!given.cluster.empty()) {
     wanted.source.cluster = backup::parse_cluster_id(given.cluster);
     if (!wanted.source.cluster)
-      return usage("--cluster " + given.cluster + " is no cluster's id: 32 hexadecimal digits");
+      throw Stop{kUsage, "--cluster " + given.cluster + " is no cluster's id: 32 hexadecimal digits"};
   }
   if (given.at != "latest") {
     wanted.at_ms = parse_time(given.at);
     if (!wanted.at_ms)
-      return usage("--at " + given.at + " is no time; use latest, or RFC 3339 such as 2026-03-01T12:00:00Z");
+      throw Stop{kUsage,
+                 "--at " + given.at + " is no time; use latest, or RFC 3339 such as 2026-03-01T12:00:00Z"};
   }
   for (const std::string& node : given.nodes) {
-    if (!is_node_id(node)) return usage("--node " + node + " is no node's id");
+    if (!is_node_id(node)) throw Stop{kUsage, "--node " + node + " is no node's id"};
   }
   if (!given.founder.empty() && !is_node_id(given.founder))
-    return usage("--node-id " + given.founder + " is no node's id");
+    throw Stop{kUsage, "--node-id " + given.founder + " is no node's id"};
   // A node's own restore may be interrupted and repeated; what is left of it must not add up.
   const Scratch scratch = given.once ? Scratch::beside(given.data_directory, "restore") : Scratch();
-  if (scratch.path().empty()) return failed(scratch.fault());
   wanted.nodes = given.nodes;
   wanted.directory = given.data_directory;
   wanted.founder = given.founder;
@@ -196,13 +177,12 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   backup::MemberSearch others;
   if (given.once) {
     if (!objects || !wanted.source.cluster)
-      return failed(
-          "a node restores by itself from file, S3 and Azure targets, named with the cluster: "
-          "<target>/<cluster id>; use patronusctl backup restore");
-    if (const auto fault = read_others(given, others)) return failed(*fault);
-    if (const std::optional<int> code =
-            join_instead(given, *wanted.source.cluster, *objects, others, scratch.path(), wanted.cluster))
-      return *code;
+      throw Stop{kError,
+                 "a node restores by itself from file, S3 and Azure targets, named with the cluster: "
+                 "<target>/<cluster id>; use patronusctl backup restore"};
+    others = read_others(given);
+    if (join_instead(given, *wanted.source.cluster, *objects, others, scratch.path(), wanted.cluster))
+      return kOk;
     // Not earlier: what is interrupted before that, which takes longest, is done again at the next start.
     wanted.before_writing = [&]() -> std::optional<std::string> {
       // After a power failure, nodes with intact disks may have started meanwhile.
@@ -218,9 +198,9 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   const std::variant<backup::RestoredLost, std::string> restored = backup::restore_lost(wanted);
   if (const auto* fault = std::get_if<std::string>(&restored)) {
     if (has_claimed) (void)backup::remove_claim(*objects, *wanted.source.cluster, given.at);
-    return failed(*fault);
+    throw Stop{kError, *fault};
   }
-  if (const auto fault = give_with_parent(given.data_directory)) return failed(*fault);
+  or_stop(give_with_parent(given.data_directory));
   print_restored(format, std::get<backup::RestoredLost>(restored), wanted.cluster, given.data_directory);
   return kOk;
 }

@@ -86,16 +86,11 @@ void fetch(Cluster& cluster, const std::string& node, const std::string& address
         node, address, to(contract::kReadSnapshot, id).query("offset", std::to_string(at))));
     if (part.body.empty() || part.body.size() > bytes - at)
       throw Stop{kError, "the node gave a part of the snapshot that can't be one"};
-    if (const auto failed = file.write_at(at, part.body)) throw Stop{kError, *failed};
+    or_stop(file.write_at(at, part.body));
     at += part.body.size();
     progress(at, bytes);
   }
-  if (const auto failed = file.sync_data()) throw Stop{kError, *failed};
-}
-
-SnapshotSummary sound_summary(const std::variant<SnapshotSummary, std::string>& checked) {
-  if (const auto* fault = std::get_if<std::string>(&checked)) throw Stop{kError, *fault};
-  return std::get<SnapshotSummary>(checked);
+  or_stop(file.sync_data());
 }
 
 // Has a node make a snapshot, and fetches and checks it.
@@ -105,10 +100,9 @@ SnapshotSummary download(Cluster& cluster, const std::string& path) {
   const auto made = call(cluster, request);
   const std::string node(made.header("x-patronus-node"));
   const std::string address = call(cluster, to(contract::kGetNode, node))->address;
-  std::variant<File, std::string> opened = File::open(path, O_RDWR | O_CREAT | O_TRUNC);
-  if (const auto* failed = std::get_if<std::string>(&opened)) throw Stop{kError, *failed};
-  fetch(cluster, node, address, made->id, made->bytes, std::get<File>(opened));
-  return sound_summary(check_snapshot(path));
+  File file = or_stop(File::open(path, O_RDWR | O_CREAT | O_TRUNC));
+  fetch(cluster, node, address, made->id, made->bytes, file);
+  return or_stop(check_snapshot(path));
 }
 
 // By way of a file, so that nothing is written unless the snapshot is whole and sound.
@@ -116,7 +110,6 @@ int save_to_output(Cluster& cluster) {
   if (::isatty(STDOUT_FILENO) == 1)
     throw Stop{kUsage, "a snapshot is no text; redirect the output, or name a file"};
   const Scratch scratch;
-  if (scratch.path().empty()) throw Stop{kError, scratch.fault()};
   const std::string path = scratch.path() + "/snapshot";
   download(cluster, path);
   std::cout << std::ifstream(path, std::ios::binary).rdbuf();
@@ -144,12 +137,10 @@ int with_file(SnapshotGiven given, const std::function<int(const SnapshotGiven&)
   given.name = given.file;
   if (given.file != kStandardStream) return act(given);
   const Scratch scratch;
-  if (scratch.path().empty()) throw Stop{kError, scratch.fault()};
   given.file = scratch.path() + "/standard-input";
   std::ofstream copy(given.file, std::ios::binary);
   if ((copy << std::cin.rdbuf()).flush()) return act(given);
-  print_error("the standard input is empty, or can't be copied to " + scratch.path());
-  return kError;
+  throw Stop{kError, "the standard input is empty, or can't be copied to " + scratch.path()};
 }
 
 int list_snapshots(Cluster& cluster) {
@@ -165,7 +156,7 @@ int list_snapshots(Cluster& cluster) {
 
 int show_snapshot(const SnapshotGiven& given, Format format) {
   return with_file(given, [&](const SnapshotGiven& read) {
-    print_summary(format, sound_summary(check_snapshot(read.file)), read.name);
+    print_summary(format, or_stop(check_snapshot(read.file)), read.name);
     return kOk;
   });
 }
@@ -177,8 +168,8 @@ int restore(Format format, const SnapshotGiven& given) {
   options.keep_sessions = given.keep_sessions;
   options.incarnation = Incarnation{random_word()};
   options.cluster = ClusterId{{random_word(), random_word()}};
-  const SnapshotSummary summary = sound_summary(restore_snapshot(options));
-  if (const auto failed = give_with_parent(given.directory)) throw Stop{kError, *failed};
+  const SnapshotSummary summary = or_stop(restore_snapshot(options));
+  or_stop(give_with_parent(given.directory));
   print_summary(format, summary, given.name);
   if (format == Format::kJson) return kOk;
   print_line("start patronusd with PATRONUS_DATA_DIR=" + given.directory + ": it founds cluster " +

@@ -15,6 +15,7 @@
 
 #include "io/base/limits.h"
 #include "io/base/small_file.h"
+#include "io/programs/patronusctl/base/stop.h"
 
 namespace patronus::ctl {
 namespace {
@@ -68,6 +69,11 @@ std::optional<std::string> write_file(const std::string& path, std::string_view 
   if (error != 0) return "'" + path + "' can't be written: " + std::generic_category().message(error);
   sync_directory(directory_of(path));
   return std::nullopt;
+}
+
+std::string content_of(ReadFile file, const std::string& remedy, int code) {
+  if (!file.error.empty()) throw Stop{code, file.error + remedy};
+  return std::move(file.content);
 }
 
 ReadFile read_small_file(const std::string& path) {

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "io/programs/patronusctl/base/exit_codes.h"
+
 namespace patronus::ctl {
 
 inline constexpr mode_t kPrivate = 0600;
@@ -21,6 +23,8 @@ struct ReadFile {
   std::string content;
   std::string error;  // empty on success
 };
+// Throws Stop with the error and the remedy if it wasn't read.
+[[nodiscard]] std::string content_of(ReadFile file, const std::string& remedy = "", int code = kError);
 // Reads a text of at most kTlsFileBytesMax bytes, as plain_text() returns it.
 [[nodiscard]] ReadFile read_small_file(const std::string& path);
 

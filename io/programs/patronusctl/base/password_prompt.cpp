@@ -10,6 +10,8 @@
 #include <cstdlib>
 #include <optional>
 
+#include "io/programs/patronusctl/base/stop.h"
+
 namespace patronus::ctl {
 namespace {
 
@@ -112,23 +114,20 @@ std::optional<std::string> read_at_terminal(const std::string& prompt) {
   }
 }
 
-std::variant<Typed, std::string> read_password(const std::string& prompt) {
-  if (const char* given = std::getenv("PATRONUS_PASSWORD"); given != nullptr && *given != '\0')
-    return Typed{given};
+std::string read_password(const std::string& prompt) {
+  if (const char* given = std::getenv("PATRONUS_PASSWORD"); given != nullptr && *given != '\0') return given;
   std::optional<std::string> password = read_at_terminal(prompt);
-  if (!password) return std::string("there is no terminal to type a password at; set PATRONUS_PASSWORD");
-  if (password->empty()) return std::string("no password was typed");
-  return Typed{std::move(*password)};
+  if (!password) throw Stop{kUsage, "there is no terminal to type a password at; set PATRONUS_PASSWORD"};
+  if (password->empty()) throw Stop{kUsage, "no password was typed"};
+  return std::move(*password);
 }
 
-std::variant<Typed, std::string> read_new_password(const std::string& prompt) {
-  std::variant<Typed, std::string> first = read_password(prompt);
+std::string read_new_password(const std::string& prompt) {
+  std::string first = read_password(prompt);
   const char* given = std::getenv("PATRONUS_PASSWORD");
-  if (first.index() != 0 || (given != nullptr && *given != '\0')) return first;
-  std::variant<Typed, std::string> second = read_password("the same again");
-  if (second.index() != 0) return second;
-  if (std::get<Typed>(first).password != std::get<Typed>(second).password)
-    return std::string("the two passwords differ; nothing was done");
+  if (given != nullptr && *given != '\0') return first;
+  if (first != read_password("the same again"))
+    throw Stop{kUsage, "the two passwords differ; nothing was done"};
   return first;
 }
 

@@ -13,6 +13,8 @@
 #include <system_error>
 #include <utility>
 
+#include "io/programs/patronusctl/base/stop.h"
+
 namespace patronus::ctl {
 namespace {
 
@@ -48,11 +50,9 @@ Scratch::Scratch(const std::string& where) {
   const std::string pattern = place + "/" + std::string(kBegin) + std::string(kRandom);
   while (path_.empty()) {
     std::string path = pattern;
-    if (mkdtemp(path.data()) == nullptr) {
-      fault_ = "can't make a directory like " + pattern + ": " + std::strerror(errno) +
-               "; TMPDIR says where there is room";
-      return;
-    }
+    if (mkdtemp(path.data()) == nullptr)
+      throw Stop{kError, "can't make a directory like " + pattern + ": " + std::strerror(errno) +
+                             "; TMPDIR says where there is room"};
     lock_ = open_directory(path);
     while (lock_ >= 0 && ::flock(lock_, LOCK_EX) != 0 && errno == EINTR) {
     }
@@ -68,10 +68,8 @@ Scratch::Scratch(const Exactly& place) {
   std::error_code error;
   std::filesystem::remove_all(place.path, error);
   std::filesystem::create_directories(std::filesystem::path(place.path).parent_path(), error);
-  if (mkdir(place.path.c_str(), 0700) != 0) {
-    fault_ = "can't make the directory " + place.path + ": " + std::strerror(errno);
-    return;
-  }
+  if (mkdir(place.path.c_str(), 0700) != 0)
+    throw Stop{kError, "can't make the directory " + place.path + ": " + std::strerror(errno)};
   path_ = place.path;
 }
 

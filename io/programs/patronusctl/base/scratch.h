@@ -1,4 +1,4 @@
-// A temporary directory.
+// A temporary directory. Throws Stop if it can't be created.
 #pragma once
 
 #include <string>
@@ -16,9 +16,7 @@ class Scratch {
   Scratch(const Scratch&) = delete;
   Scratch& operator=(const Scratch&) = delete;
 
-  // Empty if it couldn't be created; fault() has the reason.
   const std::string& path() const { return path_; }
-  const std::string& fault() const { return fault_; }
 
  private:
   struct Exactly {
@@ -27,7 +25,6 @@ class Scratch {
   explicit Scratch(const Exactly& place);
 
   std::string path_;
-  std::string fault_;
   int lock_ = -1;  // the directory, locked so that no other process takes it for a leftover
 };
 

@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "io/base/time_text.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/list_url.h"
 #include "io/programs/patronusctl/certificates/revocation.h"
@@ -39,26 +40,15 @@ std::string random_hex(size_t bytes) {
   return text;
 }
 
-// The error in the options; empty if they are valid.
-std::string check(const IssueOptions& options) {
+void check(const IssueOptions& options) {
   if (options.node.empty() == options.host.empty())
-    return "say for whom: either --node ID, --host NAME or --replicas";
-  if (!options.node.empty() && !is_node_id(options.node) && options.node != kAnyReplica) {
-    return "--node '" + options.node + "' is not a node id; use 1 to " +
-           std::to_string(limits::kNodeIdBytesMax) + " letters, digits, '.', '-' or '_'";
-  }
-  if (!options.host.empty() && !tls::is_alternative_name(options.host)) {
-    return "--host '" + options.host + "' is neither a host name nor an IP address";
-  }
-  for (const std::string& name : options.names) {
-    if (!tls::is_alternative_name(name)) {
-      return "--name '" + name + "' is neither a host name nor an IP address";
-    }
-  }
-  if (std::string fault = check_list_url(options.list_url); !fault.empty()) return fault;
-  std::string error;
-  (void)validity_of(options.lifetime, now(), error);
-  return error;
+    throw Stop{kUsage, "say for whom: either --node ID, --host NAME or --replicas"};
+  if (!options.node.empty() && !is_node_id(options.node) && options.node != kAnyReplica)
+    refuse_node_id(options.node);
+  if (!options.host.empty()) check_names("--host", {options.host});
+  check_names("--name", options.names);
+  check_list_url(options.list_url);
+  validity_of(options.lifetime, now());
 }
 
 // Of the names of a node's files.
@@ -72,23 +62,20 @@ struct Made {
   std::string list_url;
 };
 
-std::variant<Made, std::string> make(const IssueOptions& options) {
-  std::string error;
-  std::optional<tls::Validity> validity = validity_of(options.lifetime, now(), error);
-  if (!validity) return error;
-  const auto opened = open_authority(options.directory);
-  if (const auto* why = std::get_if<std::string>(&opened)) return *why;
-  const auto& authority = std::get<tls::Authority>(opened);
+Made make(const IssueOptions& options) {
+  tls::Validity validity = validity_of(options.lifetime, now());
+  const tls::Authority authority = open_authority(options.directory);
   const int64_t end = tls::not_after(authority.certificate.get());
   if (end <= now()) {
-    return "the authority in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
-           "; make a new one with patronusctl tls init and give all nodes certificates of it";
+    throw Stop{kError,
+               "the authority in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
+                   "; make a new one with patronusctl tls init and give all nodes certificates of it"};
   }
-  if (validity->not_after > end) {
+  if (validity.not_after > end) {
     print_warning("the certificate ends with its authority, on " + rfc3339_seconds(end));
-    validity->not_after = end;
+    validity.not_after = end;
   }
-  if (validity->not_after - now() > kBrowserDaysMax * kDay) {
+  if (validity.not_after - now() > kBrowserDaysMax * kDay) {
     print_warning("browsers refuse certificates that are valid for more than " +
                   std::to_string(kBrowserDaysMax) + " days");
   }
@@ -99,36 +86,23 @@ std::variant<Made, std::string> make(const IssueOptions& options) {
   const bool listed =
       std::find(options.names.begin(), options.names.end(), options.host) != options.names.end();
   if (!options.host.empty() && !listed) request.names.insert(request.names.begin(), options.host);
-  request.validity = *validity;
-  const auto url = list_url_of(options);
-  if (const auto* why = std::get_if<ListUrlFault>(&url)) return why->text;
-  request.crl_url = std::get<std::string>(url);
-  auto pem = tls::issue(authority, request);
-  if (const auto* why = std::get_if<std::string>(&pem)) return "OpenSSL made no certificate: " + *why;
-  return Made{std::move(std::get<tls::KeyAndCertificate>(pem)), *validity, request.crl_url};
-}
-
-std::variant<tls::KeyAndCertificate, std::string> make_node_authority(const tls::KeyAndCertificate& root,
-                                                                      const std::string& name,
-                                                                      const tls::Validity& validity) {
-  const auto authority = tls::parse_authority(root.key, root.certificate);
-  if (const auto* why = std::get_if<std::string>(&authority)) return *why;
-  return tls::make_authority_below(std::get<tls::Authority>(authority), name + " for nodes", validity);
+  request.validity = validity;
+  request.crl_url = list_url_of(options);
+  return {or_stop(tls::issue(authority, request), "OpenSSL made no certificate: "), validity,
+          request.crl_url};
 }
 
 // Copies the files that all nodes share. Of these only the revocation list can change.
-std::optional<std::string> publish(const ProvisionOptions& options, MadeFiles& made) {
-  if (const auto error = make_directory(options.out)) return error;
+void publish(const ProvisionOptions& options, MadeFiles& made) {
+  or_stop(make_directory(options.out));
   for (const auto& [name, mode] : {std::pair(kCertificateFile, kPublic), std::pair(kListFile, kPublic),
                                    std::pair(kSecretFile, kPrivate)}) {
-    const ReadFile file = read_small_file(below(options.directory, name));
-    if (!file.error.empty()) return file.error;
+    const std::string content = content_of(read_small_file(below(options.directory, name)));
     const std::string path = below(options.out, name);
-    if (is_there(path) && read_small_file(path).content == file.content) continue;
-    if (const auto error = write_file(path, file.content, mode, IfThere::kReplace)) return error;
+    if (is_there(path) && read_small_file(path).content == content) continue;
+    or_stop(write_file(path, content, mode, IfThere::kReplace));
     made.emplace_back(path, "as in " + options.directory);
   }
-  return std::nullopt;
 }
 
 // Whether the certificate exists and doesn't expire soon.
@@ -151,36 +125,32 @@ std::string certificate_path(const IssueOptions& options) {
                               : below(directory, stem_of(options) + ".crt");
 }
 
-std::variant<MadeFiles, AuthorityFault> issue_files(const IssueOptions& options, IfThere if_there) {
-  using Fault = AuthorityFault;
-  auto outcome = make(options);
-  if (const auto* why = std::get_if<std::string>(&outcome)) return Fault{*why, kError};
-  const Made& made = std::get<Made>(outcome);
+MadeFiles issue_files(const IssueOptions& options, IfThere if_there) {
+  const Made made = make(options);
   const std::string directory = output_directory(options);
-  if (const auto error = make_directory(directory)) return Fault{*error, kError};
+  or_stop(make_directory(directory));
   const std::string until =
       ", until " + rfc3339_seconds(made.validity.not_after) +
       (made.list_url.empty() ? "" : ", says that " + made.list_url + " lists those that are revoked");
   const std::string certificate = certificate_path(options);
   if (options.node.empty()) {
-    const auto error = write_file(certificate, made.pem.certificate + made.pem.key, kPrivate, if_there);
-    if (error) return Fault{*error, kError};
+    or_stop(write_file(certificate, made.pem.certificate + made.pem.key, kPrivate, if_there));
     return MadeFiles{{certificate, "certificate and key of " + options.host + until}};
   }
   const std::string key = below(directory, stem_of(options) + ".key");
   if (if_there == IfThere::kRefuse && is_there(certificate)) {
-    return Fault{"'" + certificate + "' exists and is not overwritten; use patronusctl tls renew", kError};
+    throw Stop{kError, "'" + certificate + "' exists and is not overwritten; use patronusctl tls renew"};
   }
   if (if_there == IfThere::kRefuse && is_there(key)) {
-    return Fault{"'" + key + "' exists without a certificate, perhaps since patronusctl was interrupted; " +
-                     "delete it if nobody uses it, and repeat this",
-                 kError};
+    throw Stop{kError, "'" + key +
+                           "' exists without a certificate, perhaps since patronusctl was interrupted; " +
+                           "delete it if nobody uses it, and repeat this"};
   }
   // Write the certificate last, so that the key exists for everybody who waits for the certificate.
-  if (const auto error = write_file(key, made.pem.key, kPrivate, if_there)) return Fault{*error, kError};
+  or_stop(write_file(key, made.pem.key, kPrivate, if_there));
   if (const auto error = write_file(certificate, made.pem.certificate, kPublic, if_there)) {
     if (if_there == IfThere::kRefuse) ::unlink(key.c_str());
-    return Fault{*error, kError};
+    throw Stop{kError, *error};
   }
   return MadeFiles{{key, "key of " + tls::owner_of(options.node)},
                    {certificate, "certificate of " + tls::owner_of(options.node) + until}};
@@ -195,67 +165,43 @@ struct MadeFile {
 
 // Writes several files. The last one shows that all are complete. Overwrites files only if an earlier attempt
 // was interrupted, since keys may have been moved to a safer place.
-std::variant<MadeFiles, AuthorityFault> write_together(const std::string& directory,
-                                                       const std::vector<MadeFile>& files) {
-  using Fault = AuthorityFault;
-  if (const auto failure = make_directory(directory)) return Fault{*failure, kError};
+MadeFiles write_together(const std::string& directory, const std::vector<MadeFile>& files) {
+  or_stop(make_directory(directory));
   const std::string mark = below(directory, ".unfinished");
   const bool was_cut_off = is_there(mark) && !is_there(files.back().path);
   for (const MadeFile& file : files) {
     if (is_there(file.path) && !was_cut_off) {
-      return Fault{"'" + file.path + "' exists and is not overwritten; name another directory with --dir",
-                   kError};
+      throw Stop{kError,
+                 "'" + file.path + "' exists and is not overwritten; name another directory with --dir"};
     }
   }
-  if (const auto failure = write_file(mark, "", kPrivate, IfThere::kReplace)) return Fault{*failure, kError};
+  or_stop(write_file(mark, "", kPrivate, IfThere::kReplace));
   MadeFiles made;
   for (const MadeFile& file : files) {
-    if (const auto failure = write_file(file.path, file.content, file.mode, IfThere::kReplace))
-      return Fault{*failure, kError};
+    or_stop(write_file(file.path, file.content, file.mode, IfThere::kReplace));
     made.emplace_back(file.path, file.what);
   }
   ::unlink(mark.c_str());
   return made;
 }
 
-int tell(const std::variant<MadeFiles, AuthorityFault>& outcome, Format format) {
-  if (const auto* fault = std::get_if<AuthorityFault>(&outcome)) return fail(fault->text, fault->code);
-  report(std::get<MadeFiles>(outcome), format);
-  return kOk;
-}
-
-}  // namespace
-
-std::variant<MadeFiles, AuthorityFault> make_authority_directory(const InitOptions& options) {
-  using Fault = AuthorityFault;
-  std::string error = check_list_url(options.list_url);
-  if (!error.empty()) return Fault{error, kUsage};
-  const std::optional<tls::Validity> validity = validity_of(options.lifetime, now(), error);
-  if (!validity) return Fault{error, kUsage};
+MadeFiles make_authority_directory(const InitOptions& options) {
+  check_list_url(options.list_url);
+  const tls::Validity validity = validity_of(options.lifetime, now());
   // Random names distinguish the certificates of different authorities.
   const std::string name = options.name.empty() ? "Patronus CA " + random_hex(4) : options.name;
   const std::string secret = random_hex(limits::kClusterSecretBytesMin);
-  if (secret.empty()) return Fault{"the system gives no random bytes", kError};
-  const auto made = tls::make_authority(name, *validity);
-  if (const auto* why = std::get_if<std::string>(&made))
-    return Fault{"OpenSSL made no authority: " + *why, kError};
-  const auto& pem = std::get<tls::KeyAndCertificate>(made);
-  const auto made_for_nodes = make_node_authority(pem, name, *validity);
-  if (const auto* why = std::get_if<std::string>(&made_for_nodes))
-    return Fault{"OpenSSL made no authority for nodes: " + *why, kError};
-  const auto& for_nodes = std::get<tls::KeyAndCertificate>(made_for_nodes);
-  std::string lists;
-  for (const tls::KeyAndCertificate* one : {&pem, &for_nodes}) {
-    const auto list = first_list(*one, *validity);
-    if (const auto* why = std::get_if<ListFault>(&list))
-      return Fault{"OpenSSL made no list: " + why->text, kError};
-    lists += std::get<std::string>(list);
-  }
+  if (secret.empty()) throw Stop{kError, "the system gives no random bytes"};
+  const auto pem = or_stop(tls::make_authority(name, validity), "OpenSSL made no authority: ");
+  const std::string failure = "OpenSSL made no authority for nodes: ";
+  const auto root = or_stop(tls::parse_authority(pem.key, pem.certificate), failure);
+  const auto for_nodes = or_stop(tls::make_authority_below(root, name + " for nodes", validity), failure);
+  const std::string lists = first_list(pem, validity) + first_list(for_nodes, validity);
   std::vector<MadeFile> files{
       {below(options.directory, kNodeAuthorityFile), for_nodes.certificate + for_nodes.key, kPrivate,
        "signs for nodes that join with a token: PATRONUS_NODE_CA of the first node"},
       {below(options.directory, kCertificateFile), pem.certificate + for_nodes.certificate, kPublic,
-       "the authority, for nodes and clients, until " + rfc3339_seconds(validity->not_after)},
+       "the authority, for nodes and clients, until " + rfc3339_seconds(validity.not_after)},
       {below(options.directory, kListFile), lists, kPublic,
        "the certificates that are revoked (none), for nodes: PATRONUS_TLS_CRL"},
       {below(options.directory, kSecretFile), secret + "\n", kPrivate,
@@ -269,80 +215,73 @@ std::variant<MadeFiles, AuthorityFault> make_authority_directory(const InitOptio
   return write_together(options.directory, files);
 }
 
+}  // namespace
+
+MadeFiles provide_authority(const std::string& directory) {
+  if (is_there(below(directory, kKeyFile))) return {};
+  return make_authority_directory({directory, "", "", {kAuthorityDays, "", ""}});
+}
+
 int init_authority(const InitOptions& options, Format format) {
-  return tell(make_authority_directory(options), format);
+  report(make_authority_directory(options), format);
+  return kOk;
 }
 
 int provision(const ProvisionOptions& options, Format format) {
-  MadeFiles all;
-  const auto keep = [&](std::variant<MadeFiles, AuthorityFault>&& outcome) -> std::optional<int> {
-    if (const auto* fault = std::get_if<AuthorityFault>(&outcome)) return fail(fault->text, fault->code);
-    for (auto& file : std::get<MadeFiles>(outcome)) all.push_back(std::move(file));
-    return std::nullopt;
-  };
-  if (!is_there(below(options.directory, kKeyFile))) {
-    InitOptions init;
-    init.directory = options.directory;
-    init.lifetime.days = kAuthorityDays;
-    if (const auto code = keep(make_authority_directory(init))) return *code;
-  }
-  if (!options.out.empty()) {
-    if (const auto error = publish(options, all)) return fail(*error);
-  }
-  const auto provide = [&](IssueOptions one) -> std::optional<int> {
+  MadeFiles all = provide_authority(options.directory);
+  if (!options.out.empty()) publish(options, all);
+  const auto provide = [&](IssueOptions one) {
     one.directory = options.directory;
     one.out = options.out;
     one.names.insert(one.names.end(), options.names.begin(), options.names.end());
     one.lifetime.days = kLeafDays;
-    if (const std::string error = check(one); !error.empty()) return fail(error, kUsage);
-    if (lasts(certificate_path(one))) return std::nullopt;
-    return keep(issue_files(one, IfThere::kReplace));
+    check(one);
+    if (lasts(certificate_path(one))) return;
+    for (auto& file : issue_files(one, IfThere::kReplace)) all.push_back(std::move(file));
   };
   for (const std::string& node : options.nodes) {
     IssueOptions one;
     one.node = node;
-    if (const auto code = provide(one)) return *code;
+    provide(one);
   }
   if (!options.replica_names.empty()) {
     IssueOptions one;
     one.node = kAnyReplica;
     one.names = options.replica_names;
-    if (const auto code = provide(one)) return *code;
+    provide(one);
   }
   for (const std::string& host : options.hosts) {
     IssueOptions one;
     one.host = host;
-    if (const auto code = provide(one)) return *code;
+    provide(one);
   }
   report(all, format);
   return kOk;
 }
 
 int issue_certificate(const IssueOptions& options, Format format) {
-  if (const std::string error = check(options); !error.empty()) return fail(error, kUsage);
-  return tell(issue_files(options, IfThere::kRefuse), format);
+  check(options);
+  report(issue_files(options, IfThere::kRefuse), format);
+  return kOk;
 }
 
 int renew_certificate(IssueOptions options, Format format) {
-  if (const std::string error = check(options); !error.empty()) return fail(error, kUsage);
+  check(options);
   const std::string path = certificate_path(options);
-  const ReadFile file = read_small_file(path);
-  if (!file.error.empty()) return fail(file.error + "; make it with patronusctl tls issue first");
-  const auto parsed = tls::parse_certificates(file.content);
-  if (const auto* why = std::get_if<std::string>(&parsed)) return fail("'" + path + "' " + *why);
-  const tls::CertificateInfo before =
-      tls::describe(std::get<std::vector<tls::Certificate>>(parsed).front().get());
+  const std::string pem = content_of(read_small_file(path), "; make it with patronusctl tls issue first");
+  const tls::CertificateInfo before = tls::describe(certificate_in(pem, path).get());
   if (before.node != options.node) {
-    return fail(
-        "'" + path + "' is " +
-        (before.node.empty() ? "no node's certificate" : "the certificate of " + tls::owner_of(before.node)));
+    throw Stop{kError, "'" + path + "' is " +
+                           (before.node.empty() ? "no node's certificate"
+                                                : "the certificate of " + tls::owner_of(before.node))};
   }
   for (const std::string& name : before.names) {
     const bool listed = std::find(options.names.begin(), options.names.end(), name) != options.names.end();
     if (!listed && name != options.node) options.names.push_back(name);
   }
   if (options.list_url.empty()) options.list_url = before.crl_url;
-  return tell(issue_files(options, IfThere::kReplace), format);
+  report(issue_files(options, IfThere::kReplace), format);
+  return kOk;
 }
 
 }  // namespace patronus::ctl

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "io/programs/patronusctl/base/files.h"
@@ -55,14 +54,10 @@ inline constexpr int64_t kLeafDays = 365;
 
 // Paths with descriptions.
 using MadeFiles = std::vector<std::pair<std::string, std::string>>;
-struct AuthorityFault {
-  std::string text;
-  int code = 0;  // exit code
-};
-// Creates a new authority. Never overwrites existing files.
-[[nodiscard]] std::variant<MadeFiles, AuthorityFault> make_authority_directory(const InitOptions& options);
+// Creates an authority with the defaults, unless the directory has one. Throws Stop.
+MadeFiles provide_authority(const std::string& directory);
 
-// These functions print the result or an error, and return the exit code.
+// These functions print the result and return the exit code, or throw Stop.
 [[nodiscard]] int init_authority(const InitOptions& options, Format format);
 [[nodiscard]] int issue_certificate(const IssueOptions& options, Format format);
 // Issues a certificate again with a new key. It has the names of the old one and those in `options`.

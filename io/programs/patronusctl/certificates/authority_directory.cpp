@@ -5,8 +5,11 @@
 #include <ctime>
 #include <utility>
 
+#include "core/base/limits.h"
 #include "io/base/json/writer.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 
 namespace patronus::ctl {
 
@@ -14,18 +17,8 @@ std::string below(const std::string& directory, const std::string& name) { retur
 
 int64_t now() { return std::time(nullptr); }
 
-int fail(const std::string& why, int code) {
-  print_error(why);
-  return code;
-}
-
-void report(const std::vector<std::pair<std::string, std::string>>& files, Format format) {
-  if (format == Format::kTable) {
-    Rows rows;
-    for (const auto& [path, what] : files) rows.emplace_back(path, what);
-    print_rows(rows);
-    return;
-  }
+void report(const Rows& files, Format format) {
+  if (format == Format::kTable) return print_rows(files);
   std::string text;
   json::Writer out(text);
   out.begin_object().begin_array("files");
@@ -34,30 +27,38 @@ void report(const std::vector<std::pair<std::string, std::string>>& files, Forma
   print_line(text);
 }
 
-std::variant<tls::Authority, std::string> open_authority(const std::string& directory) {
-  ReadFile key = read_small_file(below(directory, kKeyFile));
-  if (!key.error.empty()) {
-    return key.error + "; make an authority with patronusctl tls init --dir " + directory;
-  }
-  const ReadFile certificate = read_small_file(below(directory, kCertificateFile));
-  if (!certificate.error.empty()) return certificate.error;
-  auto authority = tls::parse_authority(key.content, certificate.content);
-  OPENSSL_cleanse(key.content.data(), key.content.size());
-  if (auto* error = std::get_if<std::string>(&authority)) {
-    return "the authority in '" + directory + "' can't be used: " + *error;
-  }
-  return authority;
+tls::Authority open_authority(const std::string& directory) {
+  std::string key = content_of(read_small_file(below(directory, kKeyFile)),
+                               "; make an authority with patronusctl tls init --dir " + directory);
+  const std::string certificate = content_of(read_small_file(below(directory, kCertificateFile)));
+  auto authority = tls::parse_authority(key, certificate);
+  OPENSSL_cleanse(key.data(), key.size());
+  return or_stop(std::move(authority), "the authority in '" + directory + "' can't be used: ");
 }
 
-std::variant<std::optional<tls::Authority>, std::string> open_node_authority(const std::string& directory) {
+std::optional<tls::Authority> open_node_authority(const std::string& directory) {
   const std::string path = below(directory, kNodeAuthorityFile);
   if (!is_there(path)) return std::nullopt;
-  ReadFile file = read_small_file(path);
-  if (!file.error.empty()) return file.error;
-  auto authority = tls::parse_authority(file.content, file.content);
-  OPENSSL_cleanse(file.content.data(), file.content.size());
-  if (auto* error = std::get_if<std::string>(&authority)) return "'" + path + "' can't be used: " + *error;
-  return std::optional<tls::Authority>(std::move(std::get<tls::Authority>(authority)));
+  std::string file = content_of(read_small_file(path));
+  auto authority = tls::parse_authority(file, file);
+  OPENSSL_cleanse(file.data(), file.size());
+  return or_stop(std::move(authority), "'" + path + "' can't be used: ");
+}
+
+tls::Certificate certificate_in(const std::string& pem, const std::string& path) {
+  return std::move(or_stop(tls::parse_certificates(pem), "'" + path + "' ").front());
+}
+
+void check_names(const std::string& option, const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (!tls::is_alternative_name(name))
+      throw Stop{kUsage, option + " '" + name + "' is neither a host name nor an IP address"};
+  }
+}
+
+void refuse_node_id(const std::string& id) {
+  throw Stop{kUsage, "--node '" + id + "' is not a node id; use 1 to " +
+                         std::to_string(limits::kNodeIdBytesMax) + " letters, digits, '.', '-' or '_'"};
 }
 
 }  // namespace patronus::ctl

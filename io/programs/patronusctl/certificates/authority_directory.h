@@ -1,14 +1,11 @@
-// The files in an authority's directory, and functions that several verbs use on them.
+// The files in an authority's directory, and functions that several verbs use on them. They throw Stop.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
-#include <variant>
 #include <vector>
 
-#include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/protocols/tls/issue.h"
 
@@ -27,16 +24,19 @@ inline constexpr const char* kNodeAuthorityFile = "node-ca.pem";
 // Unix seconds.
 [[nodiscard]] int64_t now();
 
-// Prints the error and returns the code.
-[[nodiscard]] int fail(const std::string& why, int code = kError);
 // Prints which files a verb has written: paths with descriptions.
-void report(const std::vector<std::pair<std::string, std::string>>& files, Format format);
+void report(const Rows& files, Format format);
 
-// Reads the authority with its key. The error is one line.
-[[nodiscard]] std::variant<tls::Authority, std::string> open_authority(const std::string& directory);
+// Reads the authority with its key.
+[[nodiscard]] tls::Authority open_authority(const std::string& directory);
 // Reads the authority for nodes that join with a token. Empty if there is none, as in directories of earlier
 // versions.
-[[nodiscard]] std::variant<std::optional<tls::Authority>, std::string> open_node_authority(
-    const std::string& directory);
+[[nodiscard]] std::optional<tls::Authority> open_node_authority(const std::string& directory);
+
+// The first one in `pem`, which is the content of the file at `path`.
+[[nodiscard]] tls::Certificate certificate_in(const std::string& pem, const std::string& path);
+// Refuse the values of options that no certificate can have.
+void check_names(const std::string& option, const std::vector<std::string>& names);
+[[noreturn]] void refuse_node_id(const std::string& id);
 
 }  // namespace patronus::ctl

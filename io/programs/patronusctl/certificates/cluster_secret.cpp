@@ -1,15 +1,19 @@
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 
+#include <openssl/rand.h>
 #include <unistd.h>
 
+#include <array>
 #include <cstdlib>
 #include <utility>
 
 #include "io/contract/settings/config.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
-#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/protocols/auth/limits.h"
 
 namespace patronus::ctl {
 
@@ -19,7 +23,7 @@ bool has_cluster_secret() {
   return std::getenv("PATRONUS_CLUSTER_SECRET") != nullptr || ::access(file.c_str(), R_OK) == 0;
 }
 
-std::optional<std::string> read_cluster_secret(const std::string& named) {
+std::string read_cluster_secret(const std::string& named) {
   std::string text;
   // On a node's machine no option is necessary.
   const char* set = std::getenv("PATRONUS_CLUSTER_SECRET_FILE");
@@ -27,24 +31,26 @@ std::optional<std::string> read_cluster_secret(const std::string& named) {
   const bool is_given = !named.empty() || std::getenv("PATRONUS_CLUSTER_SECRET") != nullptr;
   const std::string file = !is_given && (set != nullptr || is_there(of_node)) ? of_node : named;
   if (!file.empty()) {
-    ReadFile read = read_small_file(file);
-    if (!read.error.empty()) {
-      print_error(read.error);
-      return std::nullopt;
-    }
-    text = std::move(read.content);
+    text = content_of(read_small_file(file), "", kUsage);
   } else if (const char* value = std::getenv("PATRONUS_CLUSTER_SECRET")) {
     text = value;
   } else {
-    print_error(
-        "this needs the cluster secret: --cluster-secret-file FILE, which patronusctl tls init creates");
-    return std::nullopt;
+    throw Stop{
+        kUsage,
+        "this needs the cluster secret: --cluster-secret-file FILE, which patronusctl tls init creates"};
   }
   std::optional<std::string> secret = parse_cluster_secret(text);
   if (!secret)
-    print_error((file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
-                " has no valid cluster secret; patronusctl tls init and setup create one");
-  return secret;
+    throw Stop{kUsage, (file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
+                           " has no valid cluster secret; patronusctl tls init and setup create one"};
+  return std::move(*secret);
+}
+
+std::string new_cluster_secret() {
+  std::array<unsigned char, limits::kClusterSecretBytesMin> bytes{};
+  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
+    throw Stop{kError, "the system gives no random numbers for a cluster secret"};
+  return format_cluster_secret(std::string(bytes.begin(), bytes.end()));
 }
 
 }  // namespace patronus::ctl

@@ -1,15 +1,17 @@
-// Reads the cluster secret, for commands that work when no user can log in.
+// Makes the cluster secret, and reads it for commands that work when no user can log in.
 #pragma once
 
-#include <optional>
 #include <string>
 
 namespace patronus::ctl {
 
-// From the file. If `file` is empty: from PATRONUS_CLUSTER_SECRET, or from the node on this machine. Prints
-// an error and returns nullopt if there is no valid secret.
-[[nodiscard]] std::optional<std::string> read_cluster_secret(const std::string& file);
+// From the file. If `file` is empty: from PATRONUS_CLUSTER_SECRET, or from the node on this machine. Throws
+// Stop if there is no valid secret.
+[[nodiscard]] std::string read_cluster_secret(const std::string& file);
 // Whether this user has one without naming a file.
 [[nodiscard]] bool has_cluster_secret();
+
+// A random one, as a line of its file without the end. Throws Stop.
+[[nodiscard]] std::string new_cluster_secret();
 
 }  // namespace patronus::ctl

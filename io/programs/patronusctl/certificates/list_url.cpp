@@ -2,7 +2,9 @@
 
 #include <vector>
 
+#include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/protocols/tls/issue.h"
 
@@ -28,23 +30,22 @@ std::string made_up(const IssueOptions& options) {
 
 }  // namespace
 
-std::string check_list_url(const std::string& url) {
-  if (url.empty() || url == kNoListUrl || tls::is_crl_url(url)) return "";
-  return "--crl-url '" + url +
-         "' is no address; use for example https://dashboard.example.org/pki/ca.crl, or none";
+void check_list_url(const std::string& url) {
+  if (url.empty() || url == kNoListUrl || tls::is_crl_url(url)) return;
+  throw Stop{kUsage,
+             "--crl-url '" + url +
+                 "' is no address; use for example https://dashboard.example.org/pki/ca.crl, or none"};
 }
 
-std::variant<std::string, ListUrlFault> list_url_of(const IssueOptions& options) {
+std::string list_url_of(const IssueOptions& options) {
   std::string url = options.list_url;
   const std::string path = below(options.directory, kListUrlFile);
   if (url.empty() && is_there(path)) {
-    ReadFile file = read_small_file(path);
-    if (!file.error.empty()) return ListUrlFault{file.error};
-    url = std::move(file.content);
+    url = content_of(read_small_file(path));
     while (!url.empty() && (url.back() == '\n' || url.back() == '\r' || url.back() == ' ')) url.pop_back();
-    if (url.empty() || !check_list_url(url).empty()) {
-      return ListUrlFault{"'" + path + "' holds no address; write one into it such as " +
-                          "https://dashboard.example.org/pki/ca.crl, or none, or delete it"};
+    if (url.empty() || (url != kNoListUrl && !tls::is_crl_url(url))) {
+      throw Stop{kError, "'" + path + "' holds no address; write one into it such as " +
+                             "https://dashboard.example.org/pki/ca.crl, or none, or delete it"};
     }
   }
   if (url.empty()) url = made_up(options);

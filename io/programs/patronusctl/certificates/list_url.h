@@ -3,7 +3,6 @@
 #pragma once
 
 #include <string>
-#include <variant>
 
 #include "io/programs/patronusctl/certificates/authority.h"
 
@@ -12,15 +11,12 @@ namespace patronus::ctl {
 // In place of a URL: the certificate contains no address.
 inline constexpr const char* kNoListUrl = "none";
 
-// Returns the error if this isn't a valid value of --crl-url; else empty.
-[[nodiscard]] std::string check_list_url(const std::string& url);
+// Throws Stop if this isn't a valid value of --crl-url.
+void check_list_url(const std::string& url);
 
-struct ListUrlFault {
-  std::string text;
-};
 // The URL for a certificate; empty for none. In this order: from the options; from the authority's directory,
 // where tls init stored it; or /pki/ca.crl under the first name that clients use, at port 8443 for a node and
 // 443 for a load balancer.
-[[nodiscard]] std::variant<std::string, ListUrlFault> list_url_of(const IssueOptions& options);
+[[nodiscard]] std::string list_url_of(const IssueOptions& options);
 
 }  // namespace patronus::ctl

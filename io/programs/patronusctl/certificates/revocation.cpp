@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <optional>
-#include <utility>
 
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/validity.h"
 #include "io/protocols/tls/certificate.h"
@@ -15,11 +15,11 @@
 namespace patronus::ctl {
 namespace {
 
+constexpr const char* kNoList = "OpenSSL made no list: ";
 constexpr size_t kSerialDigits = 32;  // of certificates from tls issue
 
 // The current list. If there is none, an empty one with number 0.
-std::variant<tls::RevocationInfo, ListFault> current_list(const tls::Authority& authority,
-                                                          const std::string& directory) {
+tls::RevocationInfo current_list(const tls::Authority& authority, const std::string& directory) {
   const std::string path = below(directory, kListFile);
   if (!is_there(path)) {
     print_warning("'" + path +
@@ -29,18 +29,15 @@ std::variant<tls::RevocationInfo, ListFault> current_list(const tls::Authority& 
     none.number = 0;
     return none;
   }
-  const ReadFile file = read_small_file(path);
-  if (!file.error.empty()) return ListFault{file.error};
-  const auto parsed = tls::parse_lists(file.content);
-  if (const auto* why = std::get_if<std::string>(&parsed)) return ListFault{"'" + path + "' " + *why};
-  const X509_CRL* list = std::get<std::vector<tls::Crl>>(parsed).front().get();
+  const auto lists = or_stop(tls::parse_lists(content_of(read_small_file(path))), "'" + path + "' ");
+  const X509_CRL* list = lists.front().get();
   // Otherwise this would sign entries that were added to the file by others.
   if (!tls::is_list_of(authority.certificate.get(), list)) {
-    return ListFault{"'" + path + "' is not signed by the authority in '" + directory +
-                     "'; put its own list back"};
+    throw Stop{kError,
+               "'" + path + "' is not signed by the authority in '" + directory + "'; put its own list back"};
   }
   tls::RevocationInfo info = tls::describe(list);
-  if (!info.number) return ListFault{"'" + path + "' has no number, or one that can't be counted on from"};
+  if (!info.number) throw Stop{kError, "'" + path + "' has no number, or one that can't be counted on from"};
   return info;
 }
 
@@ -50,15 +47,6 @@ struct Authorities {
   tls::Authority root;
   std::optional<tls::Authority> for_nodes;
 };
-
-std::variant<Authorities, std::string> open_authorities(const std::string& directory) {
-  auto root = open_authority(directory);
-  if (const auto* why = std::get_if<std::string>(&root)) return *why;
-  auto for_nodes = open_node_authority(directory);
-  if (const auto* why = std::get_if<std::string>(&for_nodes)) return *why;
-  return Authorities{std::move(std::get<tls::Authority>(root)),
-                     std::move(std::get<std::optional<tls::Authority>>(for_nodes))};
-}
 
 struct Target {
   std::string serial;
@@ -71,21 +59,18 @@ bool signed_by(const tls::Authority& authority, X509* certificate) {
   return is_signed;
 }
 
-std::variant<Target, ListFault> target_in(const std::string& path, const Authorities& authorities) {
-  const ReadFile file = read_small_file(path);
-  if (!file.error.empty()) return ListFault{file.error};
-  const auto parsed = tls::parse_certificates(file.content);
-  if (const auto* why = std::get_if<std::string>(&parsed)) return ListFault{"'" + path + "' " + *why};
-  X509* certificate = std::get<std::vector<tls::Certificate>>(parsed).front().get();
+Target target_in(const std::string& path, const Authorities& authorities) {
+  const tls::Certificate read = certificate_in(content_of(read_small_file(path)), path);
+  X509* certificate = read.get();
   if (!signed_by(authorities.root, certificate) &&
       !(authorities.for_nodes && signed_by(*authorities.for_nodes, certificate))) {
-    return ListFault{"'" + path + "' is a certificate of another authority, which alone can revoke it"};
+    throw Stop{kError, "'" + path + "' is a certificate of another authority, which alone can revoke it"};
   }
   const tls::CertificateInfo info = tls::describe(certificate);
   if (info.is_authority) {
-    return ListFault{"'" + path +
-                     "' is the authority itself, which can't revoke itself; make a new one with " +
-                     "patronusctl tls init and give all nodes certificates of it"};
+    throw Stop{kError, "'" + path +
+                           "' is the authority itself, which can't revoke itself; make a new one with " +
+                           "patronusctl tls init and give all nodes certificates of it"};
   }
   return Target{info.serial, (info.node.empty() ? info.subject : tls::owner_of(info.node)) + ", valid from " +
                                  rfc3339_seconds(info.not_before) + " to " + rfc3339_seconds(info.not_after)};
@@ -104,7 +89,7 @@ std::optional<std::string> serial_from(const std::string& text) {
 }
 
 // Tries files first, since a node's id may look like a serial.
-std::variant<Target, ListFault> target_of(const ListOptions& options, const Authorities& authorities) {
+Target target_of(const ListOptions& options, const Authorities& authorities) {
   const std::string& what = options.certificate;
   if (what.find('/') != std::string::npos) return target_in(what, authorities);
   for (const char* ending : {".crt", ".pem"}) {
@@ -113,9 +98,9 @@ std::variant<Target, ListFault> target_of(const ListOptions& options, const Auth
   }
   if (const std::optional<std::string> serial = serial_from(what))
     return Target{*serial, "serial " + *serial};
-  return ListFault{"'" + what + "' is no certificate: there is neither '" + below(options.directory, what) +
-                   ".crt' nor .pem, and it is no serial of " + std::to_string(kSerialDigits) +
-                   " hexadecimal digits; name a node, a host, a file as ./FILE, or a serial"};
+  throw Stop{kError, "'" + what + "' is no certificate: there is neither '" + below(options.directory, what) +
+                         ".crt' nor .pem, and it is no serial of " + std::to_string(kSerialDigits) +
+                         " hexadecimal digits; name a node, a host, a file as ./FILE, or a serial"};
 }
 
 int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& info,
@@ -129,21 +114,20 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   request.next_update = tls::not_after(authorities.root.certificate.get());
   if (options.days > 0) request.next_update = std::min(request.next_update, now() + options.days * kDay);
   if (request.next_update <= now()) {
-    return fail("the authority in '" + options.directory + "' expired on " +
-                rfc3339_seconds(request.next_update) +
-                "; make a new one with patronusctl tls init and give all nodes certificates of it");
+    throw Stop{kError,
+               "the authority in '" + options.directory + "' expired on " +
+                   rfc3339_seconds(request.next_update) +
+                   "; make a new one with patronusctl tls init and give all nodes certificates of it"};
   }
   request.revoked = info.revoked;
   std::string pem;
   for (const tls::Authority* one :
        {&authorities.root, authorities.for_nodes ? &*authorities.for_nodes : nullptr}) {
     if (one == nullptr) continue;
-    const auto list = tls::sign_list(*one, request);
-    if (const auto* why = std::get_if<std::string>(&list)) return fail("OpenSSL made no list: " + *why);
-    pem += tls::to_pem(std::get<tls::Crl>(list).get());
+    pem += tls::to_pem(or_stop(tls::sign_list(*one, request), kNoList).get());
   }
   const std::string path = below(options.directory, kListFile);
-  if (const auto error = write_file(path, pem, kPublic, IfThere::kReplace)) return fail(*error);
+  or_stop(write_file(path, pem, kPublic, IfThere::kReplace));
   report(
       {{path, "list " + std::to_string(request.number) + ", until " + rfc3339_seconds(request.next_update) +
                   ", " + what + "; copy it to every node (PATRONUS_TLS_CRL)"}},
@@ -151,35 +135,26 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   return kOk;
 }
 
-std::string check(const ListOptions& options) {
-  if (options.days >= 0 && options.days <= 36'500) return "";
-  return "--days " + std::to_string(options.days) + " is out of range; use 1 to 36500, or leave it out";
+// Checks the options first.
+Authorities open_authorities(const ListOptions& options) {
+  if (options.days < 0 || options.days > 36'500)
+    throw Stop{kUsage, "--days " + std::to_string(options.days) +
+                           " is out of range; use 1 to 36500, or leave it out"};
+  return {open_authority(options.directory), open_node_authority(options.directory)};
 }
 
 }  // namespace
 
-std::variant<std::string, ListFault> first_list(const tls::KeyAndCertificate& pem,
-                                                const tls::Validity& validity) {
-  const auto authority = tls::parse_authority(pem.key, pem.certificate);
-  if (const auto* why = std::get_if<std::string>(&authority)) return ListFault{*why};
-  const auto list = tls::sign_list(
-      std::get<tls::Authority>(authority),
-      {1, std::max(validity.not_before, std::min(now(), validity.not_after - 1)), validity.not_after, {}});
-  if (const auto* why = std::get_if<std::string>(&list)) return ListFault{*why};
-  return tls::to_pem(std::get<tls::Crl>(list).get());
+std::string first_list(const tls::KeyAndCertificate& pem, const tls::Validity& validity) {
+  const auto authority = or_stop(tls::parse_authority(pem.key, pem.certificate), kNoList);
+  const int64_t from = std::max(validity.not_before, std::min(now(), validity.not_after - 1));
+  return tls::to_pem(or_stop(tls::sign_list(authority, {1, from, validity.not_after, {}}), kNoList).get());
 }
 
 int revoke_certificate(const ListOptions& options, Format format) {
-  if (const std::string error = check(options); !error.empty()) return fail(error, kUsage);
-  const auto opened = open_authorities(options.directory);
-  if (const auto* why = std::get_if<std::string>(&opened)) return fail(*why);
-  const auto& authorities = std::get<Authorities>(opened);
-  const auto found = target_of(options, authorities);
-  if (const auto* why = std::get_if<ListFault>(&found)) return fail(why->text);
-  const Target& target = std::get<Target>(found);
-  auto current = current_list(authorities.root, options.directory);
-  if (const auto* why = std::get_if<ListFault>(&current)) return fail(why->text);
-  auto& info = std::get<tls::RevocationInfo>(current);
+  const Authorities authorities = open_authorities(options);
+  const Target target = target_of(options, authorities);
+  tls::RevocationInfo info = current_list(authorities.root, options.directory);
   for (const tls::RevokedCertificate& one : info.revoked) {
     if (one.serial != target.serial) continue;
     report({{below(options.directory, kListFile),
@@ -188,21 +163,16 @@ int revoke_certificate(const ListOptions& options, Format format) {
     return kOk;
   }
   if (info.revoked.size() >= limits::kTlsRevokedMax) {
-    return fail("the list is full, with " + std::to_string(limits::kTlsRevokedMax) +
-                " certificates; make a new authority with patronusctl tls init");
+    throw Stop{kError, "the list is full, with " + std::to_string(limits::kTlsRevokedMax) +
+                           " certificates; make a new authority with patronusctl tls init"};
   }
   info.revoked.push_back({target.serial, now()});
   return sign_and_write(authorities, info, options, "revokes " + target.text, format);
 }
 
 int renew_list(const ListOptions& options, Format format) {
-  if (const std::string error = check(options); !error.empty()) return fail(error, kUsage);
-  const auto opened = open_authorities(options.directory);
-  if (const auto* why = std::get_if<std::string>(&opened)) return fail(*why);
-  const auto& authorities = std::get<Authorities>(opened);
-  const auto current = current_list(authorities.root, options.directory);
-  if (const auto* why = std::get_if<ListFault>(&current)) return fail(why->text);
-  const auto& info = std::get<tls::RevocationInfo>(current);
+  const Authorities authorities = open_authorities(options);
+  const tls::RevocationInfo info = current_list(authorities.root, options.directory);
   return sign_and_write(authorities, info, options, "revokes " + std::to_string(info.revoked.size()), format);
 }
 

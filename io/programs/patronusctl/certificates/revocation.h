@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <string>
-#include <variant>
 
 #include "io/programs/patronusctl/base/output.h"
 #include "io/protocols/tls/issue.h"
@@ -18,15 +17,11 @@ struct ListOptions {
   int64_t days = 0;  // until the next update; 0: as long as the authority is valid
 };
 
-struct ListFault {
-  std::string text;
-};
 // The empty first list of a new authority, in PEM format. It has number 1 and is valid as long as the
 // authority.
-[[nodiscard]] std::variant<std::string, ListFault> first_list(const tls::KeyAndCertificate& authority,
-                                                              const tls::Validity& validity);
+[[nodiscard]] std::string first_list(const tls::KeyAndCertificate& authority, const tls::Validity& validity);
 
-// These functions print the result or an error, and return the exit code.
+// These functions print the result and return the exit code, or throw Stop.
 [[nodiscard]] int revoke_certificate(const ListOptions& options, Format format);
 [[nodiscard]] int renew_list(const ListOptions& options, Format format);
 

@@ -4,6 +4,7 @@
 
 #include "io/base/json/writer.h"
 #include "io/base/time_text.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/validity.h"
@@ -86,25 +87,17 @@ void mark_revoked(Shown& shown) {
   }
 }
 
-std::string joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text.empty() ? "-" : text;
-}
-
-std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
-
 Rows rows_of(const ShownCertificate& one) {
   const tls::CertificateInfo& info = one.info;
   return {{"file", one.file},
           {"subject", info.subject},
-          {"node", or_dash(info.node)},
-          {"names", joined(info.names)},
+          {"node", shown(info.node)},
+          {"names", shown(info.names)},
           {"issuer", info.issuer},
           {"serial", info.serial},
           {"key", info.key},
           {"authority", info.is_authority ? "yes" : "no"},
-          {"revocation", or_dash(info.crl_url)},
+          {"revocation", shown(info.crl_url)},
           {"not before", rfc3339_seconds(info.not_before)},
           {"not after", rfc3339_seconds(info.not_after)},
           {"days left", std::to_string(one.remaining.days)},
@@ -201,7 +194,9 @@ int show_certificates(const std::vector<std::string>& paths, Format format) {
   const int64_t at = now();
   for (const std::string& path : paths) {
     const std::string fault = look_at(path, at, shown);
-    if (!fault.empty()) code = fail(fault);
+    if (fault.empty()) continue;
+    print_error(fault);
+    code = kError;
   }
   mark_revoked(shown);
   if (format == Format::kJson) {

@@ -32,9 +32,7 @@ bool each_page(Cluster& cluster, const Question& first, OnFailure on_failure,
 }
 
 picojson::object parsed_members(const std::string& text) {
-  HttpReply reply;
-  reply.body = text;
-  return json_of(reply).get<picojson::object>();
+  return json_of({.body = text}).get<picojson::object>();
 }
 
 }  // namespace

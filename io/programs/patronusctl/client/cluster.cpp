@@ -53,6 +53,10 @@ std::string refresh_cookie_of(const HttpReply& reply) {
   return {};
 }
 
+Duration Connection::request_timeout() const {
+  return parse_duration(timeout).value_or(limits::kRequestTimeoutDefault);
+}
+
 Cluster::Cluster(const Connection& connection)
     : endpoints_(connection.endpoints),
       ca_(connection.ca),
@@ -111,26 +115,14 @@ bool Cluster::is_of(const StoredSession& session) const {
   return all_known || all_proven;
 }
 
-HttpRequest Cluster::request_to(const std::string& endpoint, const Question& question) const {
-  HttpRequest request;
-  request.method = question.method;
-  request.url = endpoint + question.path;
-  request.headers = question.headers;
-  request.headers.emplace_back("User-Agent: patronusctl");
-  if (question.with_token && !token_.empty()) request.headers.push_back("Authorization: Bearer " + token_);
-  if (question.body) {
-    request.headers.push_back("Content-Type: " + question.content_type);
-    request.body = *question.body;
-  }
-  request.on_part = question.on_part;
-  request.patience = question.patience;
-  request.is_safe_to_repeat = question.is_safe_to_repeat;
-  request.has_body = question.body.has_value() || question.method == "POST";
-  return request;
+Question Cluster::with_identity(Question question) const {
+  question.headers.emplace_back("User-Agent: patronusctl");
+  if (question.with_token && !token_.empty()) question.headers.push_back("Authorization: Bearer " + token_);
+  return question;
 }
 
 HttpReply Cluster::ask_at(const std::string& endpoint, const Question& question) {
-  HttpReply reply = http_->ask(request_to(endpoint, question));
+  HttpReply reply = http_->ask(endpoint, with_identity(question));
   if (reply.status == 0) reply.error = endpoint + " does not answer: " + reply.error;
   return reply;
 }
@@ -202,11 +194,7 @@ HttpReply Cluster::ask(const Question& question) {
 HttpReply Cluster::ask_node(const std::string& address, const Question& question) {
   const bool plain = endpoints_.front().starts_with("http://");
   std::string endpoint = (plain ? "http://" : "https://") + address;
-  if (const auto fault = endpoint_fault(endpoint)) {
-    HttpReply reply;
-    reply.error = *fault;
-    return reply;
-  }
+  if (const auto fault = endpoint_fault(endpoint)) return {.error = *fault};
   return ask_as_user(question, [&] { return ask_at(endpoint, question); });
 }
 
@@ -280,7 +268,5 @@ int explain(const HttpReply& reply) {
   if (reply.status == 409 || reply.status == 412) return kConflict;
   return kError;
 }
-
-void print_json(const HttpReply& reply) { print_line(reply.body); }
 
 }  // namespace patronus::ctl

@@ -27,19 +27,9 @@ struct Connection {
   // space.
   std::string program = "patronusctl";
   std::string flags;
-};
 
-struct Question {
-  std::string method = "GET";
-  std::string path;  // including the query
-  std::optional<std::string> body;
-  std::string content_type = "application/json";
-  std::vector<std::string> headers;
-  bool with_token = true;
-  std::function<bool(std::string_view part)> on_part = nullptr;  // as in HttpRequest
-  Duration patience{};                                           // as in HttpRequest
-  // The request may be sent to another endpoint although this one may have carried it out.
-  bool is_safe_to_repeat = false;
+  // `timeout`, or the default if that is no duration.
+  [[nodiscard]] Duration request_timeout() const;
 };
 
 class Cluster {
@@ -90,7 +80,7 @@ class Cluster {
   // True if the session belongs to these endpoints: it was started at them, or they are verified by the same
   // authority. Its tokens are never sent elsewhere.
   bool is_of(const StoredSession& session) const;
-  HttpRequest request_to(const std::string& endpoint, const Question& question) const;
+  Question with_identity(Question question) const;
   HttpReply ask_at(const std::string& endpoint, const Question& question);
   HttpReply ask_in_turn(const Question& question);
   // Calls `ask`, and renews the session before or after it if necessary.
@@ -136,6 +126,4 @@ using json::is_true;
 using json::text_of;
 // Prints the meaning of an error response and a remedy to standard error. Returns the exit code.
 [[nodiscard]] int explain(const HttpReply& reply);
-// Prints the body unchanged.
-void print_json(const HttpReply& reply);
 }  // namespace patronus::ctl

@@ -50,9 +50,8 @@ std::vector<HttpReply> Cluster::ask_for_status(const std::vector<std::string>& e
   const bool has_credentials = !question.headers.empty();
   const int enough = kAnswers + kHasLeader + (has_credentials ? kInFull : 0);
   const auto ask = [&](const std::vector<std::string>& some) {
-    std::vector<HttpRequest> requests;
-    for (const std::string& endpoint : some) requests.push_back(request_to(endpoint, question));
-    return http_->ask_all(requests, [&](const HttpReply& reply) { return worth(reply) >= enough; });
+    return http_->ask_all(some, with_identity(question),
+                          [&](const HttpReply& reply) { return worth(reply) >= enough; });
   };
   std::vector<HttpReply> replies = ask(endpoints);
   if (!has_credentials) return replies;

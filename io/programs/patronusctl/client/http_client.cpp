@@ -24,10 +24,10 @@ HttpReply with_plain_error(HttpReply reply) {
 
 }  // namespace
 
-curl::Request HttpClient::with_settings(const HttpRequest& request) const {
+curl::Request HttpClient::with_settings(const std::string& endpoint, const Question& request) const {
   const Duration timeout = std::max(timeout_, request.patience);
   curl::Request full{.method = request.method,
-                     .url = request.url,
+                     .url = endpoint + request.path,
                      .headers = request.headers,
                      .tls = {.authorities_file = ca_,
                              .trusts_system = ca_.empty(),
@@ -40,8 +40,10 @@ curl::Request HttpClient::with_settings(const HttpRequest& request) const {
                      .needs_new_connection = !request.is_safe_to_repeat && request.method != "GET",
                      .on_part = request.on_part,
                      .reply_bytes_max = limits::kCtlAnswerBytesMax};
+  if (request.body) full.headers.push_back("Content-Type: " + request.content_type);
   full.headers.emplace_back("Expect:");  // send the body without waiting for "100 Continue"
-  if (request.has_body) full.body = request.body;
+  if (request.body || request.method == "POST")
+    full.body = request.body ? std::string_view(*request.body) : "";
   if (request.on_part) full.silence_max = std::max<Duration>(timeout, std::chrono::seconds(1));
   if (revoked_) {
     full.tls.set_up = [this](SSL_CTX* context) {
@@ -52,15 +54,15 @@ curl::Request HttpClient::with_settings(const HttpRequest& request) const {
   return full;
 }
 
-HttpReply HttpClient::ask(const HttpRequest& request) {
-  return with_plain_error(client_.ask(with_settings(request)));
+HttpReply HttpClient::ask(const std::string& endpoint, const Question& request) {
+  return with_plain_error(client_.ask(with_settings(endpoint, request)));
 }
 
-std::vector<HttpReply> HttpClient::ask_all(const std::vector<HttpRequest>& requests,
+std::vector<HttpReply> HttpClient::ask_all(const std::vector<std::string>& endpoints, const Question& request,
                                            const std::function<bool(const HttpReply&)>& is_enough) {
   std::vector<curl::Request> full;
-  full.reserve(requests.size());
-  for (const HttpRequest& request : requests) full.push_back(with_settings(request));
+  full.reserve(endpoints.size());
+  for (const std::string& endpoint : endpoints) full.push_back(with_settings(endpoint, request));
   std::vector<HttpReply> replies =
       client_.ask_all(full, [&](const HttpReply& reply) { return is_enough(with_plain_error(reply)); });
   for (HttpReply& reply : replies) reply = with_plain_error(std::move(reply));

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,12 +17,13 @@
 
 namespace patronus::ctl {
 
-struct HttpRequest {
+struct Question {
   std::string method = "GET";
-  std::string url;
+  std::string path;                  // including the query
   std::vector<std::string> headers;  // "Name: value"
-  std::string body;
-  bool has_body = false;
+  std::optional<std::string> body;
+  std::string content_type = "application/json";
+  bool with_token = true;  // Cluster adds it
   // Set for a response without an end: if its status is 200, called with each part of the body as it
   // arrives, instead of HttpReply::body. The timeout then applies to silence, not to the whole request. It
   // returns false to end the request.
@@ -29,7 +31,7 @@ struct HttpRequest {
   // The response may take this long, if that is longer than the client's timeout.
   Duration patience{};
   // A connection that was used before may have ended; libcurl then sends the request again. If that could do
-  // something twice, the request needs a new connection.
+  // something twice, the request needs a new connection, and isn't sent to another endpoint either.
   bool is_safe_to_repeat = false;
   // Don't verify the server's certificate. The caller must verify the response in another way.
   bool trusts_anyone = false;
@@ -47,14 +49,15 @@ class HttpClient {
       : ca_(std::move(ca)), timeout_(timeout), revoked_(std::move(revoked)) {}
 
   // A response longer than limits::kCtlAnswerBytesMax is an error.
-  [[nodiscard]] HttpReply ask(const HttpRequest& request);
+  [[nodiscard]] HttpReply ask(const std::string& endpoint, const Question& request);
   // For these two, see curl::Client.
-  [[nodiscard]] std::vector<HttpReply> ask_all(const std::vector<HttpRequest>& requests,
+  [[nodiscard]] std::vector<HttpReply> ask_all(const std::vector<std::string>& endpoints,
+                                               const Question& request,
                                                const std::function<bool(const HttpReply&)>& is_enough);
   void end_by(std::chrono::steady_clock::time_point time) { client_.end_by(time); }
 
  private:
-  curl::Request with_settings(const HttpRequest& request) const;
+  curl::Request with_settings(const std::string& endpoint, const Question& request) const;
 
   std::string ca_;
   Duration timeout_;

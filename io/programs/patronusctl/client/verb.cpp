@@ -5,6 +5,7 @@
 
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 
@@ -82,10 +83,11 @@ Verb Verb::add_diagnostic(std::string_view name, std::string_view about, const A
   auto& file = keep<std::string>();
   Act with_secret = act;
   with_secret.run = [&file, then = act.run](Cluster* cluster, const Connection& connection) {
-    if (!file.empty() || has_cluster_secret()) {
-      std::optional<std::string> secret = read_cluster_secret(file);
-      if (!secret && !file.empty()) return kUsage;
-      cluster->use_cluster_secret(std::move(secret).value_or(""), file);
+    try {
+      if (!file.empty() || has_cluster_secret()) cluster->use_cluster_secret(read_cluster_secret(file), file);
+    } catch (const Stop& stop) {
+      if (!file.empty()) throw;
+      print_error(stop.message);
     }
     return then(cluster, connection);
   };

@@ -100,92 +100,64 @@ std::vector<Content> contents_of(const contract::JoinAnswer& answer, const std::
   return all;
 }
 
-// Writes what differs, and adds it to `written`. Returns the error, or nullopt.
-std::optional<std::string> write_changed(const std::vector<Content>& all,
-                                         std::vector<std::pair<std::string, std::string>>& written) {
+// Writes what differs, and returns those paths with their descriptions.
+Rows write_changed(const std::vector<Content>& all) {
+  Rows written;
   for (const Content& one : all) {
     if (is_there(one.path) && read_small_file(one.path).content == one.text) continue;
-    if (auto failed = write_file(kReloadDue, "", kPublic, IfThere::kReplace)) return failed;
-    if (auto failed = write_file(one.path, one.text, one.mode, IfThere::kReplace)) return failed;
+    or_stop(write_file(kReloadDue, "", kPublic, IfThere::kReplace));
+    or_stop(write_file(one.path, one.text, one.mode, IfThere::kReplace));
     written.emplace_back(one.path, one.about);
   }
-  return std::nullopt;
+  return written;
 }
 
-// Returns the error, or nullopt.
-std::optional<std::string> systemctl(const backup::Command& arguments) {
+// The message of an error begins with `failure`.
+void systemctl(const backup::Command& arguments, const std::string& failure) {
   backup::Command command{"systemctl"};
   command.insert(command.end(), arguments.begin(), arguments.end());
-  const std::variant<backup::Ended, std::string> ended = backup::run_child(command, kSystemctlPatience);
-  if (const auto* failed = std::get_if<std::string>(&ended)) return *failed;
-  const auto& done = std::get<backup::Ended>(ended);
-  return done.code == 0 ? std::nullopt : std::optional(done.output);
-}
-
-Duration balancer_timeout(const Connection& connection) {
-  return parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
+  const backup::Ended done = or_stop(backup::run_child(command, kSystemctlPatience), failure);
+  if (done.code != 0) throw Stop{kError, failure + done.output};
 }
 
 int set_up(const Connection& connection, const BalancerGiven& given) {
-  for (const std::string& name : given.names) {
-    if (!tls::is_alternative_name(name))
-      return fail("--name '" + name + "' is neither a host name nor an IP address", kUsage);
-  }
-  if (!tls::is_alternative_name(given.host))
-    return fail("--host '" + given.host + "' is neither a host name nor an IP address", kUsage);
-  const auto token = auth::parse_join_token(given.token);
-  if (const auto* why = std::get_if<std::string>(&token))
-    return fail("what was given with --join " + *why, kUsage);
-  if (!is_there(kHaproxy)) return fail("HAProxy is not installed here; run apt-get install haproxy");
-  const auto made = tls::make_signing_request();
-  if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no key: " + *why);
-  const auto& own = std::get<tls::KeyAndRequest>(made);
+  check_names("--name", given.names);
+  check_names("--host", {given.host});
+  const auto token = or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
+  if (!is_there(kHaproxy)) throw Stop{kError, "HAProxy is not installed here; run apt-get install haproxy"};
+  const auto own = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
   const contract::JoinRequest body{
       .balancer = given.host, .names = given.names, .certificate_request = own.request};
-  const auto reply =
-      send_join(std::get<auth::JoinToken>(token), contract::to_json(body), balancer_timeout(connection));
-  if (const auto* fault = std::get_if<JoinFault>(&reply)) return fail(fault->text, fault->code);
-  const auto answer = contract::from_json<contract::JoinAnswer>(std::get<HttpReply>(reply).body);
+  const contract::JoinAnswer answer = send_join(token, body, connection.request_timeout());
   if (answer.revocations.empty()) {
-    return fail(
+    throw Stop{
+        kError,
         "the nodes have no list of revoked certificates, which HAProxy needs; make one with patronusctl "
-        "tls crl and name it in PATRONUS_TLS_CRL");
+        "tls crl and name it in PATRONUS_TLS_CRL"};
   }
   std::vector<Content> all = contents_of(answer, own.key, true);
-  const ReadFile defaults = is_there(kDefaults) ? read_small_file(kDefaults) : ReadFile{};
-  if (!defaults.error.empty()) return fail(defaults.error);
-  all.push_back(
-      {kDefaults, with_our_configuration(defaults.content), kPublic, "settings of HAProxy's service"});
-  if (const auto failed = make_directory(kDirectory)) return fail(*failed);
+  const std::string defaults = is_there(kDefaults) ? content_of(read_small_file(kDefaults)) : "";
+  all.push_back({kDefaults, with_our_configuration(defaults), kPublic, "settings of HAProxy's service"});
+  or_stop(make_directory(kDirectory));
   const bool has_systemd = is_there(kSystemd);
   if (has_systemd) {
-    if (const auto failed = make_directory(kUnitDirectory, 0755)) return fail(*failed);
+    or_stop(make_directory(kUnitDirectory, 0755));
     all.push_back({kUnit, kUnitText, kPublic, "makes systemd start HAProxy until it succeeds"});
   }
-  std::vector<std::pair<std::string, std::string>> written;
-  if (const auto failed = write_changed(all, written)) return fail(*failed);
-  if (has_systemd) {
-    if (const auto failed = systemctl({"daemon-reload"}))
-      return fail("systemd doesn't read '" + std::string(kUnit) + "': " + *failed);
-  }
+  const Rows written = write_changed(all);
+  if (has_systemd) systemctl({"daemon-reload"}, "systemd doesn't read '" + std::string(kUnit) + "': ");
   report(written, connection.format);
   if (connection.format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
   return kOk;
 }
 
 // Asks the nodes that HAProxy knows, one after the other.
-HttpReply ask_nodes(const std::string& body, Duration timeout) {
+HttpReply ask_nodes(const contract::JoinRequest& body, Duration timeout) {
   HttpReply last;
   last.error = std::string(kNodes) + " names no node; run patronusctl balancer setup";
   HttpClient client(kAuthorities, timeout);
   for (const std::string& address : addresses_in(read_small_file(kNodes).content)) {
-    HttpRequest request;
-    request.method = "POST";
-    request.url = "https://" + address + to(contract::kJoinCluster).path;
-    request.headers = {"Content-Type: application/json"};
-    request.body = body;
-    request.has_body = true;
-    last = client.ask(request);
+    last = client.ask("https://" + address, to(contract::kJoinCluster).with(body));
     if (last.status == 0) last.error = address + " does not answer: " + last.error;
     if (last.status != 0 && last.status < 500) return last;
   }
@@ -195,32 +167,24 @@ HttpReply ask_nodes(const std::string& body, Duration timeout) {
 // HAProxy reads its files again, without losing a request. If that fails, the next renewal tries it again.
 int reload_haproxy() {
   flush_output();
-  if (const auto failed = systemctl({"reload", "haproxy"})) return fail("HAProxy isn't reloaded: " + *failed);
+  systemctl({"reload", "haproxy"}, "HAProxy isn't reloaded: ");
   ::unlink(kReloadDue);
   return kOk;
 }
 
 int renew(const Connection& connection, const bool& always) {
-  const ReadFile file = read_small_file(kCertificate);
-  if (!file.error.empty()) return fail(file.error + "; run patronusctl balancer setup first");
-  const auto certificates = tls::parse_certificates(file.content);
-  if (const auto* why = std::get_if<std::string>(&certificates))
-    return fail("'" + std::string(kCertificate) + "' " + *why);
-  const X509* present = std::get<std::vector<tls::Certificate>>(certificates).front().get();
-  const auto key = tls::parse_private_key_of(present, file.content);
-  if (const auto* why = std::get_if<std::string>(&key))
-    return fail("'" + std::string(kCertificate) + "' " + *why);
+  const std::string pem = content_of(read_small_file(kCertificate), "; run patronusctl balancer setup first");
+  const tls::Certificate certificate = certificate_in(pem, kCertificate);
+  const X509* present = certificate.get();
+  const auto key = or_stop(tls::parse_private_key_of(present, pem), "'" + std::string(kCertificate) + "' ");
   // With the same key, since the request's signature proves that this machine has it.
-  const auto made = tls::make_signing_request_for(std::get<tls::PrivateKey>(key).get());
-  if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no request: " + *why);
-  const auto& own = std::get<tls::KeyAndRequest>(made);
+  const auto own = or_stop(tls::make_signing_request_for(key.get()), "OpenSSL made no request: ");
   const contract::JoinRequest body{.certificate = tls::to_pem(present), .certificate_request = own.request};
-  const Answer<contract::JoinAnswer> reply(ask_nodes(contract::to_json(body), balancer_timeout(connection)));
-  if (reply.status == 401) return fail(shown(problem_of(reply).detail), kNotAllowed);
+  const Answer<contract::JoinAnswer> reply(ask_nodes(body, connection.request_timeout()));
+  if (reply.status == 401) throw Stop{kNotAllowed, shown(problem_of(reply).detail)};
   if (reply.status != 200) return explain(reply);
   const bool is_due = always || tls::not_after(present) - ctl::now() <= kBalancerRenewDays * kDay;
-  std::vector<std::pair<std::string, std::string>> written;
-  if (const auto failed = write_changed(contents_of(*reply, own.key, is_due), written)) return fail(*failed);
+  const Rows written = write_changed(contents_of(*reply, own.key, is_due));
   if (written.empty() && !is_there(kReloadDue)) {
     report(
         {{kCertificate, "lasts until " + rfc3339_seconds(tls::not_after(present)) + "; nothing has changed"}},

@@ -5,7 +5,6 @@
 #include <array>
 #include <cstdio>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/node/transfer_policy.h"
@@ -13,6 +12,7 @@
 #include "io/base/values/duration.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/storage/append_times.h"
 
 namespace patronus::ctl {
@@ -36,12 +36,7 @@ int bench_disk(const std::string& directory, Format format) {
   AppendTrial trial;
   trial.directory = directory;
   trial.limit = kTrialMax;
-  auto measured = time_appends(trial);
-  if (const auto* error = std::get_if<std::string>(&measured)) {
-    print_error(*error);
-    return kError;
-  }
-  auto& times = std::get<std::vector<Duration>>(measured);
+  std::vector<Duration> times = or_stop(time_appends(trial));
   std::sort(times.begin(), times.end());
   const Duration half = times[times.size() / 2];
   const Duration most = times[times.size() * 99 / 100];

@@ -98,7 +98,7 @@ int show_status(Cluster& cluster) {
   const bool is_unknown =
       code == kOk && !status.is_complete() && (cluster.is_refused() || !status.degraded.has_value());
   if (cluster.format() == Format::kJson) {
-    print_json(reply);
+    print_line(reply.body);
     return is_unknown ? explain_unknown(cluster) : code;
   }
   Rows rows{

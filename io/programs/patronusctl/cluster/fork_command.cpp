@@ -1,8 +1,6 @@
 // patronusctl node fork: turns copied data directories into a cluster of their own.
-#include <openssl/rand.h>
 #include <unistd.h>
 
-#include <array>
 #include <optional>
 #include <string>
 #include <variant>
@@ -12,6 +10,7 @@
 #include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -28,21 +27,14 @@ struct ForkGiven {
   std::string join;
 };
 
-std::optional<std::string> write_new_secret(const std::string& file) {
-  std::array<unsigned char, limits::kClusterSecretBytesMin> bytes{};
-  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
-    return "the system gives no random numbers for a cluster secret";
-  return write_file(file, format_cluster_secret(std::string(bytes.begin(), bytes.end())) + "\n", kPrivate,
-                    IfThere::kRefuse);
-}
-
-void print_fork_json(const ForkGiven& given, const ClusterId& cluster) {
+int print_fork_json(const ForkGiven& given, const ClusterId& cluster) {
   std::string text;
   json::Writer out(text);
   out.begin_object().field("cluster_id", cluster.hex()).field("data_dir", given.directory);
   if (given.join.empty()) out.field("secret_file", given.secret_file);
   out.finish();
   print_line(text);
+  return kOk;
 }
 
 int fork_first(Format format, const ForkGiven& given) {
@@ -50,18 +42,15 @@ int fork_first(Format format, const ForkGiven& given) {
   options.directory = given.directory;
   options.incarnation = Incarnation{random_word()};
   options.cluster = ClusterId{{random_word(), random_word()}};
-  if (const auto failed = write_new_secret(given.secret_file)) throw Stop{kError, *failed};
+  or_stop(write_file(given.secret_file, new_cluster_secret() + "\n", kPrivate, IfThere::kRefuse));
   if (format != Format::kJson) print_line("reading " + given.directory);
   const std::variant<SnapshotSummary, std::string> forked = fork_directory(options);
   if (const auto* failed = std::get_if<std::string>(&forked)) {
     ::unlink(given.secret_file.c_str());
     throw Stop{kError, *failed};
   }
-  if (const auto failed = give_with_parent(given.directory)) throw Stop{kError, *failed};
-  if (format == Format::kJson) {
-    print_fork_json(given, options.cluster);
-    return kOk;
-  }
+  or_stop(give_with_parent(given.directory));
+  if (format == Format::kJson) return print_fork_json(given, options.cluster);
   const auto& summary = std::get<SnapshotSummary>(forked);
   print_line(given.directory + " is the first node of the new cluster " + options.cluster.hex() + ", with " +
              std::to_string(summary.keys) + " keys, " + std::to_string(summary.users) + " users and " +
@@ -78,13 +67,10 @@ int fork_first(Format format, const ForkGiven& given) {
 }
 
 int fork_other(Format format, const ForkGiven& given, const ClusterId& cluster) {
-  if (const auto failed = join_fork(given.directory, cluster)) throw Stop{kError, *failed};
-  if (const auto failed = give_with_parent(given.directory)) throw Stop{kError, *failed};
-  if (format == Format::kJson) {
-    print_fork_json(given, cluster);
-  } else {
-    print_line(given.directory + " is empty; its node joins cluster " + cluster.hex() + " and no other");
-  }
+  or_stop(join_fork(given.directory, cluster));
+  or_stop(give_with_parent(given.directory));
+  if (format == Format::kJson) return print_fork_json(given, cluster);
+  print_line(given.directory + " is empty; its node joins cluster " + cluster.hex() + " and no other");
   return kOk;
 }
 

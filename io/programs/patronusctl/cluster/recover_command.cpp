@@ -139,19 +139,17 @@ int begin(const Connection& connection, const Survivor& best, auth::Crypto& cryp
     }
     std::this_thread::sleep_for(200ms);
   }
-  print_error(
+  throw Stop{
+      kError,
       "node " + best.node +
-      " was told to go on alone, and isn't seen to lead yet; its log says why. Don't go on from another "
-      "node before that is clear, or there may be two clusters");
-  return kError;
+          " was told to go on alone, and isn't seen to lead yet; its log says why. Don't go on from another "
+          "node before that is clear, or there may be two clusters"};
 }
 
 int recover(const Connection& connection, const RecoverGiven& given) {
-  const std::optional<std::string> secret = read_cluster_secret(given.secret_file);
-  if (!secret) return kUsage;
+  auth::OpensslCrypto crypto(read_cluster_secret(given.secret_file));
   Cluster cluster(connection);
   if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
-  auth::OpensslCrypto crypto(*secret);
   std::vector<Survivor> survivors;
   int code = kError;
   size_t empty = 0;

@@ -30,17 +30,17 @@ namespace {
 
 constexpr int64_t kRenewNodeDays = 120;  // renew when fewer days are left, of about 400
 
-std::variant<Config, std::string> read_node(const std::string& path) {
+Config read_node(const std::string& path) {
   Sources sources;
   std::vector<std::string> errors;
   read_config_file(path, sources, errors);
   sources.host_name = uv::host_name();
   sources.own_addresses = uv::own_addresses();
-  if (!errors.empty()) return errors.front();
+  if (!errors.empty()) throw Stop{kError, errors.front()};
   LoadedConfig loaded = make_config(sources);
-  if (!loaded.errors.empty()) return loaded.errors.front();
+  if (!loaded.errors.empty()) throw Stop{kError, loaded.errors.front()};
   if (!loaded.config.peer_tls || !loaded.config.listen_https)
-    return "'" + path + "' names no certificate for other nodes, so there is none to renew";
+    throw Stop{kError, "'" + path + "' names no certificate for other nodes, so there is none to renew"};
   return std::move(loaded.config);
 }
 
@@ -48,18 +48,6 @@ std::string body_of(const NodeId& node, const tls::CertificateInfo& before, cons
   contract::JoinRequest body{.id = node, .names = before.names, .certificate_request = request};
   std::erase(body.names, node);
   return contract::to_json(body);
-}
-
-HttpRequest renewal_at(const Config& config, const std::string& url, const std::string& body) {
-  auth::OpensslCrypto crypto(config.cluster_secrets.back());
-  HttpRequest request;
-  request.method = "POST";
-  request.url = url;
-  request.headers = {"Content-Type: application/json",
-                     "Authorization: Renewal " + auth::renewal_token(body, crypto)};
-  request.body = body;
-  request.has_body = true;
-  return request;
 }
 
 // The hash of the certificate's public key, as libcurl takes it.
@@ -79,59 +67,52 @@ HttpReply ask_node(const Config& config, const std::string& endpoint, const X509
                    const std::string& body, Duration timeout) {
   const bool shows_it = config.https_tls->certificate.path == config.peer_tls->certificate.path;
   HttpClient client(shows_it ? config.peer_tls->authority.path : "", timeout);
-  HttpReply reply = client.ask(renewal_at(config, endpoint + to(contract::kJoinCluster).path, body));
+  auth::OpensslCrypto crypto(config.cluster_secrets.back());
+  Question request = to(contract::kJoinCluster);
+  request.headers = {"Authorization: Renewal " + auth::renewal_token(body, crypto)};
+  request.body = body;
+  HttpReply reply = client.ask(endpoint, request);
   if (!reply.certificate_expired && reply.status != 503) return reply;
-  HttpRequest request =
-      renewal_at(config, "https://" + config.advertised_api + to(contract::kRenewOwnCertificate).path, body);
+  request.path = to(contract::kRenewOwnCertificate).path;
   request.trusts_anyone = shows_it;
   if (shows_it) request.pinned_key = pin_of(own);
-  HttpReply alone = client.ask(request);
+  HttpReply alone = client.ask("https://" + config.advertised_api, request);
   return alone.status == 0 || alone.status == 404 ? reply : alone;
 }
 
 }  // namespace
 
 int renew_node(const Connection& connection, const RenewOptions& options) {
-  const auto read = read_node(options.config_file);
-  if (const auto* why = std::get_if<std::string>(&read)) return fail(*why);
-  const Config& config = std::get<Config>(read);
+  const Config config = read_node(options.config_file);
   const std::string& path = config.peer_tls->certificate.path;
   const std::string& key_path = config.peer_tls->key.path;
-  const ReadFile file = read_small_file(path);
-  if (!file.error.empty()) return fail(file.error);
-  const auto parsed = tls::parse_certificates(file.content);
-  if (const auto* why = std::get_if<std::string>(&parsed)) return fail("'" + path + "' " + *why);
-  const X509* own = std::get<std::vector<tls::Certificate>>(parsed).front().get();
-  const tls::CertificateInfo before = tls::describe(own);
+  const tls::Certificate own = certificate_in(content_of(read_small_file(path)), path);
+  const tls::CertificateInfo before = tls::describe(own.get());
   if (!options.always && before.not_after - now() > kRenewNodeDays * kDay) {
     report({{path, "lasts until " + rfc3339_seconds(before.not_after) + ", and is not renewed yet"}},
            connection.format);
     return kOk;
   }
-  const auto made = tls::make_signing_request();
-  if (const auto* why = std::get_if<std::string>(&made)) return fail("OpenSSL made no key: " + *why);
-  const auto& [key, request] = std::get<tls::KeyAndRequest>(made);
+  const auto [key, request] = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
   std::string endpoint =
       connection.endpoints.empty() ? "https://" + config.advertised_api : connection.endpoints.front();
-  if (const auto fault = endpoint_fault(endpoint)) return fail(*fault, kUsage);
-  const HttpReply reply =
-      ask_node(config, endpoint, own, body_of(config.node_id, before, request),
-               parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault));
+  if (const auto fault = endpoint_fault(endpoint)) throw Stop{kUsage, *fault};
+  const HttpReply reply = ask_node(config, endpoint, own.get(), body_of(config.node_id, before, request),
+                                   connection.request_timeout());
   if (reply.certificate_expired && connection.endpoints.empty())
-    return fail(
-        "this node's certificate has expired, so it can't sign the next one; name another node with "
-        "--endpoint https://HOST:8443");
+    throw Stop{kError,
+               "this node's certificate has expired, so it can't sign the next one; name another node with "
+               "--endpoint https://HOST:8443"};
   if (reply.status != 200) return explain(reply);
   const Answer<contract::JoinAnswer> answer(reply);
-  const ReadFile former = read_small_file(key_path);
-  if (!former.error.empty()) return fail(former.error);
+  const std::string former = content_of(read_small_file(key_path));
   // First write both keys, then the certificate, then only the new key. So key and certificate match whenever
   // the node starts, also after a power failure.
   for (const auto& [where, content, mode] :
-       {std::tuple(key_path, key + former.content, kPrivate), std::tuple(path, answer->certificate, kPublic),
+       {std::tuple(key_path, key + former, kPrivate), std::tuple(path, answer->certificate, kPublic),
         std::tuple(key_path, key, kPrivate)}) {
-    if (const auto failed = write_file(where, content, mode, IfThere::kReplace)) return fail(*failed);
-    if (const auto failed = give_to_service(where)) return fail(*failed);
+    or_stop(write_file(where, content, mode, IfThere::kReplace));
+    or_stop(give_to_service(where));
   }
   report({{path, "certificate of node " + config.node_id + ", until " + shown(answer->not_after)}},
          connection.format);

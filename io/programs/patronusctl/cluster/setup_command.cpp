@@ -85,26 +85,17 @@ void ask_for_rest(SetupGiven& given, bool may_ask) {
     given.spot.proxies = ask("Addresses of load balancers in front, with commas; nothing: none", "", may_ask);
 }
 
-// The error in the options; empty if they are valid.
-std::string check(const SetupGiven& given) {
-  if (!is_node_id(given.spot.id) || given.spot.id == "." || given.spot.id == "..") {
-    return "--node '" + given.spot.id + "' is not a node id; use 1 to " +
-           std::to_string(limits::kNodeIdBytesMax) + " letters, digits, '.', '-' or '_'";
-  }
+void check(const SetupGiven& given) {
+  if (!is_node_id(given.spot.id) || given.spot.id == "." || given.spot.id == "..")
+    refuse_node_id(given.spot.id);
   if (!tls::is_alternative_name(given.spot.host) || given.spot.host.starts_with("*"))
-    return "--host '" + given.spot.host + "' is neither a host name nor an IP address";
-  for (const std::string& name : given.names) {
-    if (!tls::is_alternative_name(name))
-      return "--name '" + name + "' is neither a host name nor an IP address";
-  }
-  const auto proxies = auth::TrustedProxies::parse(given.spot.proxies);
-  if (const auto* why = std::get_if<std::string>(&proxies))
-    return "--proxy '" + given.spot.proxies + "' " + *why;
+    throw Stop{kUsage, "--host '" + given.spot.host + "' is neither a host name nor an IP address"};
+  check_names("--name", given.names);
+  or_stop(auth::TrustedProxies::parse(given.spot.proxies), "--proxy '" + given.spot.proxies + "' ", kUsage);
   if (is_there(given.place.config_file())) {
-    return "this machine is set up already; '" + given.place.config_file() +
-           "' has its settings, and without that file it can be set up again";
+    throw Stop{kUsage, "this machine is set up already; '" + given.place.config_file() +
+                           "' has its settings, and without that file it can be set up again"};
   }
-  return "";
 }
 
 // Additional names in the certificate, for programs on this machine.
@@ -117,55 +108,33 @@ std::vector<std::string> all_names(const SetupGiven& given) {
   return names;
 }
 
-std::string content(const std::string& path, std::string& error) {
-  ReadFile file = read_small_file(path);
-  if (error.empty()) error = file.error;
-  while (file.content.ends_with('\n') && path.ends_with(kSecretFile)) file.content.pop_back();
-  return std::move(file.content);
-}
-
 // Creates the authority if necessary. The root signs the first node's certificate, since its key is available
 // here.
-std::variant<NodeFiles, std::string> found_cluster(const SetupGiven& given) {
-  if (!is_there(below(given.authority, kKeyFile))) {
-    InitOptions options;
-    options.directory = given.authority;
-    options.lifetime.days = kAuthorityDays;
-    const auto made = make_authority_directory(options);
-    if (const auto* fault = std::get_if<AuthorityFault>(&made)) return fault->text;
-  }
-  const auto opened = open_authority(given.authority);
-  if (const auto* why = std::get_if<std::string>(&opened)) return *why;
-  std::string error;
+NodeFiles found_cluster(const SetupGiven& given) {
+  provide_authority(given.authority);
+  const tls::Authority authority = open_authority(given.authority);
   NodeFiles files;
-  files.authorities = content(below(given.authority, kCertificateFile), error);
-  files.revocations = content(below(given.authority, kListFile), error);
-  files.node_authority = content(below(given.authority, kNodeAuthorityFile), error);
-  files.cluster_secret = content(below(given.authority, kSecretFile), error);
-  if (!error.empty()) return error;
+  files.authorities = content_of(read_small_file(below(given.authority, kCertificateFile)));
+  files.revocations = content_of(read_small_file(below(given.authority, kListFile)));
+  files.node_authority = content_of(read_small_file(below(given.authority, kNodeAuthorityFile)));
+  files.cluster_secret = content_of(read_small_file(below(given.authority, kSecretFile)));
+  while (files.cluster_secret.ends_with('\n')) files.cluster_secret.pop_back();
   tls::Request request;
   request.common_name = given.spot.id;
   request.node = given.spot.id;
   request.names = all_names(given);
   request.names.insert(request.names.begin(), given.spot.host);
-  const auto validity = validity_of({kLeafDays, "", ""}, now(), error);
-  if (!validity) return error;
-  request.validity = *validity;
-  auto issued = tls::issue(std::get<tls::Authority>(opened), request);
-  if (const auto* why = std::get_if<std::string>(&issued)) return "OpenSSL made no certificate: " + *why;
-  files.certificate = std::move(std::get<tls::KeyAndCertificate>(issued).certificate);
-  files.key = std::move(std::get<tls::KeyAndCertificate>(issued).key);
+  request.validity = validity_of({kLeafDays, "", ""}, now());
+  auto issued = or_stop(tls::issue(authority, request), "OpenSSL made no certificate: ");
+  files.certificate = std::move(issued.certificate);
+  files.key = std::move(issued.key);
   return files;
 }
 
-int set_up_first(const SetupGiven& given, Format format) {
-  const auto founded = found_cluster(given);
-  if (const auto* why = std::get_if<std::string>(&founded)) return fail(*why);
-  const auto& files = std::get<NodeFiles>(founded);
-  if (const auto failed = make_first_data_directory(given.place)) return fail(*failed);
-  if (const auto failed =
-          write_node(given.place, files, configuration_of(given.place, given.spot, files, {})))
-    return fail(*failed);
+void set_up_first(const SetupGiven& given, Format format) {
+  const NodeFiles files = found_cluster(given);
+  or_stop(make_first_data_directory(given.place));
+  or_stop(write_node(given.place, files, configuration_of(given.place, given.spot, files, {})));
   report({{given.place.config_file(), "settings of node " + given.spot.id + ", the first of a new cluster"},
           {given.authority,
            "the cluster's authority: move it to a safe place off this machine; it renews and revokes "
@@ -177,51 +146,35 @@ int set_up_first(const SetupGiven& given, Format format) {
         "\nNext:\n  systemctl enable --now patronusd\n  patronusctl init-admin --email you@example.org\n"
         "  patronusctl node invite             prints the command for the next machine");
   }
-  return kOk;
 }
 
 // Creates the joining node's key and request, and stores them before the token is used. The token then works
 // only for this request. So a lost response, or one that can't be stored, can be requested again.
-std::variant<tls::KeyAndRequest, std::string> own_request(const NodePlace& place) {
+tls::KeyAndRequest own_request(const NodePlace& place) {
   const std::string key = place.tls("joining.key");
   const std::string request = place.tls("joining.csr");
-  if (is_there(key) && is_there(request)) {
-    std::string error;
-    tls::KeyAndRequest kept{content(key, error), content(request, error)};
-    if (!error.empty()) return error;
-    return kept;
-  }
-  auto made = tls::make_signing_request();
-  if (auto* why = std::get_if<std::string>(&made)) return "OpenSSL made no key: " + *why;
-  const auto& fresh = std::get<tls::KeyAndRequest>(made);
-  if (auto failed = make_tls_directory(place)) return std::move(*failed);
-  if (auto failed = write_file(key, fresh.key, kPrivate, IfThere::kReplace)) return std::move(*failed);
-  if (auto failed = write_file(request, fresh.request, kPrivate, IfThere::kReplace))
-    return std::move(*failed);
-  return made;
+  if (is_there(key) && is_there(request))
+    return {content_of(read_small_file(key)), content_of(read_small_file(request))};
+  auto fresh = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
+  or_stop(make_tls_directory(place));
+  or_stop(write_file(key, fresh.key, kPrivate, IfThere::kReplace));
+  or_stop(write_file(request, fresh.request, kPrivate, IfThere::kReplace));
+  return fresh;
 }
 
-int set_up_joining(SetupGiven& given, Duration timeout, Format format) {
-  const auto token = auth::parse_join_token(given.token);
-  if (const auto* why = std::get_if<std::string>(&token))
-    return fail("what was given with --join " + *why, kUsage);
-  if (const auto failed = clear_joining_data_directory(given.place)) return fail(*failed);
-  const auto own = own_request(given.place);
-  if (const auto* why = std::get_if<std::string>(&own)) return fail(*why);
-  auto outcome = join_cluster(std::get<auth::JoinToken>(token), given.spot, all_names(given),
-                              std::get<tls::KeyAndRequest>(own), timeout);
-  if (const auto* fault = std::get_if<JoinFault>(&outcome)) return fail(fault->text, fault->code);
-  const auto& joined = std::get<Joined>(outcome);
+void set_up_joining(SetupGiven& given, Duration timeout, Format format) {
+  const auto token = or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
+  or_stop(clear_joining_data_directory(given.place));
+  const Joined joined = join_cluster(token, given.spot, all_names(given), own_request(given.place), timeout);
   if (given.spot.proxies.empty()) given.spot.proxies = joined.proxies;
   const std::string text = configuration_of(given.place, given.spot, joined.files, joined.peers);
-  if (const auto failed = write_node(given.place, joined.files, text)) return fail(*failed);
+  or_stop(write_node(given.place, joined.files, text));
   for (const char* name : {"joining.key", "joining.csr"}) ::unlink(given.place.tls(name).c_str());
   report({{given.place.config_file(), "settings of node " + given.spot.id + ", which joins " +
                                           std::to_string(joined.peers.size()) + " others"}},
          format);
   if (format == Format::kTable && given.program.empty())
     print_line("\nNext:\n  systemctl enable --now patronusd");
-  return kOk;
 }
 
 // In a container: replaces this process with the node. The setup runs only at the first start.
@@ -229,18 +182,19 @@ int become_node(const SetupGiven& given) {
   flush_output();
   const std::string config = given.place.config_file();
   execlp(given.program.c_str(), given.program.c_str(), "--config", config.c_str(), nullptr);
-  return fail("'" + given.program + "' can't be started: " + std::generic_category().message(errno));
+  throw Stop{kError, "'" + given.program + "' can't be started: " + std::generic_category().message(errno)};
 }
 
 int set_up(const Connection& connection, const SetupGiven& typed) {
   SetupGiven given = typed;
   if (!given.program.empty() && is_there(given.place.config_file())) return become_node(given);
   ask_for_rest(given, connection.format == Format::kTable && !connection.yes && isatty(STDIN_FILENO) == 1);
-  if (const std::string error = check(given); !error.empty()) return fail(error, kUsage);
-  const Duration timeout = parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
-  const int code = given.token.empty() ? set_up_first(given, connection.format)
-                                       : set_up_joining(given, timeout, connection.format);
-  return code == kOk && !given.program.empty() ? become_node(given) : code;
+  check(given);
+  if (given.token.empty())
+    set_up_first(given, connection.format);
+  else
+    set_up_joining(given, connection.request_timeout(), connection.format);
+  return given.program.empty() ? kOk : become_node(given);
 }
 
 int invite(Cluster& cluster) {

@@ -90,9 +90,9 @@ int finish_upgrade(Cluster& cluster) {
   while (reply.status == 200 && !has_risen(*Answer<Upgrade>(reply))) {
     if (std::chrono::steady_clock::now() > until) {
       (void)print_upgrade(cluster, reply);
-      print_error(
-          "the hold has ended, but the version has not risen yet; it does once the leader reaches all nodes");
-      return kError;
+      throw Stop{
+          kError,
+          "the hold has ended, but the version has not risen yet; it does once the leader reaches all nodes"};
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     reply = cluster.ask(to(contract::kGetUpgrade));

@@ -88,8 +88,7 @@ int judge_import(const ImportReport& report, const std::string& ns) {
 }
 
 int import_from_etcd(Cluster& cluster, const Connection& connection, const ImportGiven& given) {
-  // Cluster has checked the timeout.
-  RawConnection::Options options{{}, {}, false, given.tls, parse_duration(connection.timeout).value(), true};
+  RawConnection::Options options{{}, {}, false, given.tls, connection.request_timeout(), true};
   std::optional<std::string> fault = read_endpoint(given, options);
   if (!fault) fault = namespace_fault(given.wish.ns);
   if (fault) throw Stop{kUsage, *fault};

@@ -84,12 +84,11 @@ class Importer {
     return all;
   }
 
-  HttpReply post(std::string path, std::string body) {
-    return cluster_.ask({.method = "POST",
-                         .path = std::move(path),
-                         .body = std::move(body),
-                         .headers = {},
-                         .is_safe_to_repeat = true});
+  HttpReply post(std::string_view path, std::string body) {
+    Question question = question_to(http::Method::kPost, path, {});
+    question.body = std::move(body);
+    question.is_safe_to_repeat = true;
+    return cluster_.ask(question);
   }
 
   // It keeps its id, and gets its whole time again. Returns false if it has ended.

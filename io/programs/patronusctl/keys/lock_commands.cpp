@@ -255,7 +255,7 @@ int run_with_lock(Cluster& cluster, const Connection& connection, const LockGive
       std::chrono::ceil<std::chrono::seconds>(duration_of("--ttl", g.ttl, std::chrono::seconds(5)));
   std::optional<Duration> patience;
   if (!g.wait.empty()) patience = duration_of("--wait", g.wait, Duration{});
-  const Duration timeout = parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
+  const Duration timeout = connection.request_timeout();
   const HeldLock lock = acquire_lock(cluster, g, seconds, patience, timeout);
   // So that the command can write with the lock.
   ::setenv("PATRONUS_LOCK", full_name(g.name).c_str(), 1);

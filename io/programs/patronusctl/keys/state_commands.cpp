@@ -77,10 +77,7 @@ int get_key(Cluster& cluster, const KeyGiven& g) {
 
 // Reads the value from the command line, a file, or standard input ("-").
 std::string read_value(const KeyGiven& g) {
-  if (g.file.empty()) return *g.value;
-  ReadFile file = read_input(g.file, limits::kHttpBodyBytesMax);
-  if (!file.error.empty()) throw Stop{kError, file.error};
-  return std::move(file.content);
+  return g.file.empty() ? *g.value : content_of(read_input(g.file, limits::kHttpBodyBytesMax));
 }
 
 int put_key(Cluster& cluster, const KeyGiven& g) {

@@ -75,9 +75,8 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
       R"({"namespace":")" + given.ns + R"(","revision":)" + revision + R"(,"items":[)" + items + "\n]}\n";
   if (given.file == "-") {
     print_data(text);
-  } else if (const auto failed = write_file(given.file, text, kPrivate, IfThere::kReplace)) {
-    throw Stop{kError, *failed};
   } else {
+    or_stop(write_file(given.file, text, kPrivate, IfThere::kReplace));
     print_done(cluster, "exported",
                "wrote " + given.file + "; keys: " + std::to_string(count) + ", at revision " + revision);
   }
@@ -108,9 +107,8 @@ std::pair<std::string, FileKey> read_file_key(json::Fields& in) {
 
 FileKeys keys_of_file(const std::string& path) {
   constexpr size_t kErrorsShown = 20;
-  const ReadFile file = read_input(path, limits::kStateFileBytesMax);
-  if (!file.error.empty()) throw Stop{kError, file.error};
-  const auto parsed = json::parse(plain_text(file.content), {.bytes_max = SIZE_MAX, .members_max = SIZE_MAX});
+  const std::string text = content_of(read_input(path, limits::kStateFileBytesMax));
+  const auto parsed = json::parse(plain_text(text), {.bytes_max = SIZE_MAX, .members_max = SIZE_MAX});
   if (const auto* error = std::get_if<json::Error>(&parsed))
     throw Stop{kError, path + " is no whole JSON file: " + error->reason + " at byte " +
                            std::to_string(error->offset)};

@@ -83,7 +83,7 @@ ExportOptions options_of(const ExportArguments& given, const Connection& connect
   options.replaced = trimmed(given.replaced);
   options.follows = given.follows;
   options.interval = duration_argument("--interval", given.interval, limits::kExportIntervalMin);
-  options.timeout = parse_duration(connection.timeout).value_or(limits::kRequestTimeoutDefault);
+  options.timeout = connection.request_timeout();
   return options;
 }
 

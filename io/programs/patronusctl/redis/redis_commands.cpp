@@ -104,9 +104,7 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
   CopyReport report;
   std::optional<Stop> stop;
   try {
-    // Cluster has checked the timeout.
-    const std::unique_ptr<Side> theirs =
-        server_side(*url, given.tls, parse_duration(connection.timeout).value());
+    const std::unique_ptr<Side> theirs = server_side(*url, given.tls, connection.request_timeout());
     const std::unique_ptr<Side> ours = cluster_side(cluster, given.application);
     copy_databases(imports ? *theirs : *ours, imports ? *ours : *theirs, url->database, given.replaces,
                    report);

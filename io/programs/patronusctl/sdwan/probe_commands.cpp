@@ -25,8 +25,7 @@ int show_key(Cluster& cluster, const ProbeKeyGiven& given) {
     return tell_rows(
         cluster, key,
         {{"site", key->site}, {"key generation", shown(key->key_generation)}, {"key", key->key}});
-  if (const auto failed = write_file(given.file, key->key + "\n", kPrivate, IfThere::kReplace))
-    throw Stop{kError, *failed};
+  or_stop(write_file(given.file, key->key + "\n", kPrivate, IfThere::kReplace));
   if (cluster.format() == Format::kTable) print_line("wrote the key of site " + id + " to " + given.file);
   return kOk;
 }

@@ -49,7 +49,7 @@ int remove_entity(Cluster& cluster, const TableFileGiven& given) {
 int explain_file(const Cluster& cluster, const HttpReply& reply) {
   const contract::Problem problem = problem_of(reply);
   if (problem.code != "invalid_file") return explain(reply);
-  if (cluster.format() == Format::kJson) print_json(reply);
+  if (cluster.format() == Format::kJson) print_line(reply.body);
   for (const contract::WrongField& error : problem.errors) print_error(error.field + " " + error.reason);
   throw Stop{kError, problem.detail};
 }
@@ -108,8 +108,7 @@ int export_table(Cluster& cluster, const TableFileGiven& given) {
     print_data(reply.body);
     return kOk;
   }
-  if (const auto failed = write_file(given.file, reply.body, kPublic, IfThere::kReplace))
-    throw Stop{kError, *failed};
+  or_stop(write_file(given.file, reply.body, kPublic, IfThere::kReplace));
   return print_done(cluster, "exported", "wrote the " + given.kind.plural + " to " + given.file);
 }
 

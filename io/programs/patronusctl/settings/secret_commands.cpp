@@ -1,8 +1,5 @@
 // patronusctl secret and key: replace the cluster secret and the signing key while the cluster serves.
-#include <openssl/rand.h>
-
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <set>
 #include <string>
@@ -14,6 +11,7 @@
 #include "io/contract/settings/secrets.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -33,10 +31,7 @@ struct SecretGiven {
 };
 
 int print_new_secret(const Connection& connection, const SecretGiven&) {
-  std::array<unsigned char, limits::kClusterSecretBytesMin> bytes{};
-  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
-    throw Stop{kError, "the system gives no random numbers for a cluster secret"};
-  const std::string text = format_cluster_secret(std::string(bytes.begin(), bytes.end()));
+  const std::string text = new_cluster_secret();
   print_line(connection.format == Format::kJson ? R"({"secret":")" + text + "\"}" : text);
   return kOk;
 }

@@ -22,7 +22,6 @@ TEST(ScratchDirectory, TheNextOneDeletesWhatAKilledProcessLeft) {
   for (const fs::path& other : others) fs::create_directories(other);
   {
     const Scratch first(home.string());
-    EXPECT_EQ(first.fault(), "");
     EXPECT_FALSE(fs::exists(left));
     // One that is in use stays.
     const Scratch second(home.string());
