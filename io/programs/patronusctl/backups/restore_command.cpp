@@ -29,7 +29,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kPollInterval = 300ms;
-constexpr auto kTellInterval = 2s;
 constexpr auto kSilencePatience = 30s;
 constexpr int kPartTriesMax = 40;
 
@@ -210,10 +209,7 @@ class Restoring {
   }
 
   void tell(const std::string& line) {
-    const auto now = std::chrono::steady_clock::now();
-    if (now - told_ < kTellInterval) return;
-    told_ = now;
-    print_warning(line);
+    if (timer_.is_due()) print_warning(line);
   }
 
   Cluster& cluster_;
@@ -222,7 +218,7 @@ class Restoring {
   std::string id_;
   std::string node_;
   std::string address_;
-  std::chrono::steady_clock::time_point told_ = std::chrono::steady_clock::now();
+  ProgressTimer timer_;
 };
 
 }  // namespace

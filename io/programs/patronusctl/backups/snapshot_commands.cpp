@@ -63,24 +63,10 @@ void print_summary(Format format, const SnapshotSummary& summary, const std::str
               {"hash", to_hex(summary.snapshot.hash)}});
 }
 
-// Prints a line every two seconds during a long download.
-class Progress {
- public:
-  void operator()(uint64_t got, uint64_t all) {
-    const auto now = std::chrono::steady_clock::now();
-    if (now - told_ < std::chrono::seconds(2)) return;
-    told_ = now;
-    print_warning("fetched " + std::to_string(got) + " of " + std::to_string(all) + " bytes");
-  }
-
- private:
-  std::chrono::steady_clock::time_point told_ = std::chrono::steady_clock::now();
-};
-
 // Downloads all parts of a snapshot from the node that has it.
 void fetch(Cluster& cluster, const std::string& node, const std::string& address, const std::string& id,
            uint64_t bytes, File& file) {
-  Progress progress;
+  ProgressTimer progress;
   for (uint64_t at = 0; at < bytes;) {
     const HttpReply part = successful(cluster.ask_about(
         node, address, to(contract::kReadSnapshot, id).query("offset", std::to_string(at))));
@@ -88,7 +74,7 @@ void fetch(Cluster& cluster, const std::string& node, const std::string& address
       throw Stop{kError, "the node gave a part of the snapshot that can't be one"};
     or_stop(file.write_at(at, part.body));
     at += part.body.size();
-    progress(at, bytes);
+    if (progress.is_due()) print_warning("fetched " + shown(at) + " of " + shown(bytes) + " bytes");
   }
   or_stop(file.sync_data());
 }

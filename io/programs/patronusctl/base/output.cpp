@@ -110,4 +110,11 @@ void print_error(std::string_view text) {
 
 void print_warning(std::string_view text) { print_error("warning: " + std::string(text)); }
 
+bool ProgressTimer::is_due() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now - last_ < std::chrono::seconds(2)) return false;
+  last_ = now;
+  return true;
+}
+
 }  // namespace patronus::ctl

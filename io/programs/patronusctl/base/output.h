@@ -2,6 +2,7 @@
 // characters in users' text are shown as \uXXXX.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,5 +34,14 @@ void flush_output();
 // Prints "patronusctl: …" to standard error.
 void print_error(std::string_view text);
 void print_warning(std::string_view text);
+
+// Lets long work report its progress every two seconds.
+class ProgressTimer {
+ public:
+  [[nodiscard]] bool is_due();
+
+ private:
+  std::chrono::steady_clock::time_point last_ = std::chrono::steady_clock::now();
+};
 
 }  // namespace patronus::ctl

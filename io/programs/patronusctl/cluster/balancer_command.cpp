@@ -13,7 +13,6 @@
 
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
-#include "io/base/values/duration.h"
 #include "io/contract/cluster/joins.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"

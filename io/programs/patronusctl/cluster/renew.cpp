@@ -8,7 +8,6 @@
 #include "io/base/json/base64.h"
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
-#include "io/base/values/duration.h"
 #include "io/contract/cluster/joins.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"

@@ -15,7 +15,6 @@
 #include "core/base/limits.h"
 #include "io/base/limits.h"
 #include "io/base/values/address.h"
-#include "io/base/values/duration.h"
 #include "io/contract/cluster/joins.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"

@@ -10,7 +10,6 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
-#include "io/base/values/duration.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -55,9 +54,8 @@ std::optional<std::string> read_endpoint(const ImportGiven& given, RawConnection
 
 void print_as_text(const ImportReport& report) {
   for (size_t i = 0; i < std::min(report.mismatches.size(), kMismatchesShown); ++i) {
-    const Mismatch& one = report.mismatches[i];
-    const std::string key = one.key.text ? "'" + *one.key.text + "'" : one.key.shown();
-    print_line(for_terminal("key " + key + ": " + one.reason));
+    const Difference& one = report.mismatches[i];
+    print_line(for_terminal("key " + one.shown_key() + ": " + one.reason));
   }
   if (report.mismatches.size() > kMismatchesShown) print_line("and more; -o json lists all");
   print_line("keys: " + std::to_string(report.copied) + " copied, " + std::to_string(report.unchanged) +
@@ -68,19 +66,11 @@ void print_as_text(const ImportReport& report) {
 
 // Prints what helps, and returns the exit code.
 int judge_import(const ImportReport& report, const std::string& ns) {
-  const auto has = [&](Mismatch::Kind kind) {
-    return std::ranges::find(report.mismatches, kind, &Mismatch::kind) != report.mismatches.end();
-  };
   const std::string clear = "patronusctl namespace clear " + ns;
   if (report.others > 0)
     print_warning("keys that the namespace has and etcd lacks: " + std::to_string(report.others) +
                   "; if nobody else uses it, run " + clear + " and import again");
-  if (has(Mismatch::Kind::kExists)) print_error("existing keys were kept; --replace overwrites them");
-  if (has(Mismatch::Kind::kChanged))
-    print_error("etcd has changed during the copy; stop its clients, then run this again with --replace");
-  if (has(Mismatch::Kind::kNotCopied) || has(Mismatch::Kind::kDiffers))
-    throw Stop{kError, "the copy is incomplete"};
-  if (!report.mismatches.empty()) return kConflict;
+  judge_differences(report.mismatches, "etcd has changed during the copy; stop its clients");
   print_error(
       "start the clients anew with the cluster's addresses; one that has kept a revision of etcd would miss "
       "changes");
@@ -114,8 +104,7 @@ int import_from_etcd(Cluster& cluster, const Connection& connection, const Impor
   flush_output();
   if (!stop) warn_if_open(cluster, {given.wish.ns});
   if (!stop) return judge_import(report, given.wish.ns);
-  print_error("the copy is not finished; the same command continues with the rest");
-  return stop->code;
+  throw Stop{stop->code, "the copy is not finished; the same command continues with the rest"};
 }
 
 }  // namespace

@@ -70,8 +70,8 @@ class Importer {
     uint64_t lease = 0;
   };
 
-  void mismatch(Mismatch::Kind kind, std::string_view key, std::string reason) {
-    report_.mismatches.push_back({kind, contract::AnyBytes::of(key), std::move(reason)});
+  void mismatch(Difference::Kind kind, std::string_view key, std::string reason) {
+    report_.mismatches.push_back({kind, {}, contract::AnyBytes::of(key), std::move(reason)});
   }
 
   Contents read_namespace() {
@@ -129,11 +129,11 @@ class Importer {
     std::optional<std::string> fault = new_key_fault(one.key);
     if (one.value.size() > limits::kWideValueBytesMax)
       fault = "its value has more than " + std::to_string(limits::kWideValueBytesMax) + " bytes";
-    if (fault) return mismatch(Mismatch::Kind::kNotCopied, one.key, *fault);
+    if (fault) return mismatch(Difference::Kind::kNotCopied, one.key, *fault);
     const Content content(one.value, one.lease);
     const auto there = present.find(one.key);
     if (there != present.end() && there->second != content && !wish_.replaces)
-      return mismatch(Mismatch::Kind::kExists, one.key, "it exists with another value or lease");
+      return mismatch(Difference::Kind::kExists, one.key, "it exists with another value or lease");
     if (one.lease != 0 && !copy_lease(one.lease)) {
       ++report_.expired;
       return;
@@ -193,7 +193,7 @@ class Importer {
       } else if (there == found.end() && content.lease != 0 && has_ended_here(content.lease)) {
         ++report_.expired;
       } else {
-        mismatch(Mismatch::Kind::kDiffers, key,
+        mismatch(Difference::Kind::kDiffers, key,
                  there == found.end() ? "it is missing in the cluster" : "it differs in the cluster");
       }
     }
@@ -207,11 +207,11 @@ class Importer {
     source_.for_each_key(wish_.prefix, false, [&](const SourceKey& one) {
       progress_.tell(++count, "checked for changes");
       if (one.mod_revision > report_.revision)
-        mismatch(Mismatch::Kind::kChanged, one.key, "it was written in etcd during the copy");
+        mismatch(Difference::Kind::kChanged, one.key, "it was written in etcd during the copy");
       if (const auto known = seen_.find(one.key); known != seen_.end()) seen_.erase(known);
     });
     for (const auto& [key, lease] : seen_) {
-      if (lease == 0) mismatch(Mismatch::Kind::kChanged, key, "it was deleted in etcd during the copy");
+      if (lease == 0) mismatch(Difference::Kind::kChanged, key, "it was deleted in etcd during the copy");
     }
   }
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/etcd/source.h"
+#include "io/programs/patronusctl/keys/differences.h"
 
 namespace patronus::ctl::from_etcd {
 
@@ -16,20 +16,6 @@ struct ImportWish {
   std::string ns = "etcd";
   std::string prefix;
   bool replaces = false;
-};
-
-struct Mismatch {
-  enum class Kind : uint8_t { kNotCopied, kExists, kChanged, kDiffers };
-  Kind kind = Kind::kDiffers;
-  contract::AnyBytes key;
-  std::string reason;
-
-  contract::Object table() {
-    return {{"kind", kind, contract::one_of("not_copied exists changed differs")},
-            {"key", key.text, contract::kOptional},
-            {"key_base64", key.base64, contract::kOptional},
-            {"reason", reason}};
-  }
 };
 
 struct ImportReport {
@@ -40,7 +26,7 @@ struct ImportReport {
   size_t verified = 0;
   size_t others = 0;  // keys that only the namespace has
   size_t leases = 0;
-  std::vector<Mismatch> mismatches;
+  std::vector<Difference> mismatches;
   bool is_finished = false;
 
   contract::Object table() {

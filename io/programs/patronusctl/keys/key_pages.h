@@ -15,14 +15,11 @@ namespace patronus::ctl {
 class KeyProgress {
  public:
   void tell(size_t count, const char* what) {
-    const auto now = std::chrono::steady_clock::now();
-    if (now - last_ < std::chrono::seconds(2)) return;
-    last_ = now;
-    print_error(std::to_string(count) + " keys " + what);
+    if (timer_.is_due()) print_error(std::to_string(count) + " keys " + what);
   }
 
  private:
-  std::chrono::steady_clock::time_point last_ = std::chrono::steady_clock::now();
+  ProgressTimer timer_;
 };
 
 // Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there.

@@ -179,21 +179,13 @@ int export_to_postgres(Cluster& cluster, const Connection& connection, const Exp
 
 void add_export_commands(const Verb& top) {
   auto& given = top.keep<postgres::ExportArguments>();
-  const auto act =
-      +[](Cluster& cluster, const Connection& connection, const postgres::ExportArguments& arguments) -> int {
-    try {
-      return postgres::export_to_postgres(cluster, connection, arguments);
-    } catch (const postgres::Failure& failure) {
-      throw Stop{failure.exit_code(), failure.what()};
-    }
-  };
   const Verb group = top.group("export", "Keeps a copy of the cluster's data in another database.");
   group.add(
       "postgres",
       "Brings a PostgreSQL schema up to date with sites, endpoints, policies, paths, users, the "
       "audit log and chosen namespaces. No password hash or secret of the cluster is copied. Needs "
       "an administrator's rights and libpq.",
-      {act, given},
+      {postgres::export_to_postgres, given},
       {Option("URL", given.url,
               "postgres://USER@HOST:5432/DATABASE; of several hosts, separated by commas, the primary is "
               "used. The password may be in PGPASSWORD or ~/.pgpass")

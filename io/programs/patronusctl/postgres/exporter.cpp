@@ -41,13 +41,13 @@ int Exporter::run(const Report& report) {
       ++metrics_.failures;
       // Another exporter may reach what this one can't.
       lock_.release();
-      if (!options_.follows || failure.is_lasting()) {
-        print_error(failure.what());
-        return failure.exit_code();
+      if (!options_.follows || failure.is_lasting) {
+        print_error(failure.message);
+        return failure.code;
       }
-      if (last_failure_ != failure.what() ||
+      if (last_failure_ != failure.message ||
           ExportClock::now() - last_failure_printed_ >= limits::kExportReminder) {
-        last_failure_ = failure.what();
+        last_failure_ = failure.message;
         last_failure_printed_ = ExportClock::now();
         print_error(last_failure_ + "; trying again");
       }

@@ -35,9 +35,7 @@ class CopyProgress {
   void add(size_t keys, size_t elements) {
     keys_ += keys;
     elements_ += elements;
-    const auto now = std::chrono::steady_clock::now();
-    if (now - printed_ < limits::kMoveProgressInterval) return;
-    printed_ = now;
+    if (!timer_.is_due()) return;
     print_error(what_ + ": " + std::to_string(keys_) + " of about " + std::to_string(expected_) + " keys, " +
                 std::to_string(elements_) + " values and elements");
   }
@@ -47,7 +45,7 @@ class CopyProgress {
   int64_t expected_;
   size_t keys_ = 0;
   size_t elements_ = 0;
-  std::chrono::steady_clock::time_point printed_ = std::chrono::steady_clock::now();
+  ProgressTimer timer_;
 };
 
 // A scan may return a key twice.
@@ -113,8 +111,9 @@ class DatabaseCopy {
   }
 
  private:
-  void note(Kind kind, std::optional<std::string> key, std::string reason) {
-    report_.differences.push_back({kind, database_, std::move(key), std::move(reason)});
+  void note(Kind kind, const std::optional<std::string>& key, std::string reason) {
+    report_.differences.push_back(
+        {kind, database_, key ? contract::AnyBytes::of(*key) : contract::AnyBytes(), std::move(reason)});
   }
 
   bool select() {
@@ -252,6 +251,7 @@ void copy_databases(Side& from, Side& to, std::optional<int64_t> database, bool 
   // One that was empty may have keys by now.
   find_databases();
   for (auto& [number, one] : copies) one.verify();
+  report.is_finished = true;
 }
 
 }  // namespace patronus::ctl::moving

@@ -7,24 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "io/programs/patronusctl/keys/differences.h"
 #include "io/programs/patronusctl/redis/side.h"
 
 namespace patronus::ctl::moving {
-
-// Something that the destination doesn't have as the source has it.
-struct Difference {
-  enum class Kind : uint8_t {
-    kNotCopied,  // it can't be read or stored
-    kExists,     // the destination had another value, which stays
-    kChanged,    // at the source, since it was copied
-    kDiffers,    // at the destination, since it was copied
-  };
-
-  Kind kind = Kind::kNotCopied;
-  int64_t database = 0;
-  std::optional<std::string> key;  // nullopt: it is about the database
-  std::string reason;
-};
 
 struct CopyReport {
   size_t copied = 0;
@@ -33,6 +19,13 @@ struct CopyReport {
   size_t expired = 0;    // during the copy
   size_t shortened = 0;  // their time to live is longer than the destination's limit
   std::vector<Difference> differences;
+  bool is_finished = false;
+
+  contract::Object table() {
+    return {{"finished", is_finished},   {"copied", copied},   {"verified", verified},
+            {"unchanged", unchanged},    {"expired", expired}, {"shortened", shortened},
+            {"differences", differences}};
+  }
 };
 
 // Without `database`, all that have keys. If it throws Stop, the report has what was done.

@@ -23,6 +23,5 @@ inline constexpr int64_t kMoveExpiryToleranceMs = 2'000;
 // For a request that the cluster has not carried out, as during an election.
 inline constexpr int kMoveAttempts = 20;
 inline constexpr std::chrono::milliseconds kMoveRetryPause{500};
-inline constexpr std::chrono::seconds kMoveProgressInterval{2};
 
 }  // namespace patronus::limits

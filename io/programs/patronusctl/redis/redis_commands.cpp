@@ -1,6 +1,4 @@
 // patronusctl redis import and export: copies between a running Redis and the cluster.
-#include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <memory>
 #include <optional>
@@ -11,13 +9,10 @@
 
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
-#include "io/base/json/base64.h"
-#include "io/base/json/utf8.h"
-#include "io/base/json/writer.h"
 #include "io/base/unicode.h"
-#include "io/base/values/duration.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -37,56 +32,16 @@ struct MoveGiven {
   TlsFiles tls;
 };
 
-// By Difference::Kind.
-constexpr std::array<std::string_view, 4> kDifferenceNames{"not_copied", "exists", "changed", "differs"};
-
-std::string_view name_of(Difference::Kind kind) { return kDifferenceNames.at(static_cast<size_t>(kind)); }
-
-std::string report_json(const CopyReport& report, bool is_finished) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().field("finished", is_finished).field("copied", report.copied);
-  out.field("verified", report.verified).field("unchanged", report.unchanged);
-  out.field("expired", report.expired).field("shortened", report.shortened).begin_array("differences");
-  for (const Difference& one : report.differences) {
-    out.begin_object().field("kind", name_of(one.kind)).field("database", one.database);
-    if (one.key && json::is_valid_utf8(*one.key)) out.field("key", *one.key);
-    if (one.key && !json::is_valid_utf8(*one.key)) out.field("key_base64", json::base64_encode(*one.key));
-    out.field("reason", one.reason).end();
-  }
-  out.finish();
-  return text;
-}
-
 // Not a table, since a key may be wider than any terminal.
 void print_report(const CopyReport& report) {
   for (const Difference& one : report.differences) {
-    const std::string key = !one.key ? ""
-                            : json::is_valid_utf8(*one.key)
-                                ? ", key '" + *one.key + "'"
-                                : ", key (base64) " + json::base64_encode(*one.key);
-    print_line(for_terminal("database " + std::to_string(one.database) + key + ": " + one.reason));
+    const std::string key = one.key.text || one.key.base64 ? ", key " + one.shown_key() : "";
+    print_line(for_terminal("database " + shown(one.database) + key + ": " + one.reason));
   }
   print_line("keys: " + std::to_string(report.copied) + " copied, " + std::to_string(report.unchanged) +
              " there already, " + std::to_string(report.expired) + " expired meanwhile, " +
              std::to_string(report.verified) +
              " verified; differences: " + std::to_string(report.differences.size()));
-}
-
-// Prints what helps, and returns the exit code.
-int judge_report(const CopyReport& report) {
-  const auto has = [&](Difference::Kind kind) {
-    return std::ranges::find(report.differences, kind, &Difference::kind) != report.differences.end();
-  };
-  if (report.shortened > 0)
-    print_warning("keys whose time to live was shortened to ten years: " + std::to_string(report.shortened));
-  if (has(Difference::Kind::kExists)) print_error("existing keys were kept; --replace overwrites them");
-  if (has(Difference::Kind::kChanged))
-    print_error(
-        "the source has changed during the copy; stop its writers, then run this again with --replace");
-  if (has(Difference::Kind::kNotCopied) || has(Difference::Kind::kDiffers))
-    throw Stop{kError, "the copy is incomplete"};
-  return report.differences.empty() ? kOk : kConflict;
 }
 
 int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& given) {
@@ -113,14 +68,16 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
     if (!stop->message.empty()) print_error(stop->message);
     if (report.copied == 0 && report.differences.empty()) return stop->code;
   }
-  cluster.format() == Format::kJson ? print_line(report_json(report, !stop)) : print_report(report);
+  cluster.format() == Format::kJson ? print_line(contract::to_json(report)) : print_report(report);
   std::vector<std::string> databases;
   for (int64_t number = 0; imports && !stop && number < limits::kRedisDatabases; ++number)
     databases.push_back(redis_database(given.application, number));
   warn_if_open(cluster, databases);
-  if (!stop) return judge_report(report);
-  print_error("the copy is not finished; the same command continues with the rest");
-  return stop->code;
+  if (stop) throw Stop{stop->code, "the copy is not finished; the same command continues with the rest"};
+  if (report.shortened > 0)
+    print_warning("keys whose time to live was shortened to ten years: " + std::to_string(report.shortened));
+  judge_differences(report.differences, "the source has changed during the copy; stop its writers");
+  return kOk;
 }
 
 }  // namespace

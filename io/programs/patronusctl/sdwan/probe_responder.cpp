@@ -18,6 +18,7 @@
 #include "io/base/values/duration.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/sdwan/simulated_line.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/name_look_up.h"
@@ -189,28 +190,19 @@ std::optional<LineFaults> line_faults(const ProbeResponder& given) {
 
 int run_probe_responder(const ProbeResponder& given, Format format) {
   const std::optional<Address> where = parse_address(given.listen, "0.0.0.0");
-  if (!where) {
-    print_error("--listen '" + given.listen + "' is no address; use for example 0.0.0.0:7700");
-    return kUsage;
-  }
-  if (given.site.empty() || given.site.size() > limits::kTableIdBytesMax) {
-    print_error("--site '" + given.site + "' is no site's id; patronusctl site list shows them");
-    return kUsage;
-  }
+  if (!where)
+    throw Stop{kUsage, "--listen '" + given.listen + "' is no address; use for example 0.0.0.0:7700"};
+  if (given.site.empty() || given.site.size() > limits::kTableIdBytesMax)
+    throw Stop{kUsage, "--site '" + given.site + "' is no site's id; patronusctl site list shows them"};
   const std::optional<LineFaults> faults = line_faults(given);
   if (!faults) return kUsage;
   ReadFile file = read_small_file(given.key_file);
-  if (!file.error.empty()) {
-    print_error("--key-file " + file.error);
-    return kError;
-  }
+  if (!file.error.empty()) throw Stop{kError, "--key-file " + file.error};
   std::optional<std::string> key = sdwan::read_probe_key(file.content, given.site);
   auth::wipe(file.content);
-  if (!key) {
-    print_error("--key-file " + given.key_file + " holds no key of site " + given.site +
-                "; patronusctl site probe-key " + given.site + " gives it");
-    return kError;
-  }
+  if (!key)
+    throw Stop{kError, "--key-file " + given.key_file + " holds no key of site " + given.site +
+                           "; patronusctl site probe-key " + given.site + " gives it"};
   Process process(given.site, std::move(*key), *where, *faults, format);
   return process.run(given.site, *where);
 }

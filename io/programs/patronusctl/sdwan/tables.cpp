@@ -75,10 +75,8 @@ Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
 }
 
 int import_table(Cluster& cluster, const TableFileGiven& given) {
-  ReadFile file = read_input(given.file, limits::kHttpFileBytesMax);
-  if (!file.error.empty()) throw Stop{kError, file.error};
   auto request = to(given.kind.import_file).query("dry_run", given.dry_run ? "1" : "");
-  request.body = std::move(file.content);
+  request.body = content_of(read_input(given.file, limits::kHttpFileBytesMax));
   request.content_type = "application/octet-stream";
   if (!given.dry_run && !cluster.yes()) {
     auto trial = request;
