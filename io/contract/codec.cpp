@@ -165,7 +165,14 @@ protocol::Version read_value(json::Fields& in, const Field& field, const picojso
     needed = std::max(needed, read_fields(nested, innermost->object(), body));
   };
   if (field.schema.is_list) {
-    in.required_objects(field.name, items_max, read);
+    // An element that is no object gets a blank item, so that the others keep their places.
+    const auto read_in_place = [&](json::Fields& nested) {
+      while (value.contains(binding->size(member)) &&
+             !value.get(binding->size(member)).is<picojson::object>())
+        binding->add(member, {});
+      read(nested);
+    };
+    in.required_objects(field.name, items_max, read_in_place);
   } else {
     in.required_object(field.name, read);
   }
@@ -203,6 +210,8 @@ protocol::Version read_fields(json::Fields& in, const Object& table, void* body)
     const Schema& schema = field.schema;
     void* member = table.in(body, field);
     const picojson::value* value = in.optional_value(field.name);
+    if (schema.is_read_only && value != nullptr)
+      check_value(in, field.name, {.type = schema.is_list ? Type::kAny : schema.type}, 0);
     if (schema.is_read_only) continue;
     if (value != nullptr) {
       needed = std::max(needed, read_value(in, field, *value, member));

@@ -22,7 +22,7 @@ namespace patronus::curl {
 struct Tls {
   std::string authorities_file = {};
   std::string authorities_pem = {};
-  bool trusts_system = true;  // besides those authorities
+  bool trusts_system = true;  // its directory of authorities; those above replace only its bundle
   bool trusts_anyone = false;
   std::string pinned_key = {};  // the server must have it, also if its certificate isn't verified
   std::string certificate_file = {};

@@ -6,6 +6,8 @@
 #include <climits>
 #include <memory>
 
+#include "io/base/json/utf8.h"
+
 namespace patronus::backup {
 namespace {
 
@@ -25,11 +27,24 @@ std::string with_stand_ins(std::string_view text) {
                                       is_hex ? 16 : 10);
     const auto end = static_cast<size_t>(read.ptr - text.data());
     const bool is_control = code > 0 && code < kControlCharacters && text.substr(end).starts_with(';');
-    out += text.substr(0, is_control ? at : end);
+    const bool is_no_character = (code | 1U) == 0xffff;
+    out += text.substr(0, is_control || is_no_character ? at : end);
+    if (is_no_character) out += "&#xfffd";
     if (is_control) out.append(kStandInPrefix).push_back(static_cast<char>(kFirstStandIn + code));
     text.remove_prefix(is_control ? end + 1 : end);
   }
   out += text;
+  return out;
+}
+
+// XML has no place for U+FFFE, U+FFFF and invalid UTF-8 either. Our own names have none, so U+FFFD will do.
+std::string with_valid_characters(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const std::string_view one = text.substr(0, json::utf8_sequence(text, 0));
+    out += one.empty() || one == "\xef\xbf\xbe" || one == "\xef\xbf\xbf" ? "\xef\xbf\xbd" : one;
+    text.remove_prefix(one.empty() ? 1 : one.size());
+  }
   return out;
 }
 
@@ -109,7 +124,7 @@ std::string_view XmlElement::attribute(std::string_view wanted) const {
 std::optional<XmlElement> parse_xml(std::string_view text) {
   const std::unique_ptr<XML_ParserStruct, decltype(&XML_ParserFree)> parser(XML_ParserCreate("UTF-8"),
                                                                             XML_ParserFree);
-  const std::string input = with_stand_ins(text);
+  const std::string input = with_stand_ins(with_valid_characters(text));
   if (!parser || input.size() > INT_MAX) return std::nullopt;
   XmlTree tree{parser.get()};
   XML_SetUserData(tree.parser, &tree);

@@ -78,6 +78,8 @@ TEST(BodyCodec, AllMistakesAreReportedAndChangeNoMember) {
             "at is a time such as 2030-01-31T12:00:00Z; parts[0].name must not be empty; "
             "parts[1] must be an object; hosts[0] must be a string; x is not a known field; ");
   EXPECT_EQ(wrong.body.count, 7);
+  EXPECT_EQ(read(R"({"parts":[1,{"name":"b"}]})").body.parts.at(1).name, "b");
+  EXPECT_EQ(read(R"({"name":"a","revision":"5"})").errors, "revision must be an integer; ");
   EXPECT_EQ(read(R"({"name":null,"parts":[{},{},{}]})").errors,
             "name is required; parts must have at most 2 elements; ");
   EXPECT_EQ(read("[]").errors, " must be an object; ");

@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "io/contract/codec.h"
@@ -81,7 +82,10 @@ Answer<Result> attempt(Cluster& cluster, const Request<Result, Body>& request) {
 // Like attempt(), but a failure ends the verb.
 template <typename Result, typename Body>
 Answer<Result> call(Cluster& cluster, const Request<Result, Body>& request) {
-  return Answer<Result>(successful(cluster.ask(request)));
+  Answer<Result> answer(successful(cluster.ask(request)));
+  // The object was deleted before the node could show it.
+  if (answer.status == 204 && !std::is_same_v<Result, contract::Nothing>) throw Stop{explain(answer)};
+  return answer;
 }
 
 // Prints the reply for programs, or the rest for people. Returns kOk.

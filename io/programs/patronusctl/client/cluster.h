@@ -122,7 +122,6 @@ class Cluster {
 // The body as a JSON object; an empty object if it isn't one.
 [[nodiscard]] picojson::value json_of(const HttpReply& reply);
 using json::array_of;
-using json::is_true;
 using json::text_of;
 // Prints the meaning of an error response and a remedy to standard error. Returns the exit code.
 [[nodiscard]] int explain(const HttpReply& reply);

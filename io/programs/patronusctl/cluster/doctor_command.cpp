@@ -86,7 +86,9 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
     return one;
   }
   one.status = contract::from_json<contract::ClusterStatus>(status.body);
-  one.ready = ask(to(contract::kGetReady).query("verbose", "1"))->components;
+  // A node that isn't ready answers with an error, which has the components too.
+  const auto ready = ask(to(contract::kGetReady).query("verbose", "1"));
+  one.ready = contract::from_json<contract::Readiness>(ready.body).components;
   add_figures(ask(to(contract::kGetMetrics)).body, one);
   one.report = ask(to(contract::kGetNode, one.node))->report.value_or(contract::NodeReport());
   const auto backup = ask(to(contract::kGetBackupStatus));

@@ -72,6 +72,7 @@ void add_grant_rows(Cluster& cluster, const std::vector<contract::Grant>& grants
 
 int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
   const auto space = call(cluster, to(contract::kGetNamespace, given.name));
+  if (cluster.format() == Format::kJson) return tell(cluster, space, "");
   Rows rows{{"namespace", space->name},
             {"private", shown(space->settings.is_private)},
             {"keys", shown(space->usage.keys)},

@@ -53,7 +53,7 @@ struct OwnHealth {
 std::string node_report(const OwnHealth& health) {
   contract::NodeReport report;
   for (const ComponentView& one : health.components) report.components.push_back({one});
-  report.certificate_ends = health.certificate_ends;
+  report.certificate_ends.assign(health.certificate_ends.begin(), health.certificate_ends.end());
   report.revocations_end = health.revocations_end;
   report.disk_free_bytes = health.disk.free_bytes;
   report.disk_size_bytes = health.disk.size_bytes;
