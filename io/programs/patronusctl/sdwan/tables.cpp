@@ -141,9 +141,12 @@ TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string
 std::map<std::string, std::string> names_of_sites(Cluster& cluster) {
   std::map<std::string, std::string> names;
   if (cluster.format() == Format::kJson) return names;
-  for (const auto& site :
-       items_of(cluster, to(contract::kListSites).query("limit", "1000"), OnFailure::kSilence))
-    names.emplace(site.id, site.name);
+  try {
+    for (const auto& site : items_of(cluster, to(contract::kListSites).query("limit", "1000")))
+      names.emplace(site.id, site.name);
+  } catch (const Stop&) {
+    return {};  // the reason is printed, and ids will do
+  }
   return names;
 }
 

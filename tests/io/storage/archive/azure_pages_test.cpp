@@ -126,6 +126,7 @@ TEST(Xml, IsStrictAndHasBounds) {
 }
 
 TEST(Xml, HasControlCharactersAsS3WritesThem) {
+  EXPECT_EQ(parse_xml("<a>\xff&#xffff;\xef\xbf\xbe</a>").value().text, "\ufffd\ufffd\ufffd");
   const XmlElement read = parse_xml("<a b='&#2;'>&#x1;&#31;&#13;&amp;#1;&#xfdf0;</a>").value();
   EXPECT_EQ(read.attribute("b"), "\x02");
   EXPECT_EQ(read.text, "\x01\x1f\r&#1;\xef\xb7\xb0");
