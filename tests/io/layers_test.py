@@ -16,7 +16,8 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 NODE = pathlib.Path("core/node/node.h")
 SOURCES_WITH_NODE_MAX = 15  # in io/services
 # Folders and files that serve clients' keys and streams, and what they leave to the gateway.
-BEHIND_GATEWAY = re.compile(r"io/node/(calls|http|streams)/|io/services/(redis/|etcd/|web/|keys/(keys|key_json|batches|leases|locks|watch)\.)")
+BEHIND_GATEWAY = re.compile(r"io/node/(calls|http|streams)/|"
+                            r"io/services/(redis/|etcd/|web/|keys/(keys|key_json|batches|leases|locks|watch)\.)")
 GATEWAYS_OWN = {
     "sees the node": re.compile(r'"core/node/node\.h"|\bNode[&*]|\bClusterService\b'),
     "sees more than a view of the state": re.compile(r'"core/state/store\.h"|\bStore[&*]'),
