@@ -40,6 +40,7 @@ struct Field {
 struct Object {
   // `title` is its name in openapi.json; without one it is described in place. `first` is the table of the
   // struct's only base class.
+  // NOLINTNEXTLINE(google-explicit-constructor): a table is returned as a list
   Object(std::string_view title, std::initializer_list<Field> rows = {}, const Object* first = nullptr,
          bool open = false);
   Object(std::initializer_list<Field> rows);

@@ -47,10 +47,10 @@ def run_tidy(root: Path, compile_commands: Path, name: str, headers: list[str]) 
 
 
 def batches_of(names: list[str]) -> list[list[str]]:
-    """Files of one part, such as io/services or tests/io/services. The largest batch comes first."""
+    """Files of one part, such as io/services/keys or tests/io/services. The largest batch comes first."""
     parts: dict[tuple[str, ...], list[str]] = {}
     for name in sorted(names):
-        parts.setdefault(Path(name).parent.parts[:3 if name.startswith("tests/") else 2], []).append(name)
+        parts.setdefault(Path(name).parent.parts[:3 if name.startswith(("tests/", "io/")) else 2], []).append(name)
     return sorted((part[at:at + BATCH_FILES] for part in parts.values() for at in range(0, len(part), BATCH_FILES)), key=len, reverse=True)
 
 

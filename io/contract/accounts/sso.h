@@ -76,6 +76,7 @@ struct SsoSettings : SsoFields {
   std::string logout_uri = {};
   Index mod_revision = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"SsoSettings",
             {{"has_client_secret", has_client_secret},
@@ -89,6 +90,7 @@ struct SsoSettings : SsoFields {
 struct SsoChange : SsoFields {
   SsoText client_secret = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
             {{"client_secret", client_secret, kOptional, "Empty: the client has none."}},

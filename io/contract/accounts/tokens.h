@@ -47,6 +47,7 @@ struct Token {
 struct ListedToken : Token {
   Time last_used_at = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {
         "",
@@ -58,6 +59,7 @@ struct ListedToken : Token {
 struct CreatedToken : Token {
   std::string token = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() { return {"", {{"token", token, "For Authorization: Bearer."}}, &table_of<Token>()}; }
 };
 

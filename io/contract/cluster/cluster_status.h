@@ -108,6 +108,7 @@ struct ClusterStatus : PublicStatus {
   // Null if there is none.
   const NodeView* node(const NodeId& id) const;
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     constexpr Schema kSome = optional(at_most(limits::kNamespacesInStatusMax));
     Object all = joined_tables(

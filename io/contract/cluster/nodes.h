@@ -89,6 +89,7 @@ struct NodeView {
 struct NodeWithReport : NodeView {
   std::optional<NodeReport> report = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() { return {"", {{"report", report}}, &table_of<NodeView>()}; }
 };
 
@@ -102,6 +103,7 @@ struct LeaderAndTerm {
 struct NodeList : LeaderAndTerm {
   std::vector<NodeView> nodes = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() { return {"", {{"nodes", nodes}}, &table_of<LeaderAndTerm>()}; }
 };
 

@@ -87,6 +87,7 @@ struct NodeReport : ShortReport {
   std::optional<bool> has_backups = {};
   std::string backup_problem = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {
         "",

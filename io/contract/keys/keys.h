@@ -60,6 +60,7 @@ struct KeyItem : KeyContent {
 
   std::string lease_text() const { return lease ? lease->value_or("") : ""; }
   int64_t seconds_left() const { return ttl_seconds ? ttl_seconds->value_or(0) : 0; }
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     Object all = joined_tables(KeyContent::table(),
                                {{"ttl_seconds", ttl_seconds, kOptional,
@@ -89,6 +90,7 @@ struct CollectionElement : FieldAndValue {
   std::string id = {};
   std::vector<FieldAndValue> fields = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
             {{"member", member.text, kOptional, "Of a set or sorted set."},
@@ -104,6 +106,7 @@ struct WholeKey : KeyItem {
   std::optional<std::optional<std::vector<CollectionElement>>> elements = {};
   std::optional<std::optional<std::string>> cursor = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return joined_tables(KeyItem::table(),
                          {{"elements", elements, kOptional,
@@ -198,6 +201,7 @@ struct BatchResult : KeyContent {
   std::optional<bool> found = {};
   std::optional<uint64_t> deleted = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return joined_tables(joined_tables({{"op", op, kBatchVerb}}, KeyContent::table()),
                          {{"found", found, kOptional, "Of a get."},
@@ -237,6 +241,7 @@ struct KeyEvent : KeyContent {
   std::vector<size_t> watches = {};
   std::string ns = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return joined_tables({{"watches", watches, kOptional}, {"namespace", ns, kOptional}},
                          KeyContent::table());

@@ -60,6 +60,7 @@ struct LockToRelease {
 };
 
 struct HeldLock : LockToRelease {
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() { return joined_tables(LockToRelease::table(), {""}, "fencing_token lease"); }
 };
 
@@ -103,6 +104,7 @@ struct Holding {
 struct ListedLease : LeaseHolder {
   std::vector<Holding> holds = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
             {{"holds", holds, at_most(limits::kHoldingsShown), "Its first keys and locks."}},
@@ -115,6 +117,7 @@ struct LockOfCluster : ListedLock {
   std::optional<LeaseHolder> holder = {};
   std::vector<LeaseHolder> waiters = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return joined_tables(ListedLock::table(),
                          {{"namespace", ns},

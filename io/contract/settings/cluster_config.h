@@ -44,6 +44,7 @@ class SharedValues {
 struct ConfigChange : SharedValues {
   Json ignored = {};  // so that a client can send back what it has read
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table();
 };
 
@@ -61,6 +62,7 @@ struct ClusterConfig : SharedValues {
   uint64_t version = 0;
   Index mod_revision = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"ClusterConfig",
             {{"defaults", defaults, "They apply where the value is null."},

@@ -250,7 +250,7 @@ bool start() {
 }
 
 Client::Client()
-    : multi_(start() ? curl_multi_init() : nullptr, [](void* multi) { (void)curl_multi_cleanup(multi); }) {}
+    : multi_(start() ? curl_multi_init() : nullptr, [](void* multi) { curl_multi_cleanup(multi); }) {}
 
 void Client::end_by(std::chrono::steady_clock::time_point time) {
   end_ = time;

@@ -16,7 +16,7 @@ Token take_token(std::string_view& bytes) {
   };
   if (!is_one_of("+-_#,(")) {
     const char* end = token.text.data() + token.text.size();
-    const auto read = std::from_chars(token.text.data(), end, token.number);
+    const auto read = std::from_chars(end - token.text.size(), end, token.number);
     if (!is_one_of(":$=*%~>") || read.ec != std::errc() || read.ptr != end) return {Token::kMalformed};
     if (token.text.starts_with('-') && token.type != ':') {
       if (!is_one_of("$*")) return {Token::kMalformed};

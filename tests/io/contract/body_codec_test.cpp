@@ -28,6 +28,7 @@ struct Whole : Part {
   std::map<std::string, bool> marks = {};
   Index revision = {};
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"Whole",
             {{"count", count, defaulted(integer(0, 100))},
@@ -112,7 +113,7 @@ RC_GTEST_PROP(BodyCodecProperty, AnAnswerArrivesWhole, (uint8_t count, uint32_t 
   sent.at = {time};
   sent.revision = Index{revision};
   const auto got = from_json<Whole>(to_json(sent));
-  RC_ASSERT(got.count == count && got.at.unix_ms == time && got.revision == sent.revision);
+  RC_ASSERT(got.count == count && got.at.unix_ms == sent.at.unix_ms && got.revision == sent.revision);
 }
 
 }  // namespace patronus::contract::body_codec_test
