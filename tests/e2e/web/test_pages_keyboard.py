@@ -26,9 +26,9 @@ class Keyboard(PagesCase):
         page.call("type", ":focus", PASSWORD)
         page.call("press", "Enter")
         page.wait_text(WORKS)
-        for keys, expected in (("gn", "Add node"), ("gs", "Sites"), ("go", WORKS)):
-            for key in keys:
-                page.call("press", key)
+        for keys, expected in (("g+n", "Add node"), ("g+s", "Sites"), ("g+o", WORKS)):
+            # In one call: the page forgets a "g" after 1.5 s, which two calls can take on a busy machine.
+            page.call("press", keys)
             page.wait_text(expected, selector="main")
         page.call("press", "?")
         page.wait_text("Keyboard shortcuts")
