@@ -41,14 +41,14 @@ std::optional<std::string> blob_name(const XmlElement* element) {
 
 class AzureObjects : public Objects {
  public:
-  explicit AzureObjects(const Target& target) : target_(target) {
+  AzureObjects(const Target& target, const Access& access) : target_(target), requests_(access) {
     const std::string endpoint =
         target.endpoint.empty() ? "https://" + target.account + ".blob.core.windows.net" : target.endpoint;
     const size_t path = endpoint.find('/', endpoint.find("://") + 3);
     host_ = endpoint.substr(0, path);
     container_ =
         (path == std::string::npos ? "" : endpoint.substr(path)) + "/" + percent_encoded(target.bucket);
-    const std::string key = from_environment("LITESTREAM_AZURE_ACCOUNT_KEY", "LITESTREAM_AZURE_ACCOUNT_KEY");
+    const std::string& key = access.credentials.secret;
     const std::optional<std::string> bytes = json::base64_decode(key);
     key_ = bytes.value_or("");
     if (!is_azure_account(target.account)) {
@@ -58,7 +58,7 @@ class AzureObjects : public Objects {
     } else if (key.empty()) {
       fault_ = target_.url() + " needs LITESTREAM_AZURE_ACCOUNT_KEY";
     } else if (key_.empty()) {
-      fault_ = "LITESTREAM_AZURE_ACCOUNT_KEY is no key: base64, as Azure shows it";
+      fault_ = "the account's key (LITESTREAM_AZURE_ACCOUNT_KEY) is no key: base64, as Azure shows it";
     }
   }
 
@@ -68,10 +68,37 @@ class AzureObjects : public Objects {
                       [&](const std::string& prefix, const std::string& from) { return page(prefix, from); });
   }
 
-  std::optional<std::string> put(const std::string& name, const std::string& from_file) override {
+  Fault write(const std::string& name, std::string_view bytes) override {
+    return fault_ ? fault_ : store(name, upload_of(name, bytes, EVP_md5()));
+  }
+
+  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
+                                                             size_t bytes_max) override {
+    if (fault_) return *fault_;
+    std::optional<std::string> object;
+    if (Fault failed = requests_.read(signed_request(request_of("GET", path_of(name))), bytes_max, object))
+      return std::move(*failed);
+    return object;
+  }
+
+  Fault put(const std::string& name, const std::string& from_file) override {
+    return fault_ ? fault_ : store(name, open_upload(from_file, EVP_md5()));
+  }
+
+  Fault get(const std::string& name, const std::string& to_file) override {
     if (fault_) return fault_;
-    std::variant<Upload, std::string> opened = open_upload(from_file, EVP_md5());
-    if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+    return requests_.download(signed_request(request_of("GET", path_of(name))), to_file);
+  }
+
+  Fault remove(const std::string& name) override {
+    if (fault_) return fault_;
+    std::string answer;
+    return requests_.perform(signed_request(request_of("DELETE", path_of(name))), answer);
+  }
+
+ private:
+  Fault store(const std::string& name, const std::variant<Upload, std::string>& opened) {
+    if (const auto* failed = std::get_if<std::string>(&opened)) return *failed;
     const auto& upload = std::get<Upload>(opened);
     AzureRequest wanted = request_of("PUT", path_of(name));
     wanted.headers["x-ms-blob-type"] = "BlockBlob";
@@ -83,18 +110,6 @@ class AzureObjects : public Objects {
     return requests_.perform(request, answer);
   }
 
-  std::optional<std::string> get(const std::string& name, const std::string& to_file) override {
-    if (fault_) return fault_;
-    return requests_.download(signed_request(request_of("GET", path_of(name))), to_file);
-  }
-
-  std::optional<std::string> remove(const std::string& name) override {
-    if (fault_) return fault_;
-    std::string answer;
-    return requests_.perform(signed_request(request_of("DELETE", path_of(name))), answer);
-  }
-
- private:
   std::string path_of(const std::string& name) const {
     return container_ + "/" + percent_encoded(path_below(target_, name), "/");
   }
@@ -109,9 +124,9 @@ class AzureObjects : public Objects {
     if (!from.empty()) wanted.query["marker"] = from;
     std::string answer;
     if (Fault failed = requests_.perform(signed_request(wanted), answer)) return std::move(*failed);
-    std::variant<ListPage, std::string> read = parse_azure_page(answer);
-    if (const auto* failed = std::get_if<std::string>(&read)) return target_.url() + ": " + *failed;
-    return read;
+    std::variant<ListPage, std::string> parsed = parse_azure_page(answer);
+    if (const auto* failed = std::get_if<std::string>(&parsed)) return target_.url() + ": " + *failed;
+    return parsed;
   }
 
   static AzureRequest request_of(std::string method, std::string path) {
@@ -195,8 +210,8 @@ std::variant<ListPage, std::string> parse_azure_page(std::string_view xml) {
   return page;
 }
 
-std::unique_ptr<Objects> open_azure_objects(const Target& target) {
-  return std::make_unique<AzureObjects>(target);
+std::unique_ptr<Objects> open_azure_objects(const Target& target, const Access& access) {
+  return std::make_unique<AzureObjects>(target, access);
 }
 
 }  // namespace patronus::backup

@@ -29,6 +29,7 @@ struct AzureRequest {
 // Parses the response to List Blobs.
 [[nodiscard]] std::variant<ListPage, std::string> parse_azure_page(std::string_view xml);
 
-[[nodiscard]] std::unique_ptr<Objects> open_azure_objects(const Target& target);
+// Uses only the key in `access`.
+[[nodiscard]] std::unique_ptr<Objects> open_azure_objects(const Target& target, const Access& access);
 
 }  // namespace patronus::backup

@@ -1,16 +1,18 @@
 #include "io/storage/archive/file_objects.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <system_error>
 
 #include "core/base/limits.h"
-#include "io/storage/archive/azure_objects.h"
+#include "io/base/random_word.h"
+#include "io/storage/archive/limits.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {
@@ -18,93 +20,199 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Copies to a temporary name, syncs, and renames.
-std::optional<std::string> copy_file(const std::string& from, const std::string& to) {
-  std::variant<File, std::string> source = File::open(from, O_RDONLY);
-  if (auto* failed = std::get_if<std::string>(&source)) return std::move(*failed);
-  const std::string unfinished = to + ".part";
-  std::variant<File, std::string> sink = File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
-  if (auto* failed = std::get_if<std::string>(&sink)) return std::move(*failed);
-  std::string piece(limits::kMiB, '\0');
-  uint64_t at = 0;
-  std::optional<std::string> failed;
-  while (!failed) {
-    const ssize_t n =
-        ::pread(std::get<File>(source).fd(), piece.data(), piece.size(), static_cast<off_t>(at));
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) failed = error_text("read", from);
-    if (n <= 0) break;
-    failed = std::get<File>(sink).write_at(at, std::string_view(piece).substr(0, static_cast<size_t>(n)));
-    at += static_cast<uint64_t>(n);
+constexpr std::string_view kUnfinishedSuffix = ".part";
+// Each attempt fails only if another process removes the new folder before it has a file.
+constexpr int kCreateAttempts = 100;
+
+// "" for a name directly in the target's directory.
+std::string parent_of(const std::string& name) {
+  const size_t slash = name.rfind('/');
+  return slash == std::string::npos ? "" : name.substr(0, slash);
+}
+
+bool is_abandoned(const fs::path& path) {
+  std::error_code error;
+  const fs::file_time_type changed = fs::last_write_time(path, error);
+  return !error && fs::file_time_type::clock::now() - changed > limits::kBackupLeftoverAge;
+}
+
+// Deletes the file if a killed writer has left it. Returns whether it did.
+bool remove_if_leftover(const fs::path& path) {
+  return path.native().ends_with(kUnfinishedSuffix) && is_abandoned(path) && ::unlink(path.c_str()) == 0;
+}
+
+// Creates the directory and its parents, durably. After an error, errno has the reason.
+Fault make_directories(const fs::path& path) {
+  if (::access(path.c_str(), F_OK) == 0) return std::nullopt;
+  const fs::path parent = path.has_parent_path() ? path.parent_path() : ".";
+  if (errno == ENOENT && parent != path) {
+    if (Fault failed = make_directories(parent)) return failed;
   }
-  if (!failed) failed = std::get<File>(sink).sync_data();
-  if (!failed && std::rename(unfinished.c_str(), to.c_str()) != 0) failed = error_text("create", to);
-  if (failed) ::unlink(unfinished.c_str());
-  return failed ? failed : sync_directory(fs::path(to).parent_path().string());
+  if (::mkdir(path.c_str(), 0777) != 0 && errno != EEXIST) return error_text("create", path);
+  return sync_directory(parent);
 }
 
 class FileObjects : public Objects {
  public:
-  explicit FileObjects(std::string directory) : directory_(std::move(directory)) {}
+  FileObjects(std::string directory, const std::atomic<bool>* stop)
+      : directory_(std::move(directory)), stop_(stop) {}
 
+  // Also deletes what killed writers have left: nobody calls remove() for a folder without objects.
   std::variant<Listing, std::string> list(const std::string& folder) override {
-    const std::string place = folder.empty() ? directory_ : path_of(folder);
+    if (Fault stopped = check_stop()) return std::move(*stopped);
+    const std::string place = path_of(folder);
     Listing found;
+    bool had_leftovers = false;
     std::error_code error;
     for (fs::directory_iterator at(place, error), end; !error && at != end; at.increment(error)) {
       const std::string name = at->path().filename().string();
       std::error_code unclear;
       if (at->is_directory(unclear)) {
         found.folders.push_back(name);
-      } else if (const uint64_t bytes = at->file_size(unclear); !unclear && !name.ends_with(".part")) {
+      } else if (name.ends_with(kUnfinishedSuffix)) {
+        had_leftovers = remove_if_leftover(at->path()) || had_leftovers;
+      } else if (const uint64_t bytes = at->file_size(unclear); !unclear) {
         found.objects.push_back({name, bytes});
       }
     }
     if (error && error != std::errc::no_such_file_or_directory)
       return "can't list " + place + ": " + error.message();
+    if (found == Listing{} && (had_leftovers || is_abandoned(place))) remove_empty_folders(folder);
     std::sort(found.folders.begin(), found.folders.end());
     std::sort(found.objects.begin(), found.objects.end(),
               [](const Object& a, const Object& b) { return a.name < b.name; });
     return found;
   }
 
-  std::optional<std::string> put(const std::string& name, const std::string& from_file) override {
-    std::error_code error;
-    const fs::path folder = fs::path(path_of(name)).parent_path();
-    fs::create_directories(folder, error);
-    if (error) return "can't create " + folder.string() + ": " + error.message();
-    return copy_file(from_file, path_of(name));
+  Fault write(const std::string& name, std::string_view bytes) override {
+    return store(name, [&](File& sink) {
+      Fault failed;
+      for (size_t at = 0; at < bytes.size() && !failed; at += limits::kMiB)
+        failed = write_piece(sink, at, bytes.substr(at, limits::kMiB));
+      return failed;
+    });
   }
 
-  std::optional<std::string> get(const std::string& name, const std::string& to_file) override {
+  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
+                                                             size_t bytes_max) override {
+    if (Fault stopped = check_stop()) return std::move(*stopped);
+    const std::string path = path_of(name);
+    File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC), path);
+    if (!file.is_open() && errno == ENOENT) return std::optional<std::string>();
+    struct stat about{};
+    if (!file.is_open() || ::fstat(file.fd(), &about) != 0) return error_text("read", path);
+    if (static_cast<uint64_t>(about.st_size) > bytes_max)
+      return path + " is too long: more than " + std::to_string(bytes_max) + " bytes";
+    std::string bytes;
+    if (Fault failed = file.read_all(bytes, bytes_max)) return std::move(*failed);
+    return std::optional<std::string>(std::move(bytes));
+  }
+
+  Fault remove(const std::string& name) override {
+    if (Fault stopped = check_stop()) return stopped;
+    if (Fault failed = remove_file(path_of(name))) return failed;
+    remove_empty_folders(parent_of(name));
+    return std::nullopt;
+  }
+
+  Fault put(const std::string& name, const std::string& from_file) override {
+    std::variant<File, std::string> source = File::open(from_file, O_RDONLY);
+    if (auto* failed = std::get_if<std::string>(&source)) return std::move(*failed);
+    return store(name, [&](File& sink) -> Fault {
+      std::string piece(limits::kMiB, '\0');
+      for (uint64_t at = 0;;) {
+        const ssize_t n =
+            ::pread(std::get<File>(source).fd(), piece.data(), piece.size(), static_cast<off_t>(at));
+        if (n < 0 && errno == EINTR) continue;
+        if (n <= 0) return n == 0 ? Fault() : error_text("read", from_file);
+        if (Fault failed = write_piece(sink, at, {piece.data(), static_cast<size_t>(n)})) return failed;
+        at += static_cast<uint64_t>(n);
+      }
+    });
+  }
+
+  Fault get(const std::string& name, const std::string& to_file) override {
+    if (Fault stopped = check_stop()) return stopped;
     std::error_code error;
     fs::remove(to_file, error);  // it has the permissions of the last object
     if (fs::copy_file(path_of(name), to_file, error)) return std::nullopt;
     return "can't copy " + path_of(name) + " to " + to_file + ": " + error.message();
   }
 
-  std::optional<std::string> remove(const std::string& name) override {
-    if (::unlink(path_of(name).c_str()) != 0 && errno != ENOENT) return error_text("remove", path_of(name));
+ private:
+  std::string path_of(const std::string& name) const {
+    return name.empty() ? directory_ : directory_ + "/" + name;
+  }
+
+  Fault check_stop() const {
+    return stop_ != nullptr && stop_->load() ? Fault(directory_ + ": the request was cancelled") : Fault();
+  }
+
+  Fault write_piece(File& sink, uint64_t at, std::string_view piece) const {
+    if (Fault stopped = check_stop()) return stopped;
+    return sink.write_at(at, piece);
+  }
+
+  // The temporary name is unique, since several nodes may write the same object at once.
+  std::variant<File, std::string> create_unfinished(const std::string& name) const {
+    const std::string path =
+        path_of(name) + "." + std::to_string(random_word()) + std::string(kUnfinishedSuffix);
+    for (int attempt = 1;; ++attempt) {
+      Fault failed = make_directories(path_of(parent_of(name)));
+      if (!failed) {
+        std::variant<File, std::string> created = File::open(path, O_WRONLY | O_CREAT | O_EXCL);
+        if (std::holds_alternative<File>(created)) return created;
+        failed = std::get<std::string>(std::move(created));
+      }
+      if (errno != ENOENT || attempt == kCreateAttempts) return std::move(*failed);
+    }
+  }
+
+  // Lets `fill` write a temporary file, syncs that, and renames it.
+  Fault store(const std::string& name, const std::function<Fault(File&)>& fill) {
+    if (Fault stopped = check_stop()) return stopped;
+    std::variant<File, std::string> created = create_unfinished(name);
+    if (auto* failed = std::get_if<std::string>(&created)) return std::move(*failed);
+    auto& sink = std::get<File>(created);
+    Fault failed = fill(sink);
+    if (!failed) failed = sink.sync_data();
+    if (!failed) failed = rename_file(sink.path(), path_of(name));
+    if (!failed) return sync_folder(parent_of(name));
+    ::unlink(sink.path().c_str());
+    remove_empty_folders(parent_of(name));
+    return failed;
+  }
+
+  // The first write to a folder also syncs its parents: another process may have created it a moment ago.
+  Fault sync_folder(const std::string& folder) {
+    for (std::string at = folder;; at = parent_of(at)) {
+      // ENOENT: another process has already removed the object and its folder.
+      if (Fault failed = sync_directory(path_of(at)); failed && errno != ENOENT) return failed;
+      if (at.empty() || folder == synced_folder_) break;
+    }
+    synced_folder_ = folder;
     return std::nullopt;
   }
 
- private:
-  std::string path_of(const std::string& name) const { return directory_ + "/" + name; }
+  // Removes the folder and its parents below the target's directory, as far as they have only leftovers.
+  void remove_empty_folders(std::string folder) const {
+    for (; !folder.empty(); folder = parent_of(folder)) {
+      std::error_code error;
+      fs::directory_iterator at(path_of(folder), error);
+      while (!error && at != fs::directory_iterator() && remove_if_leftover(at->path())) at.increment(error);
+      if (::rmdir(path_of(folder).c_str()) != 0 && errno != ENOENT) return;
+    }
+  }
 
   std::string directory_;
+  const std::atomic<bool>* stop_;
+  std::string synced_folder_;  // of the last write
 };
 
 }  // namespace
 
-std::unique_ptr<Objects> open_file_objects(const std::string& directory) {
-  return std::make_unique<FileObjects>(directory);
-}
-
-std::unique_ptr<Objects> open_objects(const Target& target) {
-  if (target.kind == TargetKind::kFile) return open_file_objects(target.path);
-  if (target.kind == TargetKind::kS3) return open_s3_objects(target);
-  if (target.kind == TargetKind::kAzure) return open_azure_objects(target);
-  return nullptr;
+std::unique_ptr<Objects> open_file_objects(const std::string& directory, const Access& access) {
+  return std::make_unique<FileObjects>(directory, access.stop);
 }
 
 }  // namespace patronus::backup

@@ -18,6 +18,7 @@
 #include "core/base/limits.h"
 #include "io/base/limits.h"
 #include "io/base/small_file.h"
+#include "io/base/text.h"
 #include "io/storage/archive/limits.h"
 #include "io/storage/file.h"
 
@@ -31,6 +32,7 @@ constexpr std::chrono::seconds kNearbyTimeout{2};
 // Between attempts.
 constexpr std::chrono::seconds kFirstPause{1};
 constexpr std::chrono::seconds kLastPause{4};
+constexpr std::chrono::milliseconds kStopPoll{50};
 
 struct FreeDigest {
   void operator()(EVP_MD_CTX* digest) const { EVP_MD_CTX_free(digest); }
@@ -52,6 +54,19 @@ std::string digest_of(std::FILE* file, const EVP_MD* kind) {
   return {bytes.begin(), bytes.begin() + length};
 }
 
+std::variant<Upload, std::string> with_digest(Upload upload, const std::string& name, const EVP_MD* kind) {
+  // Such an object could not be downloaded again.
+  if (upload.bytes > limits::kBackupObjectBytesMax)
+    return name + " is too large for a target: more than " +
+           std::to_string(limits::kBackupObjectBytesMax / limits::kMiB) + " MiB";
+  upload.digest = digest_of(upload.file.get(), kind);
+  if (upload.digest.empty()) {
+    if (std::ferror(upload.file.get()) != 0) return error_text("read", name);
+    return "OpenSSL can't make the digest of " + name + " that the target wants";
+  }
+  return upload;
+}
+
 // What a service says of an error: Azure in a header, S3 and STS in the body. Empty if nothing. Only
 // printable ASCII, so that it can't send control characters to the operator's terminal.
 std::string said(std::string_view header, const std::optional<XmlElement>& body, std::string_view element) {
@@ -66,8 +81,7 @@ std::string said(std::string_view header, const std::optional<XmlElement>& body,
 }
 
 // As Go's crypto/x509 reads them for Litestream: the files of SSL_CERT_DIR need no special names.
-curl::Tls authorities_of(const std::string& only) {
-  if (!only.empty()) return {.authorities_file = only, .trusts_system = false};
+curl::Tls authorities_in_environment() {
   const std::string file = from_environment("SSL_CERT_FILE", "SSL_CERT_FILE");
   std::istringstream directories(from_environment("SSL_CERT_DIR", "SSL_CERT_DIR"));
   std::string all;
@@ -91,7 +105,7 @@ curl::Request http_request_of(const ObjectRequest& request) {
                      .headers = request.headers,
                      .aws_signature = request.aws_signature,
                      .aws_user = request.aws_user,
-                     .tls = authorities_of(request.authorities),
+                     .tls = {.authorities_file = request.authorities, .trusts_system = false},
                      .timeout = request.is_nearby ? kNearbyTimeout : Duration{},
                      .connect_timeout = kConnectTimeout,
                      // A large state may take long, but not without any progress.
@@ -124,9 +138,25 @@ Fault ObjectRequests::perform(const ObjectRequest& request, std::string& answer)
 Fault ObjectRequests::try_again(const std::function<Fault()>& request) {
   for (std::chrono::seconds pause = kFirstPause;; pause *= 2) {
     Fault failed = request();
-    if (!failed || !may_pass_ || pause > kLastPause) return failed;
-    std::this_thread::sleep_for(pause);
+    if (!failed || !may_pass_ || !repeats_ || pause > kLastPause) return failed;
+    const auto end = std::chrono::steady_clock::now() + pause;
+    while (!is_stopped() && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(kStopPoll);
   }
+}
+
+Fault ObjectRequests::read(const ObjectRequest& request, size_t bytes_max,
+                           std::optional<std::string>& object) {
+  Fault failed = try_again([&] {
+    object.emplace();
+    return run(request, bytes_max, [&](std::string_view part) {
+      *object += part;
+      return true;
+    });
+  });
+  if (!failed) return std::nullopt;
+  object.reset();
+  // Status 404 alone may also mean a missing bucket or a wrong endpoint.
+  return error_code_ == "NoSuchKey" || error_code_ == "BlobNotFound" ? std::nullopt : failed;
 }
 
 Fault ObjectRequests::download(const ObjectRequest& request, const std::string& to_file) {
@@ -144,14 +174,25 @@ Fault ObjectRequests::download(const ObjectRequest& request, const std::string& 
 
 Fault ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
                           const std::function<bool(std::string_view)>& take) {
+  may_pass_ = false;
+  region_hint_.clear();
+  error_code_.clear();
+  if (is_stopped()) return request.method + " " + request.url + ": the request was cancelled";
   uint64_t bytes = 0;
   curl::Request sent = http_request_of(request);
+  sent.is_cancelled = stop_;
+  sent.abandons_look_up = stop_ != nullptr;
+  if (request.authorities.empty()) {
+    if (!authorities_) authorities_ = authorities_in_environment();
+    sent.tls = *authorities_;
+  }
   sent.on_part = [&](std::string_view part) {
     bytes += part.size();
     return bytes <= bytes_max && take(part);
   };
   const curl::Reply reply = client_.ask(sent);
   if (reply.failure == curl::Failure::kNoLibrary) return reply.error;
+  if (reply.failure == curl::Failure::kUnverified) authorities_.reset();
   const int status = reply.head_status;
   may_pass_ = status == 429 || status >= 500 || reply.failure == curl::Failure::kUnreachable ||
               reply.failure == curl::Failure::kBroken;
@@ -161,11 +202,12 @@ Fault ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
   if (status == 404 && request.method == "DELETE") return std::nullopt;
   std::string fault = reply.error;
   if (reply.status != 0 || status >= 300) fault = "the answer's status is " + std::to_string(status);
-  if (bytes > bytes_max) fault = "the answer is too long";
+  if (bytes > bytes_max) fault = "the answer is too long: more than " + std::to_string(bytes_max) + " bytes";
+  if (reply.failure == curl::Failure::kGivenUp) fault = "the request was cancelled";
   const std::optional<XmlElement> body = parse_xml(reply.body);
   region_hint_ = said(reply.header("x-amz-bucket-region"), body, "Region");
-  if (const std::string name = said(reply.header("x-ms-error-code"), body, "Code"); !name.empty())
-    fault += ", " + name;
+  error_code_ = said(reply.header("x-ms-error-code"), body, "Code");
+  if (!error_code_.empty()) fault += ", " + error_code_;
   if (const std::string message = said("", body, "Message"); !message.empty()) fault += ": " + message;
   return request.method + " " + request.url + ": " + fault;
 }
@@ -178,21 +220,24 @@ std::string from_environment(const char* first, const char* second) {
   return "";
 }
 
+std::string trimmed_variable(const char* name, const std::string& otherwise) {
+  const std::string value(trimmed(from_environment(name, name)));
+  return value.empty() ? otherwise : value;
+}
+
 std::variant<Upload, std::string> open_upload(const std::string& path, const EVP_MD* kind) {
-  Upload upload{FilePointer(std::fopen(path.c_str(), "rbe")), 0, {}};
+  FilePointer file(std::fopen(path.c_str(), "rbe"));
   struct stat about{};
-  if (!upload.file || ::fstat(::fileno(upload.file.get()), &about) != 0) return error_text("read", path);
-  upload.bytes = static_cast<uint64_t>(about.st_size);
-  // Such an object could not be downloaded again.
-  if (upload.bytes > limits::kBackupObjectBytesMax)
-    return path + " is too large for a target: more than " +
-           std::to_string(limits::kBackupObjectBytesMax / limits::kMiB) + " MiB";
-  upload.digest = digest_of(upload.file.get(), kind);
-  if (upload.digest.empty()) {
-    if (std::ferror(upload.file.get()) != 0) return error_text("read", path);
-    return "OpenSSL can't make the digest of " + path + " that the target wants";
-  }
-  return upload;
+  if (!file || ::fstat(::fileno(file.get()), &about) != 0) return error_text("read", path);
+  return with_digest({std::move(file), static_cast<uint64_t>(about.st_size), {}}, path, kind);
+}
+
+std::variant<Upload, std::string> upload_of(const std::string& name, std::string_view bytes,
+                                            const EVP_MD* kind) {
+  // In this mode, fmemopen() doesn't write to the buffer.
+  FilePointer file(::fmemopen(const_cast<char*>(bytes.empty() ? "" : bytes.data()), bytes.size(), "r"));
+  if (!file) return error_text("upload", name);
+  return with_digest({std::move(file), bytes.size(), {}}, name, kind);
 }
 
 std::variant<Listing, std::string> list_pages(const Target& target, const std::string& folder,

@@ -26,6 +26,8 @@ using FilePointer = std::unique_ptr<std::FILE, CloseFile>;
 
 // The value of the first environment variable that isn't empty.
 [[nodiscard]] std::string from_environment(const char* first, const char* second);
+// The value without blanks at its ends, or `otherwise` if that is empty.
+[[nodiscard]] std::string trimmed_variable(const char* name, const std::string& otherwise = "");
 
 // An open file to upload, and the digest of its content. The digest is part of the signed request, so the
 // target stores exactly this content or nothing.
@@ -35,6 +37,9 @@ struct Upload {
   std::string digest;
 };
 [[nodiscard]] std::variant<Upload, std::string> open_upload(const std::string& path, const EVP_MD* kind);
+// The bytes must outlive the upload. `name` is for errors.
+[[nodiscard]] std::variant<Upload, std::string> upload_of(const std::string& name, std::string_view bytes,
+                                                          const EVP_MD* kind);
 
 struct ObjectRequest {
   std::string method = "GET";
@@ -50,9 +55,14 @@ struct ObjectRequest {
 
 class ObjectRequests {
  public:
-  // Both repeat a request if the target is overloaded or can't be reached for a moment.
-  // DELETE succeeds if the object doesn't exist.
+  explicit ObjectRequests(const Access& access) : stop_(access.stop), repeats_(access.repeats) {}
+
+  // With Access::repeats, these repeat a request if the target is overloaded or can't be reached for a
+  // moment. DELETE succeeds if the object doesn't exist.
   [[nodiscard]] Fault perform(const ObjectRequest& request, std::string& answer);
+  // Sets `object` to the response, or to nullopt if the service says that the object doesn't exist.
+  [[nodiscard]] Fault read(const ObjectRequest& request, size_t bytes_max,
+                           std::optional<std::string>& object);
   // Writes the response to this file. Deletes the file after an error.
   [[nodiscard]] Fault download(const ObjectRequest& request, const std::string& to_file);
   // The bucket's region, if the last response has named it.
@@ -63,9 +73,15 @@ class ObjectRequests {
   [[nodiscard]] Fault run(const ObjectRequest& request, uint64_t bytes_max,
                           const std::function<bool(std::string_view)>& take);
   [[nodiscard]] Fault try_again(const std::function<Fault()>& request);
+  bool is_stopped() const { return stop_ != nullptr && stop_->load(); }
 
+  const std::atomic<bool>* stop_;
+  bool repeats_;
+  // The authorities of the environment. They are read again after a certificate was refused.
+  std::optional<curl::Tls> authorities_;
   std::string region_hint_;
-  bool may_pass_ = false;  // the last fault may soon be over
+  std::string error_code_;  // of the last response, such as NoSuchKey
+  bool may_pass_ = false;   // the last fault may soon be over
   curl::Client client_;
 };
 

@@ -1,7 +1,8 @@
-// Folders and objects at a backup target: files, S3 and compatible services, and Azure. Google Cloud (GCS)
-// isn't supported here; only Litestream writes there.
+// Folders and objects at a backup target: files, S3 and compatible services, Azure, and Google Cloud (GCS)
+// through its S3 interface.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -28,27 +29,59 @@ struct Listing {
   friend bool operator==(const Listing&, const Listing&) = default;
 };
 
+// Keys that an operator has given. Without them, those of the environment or of the machine's role count.
+struct Credentials {
+  std::string key;     // empty for Azure
+  std::string secret;  // for Azure the account's key, in base64
+};
+
+struct Access {
+  Credentials credentials = {};
+  // Once this is set, calls return an error within about a second. It must outlive the objects.
+  const std::atomic<bool>* stop = nullptr;
+  // False: one attempt for each request and no pauses; the caller repeats.
+  bool repeats = true;
+};
+
 // Names are relative to the target's path, with slashes between folders. Errors are one line for the
-// operator.
+// operator. Calls block, and only one thread may call at a time. The connection stays open between calls.
 class Objects {
  public:
   virtual ~Objects() = default;
 
   // What is directly in the folder; "" is the target's path itself. Empty if the folder doesn't exist.
   [[nodiscard]] virtual std::variant<Listing, std::string> list(const std::string& folder) = 0;
-  // Stores the content of a local file, atomically. Returns the error, or nullopt.
-  [[nodiscard]] virtual std::optional<std::string> put(const std::string& name,
-                                                       const std::string& from_file) = 0;
-  // Writes the object to a local file and replaces an existing one.
-  [[nodiscard]] virtual std::optional<std::string> get(const std::string& name,
-                                                       const std::string& to_file) = 0;
+  // Creates or replaces the object, atomically and durably.
+  [[nodiscard]] virtual Fault write(const std::string& name, std::string_view bytes) = 0;
+  // Nullopt if the object doesn't exist. A plain string is an error: for example, the bucket doesn't exist,
+  // or the object has more than bytes_max.
+  [[nodiscard]] virtual std::variant<std::optional<std::string>, std::string> read(const std::string& name,
+                                                                                   size_t bytes_max) = 0;
   // Succeeds if the object doesn't exist.
-  [[nodiscard]] virtual std::optional<std::string> remove(const std::string& name) = 0;
+  [[nodiscard]] virtual Fault remove(const std::string& name) = 0;
+
+  // Like write() and read(), for objects that are too large for memory. Every result of open_objects() has
+  // them; a simulated target has no local files. get() replaces an existing file.
+  [[nodiscard]] virtual Fault put(const std::string& name, const std::string& from_file) {
+    return "this target can't store the file " + from_file + " as " + name;
+  }
+  [[nodiscard]] virtual Fault get(const std::string& name, const std::string& to_file) {
+    return "this target can't copy " + name + " to the file " + to_file;
+  }
 };
 
-// Null for GCS. The keys for S3 are found as in s3_credentials.h, and that for Azure is in
-// LITESTREAM_AZURE_ACCOUNT_KEY. If there is none, each call returns an error.
-[[nodiscard]] std::unique_ptr<Objects> open_objects(const Target& target);
+// Without given keys, those for S3 are found as in s3_credentials.h, and the others by
+// credentials_in_environment(). If there are none, each call returns an error, but for GCS the result is
+// null: Litestream alone writes there, with credentials of another kind.
+[[nodiscard]] std::unique_ptr<Objects> open_objects(const Target& target, const Access& access = {});
+// Whether open_objects() returns objects for such a target without given keys.
+[[nodiscard]] bool takes_objects(TargetKind kind);
+
+// The keys in environment variables. Empty if there are none, or if they have a session token and so expire.
+//   S3     as in s3_credentials.h
+//   Azure  LITESTREAM_AZURE_ACCOUNT_KEY
+//   GCS    an HMAC key in PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY
+[[nodiscard]] Credentials credentials_in_environment(TargetKind kind);
 
 // One page of a list.
 struct ListPage {

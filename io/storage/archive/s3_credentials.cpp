@@ -1,5 +1,6 @@
 #include "io/storage/archive/s3_credentials.h"
 
+#include <algorithm>
 #include <map>
 #include <sstream>
 #include <utility>
@@ -16,11 +17,6 @@ namespace {
 
 using FoundKeys = std::variant<S3Credentials, std::string>;
 using Profile = std::map<std::string, std::string>;
-
-std::string variable(const char* name, const std::string& otherwise = "") {
-  const std::string value(trimmed(from_environment(name, name)));
-  return value.empty() ? otherwise : value;
-}
 
 std::string file_text(const std::string& path) {
   const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
@@ -43,14 +39,14 @@ void read_section(const std::string& path, const std::string& section, Profile& 
 }
 
 Profile read_profile(const std::string& name) {
-  const std::string home = variable("HOME") + "/.aws/";
+  const std::string home = trimmed_variable("HOME") + "/.aws/";
   Profile profile;
-  if (const std::string loads = ascii_lower(variable("AWS_SDK_LOAD_CONFIG"));
+  if (const std::string loads = ascii_lower(trimmed_variable("AWS_SDK_LOAD_CONFIG"));
       loads == "1" || loads == "true") {
     for (const std::string& section : {name, "profile " + name})
-      read_section(variable("AWS_CONFIG_FILE", home + "config"), section, profile);
+      read_section(trimmed_variable("AWS_CONFIG_FILE", home + "config"), section, profile);
   }
-  read_section(variable("AWS_SHARED_CREDENTIALS_FILE", home + "credentials"), name, profile);
+  read_section(trimmed_variable("AWS_SHARED_CREDENTIALS_FILE", home + "credentials"), name, profile);
   return profile;
 }
 
@@ -61,19 +57,19 @@ S3Credentials keys_of(Profile profile) {
 bool are_complete(const S3Credentials& keys) { return !keys.key.empty() && !keys.secret.empty(); }
 
 // Asks STS for the keys of a role. The SDK looks for it at the target's endpoint, if that has one.
-FoundKeys assume_role(const Target& target, const std::string& action, const std::string& role,
-                      const std::string& more, const S3Credentials* signer) {
+FoundKeys assume_role(ObjectRequests& requests, const Target& target, const std::string& action,
+                      const std::string& role, const std::string& more, const S3Credentials* signer) {
   ObjectRequest request;
   request.method = "POST";
   request.url = (target.endpoint.empty() ? "https://sts.amazonaws.com" : target.endpoint) + "/";
   request.headers = {"Content-Type: application/x-www-form-urlencoded"};
-  request.form = "Action=" + action + "&Version=2011-06-15&RoleArn=" + percent_encoded(role) +
-                 "&RoleSessionName=" + percent_encoded(variable("AWS_ROLE_SESSION_NAME", "patronus")) + more;
-  request.authorities = variable("AWS_CA_BUNDLE");
+  request.form =
+      "Action=" + action + "&Version=2011-06-15&RoleArn=" + percent_encoded(role) +
+      "&RoleSessionName=" + percent_encoded(trimmed_variable("AWS_ROLE_SESSION_NAME", "patronus")) + more;
+  request.authorities = trimmed_variable("AWS_CA_BUNDLE");
   if (signer != nullptr) signer->sign(request, "us-east-1", "sts");
   std::string answer;
-  if (Fault failed = ObjectRequests().perform(request, answer))
-    return "the role " + role + " is refused: " + *failed;
+  if (Fault failed = requests.perform(request, answer)) return "the role " + role + " is refused: " + *failed;
   const std::optional<XmlElement> root = parse_xml(answer);
   const XmlElement* result = root ? root->child(action + "Result") : nullptr;
   const XmlElement* keys = result != nullptr ? result->child("Credentials") : nullptr;
@@ -84,20 +80,20 @@ FoundKeys assume_role(const Target& target, const std::string& action, const std
   return are_complete(found) ? FoundKeys(found) : "the answer for the role " + role + " has no keys";
 }
 
-Fault ask_nearby(const char* method, const std::string& url, std::vector<std::string> headers,
-                 std::string& answer) {
+Fault ask_nearby(ObjectRequests& requests, const char* method, const std::string& url,
+                 std::vector<std::string> headers, std::string& answer) {
   ObjectRequest request;
   request.method = method;
   request.url = url;
   request.headers = std::move(headers);
   request.headers.emplace_back("User-Agent: patronusctl");
   request.is_nearby = true;
-  return ObjectRequests().perform(request, answer);
+  return requests.perform(request, answer);
 }
 
-FoundKeys keys_at(const std::string& url, std::vector<std::string> headers) {
+FoundKeys keys_at(ObjectRequests& requests, const std::string& url, std::vector<std::string> headers) {
   std::string answer;
-  if (Fault failed = ask_nearby("GET", url, std::move(headers), answer)) return std::move(*failed);
+  if (Fault failed = ask_nearby(requests, "GET", url, std::move(headers), answer)) return std::move(*failed);
   const std::variant<picojson::value, json::Error> parsed = json::parse(answer);
   const auto* keys = std::get_if<picojson::value>(&parsed);
   if (keys == nullptr || !keys->is<picojson::object>() || !keys->contains("SecretAccessKey"))
@@ -106,28 +102,30 @@ FoundKeys keys_at(const std::string& url, std::vector<std::string> headers) {
                        keys->contains("Token") ? json::text_of(*keys, "Token") : ""};
 }
 
-FoundKeys role_of_machine() {
-  const std::string relative = variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
-  const std::string container = variable("AWS_CONTAINER_CREDENTIALS_FULL_URI",
-                                         relative.empty() ? "" : "http://169.254.170.2" + relative);
+FoundKeys role_of_machine(ObjectRequests& requests) {
+  const std::string relative = trimmed_variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  const std::string container = trimmed_variable("AWS_CONTAINER_CREDENTIALS_FULL_URI",
+                                                 relative.empty() ? "" : "http://169.254.170.2" + relative);
   if (!container.empty()) {
-    const std::string token = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN",
-                                       file_text(variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")));
-    return keys_at(container, {"Authorization: " + token});  // libcurl leaves out an empty header
+    const std::string token =
+        trimmed_variable("AWS_CONTAINER_AUTHORIZATION_TOKEN",
+                         file_text(trimmed_variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")));
+    return keys_at(requests, container, {"Authorization: " + token});  // libcurl leaves out an empty header
   }
-  if (ascii_lower(variable("AWS_EC2_METADATA_DISABLED")) == "true") return "AWS_EC2_METADATA_DISABLED is set";
-  std::string service = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://169.254.169.254");
+  if (ascii_lower(trimmed_variable("AWS_EC2_METADATA_DISABLED")) == "true")
+    return "AWS_EC2_METADATA_DISABLED is set";
+  std::string service = trimmed_variable("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://169.254.169.254");
   if (service.ends_with('/')) service.pop_back();
   // The first version of the service needs no token.
   std::string token;
-  if (ask_nearby("PUT", service + "/latest/api/token",
+  if (ask_nearby(requests, "PUT", service + "/latest/api/token",
                  {"Content-Length: 0", "X-aws-ec2-metadata-token-ttl-seconds: 60"}, token))
     token.clear();
   const std::string header = "X-aws-ec2-metadata-token: " + std::string(trimmed(token));
   const std::string roles = service + "/latest/meta-data/iam/security-credentials/";
   std::string names;
-  if (Fault failed = ask_nearby("GET", roles, {header}, names)) return std::move(*failed);
-  return keys_at(roles + std::string(trimmed(names.substr(0, names.find('\n')))), {header});
+  if (Fault failed = ask_nearby(requests, "GET", roles, {header}, names)) return std::move(*failed);
+  return keys_at(requests, roles + std::string(trimmed(names.substr(0, names.find('\n')))), {header});
 }
 
 }  // namespace
@@ -139,24 +137,37 @@ void S3Credentials::sign(ObjectRequest& request, const std::string& region,
   request.aws_user = key + ":" + secret;
 }
 
-std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target) {
-  S3Credentials given{
-      variable("AWS_ACCESS_KEY_ID", variable("LITESTREAM_ACCESS_KEY_ID", variable("AWS_ACCESS_KEY"))),
-      variable("AWS_SECRET_ACCESS_KEY", variable("LITESTREAM_SECRET_ACCESS_KEY", variable("AWS_SECRET_KEY"))),
-      variable("AWS_SESSION_TOKEN")};
-  if (are_complete(given)) return given;
-  if (const std::string file = variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty()) {
+S3Credentials s3_keys_in_environment() {
+  return {trimmed_variable("AWS_ACCESS_KEY_ID",
+                           trimmed_variable("LITESTREAM_ACCESS_KEY_ID", trimmed_variable("AWS_ACCESS_KEY"))),
+          trimmed_variable("AWS_SECRET_ACCESS_KEY", trimmed_variable("LITESTREAM_SECRET_ACCESS_KEY",
+                                                                     trimmed_variable("AWS_SECRET_KEY"))),
+          trimmed_variable("AWS_SESSION_TOKEN")};
+}
+
+std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target, const Access& access) {
+  if (const Credentials& given = access.credentials; !given.key.empty() || !given.secret.empty()) {
+    if (given.key.empty() || given.secret.empty())
+      return "it needs both the id of an access key and its secret";
+    // The id becomes part of a header, and libcurl ends it at a colon.
+    if (std::any_of(given.key.begin(), given.key.end(), [](char c) { return c <= ' ' || c == ':'; }))
+      return "the id of its access key has a blank, a colon or another character that no id can have";
+    return S3Credentials{given.key, given.secret, ""};
+  }
+  if (S3Credentials keys = s3_keys_in_environment(); are_complete(keys)) return keys;
+  ObjectRequests requests(access);
+  if (const std::string file = trimmed_variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty()) {
     const std::string token = file_text(file);
     if (token.empty()) return "AWS_WEB_IDENTITY_TOKEN_FILE " + file + " is empty or can't be read";
-    return assume_role(target, "AssumeRoleWithWebIdentity", variable("AWS_ROLE_ARN"),
+    return assume_role(requests, target, "AssumeRoleWithWebIdentity", trimmed_variable("AWS_ROLE_ARN"),
                        "&WebIdentityToken=" + percent_encoded(token), nullptr);
   }
-  const std::string name = variable("AWS_PROFILE", "default");
+  const std::string name = trimmed_variable("AWS_PROFILE", "default");
   Profile profile = read_profile(name);
   if (const S3Credentials source = keys_of(read_profile(profile["source_profile"]));
       profile.contains("role_arn") && are_complete(source)) {
     const std::string external = profile["external_id"];
-    return assume_role(target, "AssumeRole", profile["role_arn"],
+    return assume_role(requests, target, "AssumeRole", profile["role_arn"],
                        external.empty() ? "" : "&ExternalId=" + percent_encoded(external), &source);
   }
   if (are_complete(keys_of(profile))) return keys_of(profile);
@@ -164,7 +175,7 @@ std::variant<S3Credentials, std::string> find_s3_credentials(const Target& targe
     if (profile.contains(way))
       return "the profile " + name + " has " + way + ", but neither keys nor a source_profile with keys";
   }
-  FoundKeys role = role_of_machine();
+  FoundKeys role = role_of_machine(requests);
   if (const auto* failed = std::get_if<std::string>(&role)) {
     return "it needs LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY, or keys in the profile " +
            name + ", or a role of this machine (" + *failed + ")";

@@ -21,7 +21,10 @@ struct S3Credentials {
   void sign(ObjectRequest& request, const std::string& region, const std::string& service) const;
 };
 
-// The error is one line that says where it has looked.
-[[nodiscard]] std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target);
+// The keys of step 1. They may be incomplete.
+[[nodiscard]] S3Credentials s3_keys_in_environment();
+// Keys that are given in `access` come before all steps. The error is one line that says where it has looked.
+[[nodiscard]] std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target,
+                                                                           const Access& access);
 
 }  // namespace patronus::backup

@@ -1,5 +1,5 @@
 // Objects in S3 and compatible services. libcurl signs the requests (CURLOPT_AWS_SIGV4, AWS signature version
-// 4).
+// 4). The XML API of Google Cloud accepts the same requests, with an HMAC key and the region "auto".
 #include <openssl/evp.h>
 
 #include <chrono>
@@ -31,7 +31,16 @@ std::string hex_of(std::string_view bytes) {
 class S3Objects : public Objects {
  public:
   // Litestream doesn't use AWS_REGION; it asks Amazon where the bucket is. Here that is only the first guess.
-  explicit S3Objects(const Target& target) : target_(target), region_(target.region) {
+  S3Objects(const Target& target, const Access& access)
+      : target_(target),
+        access_(access),
+        requests_(access),
+        endpoint_(target.endpoint),
+        region_(target.region) {
+    if (target.kind == TargetKind::kGcs) {
+      region_ = "auto";
+      if (endpoint_.empty()) endpoint_ = "https://storage.googleapis.com";
+    }
     if (region_.empty() && target.endpoint.empty())
       region_ = from_environment("AWS_REGION", "AWS_DEFAULT_REGION");
     if (region_.empty()) region_ = "us-east-1";
@@ -42,37 +51,54 @@ class S3Objects : public Objects {
                       [&](const std::string& prefix, const std::string& from) { return page(prefix, from); });
   }
 
-  std::optional<std::string> put(const std::string& name, const std::string& from_file) override {
-    std::variant<Upload, std::string> opened = open_upload(from_file, EVP_sha256());
-    if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-    std::string answer;
-    return send("PUT", path_of(name), &std::get<Upload>(opened),
-                [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
+  Fault write(const std::string& name, std::string_view bytes) override {
+    return store(name, upload_of(name, bytes, EVP_sha256()));
   }
 
-  std::optional<std::string> get(const std::string& name, const std::string& to_file) override {
+  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
+                                                             size_t bytes_max) override {
+    std::optional<std::string> object;
+    if (Fault failed = send("GET", path_of(name), nullptr, [&](const ObjectRequest& request) {
+          return requests_.read(request, bytes_max, object);
+        }))
+      return std::move(*failed);
+    return object;
+  }
+
+  Fault put(const std::string& name, const std::string& from_file) override {
+    return store(name, open_upload(from_file, EVP_sha256()));
+  }
+
+  Fault get(const std::string& name, const std::string& to_file) override {
     return send("GET", path_of(name), nullptr,
                 [&](const ObjectRequest& request) { return requests_.download(request, to_file); });
   }
 
-  std::optional<std::string> remove(const std::string& name) override {
+  Fault remove(const std::string& name) override {
     std::string answer;
     return send("DELETE", path_of(name), nullptr,
                 [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
   }
 
  private:
+  Fault store(const std::string& name, const std::variant<Upload, std::string>& opened) {
+    if (const auto* failed = std::get_if<std::string>(&opened)) return *failed;
+    std::string answer;
+    return send("PUT", path_of(name), &std::get<Upload>(opened),
+                [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
+  }
+
   std::string path_of(const std::string& name) const {
     return percent_encoded(path_below(target_, name), "/");
   }
 
   // As Litestream does. A certificate doesn't cover a bucket with dots.
   std::string bucket_url() const {
-    std::string endpoint = target_.endpoint;
+    std::string endpoint = endpoint_;
     if (endpoint.empty())
       endpoint = "https://s3." + region_ + ".amazonaws.com" + (region_.starts_with("cn-") ? ".cn" : "");
     const bool fits_host = !endpoint.starts_with("https://") || target_.bucket.find('.') == std::string::npos;
-    if (target_.force_path_style.value_or(!target_.endpoint.empty()) || !fits_host)
+    if (target_.force_path_style.value_or(!endpoint_.empty()) || !fits_host)
       return endpoint + "/" + target_.bucket;
     return endpoint.insert(endpoint.find("://") + 3, target_.bucket + ".");
   }
@@ -86,14 +112,14 @@ class S3Objects : public Objects {
     if (Fault failed = send("GET", query, nullptr,
                             [&](const ObjectRequest& request) { return requests_.perform(request, answer); }))
       return std::move(*failed);
-    std::variant<ListPage, std::string> read = parse_s3_page(answer);
-    if (const auto* failed = std::get_if<std::string>(&read)) return target_.url() + ": " + *failed;
-    return read;
+    std::variant<ListPage, std::string> parsed = parse_s3_page(answer);
+    if (const auto* failed = std::get_if<std::string>(&parsed)) return target_.url() + ": " + *failed;
+    return parsed;
   }
 
   Fault refresh_keys() {
     if (keys_ && std::chrono::steady_clock::now() - keys_found_ < kKeysKept) return std::nullopt;
-    std::variant<S3Credentials, std::string> found = find_s3_credentials(target_);
+    std::variant<S3Credentials, std::string> found = find_s3_credentials(target_, access_);
     if (const auto* failed = std::get_if<std::string>(&found)) return target_.url() + ": " + *failed;
     keys_ = std::get<S3Credentials>(std::move(found));
     keys_found_ = std::chrono::steady_clock::now();
@@ -125,7 +151,9 @@ class S3Objects : public Objects {
   }
 
   Target target_;
+  Access access_;
   ObjectRequests requests_;
+  std::string endpoint_;  // empty for Amazon
   std::string region_;
   std::optional<S3Credentials> keys_;
   std::chrono::steady_clock::time_point keys_found_;
@@ -158,6 +186,8 @@ std::variant<ListPage, std::string> parse_s3_page(std::string_view xml) {
   return page;
 }
 
-std::unique_ptr<Objects> open_s3_objects(const Target& target) { return std::make_unique<S3Objects>(target); }
+std::unique_ptr<Objects> open_s3_objects(const Target& target, const Access& access) {
+  return std::make_unique<S3Objects>(target, access);
+}
 
 }  // namespace patronus::backup

@@ -79,7 +79,7 @@ Fault read_parameter(std::string_view key, const std::string& value, Target& tar
     return read_span(key, value, std::chrono::minutes(1), target.snapshot_interval);
   } else if (key == "sync-interval") {
     return read_span(key, value, std::chrono::milliseconds(100), target.sync_interval);
-  } else if (key == "endpoint" && (is_s3 || target.kind == TargetKind::kAzure)) {
+  } else if (key == "endpoint" && target.kind != TargetKind::kFile) {
     if (!value.starts_with("http://") && !value.starts_with("https://"))
       return "endpoint=" + value + " is no URL; use for example http://127.0.0.1:9000";
     target.endpoint = value;
@@ -159,8 +159,6 @@ std::string_view word_of(TargetKind kind) {
   }
   return "";
 }
-
-bool takes_objects(TargetKind kind) { return kind != TargetKind::kGcs; }
 
 std::string Target::url() const {
   std::string text = std::string(word_of(kind)) + "://";

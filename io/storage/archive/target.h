@@ -4,7 +4,7 @@
 //   s3://bucket/prefix?region=eu-central-1
 //   s3://bucket/prefix?endpoint=http://127.0.0.1:9000&force-path-style=true
 //   abs://account@container/prefix?endpoint=http://127.0.0.1:10000/account
-//   gcs://bucket/prefix
+//   gcs://bucket/prefix?endpoint=http://127.0.0.1:9000
 //
 // Each also takes name=, retention=, snapshot-interval= and sync-interval=. Secrets are never part of it:
 // Litestream, and what Patronus writes beside it, take them from the environment.
@@ -50,9 +50,6 @@ struct Target {
 
 // The name in URLs and in Litestream's configuration: file, s3, abs, gcs.
 [[nodiscard]] std::string_view word_of(TargetKind kind);
-
-// Whether Patronus can list and store objects there (open_objects). If not, only Litestream can write there.
-[[nodiscard]] bool takes_objects(TargetKind kind);
 
 // Parses one URL. The error is one line with the reason and a remedy.
 [[nodiscard]] std::variant<Target, std::string> parse_target(std::string_view url);

@@ -15,6 +15,7 @@
 #include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/litestream.h"
 #include "io/services/backups/offsite/litestream_config.h"
+#include "io/storage/archive/objects.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {

@@ -2,19 +2,12 @@
 // Python's hmac from strings written by hand.
 #include <gtest/gtest.h>
 
-#include <arpa/inet.h>
-#include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <sstream>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "io/base/json/base64.h"
@@ -22,11 +15,13 @@
 #include "io/storage/archive/limits.h"
 #include "io/storage/archive/object_requests.h"
 #include "tests/io/storage/archive/azure_key.h"
+#include "tests/io/storage/archive/object_service.h"
 
 namespace patronus::backup::azure_objects_test {
 namespace {
 
 using namespace azure_key;
+using namespace object_service;
 
 // The well-known key of Microsoft's storage emulator.
 constexpr const char* kKey =
@@ -64,86 +59,6 @@ TEST(AzureSignature, OfAPutWithThePathOfTheEmulator) {
             "x-ms-blob-type:BlockBlob\nx-ms-date:Sun, 11 Oct 2009 19:52:39 GMT\nx-ms-version:2021-08-06\n"
             "/devstoreaccount1/devstoreaccount1/backups/a%20b/c");
   EXPECT_EQ(azure_signature(key_bytes(), text), "2fbKT1UpI1+P/WUn/YdqnPLZnT7UWTUyPPO8AMfTwXM=");
-}
-
-// A server on loopback that sends these answers, one for each connection, and records the requests.
-class Service {
- public:
-  explicit Service(std::vector<std::string> answers) : answers_(std::move(answers)) {
-    listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof(at);
-    EXPECT_EQ(::bind(listener_, reinterpret_cast<sockaddr*>(&at), size), 0);
-    EXPECT_EQ(::listen(listener_, 8), 0);
-    EXPECT_EQ(::getsockname(listener_, reinterpret_cast<sockaddr*>(&at), &size), 0);
-    port_ = ntohs(at.sin_port);
-    thread_ = std::thread([this] { serve(); });
-  }
-  ~Service() {
-    if (thread_.joinable()) thread_.join();
-    ::close(listener_);
-  }
-  Service(const Service&) = delete;
-  Service& operator=(const Service&) = delete;
-
-  std::string endpoint() const { return "http://127.0.0.1:" + std::to_string(port_); }
-  // The requests; waits until all answers have been sent.
-  const std::vector<std::string>& asked() {
-    if (thread_.joinable()) thread_.join();
-    return asked_;
-  }
-
- private:
-  void serve() {
-    for (const std::string& answer : answers_) {
-      pollfd ready{listener_, POLLIN, 0};
-      if (::poll(&ready, 1, 10'000) != 1) return;
-      const int fd = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
-      asked_.push_back(request_from(fd));
-      EXPECT_EQ(::send(fd, answer.data(), answer.size(), MSG_NOSIGNAL), static_cast<ssize_t>(answer.size()));
-      ::close(fd);
-    }
-  }
-
-  static std::string request_from(int fd) {
-    std::string text;
-    std::array<char, 4096> piece{};
-    size_t whole = std::string::npos;
-    while (text.size() < whole) {
-      const ssize_t n = ::recv(fd, piece.data(), piece.size(), 0);
-      if (n <= 0) break;
-      text.append(piece.data(), static_cast<size_t>(n));
-      const size_t end = text.find("\r\n\r\n");
-      if (end == std::string::npos) continue;
-      if (whole == std::string::npos && text.find("Expect: 100-continue\r\n") < end) {
-        constexpr std::string_view kGoOn = "HTTP/1.1 100 Continue\r\n\r\n";
-        EXPECT_GT(::send(fd, kGoOn.data(), kGoOn.size(), MSG_NOSIGNAL), 0);
-      }
-      const size_t length = text.find("Content-Length: ");
-      whole = end + 4 + (length < end ? std::stoul(text.substr(length + 16)) : 0);
-    }
-    return text;
-  }
-
-  std::vector<std::string> answers_;
-  std::vector<std::string> asked_;
-  int listener_ = -1;
-  uint16_t port_ = 0;
-  std::thread thread_;
-};
-
-std::string answer_of(const std::string& status, const std::string& body, const std::string& more = "") {
-  return "HTTP/1.1 " + status + "\r\n" + more +
-         "Connection: close\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
-}
-
-std::string header_of(const std::string& request, const std::string& name) {
-  const size_t at = request.find("\r\n" + name + ": ");
-  if (at == std::string::npos) return "";
-  const size_t begin = at + name.size() + 4;
-  return request.substr(begin, request.find("\r\n", begin) - begin);
 }
 
 class AzureObjects : public ::testing::Test {

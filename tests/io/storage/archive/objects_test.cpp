@@ -1,0 +1,212 @@
+// write(), read() and Access, for files and for the services.
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <string>
+#include <vector>
+
+#include "io/storage/archive/file_objects.h"
+#include "tests/io/storage/archive/object_service.h"
+
+namespace patronus::backup::objects_test {
+namespace {
+
+namespace fs = std::filesystem;
+using namespace object_service;
+using namespace std::chrono_literals;
+
+// The content, "(missing)", or "error: " and the error.
+std::string read_text(Objects& objects, const std::string& name, size_t bytes_max = 1'000'000) {
+  const std::variant<std::optional<std::string>, std::string> read = objects.read(name, bytes_max);
+  if (const auto* failed = std::get_if<std::string>(&read)) return "error: " + *failed;
+  return std::get<std::optional<std::string>>(read).value_or("(missing)");
+}
+
+bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+
+class FileObjects : public ::testing::Test {
+ protected:
+  FileObjects() {
+    std::string pattern = ::testing::TempDir() + "patronus-objects-XXXXXX";
+    home_ = ::mkdtemp(pattern.data());
+    root_ = home_ + "/new/target";
+    objects_ = open_file_objects(root_);
+  }
+  ~FileObjects() override { fs::remove_all(home_); }
+
+  void leave_file(const std::string& name, std::chrono::minutes age) const {
+    const fs::path path = root_ + "/" + name;
+    fs::create_directories(path.parent_path());
+    std::ofstream(path) << "half";
+    fs::last_write_time(path, fs::file_time_type::clock::now() - age);
+  }
+
+  std::string home_;
+  std::string root_;
+  std::unique_ptr<Objects> objects_;
+};
+
+TEST_F(FileObjects, AreWrittenPrivatelyAndReadUpToALimit) {
+  EXPECT_EQ(read_text(*objects_, "a/b/c"), "(missing)");
+  ASSERT_EQ(objects_->write("a/b/c", "hello"), std::nullopt);
+  EXPECT_EQ(read_text(*objects_, "a/b/c", 5), "hello");
+  EXPECT_TRUE(has(read_text(*objects_, "a/b/c", 4), "too long"));
+  EXPECT_EQ(fs::status(root_ + "/a/b/c").permissions(), fs::perms::owner_read | fs::perms::owner_write);
+  ASSERT_EQ(objects_->write("a/b/c", ""), std::nullopt);
+  EXPECT_EQ(read_text(*objects_, "a/b/c"), "");
+  EXPECT_NE(objects_->write("a/b/c/d", "below a file"), std::nullopt);
+}
+
+TEST_F(FileObjects, TakeTheirEmptyFoldersWithThem) {
+  ASSERT_EQ(objects_->write("a/b/c", "1"), std::nullopt);
+  ASSERT_EQ(objects_->write("a/d", "2"), std::nullopt);
+  EXPECT_EQ(objects_->remove("a/b/c"), std::nullopt);
+  EXPECT_EQ(std::get<Listing>(objects_->list("a")), (Listing{{}, {{"d", 1}}}));
+  EXPECT_EQ(objects_->remove("a/d"), std::nullopt);
+  EXPECT_TRUE(fs::is_empty(root_));
+}
+
+TEST_F(FileObjects, LoseLeftoversOfKilledWritersButNotFilesInProgress) {
+  leave_file("old/x.1.part", 61min);
+  leave_file("listed/deep/x.1.part", 61min);
+  leave_file("busy/x.1.part", 1min);
+  EXPECT_EQ(objects_->remove("old/y"), std::nullopt);
+  EXPECT_EQ(objects_->remove("busy/y"), std::nullopt);
+  EXPECT_EQ(std::get<Listing>(objects_->list("listed/deep")), Listing{});
+  EXPECT_EQ(std::get<Listing>(objects_->list("busy")), Listing{});
+  EXPECT_EQ(std::get<Listing>(objects_->list("")), (Listing{{"busy"}, {}}));
+}
+
+TEST_F(FileObjects, StayWholeWhileOthersWriteAndRemoveThem) {
+  const auto work = [this](char letter) {
+    const std::unique_ptr<Objects> own = open_file_objects(root_);
+    for (int i = 0; i < 60; ++i) {
+      EXPECT_EQ(own->write("a/b/c/same", std::string(9'000, letter)), std::nullopt);
+      const std::string found = read_text(*own, "a/b/c/same");
+      EXPECT_TRUE(found == "(missing)" || found == std::string(9'000, found[0])) << found.substr(0, 200);
+      EXPECT_EQ(own->remove("a/b/c/same"), std::nullopt);
+    }
+  };
+  std::vector<std::future<void>> writers;
+  for (const char letter : {'x', 'y', 'z'}) writers.push_back(std::async(std::launch::async, work, letter));
+  for (std::future<void>& writer : writers) writer.get();
+  EXPECT_TRUE(fs::is_empty(root_));
+}
+
+// Every target has keys and an endpoint on loopback, so nothing looks for a role or a real service.
+class ServiceObjects : public ::testing::TestWithParam<const char*> {
+ protected:
+  static bool is_azure() { return std::string_view(GetParam()).starts_with("abs"); }
+  static std::unique_ptr<Objects> open(const Service& service, Access access = {}) {
+    access.credentials = {is_azure() ? "" : "GIVEN", "c2VjcmV0"};
+    return open_objects(std::get<Target>(parse_target(GetParam() + ("?endpoint=" + service.endpoint()))),
+                        access);
+  }
+  static std::string not_found(const std::string& code) {
+    return answer_of("404 Not Found", "<Error><Code>" + code + "</Code></Error>");
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, ServiceObjects,
+                         ::testing::Values("s3://box/p", "gcs://box/p", "abs://acc@box/p"));
+
+TEST_P(ServiceObjects, AreWrittenAndReadOverOneConnection) {
+  const std::string stored = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+  Service service({stored, stored, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello"});
+  const std::unique_ptr<Objects> objects = open(service);
+  const std::string bytes("he\0lo", 5);
+  EXPECT_EQ(objects->write("a/x", bytes), std::nullopt);
+  EXPECT_EQ(objects->write("a/empty", {}), std::nullopt);
+  EXPECT_EQ(read_text(*objects, "a/x", 5), "hello");
+  const std::vector<std::string>& asked = service.asked();
+  ASSERT_EQ(asked.size(), 3U);
+  EXPECT_TRUE(asked[0].starts_with("PUT /box/p/a/x ") && asked[0].ends_with("\r\n\r\n" + bytes)) << asked[0];
+  EXPECT_EQ(header_of(asked[1], "Content-Length"), "0");
+  const std::string signature = header_of(asked[0], "Authorization");
+  EXPECT_TRUE(has(signature, is_azure() ? "SharedKey acc:" : "Credential=GIVEN/")) << signature;
+  EXPECT_EQ(has(signature, "/auto/s3/aws4_request"), GetParam()[0] == 'g') << signature;
+}
+
+TEST_P(ServiceObjects, AreMissingOnlyIfTheBucketExists) {
+  Service service({not_found(is_azure() ? "BlobNotFound" : "NoSuchKey"),
+                   not_found(is_azure() ? "ContainerNotFound" : "NoSuchBucket"),
+                   answer_of("404 Not Found", "a web server"), answer_of("200 OK", "hello")});
+  const std::unique_ptr<Objects> objects = open(service);
+  EXPECT_EQ(read_text(*objects, "x"), "(missing)");
+  EXPECT_TRUE(has(read_text(*objects, "x"), "status is 404"));
+  EXPECT_TRUE(has(read_text(*objects, "x"), "status is 404"));
+  EXPECT_TRUE(has(read_text(*objects, "x", 4), "too long"));
+}
+
+TEST_P(ServiceObjects, AreAskedForOnceWithoutRepeats) {
+  Service service({answer_of("503 Slow Down", ""), answer_of("200 OK", "")});
+  const std::unique_ptr<Objects> objects = open(service, {.repeats = false});
+  EXPECT_TRUE(has(objects->write("x", "1").value_or(""), "503"));
+  EXPECT_EQ(objects->write("x", "1"), std::nullopt);
+}
+
+// Returns the error of a write that is stopped while it runs.
+std::string stopped_write(Objects& objects, std::atomic<bool>& stop) {
+  std::future<Fault> write = std::async(std::launch::async, [&] { return objects.write("x", "1"); });
+  EXPECT_EQ(write.wait_for(100ms), std::future_status::timeout);
+  stop = true;
+  EXPECT_EQ(write.wait_for(5s), std::future_status::ready);
+  return write.get().value_or("");
+}
+
+TEST_P(ServiceObjects, StopDuringAPause) {
+  Service service({answer_of("503 Slow Down", "")});
+  std::atomic<bool> stop = false;
+  EXPECT_TRUE(has(stopped_write(*open(service, {.stop = &stop}), stop), "cancelled"));
+}
+
+class ObjectCredentials : public ::testing::Test {
+ protected:
+  void set(const char* name, const std::string& value) {
+    names_.push_back(name);
+    ::setenv(name, value.c_str(), 1);
+  }
+  ~ObjectCredentials() override {
+    for (const char* name : names_) ::unsetenv(name);
+  }
+
+  std::vector<const char*> names_;
+};
+
+TEST_F(ObjectCredentials, OfTheEnvironmentCountOnlyIfTheyAreCompleteAndPermanent) {
+  set("AWS_ACCESS_KEY_ID", "id");
+  set("AWS_SECRET_ACCESS_KEY", "secret");
+  set("AWS_SESSION_TOKEN", "");
+  EXPECT_EQ(credentials_in_environment(TargetKind::kS3).secret, "secret");
+  set("AWS_SESSION_TOKEN", "temporary");
+  EXPECT_EQ(credentials_in_environment(TargetKind::kS3).secret, "");
+  set("LITESTREAM_AZURE_ACCOUNT_KEY", "a2V5");
+  EXPECT_EQ(credentials_in_environment(TargetKind::kAzure).secret, "a2V5");
+  const Target google = std::get<Target>(parse_target("gcs://box"));
+  set("PATRONUS_GCS_ACCESS_KEY_ID", "GOOG1");
+  EXPECT_EQ(open_objects(google), nullptr);
+  set("PATRONUS_GCS_SECRET_ACCESS_KEY", "hmac");
+  EXPECT_EQ(credentials_in_environment(TargetKind::kGcs).key, "GOOG1");
+  EXPECT_NE(open_objects(google), nullptr);
+  EXPECT_TRUE(takes_objects(TargetKind::kGcs));
+}
+
+TEST_F(ObjectCredentials, OfARoleAreNotAwaitedAfterAStop) {
+  Service silent({""});
+  for (const char* name : {"AWS_ACCESS_KEY_ID", "LITESTREAM_ACCESS_KEY_ID", "AWS_ACCESS_KEY",
+                           "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_SDK_LOAD_CONFIG"})
+    set(name, "");
+  set("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
+  set("AWS_CONTAINER_CREDENTIALS_FULL_URI", silent.endpoint());
+  set("AWS_EC2_METADATA_DISABLED", "true");
+  std::atomic<bool> stop = false;
+  const Target target = std::get<Target>(parse_target("s3://box?endpoint=" + silent.endpoint()));
+  EXPECT_TRUE(has(stopped_write(*open_objects(target, {.stop = &stop}), stop), "cancelled"));
+}
+
+}  // namespace
+}  // namespace patronus::backup::objects_test
