@@ -35,6 +35,7 @@ inline constexpr Version kEtcdClients = 2;        // compaction; tokens with an 
 inline constexpr Version kInvitations = 2;        // and the audit log names whose sessions were ended
 inline constexpr Version kCompanyLogin = 2;       // factors, and accounts of an OpenID Connect provider
 inline constexpr Version kWorkAllowances = 3;     // an entry of Redis commands says how much work it may do
+inline constexpr Version kBackupTargets = 3;      // the cluster stores the targets of its archive
 inline constexpr Version kWideWindows = 3;        // many later writes of a node can overtake one that waits
 inline constexpr Version kPreparedRestores = 3;   // the last entry of a restore only switches to the keys
 inline constexpr Version kRestoredSettings = 3;  // a restore brings the settings of namespaces that have none

@@ -169,7 +169,12 @@ struct CopyWanted {
 struct SessionUsed {
   std::string id;
 };
-using Report = std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted, SessionUsed>;
+// The archive lacks the entries after this one, so the log keeps them. nullopt: it needs none.
+struct ArchivedThrough {
+  std::optional<Index> index;
+};
+using Report =
+    std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted, SessionUsed, ArchivedThrough>;
 
 using Event =
     std::variant<LinkUp, LinkLost, PeerGone, JoiningNodeCame, JoiningNodeLeft, PeersSought, ClusterAbandoned,

@@ -44,9 +44,10 @@ Index acknowledged_by_all(const Raft& raft) {
 // - Entries that some member hasn't acknowledged stay until the log reaches a limit. Without the limit, the
 //   log would fill up and all writes would fail. Members that are further behind receive a snapshot.
 //   Meanwhile the limit for the entries after that snapshot is higher, or these members might never catch up.
+// - Entries that the archive lacks stay up to the same limit, unless the disk is full.
 // - Replicas hold nothing back, except the entries after a snapshot that is being fetched.
 bool compact_log(Raft& raft, const LogRetention& retention, Index checkpointed,
-                 std::optional<Index> held_after) {
+                 std::optional<Index> held_after, std::optional<Index> archived) {
   const Log& log = raft.log();
   const Index until = std::min(checkpointed, raft.applied());
   if (log.base_index() >= until || MUTANT(kKeepWholeLog)) return false;
@@ -58,7 +59,8 @@ bool compact_log(Raft& raft, const LogRetention& retention, Index checkpointed,
     if (first > until || is_of_the_tail) return false;
     if (!acknowledged) acknowledged = acknowledged_by_all(raft);
     const bool is_held = held_after && first > *held_after;
-    if (is_held && !is_short_of_room && log.bytes() <= retention.bytes_max) return false;
+    const bool is_wanted = is_held || (archived && first > *archived);
+    if (is_wanted && !is_short_of_room && log.bytes() <= retention.bytes_max) return false;
     return first <= *acknowledged || log.bytes() > (is_held ? limits::kLogHeldBytesMax : retention.bytes_max);
   };
   const size_t removed_max = BUGGIFY(kCompactOneEntry) ? 1 : limits::kEntriesCompactedPerStepMax;

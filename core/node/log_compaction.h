@@ -18,9 +18,9 @@ struct LogRetention {
 };
 
 // Removes entries up to `checkpointed` at most, the index of the last durable checkpoint. Those after
-// `held_after` stay until the log has kLogHeldBytesMax. Removes a bounded number per call; returns true if it
-// removed any.
+// `held_after` stay until the log has kLogHeldBytesMax, and those after `archived` until it has
+// `retention.bytes_max`. Removes a bounded number per call; returns true if it removed any.
 [[nodiscard]] bool compact_log(Raft& raft, const LogRetention& retention, Index checkpointed,
-                               std::optional<Index> held_after);
+                               std::optional<Index> held_after, std::optional<Index> archived = {});
 
 }  // namespace patronus

@@ -145,7 +145,8 @@ void Node::note(Now now, const Report& report) {
                            checkpointer_.hurry();
                            if (e.in_database) database_.hurry();
                          },
-                         [&](const SessionUsed& e) { upkeep_.session_used(now, e.id); }};
+                         [&](const SessionUsed& e) { upkeep_.session_used(now, e.id); },
+                         [&](const ArchivedThrough& e) { archived_ = e.index; }};
   std::visit(route, report);
 }
 
@@ -340,7 +341,7 @@ void Node::write_checkpoints(Now now, Effects& out) {
   // While the checkpoint store is damaged, the log is needed to recover the state.
   const bool may_compact = !checkpointer_.is_damaged();
   if (may_compact && compact_log(context_.raft, context_.boot.retention, checkpointer_.durable(),
-                                 state_transfer_.held_after()))
+                                 state_transfer_.held_after(), archived_))
     out.emplace_back(CompactLog{raft().log().needless_on_disk()});
   if (MUTANT(kCompactBeforeCheckpoint)) out.emplace_back(CompactLog{store().applied()});
 }

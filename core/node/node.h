@@ -156,6 +156,7 @@ class Node {
   Health health_;
   Index last_index_at_start_;  // of the log
   Checkpointer checkpointer_;
+  std::optional<Index> archived_;                    // see ArchivedThrough
   TurnBudget for_applying_{context_.store.meter()};  // for all events up to the next Wake
   TurnBudget for_chores_{context_.store.meter()};
   bool duties_wait_ = false;  // for the event Flush

@@ -60,6 +60,10 @@ Audited audit_config(std::string_view key, std::string_view value) {
     const std::optional<ProviderRecord> record = deserialized<ProviderRecord>(value);
     return record ? audited("sso.set", record->issuer, record->change) : audited("sso.remove", "");
   }
+  if (key == kBackupKey) {
+    const std::optional<BackupRecord> record = deserialized<BackupRecord>(value);
+    return record ? audited("backup.set", "", record->change) : audited("backup.unset", "");
+  }
   if (key.starts_with(kWeightKeyPrefix))
     return audited("node.weight", std::string(key.substr(kWeightKeyPrefix.size(), limits::kNodeIdBytesMax)),
                    value.empty() ? "100" : std::string(value.substr(0, 3)));

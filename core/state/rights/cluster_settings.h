@@ -18,6 +18,7 @@ namespace patronus {
 inline constexpr std::string_view kClusterSettingsKey = "settings";
 inline constexpr std::string_view kSecretKey = "secret";
 inline constexpr std::string_view kProviderKey = "sso";
+inline constexpr std::string_view kBackupKey = "backup";
 // Followed by a node's id. The value is a decimal number; a node without this key has the full weight.
 inline constexpr std::string_view kWeightKeyPrefix = "weight.";
 // Its value is a decimal number.
@@ -97,6 +98,26 @@ struct ProviderRecord {
     ar(change, limits::kAuditDetailBytesMax);
     ar(wrapped_secret, limits::kSettingBytesMax);
     ar(settings, limits::kProviderSettingsBytesMax);
+  }
+};
+
+// Where the cluster archives its log (io/services/backups/archive_targets.h).
+struct BackupRecord {
+  struct Target {
+    std::string url;
+    std::string wrapped_credentials;  // encrypted with the cluster secret; empty: those of the machine count
+
+    void serialize(auto& ar) {
+      ar(url, limits::kSettingBytesMax);
+      ar(wrapped_credentials, limits::kSettingBytesMax);
+    }
+  };
+  std::string change;  // the latest one, for the audit log
+  std::vector<Target> targets;
+
+  void serialize(auto& ar) {
+    ar(change, limits::kAuditDetailBytesMax);
+    ar(targets, limits::kSettingsMax, 8);
   }
 };
 
