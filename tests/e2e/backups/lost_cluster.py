@@ -7,13 +7,15 @@ import json
 import re
 import shutil
 import sqlite3
+import subprocess
 import tempfile
 import time
 from pathlib import Path
 from typing import Mapping, Optional
 
 from case import Case
-from cluster import ADMIN, PASSWORD, Cluster, Node
+from certificates import patronusctl
+from cluster import ADMIN, PASSWORD, Cluster, Node, clean_environment
 from offsite import Beside, cluster_id, litestream, restore
 from ports import Ports
 from waiting import wait_for
@@ -183,6 +185,8 @@ class LostCluster(Case):
             self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
             report = json.loads(found.stdout)
             self.assertEqual(report["lost_cluster_id"], lost)
+            self.assertLessEqual(report["keys_at"], report["at"])
+            self.assertNotIn("OLD KEYS", found.stderr)
             first = self.lead_from(cluster)
             self.assertEqual(cluster_id(cluster), report["cluster_id"])
             sites, users = sites_of(first), users_of(first)
@@ -210,6 +214,41 @@ class LostCluster(Case):
             self.assertEqual(sites_of(first), sites_then)
             self.saw(f"{len(rows.sites)} sites; latest lacked the last {max(0.0, max(rows.sites.values()) - newest):.2f} s; "
                      f"at a time {len(sites_then)}, exactly those of then")
+
+    def lose_and_restore_parts(self, target: str, secrets: Mapping[str, str], source: str = "") -> None:
+        """A state that is larger than one part of 32 MiB. `source` is another URL of the target, which Litestream never gets."""
+        source = source or target
+        with Cluster(size=1, settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"}).start() as cluster:
+            node = cluster.nodes[0]
+            values = {f"key{number}": f"{number:04}".encode() * 125_000 for number in range(70)}
+            for name, value in values.items():
+                self.assert_status(node.put("demo", name, value), 201)
+            revision = cluster.wait_caught_up()
+
+            def here(*arguments: str) -> subprocess.CompletedProcess[str]:
+                return subprocess.run(
+                    [str(patronusctl()), "backup", *arguments, "--db", str(node.database), "--targets", source],
+                    env=clean_environment({"PATRONUS_LITESTREAM": str(litestream()), "PATRONUS_DATA_DIR": str(node.data), **secrets}),
+                    capture_output=True, text=True, check=False)
+
+            self.assertIn("there is no copy of the keys", here("verify").stdout)
+            stored = here("put-state", "--from-revision", str(revision))
+            self.assertEqual([(put["fault"], put["copied"]) for put in json.loads(stored.stdout)["puts"]], [("", True)])
+            self.start_beside(cluster, target, secrets)
+            self.wait_shipped(revision)
+            verified = here("verify")
+            self.assertEqual(verified.returncode, 0, verified.stdout + verified.stderr)
+            self.assertRegex(verified.stdout, r"the copy of the keys is of revision \d+ and \w+ old")
+            self.lose_everything(cluster)
+            found = restore(secrets, "--from", source, "--data-dir", str(node.data), "--node-id", node.name)
+            self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
+            node.start()
+            wait_for("the node to lead", node.is_leader)
+            wait_for("sessions to have ended", lambda: node.ask("GET", "/api/v1/auth/me").status == 401)
+            login = self.assert_status(node.post("/api/v1/auth/login", {"email": ADMIN, "password": PASSWORD}), 200)
+            node.token = login.json()["access_token"]
+            self.assertEqual([name for name, value in values.items() if node.get("demo", name).body != value], [])
+            self.saw(verified.stdout.strip())
 
     def put_keys(self, cluster: Cluster) -> set[str]:
         """Of a namespace: they are in state snapshots alone."""

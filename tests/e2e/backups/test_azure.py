@@ -40,6 +40,9 @@ class InAzure(LostCluster):
     def test_all_is_lost_and_comes_back_from_azure(self) -> None:
         self.lose_and_restore(self.target, SECRETS)
 
+    def test_a_large_state_comes_back_in_parts(self) -> None:
+        self.lose_and_restore_parts(self.target, SECRETS)
+
     def test_nodes_bring_back_the_latest_by_themselves(self) -> None:
         with Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"}).start() as cluster:
             lost = cluster_id(cluster)

@@ -29,6 +29,15 @@ class Litestream(LostCluster):
         self.addCleanup(server.kill)
         self.lose_and_restore(server.target, S3_SECRETS)
 
+    def test_a_large_state_comes_back_in_parts_through_the_s3_interface_of_google_cloud(self) -> None:
+        """s3rver plays both services. Litestream writes to it as S3, since it would send a gcs:// target to Google."""
+        port = self.ports.take()
+        server = S3(self.home, port)
+        self.addCleanup(server.kill)
+        secrets = {**S3_SECRETS, "PATRONUS_GCS_ACCESS_KEY_ID": "S3RVER", "PATRONUS_GCS_SECRET_ACCESS_KEY": "S3RVER"}
+        self.lose_and_restore_parts(server.target, secrets, f"gcs://backups/patronus?endpoint=http://127.0.0.1:{port}")
+        self.assertTrue(list((self.home / "s3").rglob("000001*")))
+
     def test_the_file_for_compose_is_what_is_rendered(self) -> None:
         path = ROOT / "deploy/litestream/litestream.yml"
         kept = path.read_text()

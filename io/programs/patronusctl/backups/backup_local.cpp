@@ -15,11 +15,11 @@
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/http_client.h"
+#include "io/services/backups/offsite/copy_state.h"
 #include "io/services/backups/offsite/database_view.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/litestream_config.h"
 #include "io/services/backups/offsite/runner.h"
-#include "io/services/backups/offsite/states.h"
 #include "io/services/backups/offsite/verify.h"
 
 namespace patronus::ctl {
@@ -29,7 +29,6 @@ volatile std::sig_atomic_t told_to_stop = 0;
 
 struct RunGiven : LocalBackup {
   std::string metrics_addr = "127.0.0.1:9190";
-  std::string state_interval = "1m";
   size_t states_kept = limits::kBackupStatesKept;
   std::string verify_interval = "24h";
 };
@@ -106,29 +105,26 @@ int put_state(const Connection&, const PutGiven& given) {
   // Beside the database, where there is space for a snapshot. TMPDIR may be in memory. What a copy left that
   // was killed is deleted.
   const Scratch scratch = Scratch::beside(backup::mailbox_of(database) + "/state", "copy");
-  const std::string file = scratch.path() + "/state";
-  const std::variant<std::optional<backup::StateWritten>, std::string> written =
-      backup::write_state({given.data_directory, known.cluster, Index{given.from}, given.known_keys}, file);
-  const backup::StatePlace place{given.is_recent, given.states_kept};
-  std::vector<backup::StatePut> puts;
-  for (const backup::Target& target : targets) {
-    backup::StatePut put;
-    put.target = target.name;
-    const std::unique_ptr<backup::Objects> objects = backup::open_objects(target);
-    if (const auto* fault = std::get_if<std::string>(&written)) {
-      put.fault = *fault;
-    } else if (const auto& state = std::get<std::optional<backup::StateWritten>>(written); state && objects) {
-      if (state->is_written)
-        put.fault =
-            backup::put_state(*objects, known.cluster, known.node, state->info, file, place).value_or("");
-      put.revision = put.fault.empty() ? state->info.index.value : 0;
-      put.keys = state->keys;
-      put.is_copied = state->is_written;
-    }
-    puts.push_back(std::move(put));
-  }
-  print_line(backup::encode(puts));
+  const backup::StateWish wish{given.data_directory,      known,
+                               Index{given.from},         given.known_keys,
+                               scratch.path() + "/state", {given.is_recent, given.states_kept}};
+  std::vector<backup::StateTarget> opened;
+  opened.reserve(targets.size());
+  for (const backup::Target& target : targets)
+    opened.push_back(backup::open_state_target(target, known.cluster));
+  print_line(backup::encode(backup::copy_state(wish, opened)));
   return kOk;
+}
+
+// `backup run` starts this as a child process, for the same reason.
+int verify_copies(const Connection& connection, const LocalBackup& given) {
+  return verify_here(connection.format, given);
+}
+
+Option state_interval_option(LocalBackup& given) {
+  return Option("--state-interval", given.state_interval, "between copies of the whole state")
+      .env("PATRONUS_BACKUP_STATE_INTERVAL")
+      .with_default();
 }
 
 int render(const Connection&, const RenderGiven& given) {
@@ -193,7 +189,9 @@ int verify_here(Format format, const LocalBackup& given) {
     const Scratch scratch;
     backup::Verify what;
     what.database = database_of(given);
+    what.data_directory = given.data_directory;
     what.scratch = scratch.path();
+    what.state_interval = read_interval(given.state_interval, "--state-interval", Zero::kRefused);
     what.litestream = given.litestream;
     reports.push_back(backup::verify(what, target));
     is_well = is_well && reports.back().ok;
@@ -218,9 +216,7 @@ void add_local_backup_commands(const Verb& backup) {
        Option("--metrics-addr", given.metrics_addr, "where Litestream serves its metrics")
            .env("PATRONUS_BACKUP_METRICS_ADDR")
            .with_default(),
-       Option("--state-interval", given.state_interval, "between copies of the whole state")
-           .env("PATRONUS_BACKUP_STATE_INTERVAL")
-           .with_default(),
+       state_interval_option(given),
        Option("--state-kept", given.states_kept, "copies of the state that stay at each target, one an hour")
            .env("PATRONUS_BACKUP_STATE_KEPT")
            .range(size_t{1}, limits::kBackupStatesKeptMax)
@@ -241,6 +237,14 @@ void add_local_backup_commands(const Verb& backup) {
             {"--recent", putting.is_recent, "it is not one of those that are kept for long"},
             {"--from-revision", putting.from, "it must hold this entry"},
             {"--known-keys", putting.known_keys, "hash of the keys that need no copy"}})
+      .hide();
+
+  auto& verifying = backup.keep<LocalBackup>();
+  backup
+      .add("verify-copies", "Verifies the copies of the node at every target; run does this.",
+           {verify_copies, verifying},
+           {targets_option(verifying), database_option(verifying), data_directory_option(verifying),
+            state_interval_option(verifying), litestream_option(verifying)})
       .hide();
 
   add_restore_lost_command(backup);

@@ -49,6 +49,11 @@ void print_restored(Format format, const backup::RestoredLost& restored, const C
       out.value(restored.state->value);
     else
       out.null();
+    out.key("keys_at");
+    if (restored.keys_ms)
+      out.value(rfc3339(*restored.keys_ms));
+    else
+      out.null();
     out.field("users", uint64_t{summary.users}).field("sites", uint64_t{summary.sites});
     out.field("policies", uint64_t{summary.policies}).field("keys", uint64_t{summary.keys}).finish();
     print_line(text);
@@ -58,7 +63,8 @@ void print_restored(Format format, const backup::RestoredLost& restored, const C
               {"database", "of node " + restored.node + ", revision " + std::to_string(restored.index.value) +
                                ", of " + rfc3339(restored.wall_ms)},
               {"keys", restored.state ? std::to_string(summary.keys) + ", as of revision " +
-                                            std::to_string(restored.state->value)
+                                            std::to_string(restored.state->value) + ", of " +
+                                            rfc3339(restored.keys_ms.value_or(0))
                                       : "none: there is no copy of the state"},
               {"users", std::to_string(summary.users)},
               {"sites", std::to_string(summary.sites)},
@@ -178,7 +184,8 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   if (given.once) {
     if (!objects || !wanted.source.cluster)
       throw Stop{kError,
-                 "a node restores by itself from file, S3 and Azure targets, named with the cluster: "
+                 "a node restores by itself from file, S3 and Azure targets, and from GCS with an HMAC key, "
+                 "named with the cluster: "
                  "<target>/<cluster id>; use patronusctl backup restore"};
     others = read_others(given);
     if (join_instead(given, *wanted.source.cluster, *objects, others, scratch.path(), wanted.cluster))
@@ -219,7 +226,9 @@ void add_restore_lost_command(const Verb& backup) {
        {"--cluster", given.cluster, "the lost cluster's id; needed where several have backups there"},
        Option("--at", given.at, "as of this time: RFC 3339, such as 2026-03-01T12:00:00Z; or latest")
            .with_default(),
-       Option("--node", given.nodes, "only this node's copy; may be repeated. Needed with GCS").repeated(),
+       Option("--node", given.nodes,
+              "only this node's copy; may be repeated. Needed with GCS without an HMAC key")
+           .repeated(),
        data_directory_option(given),
        Option("--node-id", given.founder, "the id of the node whose data directory it is [PATRONUS_NODE_ID]")
            .env("PATRONUS_NODE_ID"),

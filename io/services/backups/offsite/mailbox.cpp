@@ -110,11 +110,8 @@ contract::Object Report::table() {
 }
 
 contract::Object StatePut::table() {
-  return {{"target", target, kName},
-          {"revision", revision, kWhole},
-          {"fault", fault, kSentence},
-          {"keys", keys, kName},
-          {"copied", is_copied}};
+  return {{"target", target, kName}, {"revision", revision, kWhole}, {"fault", fault, kSentence},
+          {"keys", keys, kName},     {"copied", is_copied},          {"keys_ms", keys_ms, kWhole}};
 }
 
 std::string mailbox_of(const std::string& database) {

@@ -22,8 +22,8 @@ struct TargetReport {
   std::string generation;              // Litestream's generation; empty if there is none yet
   std::optional<LogPosition> replica;  // the target has this generation's WAL up to here
   int64_t covered_ms = 0;              // Unix time up to which the target has everything; 0 if unknown
-  uint64_t state_revision = 0;         // of the last snapshot stored there; 0 if none
-  int64_t state_ms = 0;
+  uint64_t state_revision = 0;         // the target has the keys as of this index; 0 if unknown
+  int64_t state_ms = 0;  // Unix time as of which it has them, in a snapshot or in the archive; 0 if unknown
   std::string state_fault;  // why the last snapshot wasn't stored; empty on success
 
   contract::Object table();
@@ -71,8 +71,9 @@ struct StatePut {
   std::string target;
   uint64_t revision = 0;   // index of the state that the target has; 0 if there was none to store yet
   std::string fault;       // empty on success
-  std::string keys;        // hash of all namespaces' keys in it
-  bool is_copied = false;  // false if the target had the same keys already
+  std::string keys;        // hash of all namespaces' keys in it; empty if the archive has them
+  bool is_copied = false;  // false if the target had the keys already
+  int64_t keys_ms = 0;     // Unix time as of which the target has the keys
 
   contract::Object table();
   friend bool operator==(const StatePut&, const StatePut&) = default;

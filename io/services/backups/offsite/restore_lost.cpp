@@ -1,9 +1,11 @@
 #include "io/services/backups/offsite/restore_lost.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 
 #include "io/base/time_text.h"
+#include "io/base/values/duration.h"
 #include "io/services/backups/offsite/best_copy.h"
 #include "io/services/backups/offsite/database_view.h"
 #include "io/services/backups/offsite/states.h"
@@ -17,6 +19,11 @@ struct Best {
   NodeId node;
   DatabaseMeta meta;
   std::string path;
+};
+
+struct FetchedState {
+  Index index;
+  int64_t keys_ms = 0;  // the cluster had its keys until at least this time
 };
 
 class Restoring {
@@ -123,11 +130,21 @@ class Restoring {
     return content;
   }
 
+  // A node doesn't copy keys again while they are unchanged, so they may be valid long after the snapshot.
+  int64_t keys_ms_of(const StateObject& state, int64_t copied_ms) const {
+    for (const NodeId& node : nodes_) {
+      if (!state.name.starts_with(node_path(cluster_, node) + "/")) continue;
+      const LatestState latest = read_latest(*objects_, cluster_, node);
+      if (latest.name == state.name) return std::max(copied_ms, latest.keys_ms);
+    }
+    return copied_ms;
+  }
+
   // Fetches the latest intact snapshot of any node. For a restore to a point in time, it must not be newer
   // than the database. Empty if there is none. A target that can't be read is an error: without a snapshot,
   // all keys would be lost.
-  std::variant<std::optional<StateObject>, std::string> fetch_state(const std::string& to_file) {
-    if (!objects_) return std::optional<StateObject>();
+  std::variant<std::optional<FetchedState>, std::string> fetch_state(const std::string& to_file) {
+    if (!objects_) return std::optional<FetchedState>();
     Fault last_fault;
     std::vector<StateObject> all;
     for (const NodeId& node : nodes_) {
@@ -145,23 +162,25 @@ class Restoring {
     std::stable_sort(all.begin(), all.end(),
                      [](const StateObject& a, const StateObject& b) { return a.index > b.index; });
     for (const StateObject& one : all) {
-      Fault fault = objects_->get(one.name, to_file);
-      if (fault && wanted_.needs_all) return unread("the state " + one.name, *fault);
-      if (fault) {
-        last_fault = fault;
+      Fault fault;
+      if (const std::optional<StateFetchError> missed = get_state(*objects_, one, to_file)) {
+        fault = missed->text;
+        if (!missed->is_damage && wanted_.needs_all) return unread("the state " + one.name, *fault);
+        if (!missed->is_damage) last_fault = fault;
       } else {
         std::variant<SnapshotSummary, std::string> checked = check_snapshot(to_file);
         if (auto* failed = std::get_if<std::string>(&checked)) {
           fault = std::move(*failed);
         } else if (std::get<SnapshotSummary>(checked).cluster != cluster_) {
           fault = "it is of another cluster";
+        } else {
+          return FetchedState{one.index, keys_ms_of(one, std::get<SnapshotSummary>(checked).wall_ms)};
         }
       }
-      if (!fault) return std::optional(one);
       wanted_.say("the copy of the state " + one.name + " is passed over: " + *fault);
     }
     if (last_fault) return "no copy of the state can be fetched: " + *last_fault;
-    return std::optional<StateObject>();
+    return std::optional<FetchedState>();
   }
 
   std::variant<RestoredLost, std::string> found() {
@@ -173,9 +192,9 @@ class Restoring {
     options.cluster = wanted_.cluster;
     options.before_writing = wanted_.before_writing;
     const std::string state_file = wanted_.scratch + "/state.snapshot";
-    std::variant<std::optional<StateObject>, std::string> fetched = fetch_state(state_file);
+    std::variant<std::optional<FetchedState>, std::string> fetched = fetch_state(state_file);
     if (auto* failed = std::get_if<std::string>(&fetched)) return std::move(*failed);
-    const auto& state = std::get<std::optional<StateObject>>(fetched);
+    const auto& state = std::get<std::optional<FetchedState>>(fetched);
     if (state) options.file = state_file;
     if (!state) wanted_.say("there is no copy of the state, so all keys of namespaces are lost");
     // A snapshot also contains everything that the database has, so a newer one is used alone.
@@ -186,11 +205,16 @@ class Restoring {
                                wanted_.founder.empty() ? best_->node : wanted_.founder, options);
     if (auto* failed = std::get_if<std::string>(&restored)) return std::move(*failed);
     const auto& summary = std::get<SnapshotSummary>(restored);
+    const std::optional<int64_t> keys_ms =
+        state ? std::optional(std::min(state->keys_ms, summary.wall_ms)) : std::nullopt;
+    if (const Fault warning = keys_ms ? old_keys_warning(*keys_ms, summary.wall_ms) : std::nullopt)
+      wanted_.say(*warning);
     return RestoredLost{cluster_,
                         best_->node,
                         std::max(best_->meta.applied, state ? state->index : Index{}),
                         summary.wall_ms,
                         state ? std::optional(state->index) : std::nullopt,
+                        keys_ms,
                         summary};
   }
 
@@ -204,6 +228,15 @@ class Restoring {
 };
 
 }  // namespace
+
+std::optional<std::string> old_keys_warning(int64_t keys_ms, int64_t rest_ms) {
+  if (rest_ms - keys_ms <= in_ms(limits::kRestoredKeysLagMax)) return std::nullopt;
+  return "OLD KEYS: the keys of namespaces are " +
+         spell_duration(std::chrono::seconds((rest_ms - keys_ms) / 1'000)) +
+         " older than users and sites: they are as of " + rfc3339(keys_ms) +
+         ", and later changes to keys are lost. Before you start the node, look for a newer copy at another "
+         "target, or for a snapshot file";
+}
 
 std::variant<RestoredLost, std::string> restore_lost(const RestoreLost& wanted) {
   return Restoring(wanted).run();

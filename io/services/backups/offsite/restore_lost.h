@@ -42,9 +42,13 @@ struct RestoredLost {
   int64_t wall_ms = 0;  // time of that entry
   // Index of the snapshot that was used. Empty if there was none; then the keys of all namespaces are lost.
   std::optional<Index> state;
+  std::optional<int64_t> keys_ms;  // the keys are as of this time; at most wall_ms
   SnapshotSummary summary;
 };
 // Writes to the data directory only once everything is fetched, checked and combined. The error is one line.
 [[nodiscard]] std::variant<RestoredLost, std::string> restore_lost(const RestoreLost& wanted);
+
+// A line for the operator if the keys are much older than the rest of what was restored.
+[[nodiscard]] std::optional<std::string> old_keys_warning(int64_t keys_ms, int64_t rest_ms);
 
 }  // namespace patronus::backup

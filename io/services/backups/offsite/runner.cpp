@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "io/base/time_text.h"
+#include "io/base/values/duration.h"
 #include "io/services/backups/offsite/database_view.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/litestream.h"
@@ -77,7 +78,11 @@ std::optional<std::string> Runner::run(const volatile std::sig_atomic_t& stop) {
       report_.verified = known->verified;
       report_.cluster = known->cluster;
       // A new target has no copies yet.
-      if (has_same_targets(*known, report_)) report_.state_kept_ms = known->state_kept_ms;
+      if (has_same_targets(*known, report_)) {
+        report_.state_kept_ms = known->state_kept_ms;
+        for (size_t i = 0; i < report_.targets.size(); ++i)
+          report_.targets[i].state_ms = std::min(known->targets[i].state_ms, wall_now_ms());
+      }
     }
   }
   now_ms_ = wall_now_ms();
@@ -119,7 +124,9 @@ void Runner::follow_clock() {
   reached_ms_ = 0;
   for (int64_t* at : {&started_ms_, &moved_ms_, &start_at_ms_, &backlog_at_ms_}) *at = std::min(*at, now);
   verify_.next_ms = std::min(verify_.next_ms, now + in_ms(options_.verify_interval));
-  for (TargetReport& target : report_.targets) target.covered_ms = std::min(target.covered_ms, now);
+  for (TargetReport& target : report_.targets) {
+    for (int64_t* at : {&target.covered_ms, &target.state_ms}) *at = std::min(*at, now);
+  }
   if (!urgent_) return;
   urgent_->read_ms = now;
   urgent_->written_ms.reset();
@@ -306,8 +313,9 @@ void Runner::pursue_urgent() {
     std::string fault;
     for (const Target& target : options_.targets) {
       if (!takes_objects(target.kind))
-        fault =
-            target.name + " has the database, but the keys of namespaces can't be copied to such a target";
+        fault = target.name +
+                " has the database, but the keys of namespaces can't be copied there without "
+                "PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY";
     }
     end_urgent(std::move(fault));
   } else if (now_ms_ - urgent_->read_ms > in_ms(limits::kBackupNowPatience)) {
@@ -349,8 +357,11 @@ void Runner::keep_states() {
                                      [](const Target& target) { return takes_objects(target.kind); });
   if (!cluster_ || !file_ || !has_place) return;
   if (state_cluster_ != cluster_) {
-    for (TargetReport& target : report_.targets) target.state_revision = 0;
     const bool is_known = !state_cluster_ && report_.cluster == cluster_->hex();
+    for (TargetReport& target : report_.targets) {
+      target.state_revision = 0;
+      if (!is_known) target.state_ms = 0;
+    }
     schedule_.restart(now_ms_, is_known ? report_.state_kept_ms : 0);
     report_.state_kept_ms = schedule_.kept_ms();
     state_cluster_ = cluster_;
@@ -364,38 +375,25 @@ void Runner::keep_states() {
   if (!copy->is_kept) command.emplace_back("--recent");
   if (!copy->known.empty()) command.insert(command.end(), {"--known-keys", copy->known});
   std::variant<Child, std::string> started = Child::start(command, Child::Output::kKept);
-  if (auto* child = std::get_if<Child>(&started)) copying_.emplace(std::move(*child));
+  if (const auto* failed = std::get_if<std::string>(&started)) return take_states(*failed);
+  copying_.emplace(std::get<Child>(std::move(started)));
 }
 
 void Runner::take_states(const std::string& output) {
-  const std::optional<std::vector<StatePut>> puts = decode_puts(json_line(output));
-  std::optional<StateOutcome> outcome = StateOutcome{StateOutcome::Kind::kNoState, ""};
-  std::string fault;
-  for (size_t i = 0; i < report_.targets.size(); ++i) {
-    if (!takes_objects(options_.targets[i].kind)) continue;
-    TargetReport& target = report_.targets[i];
-    StatePut put;
-    put.fault = "the state could not be read: " + output.substr(0, 300);
-    if (puts) {
-      const auto found = std::find_if(puts->begin(), puts->end(),
-                                      [&](const StatePut& one) { return one.target == target.name; });
-      if (found != puts->end()) put = *found;
+  std::vector<StatePut> puts = decode_puts(json_line(output)).value_or(std::vector<StatePut>());
+  if (puts.empty()) {
+    const std::string reason =
+        output.empty() ? "its process was killed or has crashed" : output.substr(0, 300);
+    for (const Target& target : options_.targets) {
+      if (takes_objects(target.kind))
+        puts.push_back({target.name, 0, "the state could not be read: " + reason, ""});
     }
-    target.state_fault = put.fault;
-    if (!put.fault.empty()) {
-      fault = target.name + ": " + put.fault;
-      continue;
-    }
-    if (put.revision == 0) continue;
-    target.state_revision = put.revision;
-    target.state_ms = now_ms_;
-    outcome =
-        StateOutcome{put.is_copied ? StateOutcome::Kind::kCopied : StateOutcome::Kind::kKnown, put.keys};
   }
-  if (!fault.empty()) outcome.reset();
-  schedule_.ended(now_ms_, outcome);
+  schedule_.ended(now_ms_, take_puts(puts, report_.targets));
   report_.state_kept_ms = schedule_.kept_ms();
-  if (wanted_state() != 0 && !fault.empty()) end_urgent(std::move(fault));
+  for (const StatePut& put : puts) {
+    if (wanted_state() != 0 && !put.fault.empty()) end_urgent(put.target + ": " + put.fault);
+  }
 }
 
 void Runner::keep_verifying() {
@@ -408,8 +406,9 @@ void Runner::keep_verifying() {
   const bool is_wanted = report_.verify_done < seen_.verify || options_.verify_interval.count() > 0;
   if (!is_wanted || !cluster_ || !file_ || now_ms_ < verify_.next_ms) return;
   verify_.next_ms = now_ms_ + std::max(in_ms(options_.verify_interval), kRetryMs);
-  Command command = own_command("verify");
-  command.insert(command.end(), {"--litestream", options_.litestream});
+  Command command = own_command("verify-copies");
+  command.insert(command.end(), {"--litestream", options_.litestream, "--data-dir", options_.data_directory,
+                                 "--state-interval", format_duration(options_.state_interval)});
   std::variant<Child, std::string> started = Child::start(command, Child::Output::kKept);
   if (auto* child = std::get_if<Child>(&started)) verify_.child.emplace(std::move(*child));
   verify_answers_ = seen_.verify;

@@ -13,6 +13,25 @@ constexpr int64_t kFirstStateMs = 2'000;
 
 }  // namespace
 
+std::optional<StateOutcome> take_puts(const std::vector<StatePut>& puts, std::vector<TargetReport>& targets) {
+  StateOutcome outcome{StateOutcome::Kind::kNoState, ""};
+  bool has_failed = false;
+  for (const StatePut& put : puts) {
+    const auto target = std::find_if(targets.begin(), targets.end(),
+                                     [&](const TargetReport& one) { return one.name == put.target; });
+    if (target == targets.end()) continue;
+    target->state_fault = put.fault;
+    has_failed = has_failed || !put.fault.empty();
+    if (!put.fault.empty() || put.revision == 0) continue;
+    target->state_revision = put.revision;
+    target->state_ms = std::max(target->state_ms, put.keys_ms);
+    if (outcome.kind != StateOutcome::Kind::kCopied)
+      outcome.kind = put.is_copied ? StateOutcome::Kind::kCopied : StateOutcome::Kind::kKnown;
+    if (put.is_copied || outcome.keys.empty()) outcome.keys = put.keys;
+  }
+  return has_failed ? std::nullopt : std::optional(outcome);
+}
+
 void StateSchedule::restart(int64_t now_ms, int64_t kept_ms) {
   next_ms_ = now_ms;
   begun_ms_ = std::min(begun_ms_, now_ms);

@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/time.h"
+#include "io/services/backups/offsite/mailbox.h"
 
 namespace patronus::backup {
 
@@ -21,12 +23,16 @@ struct StateCopy {
 struct StateOutcome {
   enum class Kind : uint8_t {
     kCopied,
-    kKnown,   // every target has these keys already
+    kKnown,   // every target has these keys already, or its archive has them
     kNoState  // the node has written no checkpoint yet
   };
   Kind kind = Kind::kCopied;
-  std::string keys;  // hash of the keys
+  std::string keys;  // hash of the keys; empty if all targets have them in their archives
 };
+
+// Enters the results of a copy in the reports of their targets. Returns nullopt if a target has failed.
+[[nodiscard]] std::optional<StateOutcome> take_puts(const std::vector<StatePut>& puts,
+                                                    std::vector<TargetReport>& targets);
 
 class StateSchedule {
  public:

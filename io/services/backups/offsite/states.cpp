@@ -4,166 +4,206 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
+#include <cerrno>
+#include <charconv>
+#include <filesystem>
+#include <sstream>
 #include <utility>
 
-#include "core/base/hash.h"
-#include "core/state/kv/key_rows.h"
-#include "core/state/kv/lease_ops.h"
-#include "core/state/rows.h"
-#include "io/services/backups/offsite/limits.h"
-#include "io/storage/address_space.h"
-#include "io/storage/bootstrap_note.h"
-#include "io/storage/checkpoint_store.h"
 #include "io/storage/file.h"
-#include "io/storage/limits.h"
-#include "io/storage/load_state.h"
-#include "io/storage/restore.h"
-#include "io/storage/transfer_files.h"
+#include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus::backup {
 namespace {
 
-constexpr std::string_view kSuffix = ".snapshot";
-constexpr int kReadTries = 5;
-constexpr auto kCheckpointPoll = std::chrono::milliseconds(50);
-
-using Clock = std::chrono::steady_clock;
-using Found = std::variant<std::optional<StateWritten>, std::string>;
+constexpr std::string_view kWholeSuffix = ".snapshot";
+constexpr std::string_view kPartsSuffix = ".parts";
+constexpr size_t kPartDigits = 6;
+constexpr size_t kRecordBytesMax = limits::kKiB;  // of ID.parts and of `latest`
 
 std::string folder_of(const ClusterId& cluster, const NodeId& node, bool is_recent) {
   return node_path(cluster, node) + (is_recent ? "/state/recent" : "/state");
 }
 
-// Leases and locks don't count: a lease that is renewed would cause a copy in each interval.
-bool is_key(std::string_view row) { return is_key_row(row) && !is_lease_namespace(key_name(row).ns); }
-
-// Index of the last checkpoint; empty if there is none of this cluster.
-std::variant<std::optional<Index>, std::string> index_of(CheckpointStore& checkpoint_store,
-                                                         const ClusterId& cluster) {
-  const std::variant<std::optional<CheckpointInfo>, CheckpointError> about = checkpoint_store.about();
-  if (const auto* failed = std::get_if<CheckpointError>(&about)) return failed->text;
-  const auto& known = std::get<std::optional<CheckpointInfo>>(about);
-  if (!known || !known->end.base.configuration || known->end.base.configuration->cluster_id != cluster)
-    return std::nullopt;
-  return known->end.base.index;
+std::string latest_name(const ClusterId& cluster, const NodeId& node) {
+  return folder_of(cluster, node, false) + "/latest";
 }
 
-std::variant<std::string, CheckpointError> hash_of_keys(CheckpointStore& checkpoint_store) {
-  uint64_t hash = 0;
-  const std::optional<CheckpointError> failed =
-      checkpoint_store.read([&](std::string_view key, std::string_view value) {
-        if (is_key(key)) hash = hash64(value, hash64(key, hash));
-        return std::optional<std::string>();
-      });
-  if (failed) return *failed;
-  return to_hex(hash);
+std::string without_suffix(const std::string& name) { return name.substr(0, name.rfind('.')); }
+
+std::string part_name(const std::string& folder, size_t number) {
+  const std::string digits = std::to_string(number);
+  return folder + "/" + std::string(kPartDigits - std::min(kPartDigits, digits.size()), '0') + digits;
 }
 
-// One attempt. kDamaged can also mean that the node wrote a checkpoint between two reads.
-std::variant<Found, CheckpointError> try_to_write(CheckpointStore& checkpoint_store, Index index,
-                                                  const StateWish& wish, const std::string& file) {
-  std::variant<std::string, CheckpointError> keys = hash_of_keys(checkpoint_store);
-  if (auto* failed = std::get_if<CheckpointError>(&keys)) return std::move(*failed);
-  StateWritten state{{"", index, 0, {}}, std::get<std::string>(std::move(keys)), false};
-  if (state.keys == wish.known) return Found(std::move(state));
-  std::variant<Snapshot, CheckpointError> written =
-      write_transfer_copy(checkpoint_store, file, [] { return false; });
-  if (auto* failed = std::get_if<CheckpointError>(&written)) return std::move(*failed);
-  std::variant<SnapshotSummary, std::string> checked = check_snapshot(file);
-  if (auto* failed = std::get_if<std::string>(&checked))
-    return CheckpointError{CheckpointFault::kDamaged, std::move(*failed)};
-  const Snapshot& snapshot = std::get<SnapshotSummary>(checked).snapshot;
-  state.info = SnapshotInfo{snapshot_id(snapshot), snapshot.index, snapshot.bytes, {}};
-  state.is_written = true;
-  return Found(std::move(state));
+void sort_latest_first(std::vector<StateObject>& states) {
+  std::stable_sort(states.begin(), states.end(),
+                   [](const StateObject& a, const StateObject& b) { return a.index > b.index; });
 }
 
-std::variant<std::vector<StateObject>, std::string> list_folder(Objects& objects, const std::string& folder) {
+std::vector<StateObject> states_in(const std::string& folder, const Listing& listing) {
+  std::vector<StateObject> found;
+  for (const Object& object : listing.objects) {
+    if (!object.name.ends_with(kWholeSuffix) && !object.name.ends_with(kPartsSuffix)) continue;
+    if (const std::optional<Index> index = index_in_snapshot_id(without_suffix(object.name)))
+      found.push_back({folder + "/" + object.name, *index});
+  }
+  sort_latest_first(found);
+  return found;
+}
+
+Fault remove_parts(Objects& objects, const std::string& folder) {
   std::variant<Listing, std::string> listed = objects.list(folder);
   if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-  std::vector<StateObject> found;
-  for (const Object& object : std::get<Listing>(listed).objects) {
-    if (!object.name.ends_with(kSuffix)) continue;
-    const std::optional<Index> index =
-        index_in_snapshot_id(std::string_view(object.name).substr(0, object.name.size() - kSuffix.size()));
-    if (index) found.push_back({folder + "/" + object.name, *index});
+  for (const Object& part : std::get<Listing>(listed).objects) {
+    if (Fault failed = objects.remove(folder + "/" + part.name)) return failed;
   }
-  std::sort(found.begin(), found.end(),
-            [](const StateObject& a, const StateObject& b) { return a.index > b.index; });
-  return found;
+  return std::nullopt;
+}
+
+// The number of parts goes first: a snapshot that is listed must have all of them.
+Fault remove_state(Objects& objects, const StateObject& state) {
+  if (Fault failed = objects.remove(state.name)) return failed;
+  return state.name.ends_with(kPartsSuffix) ? remove_parts(objects, without_suffix(state.name))
+                                            : std::nullopt;
+}
+
+// Only one process writes to a node's folder, so parts without their number belong to no running upload.
+Fault remove_interrupted(Objects& objects, const std::string& folder, const Listing& listing) {
+  for (const std::string& id : listing.folders) {
+    const bool is_complete =
+        std::any_of(listing.objects.begin(), listing.objects.end(),
+                    [&](const Object& object) { return object.name == id + std::string(kPartsSuffix); });
+    if (is_complete || !is_snapshot_id(id)) continue;
+    if (Fault failed = remove_parts(objects, folder + "/" + id)) return failed;
+  }
+  return std::nullopt;
+}
+
+Fault put_parts(Objects& objects, const std::string& name, const std::string& file, size_t part_bytes) {
+  size_t parts = 0;
+  Fault failed = read_in_pieces(file, part_bytes, [&](std::string_view part) {
+    return objects.write(part_name(without_suffix(name), parts++), part);
+  });
+  return failed ? failed : objects.write(name, std::to_string(parts));
+}
+
+std::optional<StateFetchError> read_parts(Objects& objects, const std::string& name, const TakePiece& take) {
+  std::variant<std::optional<std::string>, std::string> record = objects.read(name, kRecordBytesMax);
+  if (auto* failed = std::get_if<std::string>(&record)) return StateFetchError{std::move(*failed)};
+  const std::string text = std::get<std::optional<std::string>>(record).value_or("");
+  size_t parts = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), parts).ec != std::errc())
+    return StateFetchError{"the number of its parts is missing", true};
+  for (size_t number = 0; number < parts; ++number) {
+    const std::string wanted = part_name(without_suffix(name), number);
+    std::variant<std::optional<std::string>, std::string> read =
+        objects.read(wanted, limits::kBackupStatePartBytes);
+    if (auto* failed = std::get_if<std::string>(&read)) return StateFetchError{std::move(*failed)};
+    const auto& part = std::get<std::optional<std::string>>(read);
+    if (!part) return StateFetchError{"its part " + wanted + " is missing", true};
+    if (Fault failed = take(*part)) return StateFetchError{std::move(*failed)};
+  }
+  return std::nullopt;
+}
+
+std::optional<StateFetchError> as_fetch_error(Fault failed) {
+  return failed ? std::optional(StateFetchError{std::move(*failed)}) : std::nullopt;
 }
 
 }  // namespace
 
-Found write_state(const StateWish& wish, const std::string& file) {
-  const std::string path = checkpoint_path(wish.data_directory);
-  if (::access(path.c_str(), F_OK) != 0) {
-    if (data_in(wish.data_directory).empty())
-      return wish.data_directory + " has no node's data; PATRONUS_DATA_DIR must be that of the node";
-    return std::nullopt;
+std::variant<StateObject, std::string> put_state(Objects& objects, const ClusterId& cluster,
+                                                 const NodeId& node, const std::string& id,
+                                                 const std::string& file, const StatePlace& place) {
+  std::error_code error;
+  const bool is_whole = std::filesystem::file_size(file, error) <= place.part_bytes;
+  if (error) return "can't read " + file + ": " + error.message();
+  const std::string folder = folder_of(cluster, node, place.is_recent);
+  const StateObject state{folder + "/" + id + std::string(is_whole ? kWholeSuffix : kPartsSuffix),
+                          index_in_snapshot_id(id).value_or(Index{})};
+  std::variant<Listing, std::string> listed = objects.list(folder);
+  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
+  // Before the upload, which may need the space.
+  if (Fault failed = remove_interrupted(objects, folder, std::get<Listing>(listed)))
+    return std::move(*failed);
+  std::vector<StateObject> others = states_in(folder, std::get<Listing>(listed));
+  if (std::erase_if(others, [&](const StateObject& one) { return one.name == state.name; }) == 0) {
+    Fault failed =
+        is_whole ? objects.put(state.name, file) : put_parts(objects, state.name, file, place.part_bytes);
+    if (failed) return std::move(*failed);
   }
-  const Clock::time_point deadline = Clock::now() + limits::kBackupCheckpointPatience;
-  std::string fault;
-  for (int tries = 0; tries < kReadTries;) {
-    std::variant<CheckpointStore, CheckpointError> opened =
-        CheckpointStore::open_to_read(path, checkpoint_map_bytes());
-    if (auto* failed = std::get_if<CheckpointError>(&opened)) return std::move(failed->text);
-    auto& checkpoint_store = std::get<CheckpointStore>(opened);
-    std::variant<std::optional<Index>, std::string> index = index_of(checkpoint_store, wish.cluster);
-    if (auto* failed = std::get_if<std::string>(&index)) return std::move(*failed);
-    const std::optional<Index>& known = std::get<std::optional<Index>>(index);
-    if (!known && !wish.from) return std::nullopt;
-    if (!known || *known < wish.from) {
-      if (Clock::now() >= deadline)
-        return "the node has written no checkpoint of its state since; its disk is full or slow";
-      std::this_thread::sleep_for(kCheckpointPoll);
-      continue;
-    }
-    std::variant<Found, CheckpointError> found = try_to_write(checkpoint_store, *known, wish, file);
-    if (auto* written = std::get_if<Found>(&found)) return std::move(*written);
-    auto& failed = std::get<CheckpointError>(found);
-    if (failed.fault != CheckpointFault::kDamaged) return std::move(failed.text);
-    fault = std::move(failed.text);
-    ++tries;
+  for (size_t i = place.kept - 1; i < others.size(); ++i) {
+    if (Fault failed = remove_state(objects, others[i])) return std::move(*failed);
   }
-  return fault;
+  return state;
 }
 
 std::variant<std::vector<StateObject>, std::string> list_states(Objects& objects, const ClusterId& cluster,
                                                                 const NodeId& node) {
   std::vector<StateObject> all;
   for (const bool is_recent : {false, true}) {
-    std::variant<std::vector<StateObject>, std::string> listed =
-        list_folder(objects, folder_of(cluster, node, is_recent));
+    const std::string folder = folder_of(cluster, node, is_recent);
+    std::variant<Listing, std::string> listed = objects.list(folder);
     if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-    const auto& found = std::get<std::vector<StateObject>>(listed);
+    const std::vector<StateObject> found = states_in(folder, std::get<Listing>(listed));
     all.insert(all.end(), found.begin(), found.end());
   }
-  std::stable_sort(all.begin(), all.end(),
-                   [](const StateObject& a, const StateObject& b) { return a.index > b.index; });
+  sort_latest_first(all);
   return all;
 }
 
-std::optional<std::string> put_state(Objects& objects, const ClusterId& cluster, const NodeId& node,
-                                     const SnapshotInfo& state, const std::string& file,
-                                     const StatePlace& place) {
-  const std::string folder = folder_of(cluster, node, place.is_recent);
-  const std::string name = folder + "/" + state.id + std::string(kSuffix);
-  std::variant<std::vector<StateObject>, std::string> listed = list_folder(objects, folder);
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-  auto& found = std::get<std::vector<StateObject>>(listed);
-  const bool is_there =
-      std::any_of(found.begin(), found.end(), [&](const StateObject& one) { return one.name == name; });
-  if (!is_there) {
-    if (auto failed = objects.put(name, file)) return failed;
-    found.insert(found.begin(), {name, state.index});
+std::optional<StateFetchError> get_state(Objects& objects, const StateObject& state,
+                                         const std::string& to_file) {
+  if (!state.name.ends_with(kPartsSuffix)) return as_fetch_error(objects.get(state.name, to_file));
+  (void)remove_file(to_file);  // it may have the permissions of a read-only object
+  std::variant<File, std::string> opened = File::open(to_file, O_WRONLY | O_CREAT | O_TRUNC);
+  if (auto* failed = std::get_if<std::string>(&opened)) return StateFetchError{std::move(*failed)};
+  uint64_t at = 0;
+  return read_parts(objects, state.name, [&](std::string_view part) {
+    return std::get<File>(opened).write_at(std::exchange(at, at + part.size()), part);
+  });
+}
+
+std::optional<StateFetchError> read_state(Objects& objects, const StateObject& state,
+                                          const std::string& scratch_file, const TakePiece& take) {
+  if (state.name.ends_with(kPartsSuffix)) return read_parts(objects, state.name, take);
+  Fault failed = objects.get(state.name, scratch_file);
+  if (!failed) failed = read_in_pieces(scratch_file, limits::kMiB, take);
+  (void)remove_file(scratch_file);
+  return as_fetch_error(std::move(failed));
+}
+
+Fault read_in_pieces(const std::string& file, size_t piece_bytes, const TakePiece& take) {
+  std::variant<File, std::string> opened = File::open(file, O_RDONLY);
+  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+  std::string piece(piece_bytes, '\0');
+  for (size_t filled = 0;;) {
+    const ssize_t n = ::read(std::get<File>(opened).fd(), piece.data() + filled, piece.size() - filled);
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0) return error_text("read", file);
+    if (n == 0) return filled == 0 ? std::nullopt : take({piece.data(), filled});
+    filled += static_cast<size_t>(n);
+    if (filled < piece.size()) continue;
+    if (Fault failed = take(piece)) return failed;
+    filled = 0;
   }
-  for (size_t i = place.kept; i < found.size(); ++i) {
-    if (auto failed = objects.remove(found[i].name)) return failed;
-  }
-  return std::nullopt;
+}
+
+Fault write_latest(Objects& objects, const ClusterId& cluster, const NodeId& node,
+                   const LatestState& latest) {
+  return objects.write(latest_name(cluster, node),
+                       latest.name + " " + latest.keys + " " + std::to_string(latest.keys_ms) + "\n");
+}
+
+LatestState read_latest(Objects& objects, const ClusterId& cluster, const NodeId& node) {
+  const std::variant<std::optional<std::string>, std::string> read =
+      objects.read(latest_name(cluster, node), kRecordBytesMax);
+  const auto* text = std::get_if<std::optional<std::string>>(&read);
+  std::istringstream fields(text == nullptr ? "" : text->value_or(""));
+  LatestState latest;
+  fields >> latest.name >> latest.keys >> latest.keys_ms;
+  return fields && latest.keys_ms >= 0 ? latest : LatestState{};
 }
 
 }  // namespace patronus::backup

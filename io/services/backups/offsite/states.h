@@ -1,53 +1,74 @@
 // Snapshots of the whole state at the targets, beside Litestream's copies. They also contain the keys of
 // namespaces, which the dashboard's database doesn't have. <target>/<cluster id>/<node id>/state/ has one an
-// hour, and recent/ in it has the latest ones. GCS isn't supported.
+// hour, and recent/ in it has the latest ones:
+//
+//   ID.snapshot              a snapshot that fits in one part, or a snapshot of an earlier release
+//   ID/000000, ID/000001, …  the parts of a larger snapshot
+//   ID.parts                 their number. It is written last, so the snapshot is complete if it exists
+//   latest                   a LatestState; only in state/ itself
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
+#include "io/services/backups/offsite/limits.h"
 #include "io/storage/archive/objects.h"
-#include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus::backup {
-
-struct StateWish {
-  std::string data_directory;  // of a running node; its checkpoint store is read
-  ClusterId cluster;
-  Index from;         // wait for a checkpoint that contains this index
-  std::string known;  // hash of the keys; if it hasn't changed, no snapshot is written
-};
-struct StateWritten {
-  SnapshotInfo info;
-  std::string keys;         // hash of all namespaces' keys
-  bool is_written = false;  // false if the keys were known; `info` then has only the index
-};
-// Writes the last checkpoint, which may be 30 s old, to a snapshot file and checks it. Call this in a
-// separate process (see CheckpointStore::open_to_read). Empty if the checkpoint store is empty or belongs to
-// another cluster. The error is one line.
-[[nodiscard]] std::variant<std::optional<StateWritten>, std::string> write_state(const StateWish& wish,
-                                                                                 const std::string& file);
-
-// The folder for the snapshot, and how many are kept there.
-struct StatePlace {
-  bool is_recent = false;
-  size_t kept = 1;
-};
-// Stores the snapshot unless the target has it already, and deletes the oldest ones above the limit. Returns
-// the error, or nullopt.
-[[nodiscard]] std::optional<std::string> put_state(Objects& objects, const ClusterId& cluster,
-                                                   const NodeId& node, const SnapshotInfo& state,
-                                                   const std::string& file, const StatePlace& place);
 
 struct StateObject {
   std::string name;  // relative to the target
   Index index;
 };
-// The node's snapshots, latest first.
+
+// The folder for the snapshot, and how many are kept there.
+struct StatePlace {
+  bool is_recent = false;
+  size_t kept = 1;
+  size_t part_bytes = limits::kBackupStatePartBytes;
+};
+// Stores the snapshot with this id unless the target has it already. Deletes the oldest ones above the limit,
+// and the parts of interrupted uploads. Holds one part in memory.
+[[nodiscard]] std::variant<StateObject, std::string> put_state(Objects& objects, const ClusterId& cluster,
+                                                               const NodeId& node, const std::string& id,
+                                                               const std::string& file,
+                                                               const StatePlace& place);
+
+// The node's complete snapshots, latest first.
 [[nodiscard]] std::variant<std::vector<StateObject>, std::string> list_states(Objects& objects,
                                                                               const ClusterId& cluster,
                                                                               const NodeId& node);
+
+struct StateFetchError {
+  std::string text;
+  bool is_damage = false;  // the target responds, but a part is missing; another attempt won't help
+};
+// Writes the snapshot to a local file.
+[[nodiscard]] std::optional<StateFetchError> get_state(Objects& objects, const StateObject& state,
+                                                       const std::string& to_file);
+// Passes the snapshot to `take` in pieces, and ends at its first error. A snapshot in one object goes through
+// `scratch_file`, since that of an earlier release may be too large for memory.
+using TakePiece = std::function<Fault(std::string_view piece)>;
+[[nodiscard]] std::optional<StateFetchError> read_state(Objects& objects, const StateObject& state,
+                                                        const std::string& scratch_file,
+                                                        const TakePiece& take);
+// Passes a local file to `take` in pieces of `piece_bytes`; the last piece may be shorter.
+[[nodiscard]] Fault read_in_pieces(const std::string& file, size_t piece_bytes, const TakePiece& take);
+
+// Unchanged keys aren't copied again, so the time in a snapshot doesn't tell how old its keys are. This
+// record says until when the node had the same keys as its last copy.
+struct LatestState {
+  std::string name;  // as in StateObject
+  std::string keys;  // hash of all namespaces' keys
+  int64_t keys_ms = 0;
+};
+[[nodiscard]] Fault write_latest(Objects& objects, const ClusterId& cluster, const NodeId& node,
+                                 const LatestState& latest);
+// Without a name if the record is missing, damaged or can't be read.
+[[nodiscard]] LatestState read_latest(Objects& objects, const ClusterId& cluster, const NodeId& node);
 
 }  // namespace patronus::backup

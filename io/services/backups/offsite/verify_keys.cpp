@@ -1,0 +1,86 @@
+#include "io/services/backups/offsite/verify_keys.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "io/base/time_text.h"
+#include "io/base/values/duration.h"
+#include "io/services/backups/offsite/node_state.h"
+#include "io/services/backups/offsite/state_check.h"
+
+namespace patronus::backup {
+namespace {
+
+std::string span_text(int64_t ms) {
+  return spell_duration(std::chrono::seconds(std::max<int64_t>(ms, 0) / 1'000));
+}
+
+Fault fetch_and_check(const Verify& what, Objects& objects, const StateObject& state,
+                      const ClusterId& cluster, StateCheck& check) {
+  Fault damage;
+  const std::optional<StateFetchError> failed =
+      read_state(objects, state, what.scratch + "/state.snapshot",
+                 [&](std::string_view piece) { return damage = check.feed(piece); });
+  if (failed && !damage && !failed->is_damage) return "can't be read: " + failed->text;
+  damage = failed ? failed->text : check.finish();
+  if (damage) return "is damaged: " + *damage;
+  if (check.base().configuration->cluster_id != cluster) return "is of another cluster";
+  return std::nullopt;
+}
+
+// `node` is what the copy should contain.
+KeysReport verify_copy(const Verify& what, const DatabaseMeta& database, const NodeState& node,
+                       Objects& objects) {
+  const LatestState latest = read_latest(objects, database.cluster, database.node);
+  const std::variant<std::vector<StateObject>, std::string> listed =
+      list_states(objects, database.cluster, database.node);
+  if (const auto* failed = std::get_if<std::string>(&listed))
+    return {false, "the copies of the keys can't be listed: " + *failed};
+  const auto& states = std::get<std::vector<StateObject>>(listed);
+  if (states.empty())
+    return {false,
+            "there is no copy of the keys, so a restore would lose them all; run patronusctl backup now"};
+  StateCheck check;
+  if (Fault failed = fetch_and_check(what, objects, states.front(), database.cluster, check))
+    return {false, "the copy of the keys " + states.front().name + " " + *failed};
+  const int64_t copied_ms = check.base().stamp.wall_ms;
+  const std::string copy = "the copy of the keys is of revision " + std::to_string(check.base().index.value) +
+                           " and " + span_text(wall_now_ms() - copied_ms) + " old";
+  const int64_t keys_ms = std::max(copied_ms, latest.keys == check.keys() ? latest.keys_ms : 0);
+  const int64_t behind_ms = node.wall_ms - keys_ms;
+  if (behind_ms <= in_ms(what.state_interval + limits::kBackupKeysLagMax)) {
+    const bool was_confirmed = keys_ms - copied_ms >= in_ms(what.state_interval);
+    return {true,
+            copy + (was_confirmed ? ", and they were unchanged " + span_text(wall_now_ms() - keys_ms) + " ago"
+                                  : "")};
+  }
+  if (keys_of_checkpoint(what.data_directory) == check.keys())
+    return {true, copy + ", and they are unchanged"};
+  return {false, copy + ": a restore would lose the changes of " + span_text(behind_ms) +
+                     "; patronusctl backup status shows whether copies fail"};
+}
+
+}  // namespace
+
+KeysReport verify_keys(const Verify& what, const DatabaseMeta& database, const StateTarget& target) {
+  if (!target.objects)
+    return {true,
+            "the keys of namespaces were not checked: without PATRONUS_GCS_ACCESS_KEY_ID and "
+            "PATRONUS_GCS_SECRET_ACCESS_KEY, backup run copies none to Google Cloud"};
+  const std::variant<std::optional<NodeState>, std::string> found =
+      last_checkpoint(what.data_directory, database.cluster);
+  const auto* checkpoint = std::get_if<std::optional<NodeState>>(&found);
+  // Without the data directory, the database tells how far the node is.
+  const NodeState node = checkpoint != nullptr && *checkpoint
+                             ? **checkpoint
+                             : NodeState{database.applied, database.stamp.wall_ms, "", ""};
+  const Index archived =
+      await_archive(target, node.index, std::chrono::steady_clock::now() + what.archive_patience);
+  if (archived && archived >= node.index)
+    return {true, "the keys are in the archive, up to revision " + std::to_string(archived.value) +
+                      "; the nodes verify the archive themselves"};
+  return verify_copy(what, database, node, *target.objects);
+}
+
+}  // namespace patronus::backup
