@@ -262,6 +262,9 @@ inline constexpr size_t kStagedPieceRowsMax = 4'096;  // bounds the work of one 
 // would differ.
 inline constexpr size_t kStagedPiecesDroppedPerApplyMax = 64;
 inline constexpr size_t kRestoreIdBytesMax = 64;
+inline constexpr size_t kRestoredNamespacesMax = 64;  // if a restore names any
+// Such a restore leaves so many ids free for the collections that clients create while it is staged.
+inline constexpr uint64_t kRestoreCollectionGap = uint64_t{1} << 40;
 inline constexpr Duration kRestoreIdle = 10s;  // lease time without progress; then the restore is abandoned
 
 // The dashboard's tables.

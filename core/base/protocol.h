@@ -39,6 +39,7 @@ inline constexpr Version kBackupTargets = 3;      // the cluster stores the targ
 inline constexpr Version kWideWindows = 3;        // many later writes of a node can overtake one that waits
 inline constexpr Version kPreparedRestores = 3;   // the last entry of a restore only switches to the keys
 inline constexpr Version kRestoredSettings = 3;  // a restore brings the settings of namespaces that have none
+inline constexpr Version kPartialRestores = 3;   // a restore may replace only some namespaces
 inline constexpr Version kTokenHosts = 3;        // a token names the hosts at which it passes the login
 inline constexpr Version kScriptSwitch = 3;      // a setting turns scripts off
 inline constexpr Version kEmailClaims = 3;       // a provider's address may be in another claim

@@ -16,13 +16,15 @@ void note_restored(const Store& store, Index at, Effects& out) {
   const std::optional<Restoration>& last = store.staging().last();
   if (!last || last->revision != at) return;
   const RestoreCounts& counts = last->counts;
-  out.emplace_back(Notice{NoticeKind::kOperator,
-                          "keys, sites and policies were restored from the snapshot of revision " +
-                              std::to_string(last->begun.snapshot.value) +
-                              (last->by.empty() ? "" : " by user " + last->by) + ": " +
-                              std::to_string(counts.put) + " put, " + std::to_string(counts.deleted) +
-                              " deleted, " + std::to_string(counts.unchanged) + " unchanged, " +
-                              std::to_string(counts.sessions_ended) + " sessions ended"});
+  const std::string what = last->begun.selection.empty()
+                               ? "keys, sites and policies"
+                               : "the keys of " + selection_text(last->begun.selection);
+  out.emplace_back(Notice{
+      NoticeKind::kOperator,
+      what + " were restored from the snapshot of revision " + std::to_string(last->begun.snapshot.value) +
+          (last->by.empty() ? "" : " by user " + last->by) + ": " + std::to_string(counts.put) + " put, " +
+          std::to_string(counts.deleted) + " deleted, " + std::to_string(counts.unchanged) + " unchanged, " +
+          std::to_string(counts.sessions_ended) + " sessions ended"});
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ Audited audit_login(const OpenSessionOp& op, const WriteResult& result);
 Audited audit_end(const EndSessionsOp& op, const WriteResult& result);
 Audited audit_refresh(const RefreshSessionOp& op, const WriteResult& result);
 Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
+Audited audit_restore(const FinishRestoreOp& op, const WriteResult& result);
 Audited audit_batch(const BatchOp& op, const WriteResult& result);
 Audited audit_import(std::string action, const WriteResult& result);
 
@@ -93,10 +94,7 @@ inline constexpr std::tuple kOperations = [] {
 
       Operation<BeginRestoreOp>{kAdmin},
       Operation<StageRowsOp>{kAdmin},
-      Operation<FinishRestoreOp>{kAdmin,
-                                 [](const auto& op, auto&) {
-                                   return audited("state.restore", op.id, std::to_string(op.rows) + " rows");
-                                 }},
+      Operation<FinishRestoreOp>{kAdmin, audit_restore},
       Operation<DropStagedOp>{kAdmin},
 
       Operation<PutSiteOp>{kOperator,

@@ -58,6 +58,8 @@ class Store : public StateView {
   bool has_chores() const { return kv().is_unordered() || is_restore_behind() || retired_.can_free(); }
   void do_chore();
   bool is_prepared_for(const Entry& entry) const;
+  // True while the last entry of the staged restore would have to wait for chores.
+  bool is_restore_behind() const;
 
   // All rows, in ascending order of their keys (store_rows.cpp).
   void for_each_row(const RowVisitor& visit) const;
@@ -98,10 +100,11 @@ class Store : public StateView {
   uint64_t rows_touched() const;
   // store_restore.cpp
   bool prepares_restore() const;
-  bool is_restore_behind() const;
   NextKeys& next_keys();
   void abandon_next_keys();
   Outcome switch_keys(const Stamp& stamp, RestoreCounts& counts);
+  Outcome switch_selection(const Stamp& stamp, RestoreCounts& counts);
+  void take_next_keys(const SavedSettings& settings, const Stamp& stamp, RestoreCounts& counts);
   Outcome rewrite_keys(const Stamp& stamp, RestoreCounts& counts);
   bool fits_quota(size_t keys_bytes, const Tables& restored) const;
   WriteResult execute_restore(const RestoreOp& op, const std::optional<Authority>& authority,

@@ -6,6 +6,9 @@
 // groups, settings that namespaces have, stored responses and the audit log stay as they are, so nothing that
 // was revoked or changed since the snapshot comes back. Leases, locks and fencing tokens are keys of the
 // system, so they never go back either.
+//
+// A restore of a selection replaces only the keys of its namespaces, and ends only their histories.
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -65,7 +68,7 @@ void Store::do_chore() {
 }
 
 NextKeys& Store::next_keys() {
-  if (!next_.keys) next_.keys = std::make_unique<NextKeys>(of<Keys>());
+  if (!next_.keys) next_.keys = std::make_unique<NextKeys>(of<Keys>(), *staging().last());
   return *next_.keys;
 }
 
@@ -84,17 +87,38 @@ Outcome Store::switch_keys(const Stamp& stamp, RestoreCounts& counts) {
   if (!next.complete(staging(), of<Keys>(), applied())) return Outcome::kMismatch;
   if (!fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
   of<Tables>().become(next.tables(), applied(), counts);
-  const auto settings = next.take_settings();
-  retired_.add(std::move(next).replace(of<Keys>(), counts));
+  SavedSettings settings = next.settings();
+  std::erase_if(settings, [&](const auto& one) { return registry().configured().contains(one.first); });
+  take_next_keys(settings, stamp, counts);
+  return Outcome::kOk;
+}
+
+Outcome Store::switch_selection(const Stamp& stamp, RestoreCounts& counts) {
+  NextKeys& next = next_keys();
+  if (!next.complete(staging(), of<Keys>(), applied())) return Outcome::kMismatch;
+  // The reserve is left to the other applications.
+  if (bytes() - kv().quota_bytes() + next.bytes() > std::max(quota(), bytes()))
+    return Outcome::kQuotaExceeded;
+  const RestoreSelection& selection = staging().last()->begun.selection;
+  SavedSettings settings;
+  for (const RestoredNamespace& one : selection) {
+    if (check_exposure(one, next.settings(), kv())) return Outcome::kExists;
+    if (auto own = restored_settings(one, next.settings(), kv())) settings.emplace(one.to, std::move(*own));
+  }
+  take_next_keys(settings, stamp, counts);
+  Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
+  for (const RestoredNamespace& one : selection) changes.end_history(one.to);
+  return Outcome::kOk;
+}
+
+void Store::take_next_keys(const SavedSettings& settings, const Stamp& stamp, RestoreCounts& counts) {
+  retired_.add(std::move(*next_.keys).replace(of<Keys>(), counts));
   next_.keys.reset();
   // The keys of a private namespace that was removed must not return open to everybody.
   Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
-  for (const auto& [ns, value] : settings) {
-    if (!registry().configured().contains(ns)) changes.put(kSettingsNamespace, {ns, value});
-  }
+  for (const auto& [ns, own] : settings) changes.put(kSettingsNamespace, {ns, serialized(own)});
   changes.commit();
   has_other_keys_ = !MUTANT(kCheckpointKeepsReplaced);
-  return Outcome::kOk;
 }
 
 Outcome Store::rewrite_keys(const Stamp& stamp, RestoreCounts& counts) {
@@ -114,7 +138,8 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
   const auto* finish = std::get_if<FinishRestoreOp>(&op);
   if (finish == nullptr) {
     const size_t staged_bytes = staging.bytes();
-    WriteResult result = staging.apply(op, authority ? authority->user : "", at, stamp, version(), quota());
+    WriteResult result = staging.apply(op, authority ? authority->user : "", at, stamp, version(), quota(),
+                                       kv().elements().next_id());
     meter().add(work_of_bytes(growth(staging.bytes(), staged_bytes)));
     if (!prepares_restore() || staging.last()->since == at) abandon_next_keys();
     // So pieces come no faster than they are prepared.
@@ -122,20 +147,28 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
     return result;
   }
   Outcome outcome = staging.may_finish(*finish);
-  if (outcome != Outcome::kOk || staging.last()->stage == RestoreStage::kDone) return refused(outcome);
+  if (outcome != Outcome::kOk) return refused(outcome);
+  const bool is_whole = staging.last()->begun.selection.empty();
+  // For the audit record.
+  const std::string selected = selection_text(staging.last()->begun.selection);
+  if (staging.last()->stage == RestoreStage::kDone) return done(selected);
   RestoreCounts counts;
-  outcome = prepares_restore() && !MUTANT(kRestoreKeepsOthers) ? switch_keys(stamp, counts)
-                                                               : rewrite_keys(stamp, counts);
+  if (!is_whole) {
+    outcome = switch_selection(stamp, counts);
+  } else {
+    outcome = prepares_restore() && !MUTANT(kRestoreKeepsOthers) ? switch_keys(stamp, counts)
+                                                                 : rewrite_keys(stamp, counts);
+  }
   abandon_next_keys();
   if (outcome != Outcome::kOk) return refused(outcome);
-  of<ChangeLog>().forget(at, registry());
+  if (is_whole) of<ChangeLog>().forget(at, registry());
   // The administrator who restores stays logged in, to see the result.
-  if (finish->end_sessions)
+  if (is_whole && finish->end_sessions)
     counts.sessions_ended =
         of<Accounts>().end_all_sessions(authority ? std::string_view(authority->session) : "");
   meter().add(counts.sessions_ended * limits::kChangedRowWork);
   staging.finish(at, stamp, counts);
-  return WriteResult{};
+  return done(selected);
 }
 
 }  // namespace patronus

@@ -35,6 +35,8 @@ inline constexpr Duration kNodeReportValid = 10s;    // how long such a report c
 
 // Restore into a running cluster.
 inline constexpr size_t kRestoreWindow = 4;  // pieces on their way into the log
+inline constexpr Duration kRestoreRenewal =
+    1s;  // without a piece; then a restore of a selection says that it lives
 inline constexpr Duration kRestoreWriteTimeout = 3s;
 inline constexpr Duration kRestoreRetryMin = 100ms;  // until a refused piece is tried again, doubled up to
 inline constexpr Duration kRestoreRetryMax = 2s;

@@ -127,6 +127,8 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
   if (const std::optional<Restoration>& restored = state.staging().last();
       restored && restored->revision == entry.index) {
     result.restored = static_cast<int64_t>(restored->begun.snapshot.value);
+    if (!restored->begun.selection.empty()) result.restored_spaces.emplace();
+    for (const RestoredNamespace& one : restored->begun.selection) result.restored_spaces->insert(one.to);
     result.restores_lifetimes =
         has_staged(state.staging(), [](const StagedRow& row) { return row.ttl_ms != 0 || row.lease; });
     result.restores_settings =

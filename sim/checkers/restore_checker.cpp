@@ -15,11 +15,28 @@
 
 namespace patronus::sim {
 
+namespace {
+
+// The name that a key of the snapshot (`is_saved`) or of the state has after the restore; nullopt if the
+// selection doesn't concern it.
+std::optional<std::string> restored_name(const RestoreSelection& selection, std::string_view row_key,
+                                         bool is_saved) {
+  if (selection.empty()) return std::string(row_key);
+  const std::string_view ns = key_name(row_key).ns;
+  for (const auto& [from, to] : selection) {
+    if (ns == (is_saved ? from : to)) return std::string(row_key).replace(1, ns.size(), to);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
 void RestoreChecker::check(const Store& state, Instant now) {
   using Rows = std::map<std::string, std::pair<std::string, std::string>>;
   Rows wanted;
   Rows found;
   const Restoration& restoration = *state.staging().last();
+  const RestoreSelection& selection = restoration.begun.selection;
   // The node that was asked decides by the version that it knew then, which is at least the snapshot's.
   bool keeps_lifetimes = false;
   for (const auto& [number, piece] : state.staging().pieces()) {
@@ -32,8 +49,11 @@ void RestoreChecker::check(const Store& state, Instant now) {
   // The key of each collection, by its id, which a restore changes. Elements follow the keys.
   std::map<std::pair<const Rows*, uint64_t>, std::string> collections;
   const auto note = [&](Rows& rows, std::string_view key, std::string_view value, int64_t lease_ms) {
-    const std::string name(key);
+    std::string name(key);
     if (const std::optional<KeyView> read = (&rows == &wanted ? wanted_keys : found_keys).read(key, value)) {
+      const std::optional<std::string> restored = restored_name(selection, key, &rows == &wanted);
+      if (!restored) return;
+      name = *restored;
       const KeyView& row = *read;
       const int64_t left_ms = row.expires_lease_ms == 0 ? 0 : row.expires_lease_ms - lease_ms;
       const bool has_ended =
@@ -48,6 +68,8 @@ void RestoreChecker::check(const Store& state, Instant now) {
       if (owner != collections.end())
         rows[key.front() + owner->second.substr(1) + " " + std::string(element.name)] = {"an element",
                                                                                          std::string(value)};
+    } else if (!selection.empty()) {
+      return;
     } else if (const std::optional<Site> site = decode_site_row(key, value)) {
       rows[name] = {site->fields.name, site->fields.endpoints.front().address};
     } else if (const std::optional<Policy> policy = decode_policy_row(key, value)) {
@@ -86,6 +108,8 @@ void RestoreChecker::check(const Store& state, Instant now) {
   // Clients see the restore as one write of every key, at the time of its commit.
   Restored& restored = restores_[restoration.revision.value];
   restored.when = now;
+  restored.replaces_clients_keys =
+      selection.empty() || std::ranges::count(selection, "sim", &RestoredNamespace::to) > 0;
   for (const auto& [name, content] : found) {
     if (static_cast<RowKind>(name.front()) == RowKind::kKey)
       restored.values[name.substr(1)] = written_value(content.second);
@@ -94,6 +118,7 @@ void RestoreChecker::check(const Store& state, Instant now) {
 
 void RestoreChecker::add_to(std::vector<Op>& history, uint32_t key) const {
   for (const auto& [revision, restored] : restores_) {
+    if (!restored.replaces_clients_keys) continue;
     const auto value = restored.values.find(std::string("sim\0k", 5) + std::to_string(key));
     Op op;
     op.kind = OpKind::kRestore;

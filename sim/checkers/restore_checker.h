@@ -18,7 +18,8 @@ class RestoreChecker {
   explicit RestoreChecker(const std::vector<std::unique_ptr<Host>>& hosts) : hosts_(hosts) {}
 
   // Call it when the last entry that was applied to `state` has finished a restore. From this entry on, the
-  // keys, sites and policies are exactly those of the snapshot.
+  // keys, sites and policies are exactly those of the snapshot. Of a selection it checks only those
+  // namespaces; the model and the histories of clients show that the others are untouched.
   void check(const Store& state, Instant now);
   // Adds the restores to what clients did with a key. They see each as one write of every key, at the time of
   // its commit.
@@ -31,6 +32,7 @@ class RestoreChecker {
  private:
   struct Restored {
     Instant when;
+    bool replaces_clients_keys = true;
     std::map<std::string, uint64_t> values;  // of the clients' keys
   };
 

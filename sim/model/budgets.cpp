@@ -143,7 +143,8 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
                  ? history_bytes(history_, name, was.stored).second > whole_number(budget.to_str()).value()
                  : rules_.history_bytes < kSharedHistoryBytes;
     };
-    const bool ends = entry.restored != 0 || history_.clearings.contains({space, now});
+    const bool ends =
+        (entry.restored != 0 && !entry.restored_spaces) || history_.clearings.contains({space, now});
     const auto compaction = history_.compactions.find({space, now});
     const int64_t kept = compaction == history_.compactions.end() ? was.oldest : compaction->second;
     demand(

@@ -186,7 +186,7 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   if (entry.founder) run.put_row(next.users, founder_ = entry.chosen_id, *entry.founder);
   if (entry.restored != 0) {
     restore(entry, run);
-    restores_.insert(run.revision);
+    if (!entry.restored_spaces) restores_.insert(run.revision);
   }
   mark_losses(run);
   history_.changes.insert(history_.changes.end(), run.done.changes.begin(), run.done.changes.end());
@@ -278,7 +278,13 @@ void Model::check_quota(const Call& call, const LogEntry& entry, const State& be
 // What is equal keeps its revisions. Watches don't get these changes, but begin again.
 void Model::restore(const LogEntry& entry, Execution& run) const {
   const Moment& snapshot = at(entry.restored);
+  const auto is_restored = [&](const std::string& space) {
+    return !entry.restored_spaces || entry.restored_spaces->contains(space);
+  };
   for (const auto& [space, saved] : snapshot.state->spaces) {
+    if (!is_restored(space)) continue;
+    // For its history, that is like a clearing.
+    if (entry.restored_spaces) run.done.clearings.emplace(space, run.revision);
     Keys restored;
     for (auto [name, key] : saved) {
       const bool is_temporary = key.expires_ms != 0 || key.lease != 0;
@@ -296,11 +302,12 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
     }
     run.state.spaces.at(space) = restored;
   }
-  run.done.changes.clear();
+  std::erase_if(run.done.changes, [&](const Change& change) { return is_restored(change.space); });
   for (const auto& [space, saved] : snapshot.state->settings) {
-    if (entry.restores_settings && !run.state.settings.contains(space))
+    if (entry.restores_settings && is_restored(space) && !run.state.settings.contains(space))
       run.put_row(run.state.settings, space, saved.fields);
   }
+  if (entry.restored_spaces) return;
   for (const auto table : {&State::sites, &State::policies}) {
     Rows& rows = run.state.*table;
     const Rows& saved = (*snapshot.state).*table;

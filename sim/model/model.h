@@ -32,6 +32,7 @@ struct LogEntry {
   std::optional<Json> founder = {};
   // The entry restores the snapshot of this revision. Protocol version 1 leaves out the keys that expire.
   int64_t restored = 0;
+  std::optional<std::set<std::string>> restored_spaces = {};  // if it replaces only these
   bool restores_lifetimes = false;
   bool restores_settings = false;
   bool is_third = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/model/state.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {
@@ -21,6 +22,7 @@ Restorer::Restorer(const Profile& profile, Events& events, Tape& tape, Network& 
     : profile_(profile),
       events_(events),
       tape_(tape.track("restorer")),
+      selections_(tape.track("restored namespaces")),
       any_node_(tape_, profile.nodes),
       trace_(trace),
       restored_(std::move(restored)),
@@ -78,10 +80,28 @@ void Restorer::save() {
   });
 }
 
+// The model doesn't know the copy's namespace, and would miss its leases. So only "sim" is copied, which has
+// none.
+std::string Restorer::draw_selection() {
+  const std::string space = model::kSpaces.at(selections_.choose(model::kSpaces.size()));
+  switch (selections_.choose(7)) {
+    case 3:
+      return R"(,"namespaces":[")" + space + R"("])";
+    case 4:
+      return R"(,"namespaces":["sim",")" + space + R"("])";
+    case 5:
+      return R"(,"namespaces":["sim"],"as":"sim-copy")";
+    case 6:
+      return selections_.chance(500) ? R"(,"app":"shop")" : R"(,"app":"redis")";
+    default:
+      return "";
+  }
+}
+
 void Restorer::restore() {
-  const std::string body = R"({"id":")" + snapshot_ + R"(","keep_sessions":true})";
+  const std::string body = R"({"id":")" + snapshot_ + R"(","keep_sessions":true)" + draw_selection() + "}";
   ask(node_, json_post("/api/v1/snapshots/restore", authorization(), body), [this](const HttpAnswer& answer) {
-    if (answer.status == 422)
+    if (answer.status == 422 && answer.body.find("not_in_snapshot") == std::string::npos)
       throw Violation("restore", "a snapshot that a node has made is refused: " + answer.body);
     if (answer.status != 202) return;
     ++begun_;

@@ -1,7 +1,7 @@
-// An administrator who takes snapshots and restores one now and then, while other clients work and faults
-// happen. Sessions must survive a restore, which the other clients check. The answers must be true: a restore
-// that is reported as done is in the log at the reported revision. The checkers verify that the keys are then
-// those of the snapshot, and that clients see one write of each key.
+// An administrator who takes snapshots and restores one now and then, or some of its namespaces, while other
+// clients work and faults happen. Sessions must survive a restore, which the other clients check. The answers
+// must be true: a restore that is reported as done is in the log at the reported revision. The checkers
+// verify that the keys are then those of the snapshot, and that clients see one write of each key.
 #pragma once
 
 #include <functional>
@@ -41,6 +41,8 @@ class Restorer {
   void log_in();
   void save();
   void restore();
+  // Fields of the request; none to restore everything.
+  std::string draw_selection();
   void look();
   void judge(const HttpAnswer& answer);
   void ask(HostId node, const std::string& request, std::function<void(const HttpAnswer&)> then);
@@ -49,6 +51,7 @@ class Restorer {
   const Profile& profile_;
   Events& events_;
   Track& tape_;
+  Track& selections_;
   AnyNode any_node_;
   Trace& trace_;
   std::function<bool(uint64_t)> restored_;

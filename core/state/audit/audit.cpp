@@ -133,6 +133,13 @@ Audited audit_correction(const CorrectTimeOp& op, const WriteResult&) {
       "set back by " + std::to_string(op.set_back_ms / 1000) + " s, to what most nodes' clocks show");
 }
 
+// The result's id names the namespaces of a selection.
+Audited audit_restore(const FinishRestoreOp& op, const WriteResult& result) {
+  const std::string detail =
+      std::to_string(op.rows) + " rows" + (result.id.empty() ? "" : " of " + result.id);
+  return audited("state.restore", op.id, shortened(detail, limits::kAuditDetailBytesMax));
+}
+
 Audited audit_import(std::string action, const WriteResult& result) {
   if (result.number == 0) return std::nullopt;
   const ImportCounts counts = ImportCounts::of(result.number);

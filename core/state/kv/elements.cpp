@@ -60,7 +60,9 @@ Collection Elements::exchange(uint64_t id, Collection after, WorkMeter& meter) {
              [&](std::string_view name, Tree::Value old, Tree::Value made) {
                key.resize(kElementPrefixBytes);
                if (made || !MUTANT(kForgetErasedElement)) changes_.touch(key.append(name), *this);
-               hash_ += element_hash(id, name, made) - element_hash(id, name, old);
+               const uint64_t difference = element_hash(id, name, made) - element_hash(id, name, old);
+               hash_ += difference;
+               held->second.hash += difference;
                held->second.content += element_hash(0, name, made) - element_hash(0, name, old);
                ++changed_;
                meter.add(limits::kChangedElementWork +
@@ -70,6 +72,18 @@ Collection Elements::exchange(uint64_t id, Collection after, WorkMeter& meter) {
   std::swap(held->second.collection, after);
   settle(held);
   return after;
+}
+
+void Elements::share(uint64_t id, const Elements& other) {
+  const auto held = all_.find(id);
+  if (held == all_.end()) return;
+  const auto source = other.all_.find(id);
+  Held after = held->second.keys > 0 && source != other.all_.end() ? source->second : Held{};
+  after.keys = held->second.keys;
+  hash_ += after.hash - held->second.hash;
+  count_ += after.collection.size() - held->second.collection.size();
+  held->second = std::move(after);
+  settle(held);
 }
 
 void Elements::reap(size_t count_max, WorkMeter& meter) {
@@ -109,8 +123,10 @@ std::optional<std::string> Elements::load_row(std::string_view key, std::string_
   constexpr const char* kFault = "an element of a collection makes no sense";
   const ElementName name = ElementName::of(key);
   if (name.collection == 0 || value.size() > limits::kEntryBytesMax) return kFault;
-  hash_ += element_hash(name.collection, name.name, value);
+  const uint64_t hash = element_hash(name.collection, name.name, value);
   const auto held = all_.try_emplace(name.collection).first;
+  hash_ += hash;
+  held->second.hash += hash;
   held->second.content += element_hash(0, name.name, value);
   Collection unkept;
   if (!(how.keeps_rows ? held->second.collection : unkept).add_row(held->second.type, {name.name, value}))

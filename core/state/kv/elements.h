@@ -63,12 +63,16 @@ class Elements : public CustomComponent {
     Collection collection;
     size_t keys = 0;
     uint64_t content = 0;
+    uint64_t hash = 0;  // its part of hash()
     ValueType type = ValueType::kBytes;
   };
   using All = std::map<uint64_t, Held>;
 
   // Updates garbage_, and forgets an empty collection that no key names.
   void settle(All::iterator held);
+  // Gives the id the elements that it has in `other`, or none if no key here names it. They are shared, so
+  // the time doesn't depend on their number. No row is touched.
+  void share(uint64_t id, const Elements& other);
 
   All all_;
   std::set<uint64_t> garbage_;

@@ -89,6 +89,8 @@ class Transaction {
   void clear(std::string_view ns);
   // The same for the keys of earlier entries. `later` has all that this entry has written there.
   void clear_earlier(std::string_view ns, const std::vector<KeyView>& later);
+  // As ChangeLog::end().
+  void end_history(std::string_view ns);
   // As ChangeLog::compact().
   [[nodiscard]] bool compact(std::string_view ns, Index oldest);
   // Removes at most so many elements of collections that no key names. Each commit removes some too.
@@ -110,7 +112,6 @@ class Transaction {
     std::string_view event = {};  // for subscribers, if no command has told them
   };
 
-  void end_history(std::string_view ns);
   // Evicts. Returns the refusal if the changes still don't fit.
   [[nodiscard]] std::optional<WriteResult> make_room(std::string_view ns, Share share);
 

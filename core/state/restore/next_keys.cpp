@@ -24,13 +24,30 @@ bool has_same_content(const KeyView& old, const Elements& old_elements, const Ke
 
 }  // namespace
 
-NextKeys::NextKeys(Keys& present) : moment_(std::make_shared<Moment>(Moment{Index{UINT64_MAX}})) {
+NextKeys::NextKeys(Keys& present, const Restoration& restoration)
+    : next_collection_(restoration.first_collection),
+      moment_(std::make_shared<Moment>(Moment{Index{UINT64_MAX}})) {
   keys_.restored_ = *moment_;
   keys_.is_copied_ = false;
   present.changed_.emplace();
+  for (const auto& [from, to] : restoration.begun.selection) {
+    destinations_.emplace(from, to);
+    replaced_.insert(to);
+  }
   const Keys::Spaces& spaces = present.spaces();
-  for (auto at = spaces.lower_bound("_"); at != spaces.end() && is_system_namespace(at->first); ++at)
-    unseen_[at->first] = "";
+  const auto first = replaced_.empty() ? spaces.lower_bound("_") : spaces.begin();
+  if (first != spaces.end()) next_space_ = first->first;
+}
+
+bool NextKeys::is_carried(std::string_view ns) const {
+  return is_system_namespace(ns) || (!replaced_.empty() && !replaced_.contains(ns));
+}
+
+size_t NextKeys::count_replaced(const Keys& keys) const {
+  if (replaced_.empty()) return keys.count() - keys.system_count();
+  size_t count = 0;
+  for (const std::string& ns : replaced_) count += keys.count(ns);
+  return count;
 }
 
 void NextKeys::follow(Keys& present) {
@@ -43,7 +60,13 @@ void NextKeys::follow(Keys& present) {
 void NextKeys::step(const Staging& staging, const Keys& present) {
   if (next_piece_ < staging.last()->next_piece)
     add_piece(staging.pieces().at(next_piece_++).view(), staging.last()->begun.snapshot, present);
-  if (!unseen_.empty()) look_at_unseen(present);
+  for (size_t left = limits::kRestoreStepRows; left > 0 && has_unseen(); --left) {
+    if (unseen_.empty()) {
+      find_next_space(present);
+    } else {
+      left -= look_at_unseen(present, left - 1);
+    }
+  }
   if (keys_.is_unordered()) keys_.order_some(present.meter());
 }
 
@@ -54,38 +77,52 @@ void NextKeys::add_piece(std::string_view piece, Index snapshot, const Keys& pre
     if (row->is_key()) {
       add_key(*row, present);
     } else if (row->ns == kSettingsNamespace) {
-      settings_.emplace(row->key, row->value);
+      settings_.emplace(row->key, deserialized<NamespaceSettings>(row->value).value());
     } else if (row->ns == kStagedElements) {
       add_element(*row, present);
     } else {
       present.meter().add(limits::kChangedRowWork);
-      is_faulty_ = tables_.load_row(row->key, row->value, Loading{snapshot}).has_value();
+      is_faulty_ =
+          !replaced_.empty() || tables_.load_row(row->key, row->value, Loading{snapshot}).has_value();
     }
   }
 }
 
-// A collection keeps its staged id, since no present one remains.
+// Without a selection, a collection keeps its staged id, since no present one remains.
 void NextKeys::add_key(const StagedRow& row, const Keys& present) {
+  const auto destination = destinations_.find(row.ns);
+  is_faulty_ = !destinations_.empty() && destination == destinations_.end();
+  if (is_faulty_) return;
+  const std::string_view ns = destinations_.empty() ? row.ns : destination->second;
   KeyView one{row.key, {}, row.content_type, row.ttl_ms == 0 ? 0 : moment_->lease_ms + row.ttl_ms, row.lease};
   one.type = row.type;
   one.set_stored(row.value);
-  const Item item = put(row.ns, one, present);
-  if (!one.is_collection()) return;
+  if (!one.is_collection()) return void(put(ns, one, present));
+  CollectionHead head = CollectionHead::of(one.head);
+  const uint64_t staged_id = head.id;
+  if (next_collection_) head.id = (*next_collection_)++;
+  const std::string encoded_head = head.encoded();
+  one.head = encoded_head;
+  const Item item = put(ns, one, present);
   // Later collections need higher ids.
-  const uint64_t id = CollectionHead::of(one.head).id;
-  is_faulty_ =
-      id > limits::kCounterMax / 2 || !unfilled_.emplace(id, Keys::Changed{std::string(row.ns), item}).second;
+  is_faulty_ = head.id > limits::kCounterMax / 2 ||
+               !unfilled_.emplace(staged_id, Keys::Changed{std::string(ns), item}).second;
   if (one.type != ValueType::kStream) ++empty_collections_;
 }
 
 void NextKeys::add_element(const StagedRow& row, const Keys& present) {
   present.meter().add(limits::kChangedElementWork);
-  if (const uint64_t id = ElementName::of(row.key).collection; id != filling_) {
+  const ElementName name = ElementName::of(row.key);
+  if (name.collection != filling_) {
     close_collection(present);
-    filling_ = id;
-    is_faulty_ = !unfilled_.contains(id);
+    filling_ = name.collection;
+    const auto owner = unfilled_.find(filling_);
+    is_faulty_ = owner == unfilled_.end();
+    if (is_faulty_) return;
+    filled_id_ = CollectionHead::of(owner->second.item.view().head).id;
   }
-  is_faulty_ = is_faulty_ || keys_.elements_.load_row(row.key, row.value, {});
+  const std::string key = row_key(RowKind::kElement, filled_id_).append(name.name);
+  is_faulty_ = keys_.elements_.load_row(key, row.value, {}).has_value();
 }
 
 void NextKeys::close_collection(const Keys& present) {
@@ -96,26 +133,48 @@ void NextKeys::close_collection(const Keys& present) {
   follow_key(ns, item.key(), present);
 }
 
-void NextKeys::look_at_unseen(const Keys& present) {
+// Namespaces that appear later need no visit, since follow() gets all their keys.
+void NextKeys::find_next_space(const Keys& present) {
+  present.meter().add(limits::kRedisFindWork);
+  const auto at = present.spaces().lower_bound(*next_space_);
+  next_space_.reset();
+  if (at == present.spaces().end() || (replaced_.empty() && !is_system_namespace(at->first))) return;
+  if (is_carried(at->first)) unseen_[at->first] = "";
+  next_space_ = at->first + '\0';
+}
+
+size_t NextKeys::look_at_unseen(const Keys& present, size_t count_max) {
   auto& [ns, next] = *unseen_.begin();
   const auto& items = present.space(ns).items;
   auto at = items.lower_bound(next);
-  for (size_t left = limits::kRestoreStepRows; at != items.end() && left > 0; ++at, --left)
-    follow_key(ns, at->key(), present);
+  size_t looked = 0;
+  for (; at != items.end() && looked < count_max; ++at, ++looked) follow_key(ns, at->key(), present);
   if (at == items.end()) {
     unseen_.erase(unseen_.begin());
   } else {
     next = at->key();
   }
+  return looked;
 }
 
 void NextKeys::follow_key(std::string_view ns, std::string_view key, const Keys& present) {
   present.meter().add(limits::kRedisFindWork);
-  if (is_system_namespace(ns)) {
-    const Item* item = present.space(ns).items.find(key);
-    exchange(ns, key, item != nullptr ? *item : Item(), present);
+  if (is_carried(ns)) {
+    carry(ns, key, present);
   } else if (const Item* staged = keys_.space(ns).items.find(key)) {
     put(ns, staged->view(), present);
+  }
+}
+
+// The keys of a namespace that is being cleared stay behind, like the elements that no key names.
+void NextKeys::carry(std::string_view ns, std::string_view key, const Keys& present) {
+  present.meter().add(limits::kChangedKeyWork);
+  const Space& space = present.space(ns);
+  const Item* stored = space.items.find(key);
+  const Item after = stored == nullptr || space.is_cleared(stored->view()) ? Item() : *stored;
+  for (const Item& item : {keys_.exchange(ns, key, after, Index{}), after}) {
+    if (item && item.view().is_collection())
+      keys_.elements_.share(CollectionHead::of(item.view().head).id, present.elements());
   }
 }
 
@@ -144,7 +203,6 @@ Item NextKeys::put(std::string_view ns, KeyView one, const Keys& present) {
 void NextKeys::exchange(std::string_view ns, std::string_view key, const Item& after, const Keys& present) {
   present.meter().add(limits::kChangedKeyWork);
   const Item before = keys_.exchange(ns, key, after, Index{});
-  if (is_system_namespace(ns)) return;
   const KeyView old = before ? before.view() : KeyView{};
   const KeyView made = after ? after.view() : KeyView{};
   const auto at_moment = [&](Index revision) -> uint64_t { return revision == moment_->revision ? 1 : 0; };
@@ -161,8 +219,11 @@ void NextKeys::remove_orphans(const Keys& present) {
     const LeaseId lease = at->item.view().lease;
     if (Leases(present).lives(lease)) {
       at = all.lower_bound({lease, kStagedTables, {}});  // after all namespaces
+    } else if (is_carried(at->ns)) {
+      const std::string later = at->ns + '\0';
+      at = all.lower_bound({lease, later, {}});  // later entries remove these, and tell their watches
     } else {
-      if (!is_system_namespace(at->ns)) orphans.push_back(*at);
+      orphans.push_back(*at);
       ++at;
     }
   }
@@ -180,10 +241,10 @@ bool NextKeys::complete(const Staging& staging, Keys& present, Index at) {
 }
 
 Keys NextKeys::replace(Keys& present, RestoreCounts& counts) && {
-  const size_t restored = keys_.count() - keys_.system_count();
+  const size_t restored = count_replaced(keys_);
   counts.put += written_;
   counts.unchanged += restored - written_;
-  counts.deleted += present.count() - present.system_count() - (restored - created_);
+  counts.deleted += count_replaced(present) - (restored - created_);
   std::swap(keys_, present);
   // What belongs to the node stays.
   std::swap(keys_.meter_, present.meter_);

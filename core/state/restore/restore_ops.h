@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "core/base/archive.h"
 #include "core/base/bytes.h"
@@ -13,7 +15,28 @@
 
 namespace patronus {
 
-// Begins a restore with a new id. Repeating it with the same id changes nothing.
+// The snapshot's keys of the namespace `from` replace the present keys of `to`.
+struct RestoredNamespace {
+  std::string from;
+  std::string to;
+
+  [[nodiscard]] bool is_copy() const { return from != to; }
+  void serialize(auto& ar) {
+    ar(from, limits::kNamespaceBytesMax);
+    ar(to, limits::kNamespaceBytesMax);
+  }
+  friend bool operator==(const RestoredNamespace&, const RestoredNamespace&) = default;
+};
+// What a restore replaces. Empty: all namespaces, sites and policies.
+using RestoreSelection = std::vector<RestoredNamespace>;
+
+// Why these can't be restored together; nullopt if they can.
+[[nodiscard]] std::optional<std::string> selection_fault(const RestoreSelection& selection);
+// Such as "jobs, shop as shop-copy".
+[[nodiscard]] std::string selection_text(const RestoreSelection& selection);
+
+// Begins a restore with a new id. Repeating it with the same id only keeps a restore of a selection from
+// being abandoned.
 struct BeginRestoreOp {
   static constexpr uint8_t kTag = 0;
   std::string id;
@@ -21,8 +44,14 @@ struct BeginRestoreOp {
   uint64_t hash = 0;
   ClusterId cluster;  // of the snapshot
   uint64_t rows = 0;  // that will be staged
+  RestoreSelection selection = {};
 
   void serialize(auto& ar) {
+    serialize_head(ar);
+    ar.added(protocol::kPartialRestores, selection, limits::kRestoredNamespacesMax, size_t{8});
+    if (ar.has(protocol::kPartialRestores)) ar.check(!selection_fault(selection));
+  }
+  void serialize_head(auto& ar) {
     ar(id, limits::kRestoreIdBytesMax);
     ar.check(!id.empty());
     ar(snapshot);
@@ -54,8 +83,8 @@ struct FinishRestoreOp {
   static constexpr uint8_t kTag = 2;
   std::string id;
   uint64_t rows = 0;
-  uint64_t hash = 0;  // chained over the rows
-  bool end_sessions = true;
+  uint64_t hash = 0;         // chained over the rows
+  bool end_sessions = true;  // a restore of a selection ends none
 
   void serialize(auto& ar) {
     ar(id, limits::kRestoreIdBytesMax);

@@ -11,10 +11,10 @@
 namespace patronus {
 
 WriteResult Staging::apply(const RestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
-                           protocol::Version version, size_t quota) {
+                           protocol::Version version, size_t quota, uint64_t next_collection) {
   WriteResult result;
   if (const auto* begun = std::get_if<BeginRestoreOp>(&op)) {
-    result.outcome = begin(*begun, by, at, stamp);
+    result.outcome = begin(*begun, by, at, stamp, next_collection);
     result.number = last() ? last()->next_piece : 0;
   } else if (const auto* rows = std::get_if<StageRowsOp>(&op)) {
     result.outcome = stage(*rows, stamp, version, quota);
@@ -26,9 +26,15 @@ WriteResult Staging::apply(const RestoreOp& op, const std::string& by, Index at,
   return result;
 }
 
-Outcome Staging::begin(const BeginRestoreOp& op, const std::string& by, Index at, const Stamp& stamp) {
+Outcome Staging::begin(const BeginRestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
+                       uint64_t next_collection) {
   const bool is_staging = last() && last()->stage == RestoreStage::kStaging;
-  if (last() && last()->begun.id == op.id) return is_staging ? Outcome::kOk : Outcome::kRestoreOver;
+  if (last() && last()->begun.id == op.id) {
+    if (!is_staging) return Outcome::kRestoreOver;
+    if (!op.selection.empty())
+      last_.edit({}, [&](std::optional<Restoration>& last) { last->stepped_lease_ms = stamp.lease_ms; });
+    return Outcome::kOk;
+  }
   if (is_staging) {
     if (!is_idle(stamp.lease_ms)) return Outcome::kRestoreUnderWay;
     abandon(stamp);
@@ -43,6 +49,8 @@ Outcome Staging::begin(const BeginRestoreOp& op, const std::string& by, Index at
   restoration.since = at;
   restoration.began_wall_ms = stamp.wall_ms;
   restoration.stepped_lease_ms = stamp.lease_ms;
+  if (!op.selection.empty()) restoration.first_collection = next_collection + limits::kRestoreCollectionGap;
+  if (restoration.first_collection.value_or(0) > limits::kCounterMax / 2) return Outcome::kRefused;
   last_.put({}, std::move(restoration));
   sum_ = StagedSum{};
   return Outcome::kOk;

@@ -38,9 +38,11 @@ struct Restoration {
   Index revision;            // index of the entry that restored them
   int64_t ended_wall_ms = 0;
   RestoreCounts counts;
+  // Only with a selection: the staged collections get ids from this one on, since the others' ids remain.
+  std::optional<uint64_t> first_collection = {};
 
   void serialize(auto& ar) {
-    ar(begun);
+    begun.serialize_head(ar);
     ar(by, limits::kAccountIdBytesMax);
     ar(since);
     ar(began_wall_ms);
@@ -54,6 +56,11 @@ struct Restoration {
     ar(revision);
     ar(ended_wall_ms);
     ar(counts);
+    if (ar.has(protocol::kPartialRestores)) ar.last(first_collection);
+    if (!first_collection) return;
+    ar(begun.selection, limits::kRestoredNamespacesMax, 8);
+    ar.check(!begun.selection.empty() && !selection_fault(begun.selection) && *first_collection > 0 &&
+             *first_collection <= limits::kCounterMax / 2);
   }
 };
 
@@ -65,8 +72,9 @@ class Staging : public TableComponent<Staging> {
   // kRestoreLeft: rows of an earlier restore are left, and some were dropped now; begin again. kOutOfOrder:
   // not the next piece. kRestoreOver: this restore was abandoned, or is done. kNotFound: no restore has this
   // id. The result's number is the next piece expected, or after a drop, how many pieces are left.
+  // `next_collection` is Elements::next_id().
   WriteResult apply(const RestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
-                    protocol::Version version, size_t quota);
+                    protocol::Version version, size_t quota, uint64_t next_collection);
   // kOk: the staged rows may replace the keys. kMismatch: they are not what was announced. Others as above.
   [[nodiscard]] Outcome may_finish(const FinishRestoreOp& op) const;
   void finish(Index at, const Stamp& stamp, const RestoreCounts& counts);
@@ -90,7 +98,8 @@ class Staging : public TableComponent<Staging> {
   [[nodiscard]] std::optional<std::string> fault() const;
 
  private:
-  Outcome begin(const BeginRestoreOp& op, const std::string& by, Index at, const Stamp& stamp);
+  Outcome begin(const BeginRestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
+                uint64_t next_collection);
   Outcome stage(const StageRowsOp& op, const Stamp& stamp, protocol::Version version, size_t quota);
   Outcome drop(const DropStagedOp& op, const Stamp& stamp);
   void abandon(const Stamp& stamp);

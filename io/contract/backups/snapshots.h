@@ -29,12 +29,38 @@ struct RestoreRequest {
   bool keep_sessions = false;
   bool dry_run = false;
   bool other_cluster = false;
+  std::optional<std::vector<std::string>> namespaces = {};
+  std::optional<std::string> app = {};
+  std::optional<std::string> as = {};
 
   Object table() {
-    return {{"id", id, text(limits::kOperatorBodyBytesMax)},
-            {"keep_sessions", keep_sessions, kDefaulted},
-            {"dry_run", dry_run, kDefaulted},
-            {"other_cluster", other_cluster, kDefaulted}};
+    return {
+        {"id", id, text(limits::kOperatorBodyBytesMax)},
+        {"keep_sessions", keep_sessions, kDefaulted},
+        {"dry_run", dry_run, kDefaulted},
+        {"other_cluster", other_cluster, kDefaulted},
+        {"namespaces", namespaces,
+         optional(list_of(text(limits::kNamespaceBytesMax), limits::kRestoredNamespacesMax)),
+         "Restores only the keys of these. Sites, policies and sessions stay."},
+        {"app", app, optional(text(limits::kNamespaceBytesMax)),
+         "The same for an application: its 16 Redis databases, and its tokens' etcd namespaces."},
+        {"as", as, optional(text(limits::kNamespaceBytesMax)),
+         "Restores the one namespace, or the application, under this name, and leaves the original alone."}};
+  }
+};
+
+struct ReplacedNamespace {
+  std::string ns = {};
+  std::string as = {};
+  uint64_t keys = 0;
+  uint64_t keys_now = 0;
+
+  Object table() {
+    return {"ReplacedNamespace",
+            {{"namespace", ns, "In the snapshot."},
+             {"as", as, "The namespace whose keys are replaced."},
+             {"keys", keys, "That it gets from the snapshot."},
+             {"keys_now", keys_now, "That it has before the restore."}}};
   }
 };
 
@@ -69,6 +95,7 @@ struct RestorePlan {
   bool replaces_tables = false;
   bool restores_settings = false;
   uint64_t sessions_end = 0;
+  std::optional<std::vector<ReplacedNamespace>> namespaces = {};
 
   Object table() {
     return {{"id", id},
@@ -87,10 +114,12 @@ struct RestorePlan {
             {"keys_now", keys_now},
             {"sites_now", sites_now},
             {"policies_now", policies_now},
-            {"replaces_tables", replaces_tables, "Always true; for programs of the first release."},
+            {"replaces_tables", replaces_tables, "False if only some namespaces are restored."},
             {"restores_settings", restores_settings,
              "Of namespaces that have none. False until an upgrade is finished."},
-            {"sessions_end", sessions_end}};
+            {"sessions_end", sessions_end},
+            {"namespaces", namespaces, kOptional,
+             "If only these are restored. The other counts are then of these."}};
   }
 };
 
@@ -112,6 +141,7 @@ struct RestoreStatus {
   std::optional<uint64_t> keys_unchanged = {};
   std::optional<uint64_t> sessions_ended = {};
   std::string error = {};
+  std::optional<std::vector<ReplacedNamespace>> namespaces = {};
 
   Object table() {
     return {"Restore",
@@ -131,7 +161,9 @@ struct RestoreStatus {
              {"keys_deleted", keys_deleted, kOptional},
              {"keys_unchanged", keys_unchanged, kOptional},
              {"sessions_ended", sessions_ended, kOptional},
-             {"error", error, kOptional}}};
+             {"error", error, kOptional},
+             {"namespaces", namespaces, kOptional,
+              "If only these are restored, and the node that answers drives it."}}};
   }
 };
 

@@ -47,6 +47,8 @@ std::string reason_of(Outcome outcome) {
       return "what was staged is not what the snapshot holds; nothing was replaced";
     case Outcome::kQuotaExceeded:
       return "with the snapshot's keys the state would outgrow its quota; nothing was replaced";
+    case Outcome::kExists:
+      return "the destination has become more open than the original; nothing was replaced";
     case Outcome::kUnauthorized:
       return "the session of whoever asked for it has ended";
     case Outcome::kForbidden:
@@ -130,9 +132,15 @@ void RestoreRun::retry(Pending& pending, Instant now) {
 // Starts the next stage once everything in the window is written.
 void RestoreRun::move_on(Instant now) {
   if (!window_.empty()) return;
+  // A selection may have long pauses. Its first entry is repeated then, so that it is not abandoned.
+  const bool pauses =
+      !begin_.selection.empty() && (at_end_ ? is_preparing_ : now - last_step_ >= limits::kRestoreRenewal);
   if (stage_ == Stage::kBeginning) {
     has_begun_ = true;
     stage_ = Stage::kStaging;
+  } else if (stage_ == Stage::kStaging && pauses) {
+    put(begin_);
+    if (at_end_) window_.back().not_before = now + limits::kRestoreRetryMin;
   } else if (stage_ == Stage::kStaging && at_end_) {
     stage_ = Stage::kFinishing;
     last_step_ = now;

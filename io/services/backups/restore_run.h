@@ -37,13 +37,17 @@ class RestoreRun {
   void asked_for_piece() { asked_ = true; }
   // The source was busy; the piece will be requested again.
   void forget_question() { asked_ = false; }
-  // The next piece of rows; `count` is 0 if none were left.
+  // The next piece of rows; `count` is 0 if none were found.
   void piece(Blob rows, uint64_t count, bool is_last, Instant now);
   void source_failed(const std::string& reason, Instant now);
 
   // The next write, or nullopt. answered() must follow.
   [[nodiscard]] std::optional<Write> next_write(Instant now);
   void answered(uint64_t ticket, const WriteResult& result, Instant now);
+
+  // The last entry of a selection waits while this node prepares its keys (Store::is_restore_behind): the
+  // other nodes take about as long, and would apply nothing after that entry meanwhile.
+  void set_preparing(bool is_preparing) { is_preparing_ = is_preparing; }
 
   Instant deadline() const;
 
@@ -81,6 +85,7 @@ class RestoreRun {
   bool asked_ = false;
   bool at_end_ = false;  // of the source
   bool has_begun_ = false;
+  bool is_preparing_ = false;
   Duration pause_;
   Instant last_step_;
   std::optional<Failure> failure_;

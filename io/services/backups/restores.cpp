@@ -12,6 +12,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/refresh_token.h"
+#include "io/services/backups/restore_selection.h"
 #include "io/services/backups/service.h"
 
 namespace patronus::api {
@@ -67,11 +68,12 @@ std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
   if (auto wrong = read_into(wish, call, nullptr, {limits::kOperatorBodyBytesMax})) return wrong;
   if (!is_snapshot_id(wish.id)) return Problem::invalid("bad_snapshot", "id is not the name of a snapshot");
   if (auto wrong = obstacle(now)) return wrong;
-  asked_ = Asked{call.id,      call.origin,       *call.caller, wish.id, wish.keep_sessions,
-                 wish.dry_run, wish.other_cluster};
+  std::variant<RestoreSelection, Problem> selection = selection_of(wish, node_.store());
+  if (auto* wrong = std::get_if<Problem>(&selection)) return std::move(*wrong);
+  asked_ = Asked{call.id, call.origin, *call.caller, std::move(wish)};
   target_ = {node_.store().version(),
              std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
-             node_.store().quota()};
+             node_.store().quota(), std::move(std::get<RestoreSelection>(selection))};
   check_begun_ = false;
   next_query_ = now.mono;
   return std::nullopt;
@@ -79,7 +81,7 @@ std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
 
 std::optional<Problem> RestoreHandler::obstacle(Now now) const {
   if (asked_) {
-    return Problem::conflict("restore_under_way", "this node already restores snapshot " + asked_->snapshot +
+    return Problem::conflict("restore_under_way", "this node already restores snapshot " + asked_->wish.id +
                                                       " for user " + asked_->caller.user +
                                                       "; see GET /api/v1/snapshots/restore");
   }
@@ -97,7 +99,7 @@ std::optional<SnapshotQuery> RestoreHandler::next_query(uint64_t ticket, Now now
   if (!asked_ || ticket_ || now.mono < next_query_) return std::nullopt;
   SnapshotQuery query;
   query.ticket = ticket;
-  query.id = asked_->snapshot;
+  query.id = asked_->wish.id;
   query.target = target_;
   if (!run_) {
     query.task = SnapshotTask::kCheck;
@@ -133,6 +135,7 @@ bool RestoreHandler::snapshot_answered(SnapshotAnswer& answer, Now now) {
   } else if (answer.found.empty()) {
     run_->source_failed("the snapshot is gone from this node", now.mono);
   } else {
+    run_->set_preparing(node_.store().is_restore_behind());
     run_->piece(Blob(std::move(answer.bytes)), answer.rows, answer.at_end, now.mono);
   }
   tell(now);
@@ -147,26 +150,27 @@ void RestoreHandler::checked(const SnapshotAnswer& looked, Now now) {
   if (!looked.damage.empty()) {
     return answer(
         problem_response(Problem::invalid("damaged_snapshot",
-                                          "snapshot " + asked_->snapshot + " is not sound: " + looked.damage),
+                                          "snapshot " + asked_->wish.id + " is not sound: " + looked.damage),
                          origin));
   }
   if (looked.found.empty()) {
     return answer(problem_response(
         Problem::not_found("no_such_snapshot",
-                           "this node keeps no snapshot " + asked_->snapshot +
+                           "this node keeps no snapshot " + asked_->wish.id +
                                "; GET /api/v1/snapshots lists what it keeps, and PUT brings one here"),
         origin));
   }
   if (!looked.at_end || !looked.content) return;
   if (const auto problem = misfit(*looked.content)) return answer(problem_response(*problem, origin));
-  if (asked_->dry_run) return answer(dry_run(*looked.content, now));
+  if (asked_->wish.dry_run) return answer(dry_run(*looked.content, now));
   start(*looked.content, now);
 }
 
 // A snapshot of another cluster is easily chosen by mistake, and its keys may mean something else here. So it
 // needs "other_cluster".
 std::optional<Problem> RestoreHandler::misfit(const SnapshotContent& content) const {
-  if (is_own(content.cluster) || asked_->other_cluster) return std::nullopt;
+  if (is_own(content.cluster) || asked_->wish.other_cluster)
+    return check_selection(asked_->wish, target_.selection, content, node_.store());
   return Problem::conflict("other_cluster", "the snapshot is of cluster " + content.cluster.hex() +
                                                 " and this is cluster " +
                                                 node_.raft().hard_state().cluster_id.hex() +
@@ -182,7 +186,7 @@ bool RestoreHandler::is_own(const ClusterId& cluster) const {
 http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) const {
   const size_t sessions = node_.store().accounts().session_count();
   contract::RestorePlan plan{
-      .id = asked_->snapshot,
+      .id = asked_->wish.id,
       .dry_run = true,
       .cluster_id = content.cluster.hex(),
       .same_cluster = is_own(content.cluster),
@@ -198,26 +202,36 @@ http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) 
       .replaces_tables = true,
       .restores_settings = target_.version >= protocol::kRestoredSettings,
       // The caller's own session is kept.
-      .sessions_end = asked_->keep_sessions || sessions == 0 ? 0 : sessions - 1};
+      .sessions_end = asked_->wish.keep_sessions || sessions == 0 ? 0 : sessions - 1};
   put_left_out(plan, content.left_out);
+  if (!target_.selection.empty()) {
+    plan.namespaces = replaced_namespaces(target_.selection, content, node_.store());
+    plan.keys_now = plan.sites_now = plan.policies_now = plan.sessions_end = 0;
+    for (const contract::ReplacedNamespace& one : *plan.namespaces) plan.keys_now += one.keys_now;
+    plan.replaces_tables = false;
+  }
   return respond_with(plan);
 }
 
 void RestoreHandler::start(const SnapshotContent& content, Now now) {
   const std::string id = auth::new_id(crypto_);
-  const BeginRestoreOp begun{id, content.snapshot.index, content.snapshot.hash, content.cluster,
-                             content.rows};
-  const FinishRestoreOp finish{id, content.rows, content.rows_hash, !asked_->keep_sessions};
+  const BeginRestoreOp begun{id,           content.snapshot.index, content.snapshot.hash, content.cluster,
+                             content.rows, target_.selection};
+  const bool is_whole = target_.selection.empty();
+  const FinishRestoreOp finish{id, content.rows, content.rows_hash, is_whole && !asked_->wish.keep_sessions};
   run_.emplace(begun, finish, now.mono);
   reading_begun_ = false;
-  notice_ = "restores snapshot " + asked_->snapshot + " into the cluster, " + std::to_string(content.keys) +
-            " keys, " + std::to_string(content.sites) + " sites and " + std::to_string(content.policies) +
-            " policies, as user " + asked_->caller.user + " wishes";
-  told_ = Told{id, asked_->snapshot, asked_->caller.user, "", 0, content.rows, "", {}, content.left_out};
+  const std::string rest = is_whole ? ", " + std::to_string(content.sites) + " sites and " +
+                                          std::to_string(content.policies) + " policies"
+                                    : " of " + selection_text(target_.selection);
+  notice_ = "restores snapshot " + asked_->wish.id + " into the cluster, " + std::to_string(content.keys) +
+            " keys" + rest + ", as user " + asked_->caller.user + " wishes";
+  told_ = Told{id, asked_->wish.id, asked_->caller.user, "", 0, content.rows, "", {}, content.left_out};
+  if (!is_whole) told_->namespaces = replaced_namespaces(target_.selection, content, node_.store());
   if (content.left_out.all() > 0) *notice_ += "; " + content.left_out.text();
   tell(now);
   const contract::RestoreStatus status{
-      .state = told_->state, .id = asked_->snapshot, .rows_done = 0, .rows_total = content.rows};
+      .state = told_->state, .id = asked_->wish.id, .rows_done = 0, .rows_total = content.rows};
   answer_ = {asked_->request, respond_with(status, 202)};
 }
 
@@ -248,7 +262,10 @@ bool RestoreHandler::answered(RequestId request, const WriteResult& result, Now 
   if (at == writes_.end()) return false;
   const uint64_t ticket = at->second;
   writes_.erase(at);
-  if (run_) run_->answered(ticket, result, now.mono);
+  if (run_) {
+    run_->set_preparing(node_.store().is_restore_behind());
+    run_->answered(ticket, result, now.mono);
+  }
   tell(now);
   return true;
 }
@@ -279,7 +296,7 @@ Instant RestoreHandler::deadline() const {
 
 http::Response RestoreHandler::show() const {
   if (asked_ && !run_)
-    return respond_with(contract::RestoreStatus{"checking", asked_->snapshot, asked_->caller.user, true});
+    return respond_with(contract::RestoreStatus{"checking", asked_->wish.id, asked_->caller.user, true});
   const std::optional<Restoration>& last = node_.store().staging().last();
   // Report this node's own run, unless the log shows a later one by another node.
   const bool is_told_here =
@@ -290,6 +307,7 @@ http::Response RestoreHandler::show() const {
   if (is_told_here) {
     status = {told_->state, told_->snapshot, told_->by, true, told_->rows_done, told_->rows_total};
     status.error = told_->error;
+    status.namespaces = told_->namespaces;
     put_left_out(status, told_->left_out);
   } else if (of_log != nullptr) {
     status = {std::string(text_of(of_log->stage)), name_of(of_log->begun), of_log->by, false};
@@ -344,10 +362,10 @@ const Operation kRestoreOperations[] = {
          "kept responses, members and the audit log stay as they are, and so do probe keys that were "
          "replaced "
          "since, and results of probes. All sessions end except the caller's, unless keep_sessions is given. "
+         "With namespaces or app, only the keys of those namespaces are replaced, and no session ends. "
          "With dry_run the snapshot is only checked. A snapshot of another cluster needs other_cluster. 409: "
-         "another restore is in progress, or the "
-         "snapshot is "
-         "another cluster's.",
+         "another restore is in progress, the snapshot is another cluster's, or a copy would be more open "
+         "than its original.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},

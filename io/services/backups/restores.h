@@ -9,7 +9,9 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "io/contract/backups/snapshots.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/problem.h"
@@ -49,10 +51,7 @@ class RestoreHandler final : public Job {
     RequestId request;
     Origin origin;
     Caller caller;
-    std::string snapshot;
-    bool keep_sessions = false;
-    bool dry_run = false;
-    bool other_cluster = false;
+    contract::RestoreRequest wish;
   };
   // The last restore that this node ran, for later GET requests.
   struct Told {
@@ -65,6 +64,7 @@ class RestoreHandler final : public Job {
     std::string error;
     Index as_of;  // what this node had applied when this was last updated
     KeysLeftOut left_out;
+    std::optional<std::vector<contract::ReplacedNamespace>> namespaces = {};
   };
 
   std::optional<Problem> obstacle(Now now) const;

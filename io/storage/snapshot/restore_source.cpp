@@ -19,7 +19,9 @@ RestoreSource::RestoreSource(bool keep_pieces, size_t piece_rows_max, RestoreTar
     : keep_pieces_(keep_pieces),
       piece_rows_max_(piece_rows_max),
       target_(std::move(target)),
-      decoder_([this](std::string_view key, std::string_view value) { return add(key, value); }) {}
+      decoder_([this](std::string_view key, std::string_view value) { return add(key, value); }) {
+  for (const RestoredNamespace& one : target_.selection) selected_keys_[one.from] = 0;
+}
 
 std::optional<std::string> RestoreSource::feed(std::string_view bytes) { return decoder_.feed(bytes); }
 
@@ -37,19 +39,31 @@ std::optional<std::string> RestoreSource::add(std::string_view key, std::string_
   if (key.empty()) return "a row of it has no key";
   if (is_key_row(key)) return add_key(key, value);
   if (collections_.contains(ElementName::of(key).collection)) return put({kStagedElements, key, {}, value});
-  if (!is_staged_table_row(key)) return std::nullopt;
+  if (!is_whole() || !is_staged_table_row(key)) return std::nullopt;
   if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return fault;
   return put({kStagedTables, key, {}, value});
 }
 
+std::optional<std::string> RestoreSource::add_settings(std::string_view key, std::string_view value) {
+  constexpr const char* kFault = "the settings of a namespace in it make no sense";
+  const std::optional<KeyView> row = decode_key_row(key, value);
+  if (!row) return kFault;
+  if (!is_whole()) {
+    if (!selected_keys_.contains(row->key)) return std::nullopt;
+    std::optional<NamespaceSettings> settings = deserialized<NamespaceSettings>(row->value);
+    if (!settings) return kFault;
+    selected_settings_.emplace(row->key, std::move(*settings));
+  }
+  return put({kSettingsNamespace, row->key, {}, row->value});
+}
+
 std::optional<std::string> RestoreSource::add_key(std::string_view key, std::string_view value) {
   const KeyName name = key_name(key);
-  if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings) {
-    const std::optional<KeyView> settings = decode_key_row(key, value);
-    if (!settings) return "the settings of a namespace in it make no sense";
-    return put({name.ns, settings->key, {}, settings->value});
-  }
+  if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings)
+    return add_settings(key, value);
   if (name.ns.starts_with('_')) return std::nullopt;  // the system's own keys
+  const auto selected = selected_keys_.find(name.ns);
+  if (!is_whole() && selected == selected_keys_.end()) return std::nullopt;
   const std::optional<Clearing> clearing =
       is_clearing_row(key) ? deserialized<Clearing>(value) : std::nullopt;
   if (clearing) {
@@ -76,6 +90,7 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
     return std::nullopt;
   }
   ++keys_;
+  if (!is_whole()) ++selected->second;
   if (row->lease) ++leased_;
   if (row->is_collection()) collections_.insert(CollectionHead::of(row->head).id);
   if (MUTANT(kRestoreExpiring))
@@ -131,6 +146,8 @@ SnapshotContent RestoreSource::content() const {
   content.wall_ms = base.stamp.wall_ms;
   content.left_out = left_out_;
   content.leased = leased_;
+  content.selected_keys = selected_keys_;
+  content.selected_settings = selected_settings_;
   return content;
 }
 

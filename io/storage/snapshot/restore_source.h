@@ -1,6 +1,7 @@
 // Turns the bytes of a snapshot into the pieces that a restore stages in the replicated state: keys, sites
 // and policies. Each row is checked, so that a restore that can't succeed doesn't begin. All other content of
-// the snapshot is skipped, also that of later versions.
+// the snapshot is skipped, also that of later versions. With a selection, only the keys and settings of its
+// namespaces are staged, under the names that they have in the snapshot.
 #pragma once
 
 #include <cstdint>
@@ -49,6 +50,8 @@ class RestoreSource {
  private:
   std::optional<std::string> add(std::string_view key, std::string_view value);
   std::optional<std::string> add_key(std::string_view key, std::string_view value);
+  std::optional<std::string> add_settings(std::string_view key, std::string_view value);
+  bool is_whole() const { return target_.selection.empty(); }
   // The count that the key belongs to if it is left out; null if it is restored.
   uint64_t* left_out_as(const KeyView& row);
   std::optional<std::string> put(const StagedRow& row);
@@ -64,6 +67,8 @@ class RestoreSource {
   uint64_t keys_ = 0;
   uint64_t leased_ = 0;
   KeysLeftOut left_out_;
+  decltype(SnapshotContent::selected_keys) selected_keys_;  // has all namespaces of the selection
+  decltype(SnapshotContent::selected_settings) selected_settings_;
   std::map<std::string, Index, std::less<>> cleared_;  // namespaces whose keys are deleted up to a revision
   std::set<uint64_t> collections_;                     // whose keys are staged
   Tables tables_;                                      // checks that the staged rows of tables fit together

@@ -16,6 +16,8 @@
 #include "core/base/types.h"
 #include "core/snapshot/snapshot.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/restore/restore_ops.h"
+#include "core/state/rights/namespace_settings.h"
 
 namespace patronus {
 
@@ -54,6 +56,7 @@ struct RestoreTarget {
   protocol::Version version = protocol::kOldest;
   std::shared_ptr<const std::vector<LeaseId>> leases{};  // that live, in ascending order; null: unknown
   size_t quota = limits::kQuotaBytesMax;
+  RestoreSelection selection = {};
 };
 
 // What a restore into a running cluster must know about a snapshot.
@@ -68,6 +71,9 @@ struct SnapshotContent {
   int64_t wall_ms = 0;     // the cluster's wall time at the last entry
   KeysLeftOut left_out = {};
   uint64_t leased = 0;  // of `keys`: they return only if their lease lives
+  // Only with a selection; by the snapshot's namespace.
+  std::map<std::string, uint64_t, std::less<>> selected_keys = {};
+  std::map<std::string, NamespaceSettings, std::less<>> selected_settings = {};
 
   friend bool operator==(const SnapshotContent&, const SnapshotContent&) = default;
 };

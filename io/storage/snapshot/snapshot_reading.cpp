@@ -39,9 +39,10 @@ void SnapshotReading::answer(const SnapshotQuery& query, const ReadAt& read, Sna
 }
 
 std::optional<RestoreSource::Piece> SnapshotReading::read_piece(const ReadAt& read, SnapshotAnswer& out) {
+  const uint64_t until = at_ + limits::kSnapshotCheckBytes;
   while (true) {
     if (std::optional<RestoreSource::Piece> piece = source_->take()) return piece;
-    if (at_end_ || !go_on(read, limits::kStagedPieceBytes, out)) return std::nullopt;
+    if (at_end_ || at_ >= until || !go_on(read, limits::kStagedPieceBytes, out)) return std::nullopt;
   }
 }
 

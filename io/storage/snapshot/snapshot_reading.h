@@ -29,7 +29,8 @@ class SnapshotReading {
   void answer(const SnapshotQuery& query, const ReadAt& read, SnapshotAnswer& out);
 
  private:
-  // The next piece. Returns nullopt at the end, or after an error, which is then in `out`.
+  // The next piece. Returns nullopt at the end, after an error, which is then in `out`, or if a bounded part
+  // of the file has not completed one: a selection may skip gigabytes.
   std::optional<RestoreSource::Piece> read_piece(const ReadAt& read, SnapshotAnswer& out);
   // Reads `bytes_max` bytes, or to the end. Returns false after an error, which is then in `out`.
   bool go_on(const ReadAt& read, size_t bytes_max, SnapshotAnswer& out);

@@ -47,6 +47,9 @@ class Story {
     write(MemberOp{ReinitNodeOp{"b"}});
     // Most of them are refused, each in its own way.
     for (const auto& [name, op] : operations(version)) write(op);
+#ifdef HAS_VERSION_3
+    if (version >= 3) restore_copy();
+#endif
 #ifdef HAS_VERSION_2
     // The story ends before its keys are removed.
     if (version >= 2) {
@@ -174,6 +177,18 @@ class Story {
   }
 #endif
 #ifdef HAS_VERSION_3
+  void restore_copy() {
+    std::string rows;
+    const std::string head = CollectionHead{8, 1, 40}.encoded();
+    put_staged(rows, {"cache", "list", content_type_of(ValueType::kList), head, 0, {}, ValueType::kList});
+    put_staged(rows, {kStagedElements, row_key(RowKind::kElement, 8) + "\x81\x01", "", "element"});
+    StagedSum sum;
+    (void)sum.add(rows);
+    write(RestoreOp{DropStagedOp{"second", false}});
+    write(RestoreOp{BeginRestoreOp{"third", Index{3}, 4, kCluster, sum.rows, {{"cache", "copy"}}}});
+    write(RestoreOp{StageRowsOp{"third", 1, Blob(rows)}});
+    write(RestoreOp{FinishRestoreOp{"third", sum.rows, sum.hash, true}});
+  }
   // The allowance suffices for one of the two commands.
   void overtake_with_allowance() {
     std::string packed;

@@ -150,7 +150,11 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
   if (version >= 2) add_operations_of_version_2(all);
 #endif
 #ifdef HAS_VERSION_3
-  if (version >= 3) all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {}, 0, 162});
+  if (version >= 3) {
+    all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {}, 0, 162});
+    all.emplace_back("BeginRestoreOp",
+                     RestoreOp{BeginRestoreOp{"id", Index{51}, 52, kCluster, 53, {{"from", "to"}}}});
+  }
 #endif
   return all;
 }

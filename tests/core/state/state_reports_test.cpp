@@ -121,9 +121,10 @@ class StateReports : public WithAndWithoutRestarts {
   }
   [[nodiscard]] bool last_restore_is(const Restoration& wanted) const {
     const auto fields = [](const Restoration& one) {
-      const auto& [op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts] =
-          one;
-      return std::tie(op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts);
+      const auto& [op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
+                   first_collection] = one;
+      return std::tie(op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
+                      first_collection);
     };
     return fields(store.staging().last().value()) == fields(wanted);
   }
@@ -153,8 +154,8 @@ TEST_P(StateReports, ARestoreShowsItsProgress) {
   const BeginRestoreOp begin{"r", Index{7}, 8, {{3, 4}}, 3};
   EXPECT_TRUE(step(begin, kOk, 1));
   Restoration wanted{
-      begin, "root", store.applied(), now.wall_ms, now.lease_ms, RestoreStage::kStaging, 1, 1, 0, 0, {},
-      0,     {}};
+      begin, "root", store.applied(), now.wall_ms, now.lease_ms, RestoreStage::kStaging, 1, 1, 0, 0, {}, 0,
+      {},    {}};
   EXPECT_TRUE(last_restore_is(wanted));
   StagedSum sum;
   for (uint64_t number = 1; number <= 3; ++number) {

@@ -37,16 +37,18 @@ class Restoring {
   Restoring(Cluster& cluster, const RestoreIntoCluster& given) : cluster_(cluster), given_(given) {}
 
   int run() {
-    or_stop(check_snapshot(given_.file));
-    content_ = or_stop(restorable_content(given_.file, {cluster_version()}));
-    id_ = snapshot_id(content_.snapshot);
+    check_selection();
+    id_ = given_.file.empty() ? given_.snapshot_id : read_file();
     print_stake(cluster_, "before");
     // The first node that answers is used for everything, since the snapshot is uploaded there.
-    node_ = call(cluster_, to(contract::kListSnapshots)).header("x-patronus-node");
+    node_ = given_.node;
+    if (node_.empty()) node_ = call(cluster_, to(contract::kListSnapshots)).header("x-patronus-node");
     address_ = call(cluster_, to(contract::kGetNode, node_))->address;
     const Answer<contract::List<contract::KeptSnapshot>> kept(successful(ask(to(contract::kListSnapshots))));
-    const bool is_there = std::ranges::count(kept->items, id_, &contract::KeptSnapshot::id) > 0;
-    if (given_.dry_run && !is_there) {
+    const bool is_there =
+        given_.file.empty() || std::ranges::count(kept->items, id_, &contract::KeptSnapshot::id) > 0;
+    // Only a node can tell what a selection means, and whether it is allowed.
+    if (given_.dry_run && !is_there && !given_.selection.is_given()) {
       tell_without_node();
       return kOk;
     }
@@ -65,9 +67,32 @@ class Restoring {
   HttpReply ask(const Question& question) { return cluster_.ask_about(node_, address_, question); }
   bool for_people() const { return cluster_.format() != Format::kJson; }
 
+  // Before a large file is read and uploaded.
+  void check_selection() {
+    const SelectionGiven& selection = given_.selection;
+    if (selection.as && !selection.app && selection.namespaces.size() != 1)
+      throw Stop{kUsage, "--as needs exactly one --namespace, or --app"};
+    if (selection.is_given() && cluster_version() < protocol::kPartialRestores)
+      throw Stop{kError, "a restore of some namespaces needs cluster version " +
+                             std::to_string(protocol::kPartialRestores) +
+                             "; finish the upgrade of all nodes first"};
+  }
+
+  // Returns the snapshot's id.
+  std::string read_file() {
+    const SnapshotSummary summary = or_stop(check_snapshot(given_.file));
+    content_.snapshot = summary.snapshot;
+    if (!given_.selection.is_given())
+      content_ = or_stop(restorable_content(given_.file, {cluster_version()}));
+    return snapshot_id(content_.snapshot);
+  }
+
   Question post(bool dry_run) const {
-    Question question =
-        to(contract::kBeginRestore).with({id_, given_.keep_sessions, dry_run, given_.other_cluster});
+    contract::RestoreRequest request{id_, given_.keep_sessions, dry_run, given_.other_cluster};
+    if (!given_.selection.namespaces.empty()) request.namespaces = given_.selection.namespaces;
+    request.app = given_.selection.app;
+    request.as = given_.selection.as;
+    Question question = to(contract::kBeginRestore).with(request);
     question.is_safe_to_repeat = dry_run;
     question.patience = kSnapshotAnswer;
     return question;
@@ -151,6 +176,32 @@ class Restoring {
     const auto body = contract::from_json<contract::RestorePlan>(reply.body);
     print_line("snapshot " + id_ + " of cluster " + body.cluster_id + ", taken at " + shown(body.taken_at) +
                (body.same_cluster ? "" : ": another cluster than this"));
+    body.namespaces ? tell_selection(body) : tell_everything(body);
+    // A status has the same fields for this, and tells whether the node has sent them.
+    tell_left_out(contract::from_json<contract::RestoreStatus>(reply.body));
+  }
+
+  void tell_selection(const contract::RestorePlan& body) const {
+    print_line((given_.dry_run ? "would" : "will") +
+               std::string(" replace the keys of these namespaces by those of revision ") +
+               shown(body.revision) + "; what they have now is lost, in one step on every node");
+    Table rows;
+    bool has_copy = false;
+    for (const contract::ReplacedNamespace& one : *body.namespaces) {
+      if (one.keys + one.keys_now > 0) rows.push_back({one.as, shown(one.keys_now), one.ns, shown(one.keys)});
+      has_copy = has_copy || one.as != one.ns;
+    }
+    print_table({"NAMESPACE", "KEYS NOW", "FROM", "KEYS THEN"}, rows);
+    if (const size_t empty = body.namespaces->size() - rows.size(); empty > 0)
+      print_line("the application's other " + std::to_string(empty) +
+                 " namespaces are empty now, and will be so afterwards");
+    print_line(has_copy ? "a copy that has no settings gets those of its original, with their grants, and is "
+                          "never more open"
+                        : "a namespace that has no settings gets those of the snapshot, with their grants");
+    print_line("other namespaces, sites, policies and sessions stay as they are");
+  }
+
+  void tell_everything(const contract::RestorePlan& body) const {
     print_line((given_.dry_run ? "would make" : "will make") + std::string(" the cluster's keys, ") +
                shown(body.keys_now) + " by now, the " + shown(body.keys) + " of revision " +
                shown(body.revision) + "; what was written since is lost, in one step on every node");
@@ -160,8 +211,6 @@ class Restoring {
                " sessions end; users, passwords, roles, keys that sign and nodes stay as they are now");
     if (body.restores_settings)
       print_line("a namespace that has no settings gets those of the snapshot, with their grants");
-    // A status has the same fields for this, and tells whether the node has sent them.
-    tell_left_out(contract::from_json<contract::RestoreStatus>(reply.body));
   }
 
   int wait() {
@@ -199,10 +248,11 @@ class Restoring {
 
   int report(const HttpReply& reply, const contract::RestoreStatus& body) {
     if (!for_people()) return ctl::tell(cluster_, reply, "");
+    const bool is_whole = !given_.selection.is_given();
     print_line("restored at revision " + shown(body.revision) + ": " + shown(body.keys_put) +
-               " keys, sites and policies put, " + shown(body.keys_deleted) + " deleted, " +
-               shown(body.keys_unchanged) + " as they were; " + shown(body.sessions_ended) +
-               " sessions ended");
+               (is_whole ? " keys, sites and policies put, " : " keys put, ") + shown(body.keys_deleted) +
+               " deleted, " + shown(body.keys_unchanged) + " as they were" +
+               (is_whole ? "; " + shown(body.sessions_ended) + " sessions ended" : ""));
     tell_left_out(body);
     print_stake(cluster_, "after");
     return kOk;
@@ -222,6 +272,19 @@ class Restoring {
 };
 
 }  // namespace
+
+void add_selection_options(const Verb& verb, SelectionGiven& given) {
+  verb.with({Option("--namespace", given.namespaces, "only the keys of this namespace; may be repeated")
+                 .repeated()
+                 .needs("--into-cluster"),
+             Option("--app", given.app,
+                    "only the keys of this application: its 16 Redis databases, and its etcd namespace")
+                 .needs("--into-cluster")
+                 .excludes("--namespace"),
+             Option("--as", given.as,
+                    "restores the namespace or application under this name, and leaves the original alone")
+                 .needs("--into-cluster")});
+}
 
 int restore_into_cluster(Cluster& cluster, const RestoreIntoCluster& given) {
   return Restoring(cluster, given).run();

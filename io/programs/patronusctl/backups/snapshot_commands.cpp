@@ -39,6 +39,7 @@ struct SnapshotGiven {
   bool into_cluster = false;
   bool other_cluster = false;
   bool dry_run = false;
+  SelectionGiven selection;
 };
 
 void print_summary(Format format, const SnapshotSummary& summary, const std::string& file) {
@@ -174,8 +175,8 @@ int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
   Cluster cluster(connection);
   if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
   return with_file(given, [&](const SnapshotGiven& read) {
-    return restore_into_cluster(
-        cluster, {read.file, read.keep_sessions, read.other_cluster, read.dry_run, connection.yes});
+    return restore_into_cluster(cluster, {read.file, read.keep_sessions, read.other_cluster, read.dry_run,
+                                          connection.yes, read.selection});
   });
 }
 
@@ -191,9 +192,9 @@ void add_snapshot_commands(const Verb& top) {
   snapshot.add("list", "The snapshots that the node that answers keeps.", list_snapshots);
   snapshot.add("status", "Reads a snapshot to its end and says what is in it.", {show_snapshot, given},
                {{"FILE", given.file, "the snapshot; - for standard input"}});
-  snapshot.add(
+  const Verb restore_verb = snapshot.add(
       "restore",
-      "Makes the keys of the cluster that runs those of the snapshot, in one "
+      "Makes the keys of the cluster that runs, or of some of its namespaces, those of the snapshot, in one "
       "step; or makes an empty data directory the "
       "first node of a new cluster that has what the snapshot has.",
       {restore_anywhere, given},
@@ -208,6 +209,7 @@ void add_snapshot_commands(const Verb& top) {
        {"--keep-sessions", given.keep_sessions,
         "who is logged in stays so; into an empty directory, also with sessions that were ended after the "
         "snapshot"}});
+  add_selection_options(restore_verb, given.selection);
 }
 
 }  // namespace patronus::ctl

@@ -20,7 +20,7 @@ TEST(StagingKeeper, DropsIdleOrFinishedRestoresInPieces) {
   Stamp stamp{1000, 1000};
   uint64_t index = 0;
   const auto apply = [&](RestoreOp op) {
-    return staging.apply(op, "", Index{++index}, stamp, protocol::kNewest, limits::kStateBytesMax);
+    return staging.apply(op, "", Index{++index}, stamp, protocol::kNewest, limits::kStateBytesMax, 1);
   };
   StagingKeeper keeper;
   Instant now{1'000'000'000};

@@ -44,7 +44,7 @@ class World {
       }
       return result;
     }
-    return staging.apply(op, "", Index{index}, stamp, protocol::kNewest, limits::kStateBytesMax);
+    return staging.apply(op, "", Index{index}, stamp, protocol::kNewest, limits::kStateBytesMax, 1);
   }
   // Without `marks_end`, an empty piece after the last one marks the end.
   void feed(RestoreRun& run, size_t rows_max = 1, bool marks_end = true) {
@@ -131,6 +131,33 @@ class RestoreRunTest : public ::testing::Test {
   World world{3};
   RestoreRun run{world.begin(), world.finish(), world.now};
 };
+
+TEST_F(RestoreRunTest, ASelectionIsRenewedWhileNoRowsAreFoundAndWhileTheNodePrepares) {
+  BeginRestoreOp begin = world.begin();
+  begin.selection = {{"a", "a"}};
+  run = RestoreRun(begin, world.finish(), world.now);
+  const auto expect_renewal = [&] {
+    const RestoreRun::Write write = run.next_write(world.now).value();
+    EXPECT_EQ(write.op, RestoreOp(begin));
+    run.answered(write.ticket, world.apply(write.op), world.now);
+  };
+  expect_renewal();
+  run.piece({}, 0, false, world.now);
+  EXPECT_TRUE(writes().empty());
+  world.now = world.now + limits::kRestoreRenewal;
+  run.piece({}, 0, false, world.now);
+  expect_renewal();
+  run.set_preparing(true);
+  settle();
+  for (const bool is_preparing : {true, false}) {
+    EXPECT_EQ(run.stage(), Stage::kStaging);
+    world.now = run.deadline();
+    run.set_preparing(is_preparing);
+    expect_renewal();
+  }
+  settle();
+  EXPECT_EQ(run.stage(), Stage::kDone);
+}
 
 TEST_F(RestoreRunTest, OnlyTheFirstAndTheLastWriteAreTheUsers) {
   std::vector<bool> for_user;

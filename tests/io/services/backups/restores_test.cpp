@@ -141,6 +141,44 @@ TEST_F(Restores, AFileWithAFaultOrOfAnotherClusterIsRefused) {
   EXPECT_EQ(plan.text("cluster_id"), foreign.content->cluster.hex());
 }
 
+TEST_F(Restores, ASelectionThatIsUnclearIsRefused) {
+  for (const char* options :
+       {R"(,"namespaces":[])", R"(,"namespaces":["a","a"])", R"(,"namespaces":["_tokens"])", R"(,"app":"")",
+        R"(,"as":"b")", R"(,"namespaces":["a","b"],"as":"c")", R"(,"namespaces":["a"],"app":"b")",
+        R"(,"namespaces":["a"],"as":"")"})
+    EXPECT_EQ(ask(options).status, 422) << options;
+}
+
+TEST_F(Restores, ASelectionNeedsKeysInTheSnapshotAndADestinationThatIsNotMoreOpen) {
+  SnapshotAnswer file = intact();
+  file.content->selected_keys = {{"shop", 41}};
+  file.content->selected_settings = {{"shop", {.is_private = true}}};
+  EXPECT_EQ(ask(R"(,"namespaces":["shop","shpo"])", file).outcome(), "422 not_in_snapshot");
+  EXPECT_EQ(api_.ask("PUT /api/v1/state/open/k").status, 201);
+  EXPECT_EQ(ask(R"(,"namespaces":["shop"],"as":"open")", file).outcome(), "409 destination_more_open");
+  file.content->keys = 0;
+  EXPECT_EQ(ask(R"(,"app":"shpo")", file).outcome(), "422 not_in_snapshot");
+}
+
+TEST_F(Restores, AnApplicationIsItsDatabasesAndItsEtcdNamespace) {
+  for (const char* scope :
+       {R"("redis_namespace":"shop","etcd_namespace":"shop.etcd")", R"("etcd_namespace":"kube")"})
+    EXPECT_EQ(api_.ask("POST /api/v1/tokens", R"({"name":"t","role":"operator",)" + std::string(scope) + "}")
+                  .status,
+              201);
+  EXPECT_EQ(api_.ask("PUT /api/v1/state/kube/k").status, 201);
+  SnapshotAnswer file = intact();
+  file.content->selected_keys = {{"shop-15", 41}, {"kube", 41}};
+  const picojson::value plan = ask(R"(,"dry_run":true,"app":"shop","as":"old")", file).json();
+  const picojson::array all = plan.get("namespaces").get<picojson::array>();
+  ASSERT_EQ(all.size(), 17U);
+  EXPECT_EQ(all[15], parsed_json(R"({"namespace":"shop-15","as":"old-15","keys":41,"keys_now":0})"));
+  EXPECT_EQ(all[16].get("as").to_str(), "old.etcd");
+  EXPECT_EQ(plan.get("replaces_tables").to_str() + plan.get("sessions_end").to_str(), "false0");
+  EXPECT_EQ(ask(R"(,"dry_run":true,"app":"kube")", file).json().get("namespaces"),
+            parsed_json(R"([{"namespace":"kube","as":"kube","keys":41,"keys_now":1}])"));
+}
+
 TEST_F(Restores, ADryRunComparesTheSnapshotWithTheStateAndWritesNothing) {
   for (const std::string name : {"a", "b"}) {
     EXPECT_EQ(api_.ask("PUT /api/v1/state/app/" + name).status, 201);

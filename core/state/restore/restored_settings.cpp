@@ -1,0 +1,64 @@
+#include "core/state/restore/restored_settings.h"
+
+#include <algorithm>
+
+namespace patronus {
+namespace {
+
+// The original's present settings, or else the snapshot's. The copy is also private if the original was so
+// in the snapshot, or if it belongs to an application: its token doesn't name the copy.
+NamespaceSettings settings_of_copy(const RestoredNamespace& one, const SavedSettings& saved,
+                                   const Keys& present) {
+  const Registry& registry = present.registry();
+  const auto found = saved.find(one.from);
+  const NamespaceSettings then = found == saved.end() ? NamespaceSettings{} : found->second;
+  NamespaceSettings settings = registry.configured().contains(one.from) ? registry.settings(one.from) : then;
+  present.meter().add(registry.tokens().size() * limits::kRedisFindWork);
+  settings.is_private =
+      settings.is_private || then.is_private ||
+      std::ranges::any_of(registry.tokens(), [&](const auto& token) { return token.second.names(one.from); });
+  return settings;
+}
+
+bool has_grant(const NamespaceSettings& settings, const Grant& wanted) {
+  return std::ranges::any_of(settings.grants, [&](const Grant& grant) {
+    return grant.kind == wanted.kind && grant.name == wanted.name && grant.access >= wanted.access;
+  });
+}
+
+}  // namespace
+
+std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& one, const SavedSettings& saved,
+                                                   const Keys& present) {
+  if (present.registry().configured().contains(one.to)) return std::nullopt;
+  if (!one.is_copy()) {
+    const auto found = saved.find(one.from);
+    return found == saved.end() ? std::nullopt : std::optional(found->second);
+  }
+  const NamespaceSettings settings = settings_of_copy(one, saved, present);
+  return settings == NamespaceSettings{} ? std::nullopt : std::optional(settings);
+}
+
+std::optional<std::string> check_exposure(const RestoredNamespace& one, const SavedSettings& saved,
+                                          const Keys& present) {
+  if (!one.is_copy()) return std::nullopt;
+  const Registry& registry = present.registry();
+  const NamespaceSettings original = settings_of_copy(one, saved, present);
+  const NamespaceSettings& destination = registry.settings(one.to);
+  const bool exists = registry.configured().contains(one.to) || present.count(one.to) > 0;
+  if (exists && original.is_private && !destination.is_private)
+    return one.to + " exists and is not private, but a copy of " + one.from + " must be";
+  for (const Grant& grant : destination.grants) {
+    if (!has_grant(original, grant))
+      return one.to + " has a grant for " + std::string(grantee_text(grant.kind)) + " " + grant.name +
+             ", which " + one.from + " lacks";
+  }
+  for (const auto& [id, token] : registry.tokens()) {
+    if (token.names(one.to) && !token.names(one.from) &&
+        !has_grant(original, {Grantee::kToken, id, Action::kRead}))
+      return "the token " + token.name + " may use " + one.to + ", but not " + one.from;
+  }
+  return std::nullopt;
+}
+
+}  // namespace patronus

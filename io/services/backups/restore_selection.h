@@ -1,0 +1,29 @@
+// Which namespaces a request to restore names, and whether the snapshot and the cluster allow that.
+#pragma once
+
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "core/state/restore/restore_ops.h"
+#include "core/state/state_view.h"
+#include "io/contract/backups/snapshots.h"
+#include "io/node/operations/problem.h"
+#include "io/storage/snapshot/snapshot_file.h"
+
+namespace patronus::api {
+
+// Empty if the request is for everything.
+[[nodiscard]] std::variant<RestoreSelection, Problem> selection_of(const contract::RestoreRequest& request,
+                                                                   const StateView& store);
+
+// Refuses a name for which the snapshot has no keys, and a copy that would be more open than its original.
+[[nodiscard]] std::optional<Problem> check_selection(const contract::RestoreRequest& request,
+                                                     const RestoreSelection& selection,
+                                                     const SnapshotContent& content, const StateView& store);
+
+[[nodiscard]] std::vector<contract::ReplacedNamespace> replaced_namespaces(const RestoreSelection& selection,
+                                                                           const SnapshotContent& content,
+                                                                           const StateView& store);
+
+}  // namespace patronus::api

@@ -1,0 +1,86 @@
+"""One application's FLUSHALL is undone from a snapshot file, while another application keeps writing."""
+
+from __future__ import annotations
+
+import json
+import tempfile
+import threading
+from pathlib import Path
+
+from case import Case, main
+from cluster import Cluster
+from operators import run_at
+from ports import Ports
+from redis_wire import Wire
+from waiting import wait_for
+
+
+class RestoreNamespaces(Case):
+    def test_flushall_is_undone_while_another_application_writes(self) -> None:
+        ports, cluster = Ports(), Cluster()
+        self.addCleanup(ports.release)
+        redis_port = ports.take()
+        cluster.nodes[0].environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{redis_port}"
+        with tempfile.TemporaryDirectory(prefix="patronus-e2e-") as home, cluster.start():
+            node = cluster.leader()
+            file = str(Path(home) / "state.snapshot")
+
+            def connect(name: str) -> Wire:
+                made = node.post("/api/v1/tokens", {"name": name, "role": "operator", "redis_namespace": name})
+                self.assert_status(made, 201)
+                wire = Wire(redis_port)
+                wait_for("the token is known", lambda: wire.ask(b"AUTH", made.json()["token"].encode()).value == b"OK")
+                self.addCleanup(wire.close)
+                return wire
+
+            def restore(*arguments: str, succeeds: bool = True) -> str:
+                done = run_at(cluster.nodes, Path(home), "snapshot", "restore", file, "--into-cluster", *arguments)
+                self.assertEqual(done.returncode == 0, succeeds, done.stdout + done.stderr)
+                return done.stdout if succeeds else done.stderr
+
+            def expect_saved_keys(wire: Wire) -> None:
+                self.assertEqual(wire.ask(b"HGET", b"cart", b"apples").value, b"3")
+                self.assertGreater(int(wire.ask(b"TTL", b"session").value), 500)
+                wire.ask(b"SELECT", b"7")
+                self.assertEqual([one.value for one in wire.ask(b"LRANGE", b"jobs", b"0", b"-1").value], [b"a", b"b"])
+                wire.ask(b"SELECT", b"0")
+                self.assertEqual(wire.ask(b"DBSIZE").value, b"2")
+
+            shop, blog = connect("shop"), connect("blog")
+            for command in (b"HSET cart apples 3", b"SET session s EX 600", b"SELECT 7", b"RPUSH jobs a b", b"SELECT 0"):
+                shop.ask(*command.split())
+            stopping = threading.Event()
+            lengths: list[bytes] = []
+
+            def write() -> None:
+                while not stopping.is_set():
+                    lengths.append(blog.ask(b"RPUSH", b"posts", b"%d" % len(lengths)).value)
+
+            writer = threading.Thread(target=write)
+            writer.start()
+            try:
+                self.assertEqual(run_at(cluster.nodes, Path(home), "snapshot", "save", file).returncode, 0)
+                shop.ask(b"FLUSHALL")
+                shop.ask(b"SET", b"later", b"x")
+                self.assertIn("has no keys to restore", restore("--app", "shpo", "--yes", succeeds=False))
+                self.assertIn("more open", restore("--app", "shop", "--as", "blog", "--yes", succeeds=False))
+                plan = json.loads(restore("--app", "shop", "--dry-run", "-o", "json"))
+                self.assertEqual([(one["as"], one["keys_now"], one["keys"]) for one in plan["namespaces"] if one["keys"]],
+                                 [("shop", 1, 2), ("shop-7", 0, 1)])
+                restore("--app", "shop", "--as", "before", "--yes")
+                self.assertEqual(shop.ask(b"DBSIZE").value, b"1")
+                told = restore("--app", "shop", "--yes")
+                self.assertRegex(told, r"shop-7 +0 +shop-7 +1")
+            finally:
+                stopping.set()
+                writer.join()
+            expect_saved_keys(shop)
+            expect_saved_keys(connect("before"))
+            self.assertTrue(node.ask("GET", "/api/v1/namespaces/before-7").json()["private"])
+            self.assertEqual(lengths, [b"%d" % (number + 1) for number in range(len(lengths))])
+            self.assertEqual([int(one.value) for one in blog.ask(b"LRANGE", b"posts", b"0", b"-1").value], list(range(len(lengths))))
+            self.saw(f"{len(lengths)} writes of the other application, none refused or lost:\n{told}")
+
+
+if __name__ == "__main__":
+    main()
