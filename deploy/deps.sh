@@ -8,7 +8,7 @@ llhttp=libllhttp-dev
 if grep -qs '^VERSION_CODENAME=bookworm$' /etc/os-release; then llhttp=node-llhttp; fi
 
 declare -A groups=(
-  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libnghttp2-dev libprotozero-dev libjemalloc-dev libutf8proc-dev libexpat1-dev libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev libjs-chart.js esbuild zopfli"
+  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libnghttp2-dev libprotozero-dev libjemalloc-dev libutf8proc-dev libexpat1-dev libzstd-dev libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev libjs-chart.js esbuild zopfli"
   [image]="tini ca-certificates"
   [run]="curl haproxy"
   [dev]="clang-19"

@@ -50,8 +50,13 @@ patronus_library(snapshot storage/snapshot/* PUBLIC patronus_core)
 patronus_library(storage storage/* PUBLIC patronus_snapshot patronus_history patronus_io_base lib::lmdb lib::sqlite)
 # The names of off-site targets, which nodes know too; then the objects there.
 patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
-patronus_library(archive storage/archive/* WITHOUT target
-  PRIVATE lib::expat OpenSSL::Crypto PUBLIC patronus_auth patronus_curl patronus_storage patronus_targets)
+# The archive's format and its tasks do no I/O, so the simulator has them too.
+set(ARCHIVE archive changes coverage log_reader names replay sealing tasks upkeep)
+list(JOIN ARCHIVE "|" ARCHIVE_FILES)
+list(TRANSFORM ARCHIVE PREPEND storage/archive/)
+patronus_library(archive ${ARCHIVE} PRIVATE lib::zstd OpenSSL::Crypto PUBLIC patronus_auth patronus_snapshot patronus_targets)
+patronus_library(objects storage/archive/* WITHOUT "target|${ARCHIVE_FILES}"
+  PRIVATE lib::expat OpenSSL::Crypto PUBLIC patronus_archive patronus_curl patronus_storage)
 
 # ---- contract
 patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base)
@@ -74,7 +79,7 @@ add_custom_command(OUTPUT embedded_pages.inc
   DEPENDS ${PAGES} ${chartjs_MODULE} ${WEB}/embed.cmake VERBATIM)
 
 patronus_library(services services/* services/*/* services/etcd/rpc/* WITHOUT "redis/[a-z_]+"
-  PRIVATE lib::prometheus-cpp lib::qrencode PUBLIC patronus_io_node patronus_offsite patronus_redis patronus_sdwan patronus_sheets)
+  PRIVATE lib::prometheus-cpp lib::qrencode PUBLIC patronus_archive patronus_io_node patronus_offsite patronus_redis patronus_sdwan patronus_sheets)
 target_sources(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
 target_include_directories(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 patronus_library(redis_server services/redis/* PUBLIC patronus_io_node patronus_redis)
@@ -84,7 +89,7 @@ set(OFFSITE services/backups/offsite)
 patronus_library(offsite ${OFFSITE}/child ${OFFSITE}/mailbox ${OFFSITE}/restore_at_start
   PRIVATE patronus_storage PUBLIC patronus_contract patronus_targets)
 patronus_library(backup ${OFFSITE}/* WITHOUT "child|mailbox|restore_at_start"
-  PRIVATE OpenSSL::Crypto PUBLIC patronus_archive patronus_offsite patronus_peer patronus_tls)
+  PRIVATE OpenSSL::Crypto PUBLIC patronus_objects patronus_offsite patronus_peer patronus_tls)
 
 # ---- programs
 patronus_library(driver programs/driver/* PUBLIC patronus_redis_server patronus_services)
@@ -96,7 +101,7 @@ patronus_library(node_settings programs/uv/certificates programs/uv/node_setting
   PUBLIC patronus_loop patronus_tls)
 patronus_library(uv programs/uv/*
   WITHOUT "certificates|line_writer|loop|name_look_up|node_settings|own_addresses|tls_node_issuer|udp|watchdog"
-  PRIVATE patronus_process patronus_scripts patronus_curl PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
+  PRIVATE patronus_process patronus_scripts patronus_curl patronus_objects PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
 patronus_library(dev programs/dev/*
   PRIVATE patronus_curl patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)
 
@@ -125,7 +130,7 @@ patronus_header_set(service_headers ${STANDARD_HEADERS} io/node/operations/view.
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} <CLI/CLI.hpp> io/programs/patronusctl/client/commands.h io/programs/patronusctl/client/verbs.h LIBRARIES lib::picojson lib::cli11)
 patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_contract patronus_node_settings patronus_offsite patronus_dev)
-patronus_precompile(standard_headers patronus_archive patronus_curl patronus_targets)
+patronus_precompile(standard_headers patronus_archive patronus_objects patronus_curl patronus_targets)
 patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage)
 patronus_precompile(service_headers patronus_io_node patronus_services patronus_redis_server patronus_backup patronus_driver patronus_uv patronusd_main)
 patronus_precompile(ctl_headers patronus_ctl patronusctl_main)

@@ -42,6 +42,7 @@ patronus_library(nghttp2 HEADER nghttp2/nghttp2.h LIBRARY nghttp2 ARCHIVES libng
 patronus_library(protozero HEADER protozero/pbf_reader.hpp PACKAGE libprotozero-dev)
 patronus_library(curl HEADER curl/curl.h LIBRARY curl ARCHIVES libcurl.a PACKAGE libcurl4-openssl-dev)
 patronus_library(expat HEADER expat.h LIBRARY expat ARCHIVES libexpat.a PACKAGE libexpat1-dev)
+patronus_library(zstd HEADER zstd.h LIBRARY zstd ARCHIVES libzstd.a PACKAGE libzstd-dev)
 patronus_library(jemalloc HEADER jemalloc/jemalloc.h LIBRARY jemalloc ARCHIVES libjemalloc_pic.a PACKAGE libjemalloc-dev)
 patronus_library(prometheus-cpp HEADER prometheus/text_serializer.h LIBRARY prometheus-cpp-core
   ARCHIVES libprometheus-cpp-core.a PACKAGE prometheus-cpp-dev)

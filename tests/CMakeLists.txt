@@ -43,7 +43,7 @@ patronus_tests(core/node test_driver_headers patronus_driver patronus_sim_script
 set(SERVED patronus_driver patronus_secrets patronus_sim_crypto patronus_sim_scripts)
 patronus_tests(io/base test_headers patronus_io_base patronus_json)
 patronus_tests(io/protocols test_headers patronus_redis patronus_secrets patronus_tls patronus_websocket patronus_sim_crypto)
-patronus_tests(io/storage test_driver_headers patronus_archive patronus_loop)
+patronus_tests(io/storage test_driver_headers patronus_objects patronus_loop)
 patronus_tests(io/contract test_headers patronus_contract)
 patronus_tests(io/node test_driver_headers ${SERVED})
 patronus_tests(io/services test_driver_headers ${SERVED} patronus_backup patronus_sim_authenticator patronus_sim_grpc)

@@ -19,7 +19,7 @@ install --strip -t "$tree/bin" "$programs/patronusd" "$programs/patronusctl"
 install -m 644 LICENSE "$tree"
 for package in libargon2-dev libcli11-dev libcurl4-openssl-dev libjemalloc-dev libllhttp-dev liblmdb-dev libsqlite3-dev libuv1-dev \
   liblua5.1-0-dev lua-bitop-dev lua-cjson-dev libjs-chart.js libnghttp2-dev libprotozero-dev libutf8proc-dev libwslay-dev \
-  libexpat1-dev libqrencode-dev node-llhttp picojson-dev prometheus-cpp-dev; do
+  libexpat1-dev libzstd-dev libqrencode-dev node-llhttp picojson-dev prometheus-cpp-dev; do
   licence=/usr/share/doc/$package/copyright
   # A system has one of the two packages of llhttp.
   if [[ $package == *llhttp* && ! -e $licence ]]; then continue; fi

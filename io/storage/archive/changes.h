@@ -1,0 +1,40 @@
+// Lists who has changed what, from the log of an archive. It shows no keys and no values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "io/storage/archive/archive.h"
+
+namespace patronus::archive {
+
+// The operations of one kind that one caller has sent to one namespace within one second. The log doesn't say
+// whether they succeeded.
+struct Change {
+  Index revision;       // of the first one
+  int64_t wall_ms = 0;  // of the first one
+  std::string caller;   // the id of a user or a token; empty: the cluster itself
+  std::string ns;       // empty if they don't concern keys
+  std::string operation;
+  uint64_t count = 0;
+};
+
+struct ChangeQuery {
+  int64_t since_ms = 0;
+  std::optional<int64_t> until_ms = {};
+  Index after = {};                          // the cursor of the previous page
+  std::vector<std::string> namespaces = {};  // empty: all changes
+};
+
+struct ChangePage {
+  std::vector<Change> changes;  // a gap in the archive is a change with the operation kGapOperation
+  Index cursor;                 // 0 on the last page
+};
+inline constexpr const char* kGapOperation = "missing entries";
+
+[[nodiscard]] std::variant<ChangePage, std::string> list_changes(Archive& archive, const ChangeQuery& query);
+
+}  // namespace patronus::archive

@@ -1,0 +1,41 @@
+// How far an archive reaches, judged by the names of its objects.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "io/storage/archive/archive.h"
+
+namespace patronus::archive {
+
+// The end of the unbroken log after a base.
+struct Head {
+  Index base;  // 0 if there is none; then nothing can be restored
+  Index index;
+  int64_t wall_ms = 0;
+  uint64_t folder = 0;     // no earlier folder has later entries
+  uint64_t log_bytes = 0;  // since the base
+};
+
+struct Coverage {
+  std::vector<BaseName> bases;
+  Head head;                       // after the newest base
+  std::optional<SegmentName> tip;  // with the latest entry, even if a gap is before it
+  Index by_others;                 // the latest entry in a segment of another node
+};
+
+// Lists the log from `known` on, if that is a head after the newest base. So it usually reads three lists.
+[[nodiscard]] std::variant<Coverage, std::string> survey(Archive& archive, const Head& known = {},
+                                                         const NodeId& self = {});
+
+}  // namespace patronus::archive
+
+namespace patronus::backup {
+
+// The last entry that can be restored from the cluster's archive at this target; 0 if it has no base.
+[[nodiscard]] std::variant<Index, std::string> archived_through(Objects& objects, const ClusterId& cluster);
+
+}  // namespace patronus::backup

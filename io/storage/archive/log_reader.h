@@ -1,0 +1,37 @@
+// Reads the log of an archive in order. It passes over duplicates, and uses one if another is damaged.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+
+#include "io/storage/archive/archive.h"
+
+namespace patronus::archive {
+
+class LogReader {
+ public:
+  // Earlier folders are not listed.
+  LogReader(Archive& archive, uint64_t first_folder) : archive_(archive), first_folder_(first_folder) {}
+
+  // A segment that has this entry; nullopt at the end of the log. `next` must not go back.
+  [[nodiscard]] std::variant<std::optional<Segment>, std::string> read(Index next);
+  // After an error because entries are missing: the first entry after them. Otherwise 0.
+  Index resumes_at() const { return resumes_at_; }
+
+ private:
+  [[nodiscard]] std::variant<std::optional<Segment>, std::string> read_listed(Index next);
+  [[nodiscard]] Fault list_folders();
+  [[nodiscard]] Fault list_next_folder(Index next);
+
+  Archive& archive_;
+  uint64_t first_folder_;
+  std::optional<std::deque<uint64_t>> folders_;  // that are not listed yet
+  std::set<SegmentName> segments_;
+  Index resumes_at_;
+};
+
+}  // namespace patronus::archive

@@ -1,0 +1,57 @@
+// Fetches the next objects on other threads while the caller works on one. A day of the log has 86,400
+// objects, so a restore would otherwise spend its time on round trips.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "io/storage/archive/objects.h"
+
+namespace patronus::archive {
+
+class ReadAhead final : public backup::Objects {
+ public:
+  // `open` gives each thread a connection of its own. The threads start with the first call of expect().
+  ReadAhead(backup::Objects& direct, std::function<std::unique_ptr<backup::Objects>()> open);
+  ~ReadAhead() override;
+  ReadAhead(const ReadAhead&) = delete;
+  ReadAhead& operator=(const ReadAhead&) = delete;
+
+  // These are read next, in this order. Those that were expected before are forgotten.
+  void expect(std::vector<std::string> names);
+
+  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
+                                                             size_t bytes_max) override;
+  std::variant<backup::Listing, std::string> list(const std::string& folder) override {
+    return direct_.list(folder);
+  }
+  backup::Fault write(const std::string& name, std::string_view bytes) override {
+    return direct_.write(name, bytes);
+  }
+  backup::Fault remove(const std::string& name) override { return direct_.remove(name); }
+
+ private:
+  using Read = std::variant<std::optional<std::string>, std::string>;
+  struct Fetch {
+    std::string name;
+    std::future<Read> result;
+  };
+  class Threads;
+
+  void start_fetches();
+
+  backup::Objects& direct_;
+  std::function<std::unique_ptr<backup::Objects>()> open_;
+  std::deque<std::string> expected_;  // after those in fetches_
+  std::deque<Fetch> fetches_;
+  std::unique_ptr<Threads> threads_;
+};
+
+}  // namespace patronus::archive

@@ -1,0 +1,303 @@
+#include "io/storage/archive/replay.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/protocol.h"
+#include "core/state/store.h"
+#include "io/base/time_text.h"
+#include "io/base/values/size.h"
+#include "io/storage/archive/log_reader.h"
+#include "io/storage/snapshot/format.h"
+
+namespace patronus::archive {
+namespace {
+
+std::string moment_text(Index index, int64_t wall_ms) {
+  return rfc3339(wall_ms) + " (revision " + std::to_string(index.value) + ")";
+}
+
+bool has_memory_for(const BaseName& base, const ReplayHooks& hooks) {
+  return !hooks.has_memory || hooks.has_memory(base.bytes * limits::kArchiveMemoryFactor);
+}
+
+// Follows the log from a base on. Without a state it checks only the chain of the segments.
+class Follower {
+ public:
+  Follower(Archive& archive, const ReplayHooks& hooks) : archive_(archive), hooks_(hooks) {}
+
+  // Reads all parts of the base. If the log was followed up to it, the two must agree. Otherwise it begins
+  // there, with a state if `builds_state`.
+  Fault take_base(const BaseName& base, bool builds_state) {
+    std::variant<Manifest, std::string> loaded = archive_.load(base);
+    if (auto* failed = std::get_if<std::string>(&loaded)) return std::move(*failed);
+    const auto& manifest = std::get<Manifest>(loaded);
+    const bool continues = at_.index == base.index;
+    if (continues && !agrees_with(manifest.end))
+      return "the log leads to another state than the base " + archive_.full_name(base.path());
+    if (!continues) store_.reset();
+    if (Fault fault = read_parts(base, manifest, builds_state && !store_)) return fault;
+    at_ = manifest.end;
+    stamp_ = base.stamp;
+    note_good();
+    return std::nullopt;
+  }
+
+  // Stops at the point, or at the end of the log.
+  Fault follow(const Point& point) {
+    LogReader reader(archive_, folder_at(stamp_));
+    while (at_.index != point.revision) {
+      std::variant<std::optional<Segment>, std::string> read = reader.read(at_.index.next());
+      if (auto* failed = std::get_if<std::string>(&read)) {
+        // The time that an error names as the last one must be restorable.
+        if (point.at_ms == stamp_.wall_ms && !archive_.was_unreachable()) break;
+        return std::move(*failed);
+      }
+      const auto& segment = std::get<std::optional<Segment>>(read);
+      is_at_end_ = !segment;
+      if (is_at_end_) break;
+      ++objects_;
+      if (Fault fault = take(*segment, point)) return fault;
+      if (at_.index != segment->entries.back().index) break;
+      if (hooks_.progress)
+        hooks_.progress("has read the log up to " + moment_text(at_.index, stamp_.wall_ms));
+    }
+    return std::nullopt;
+  }
+
+  // True if follow() has stopped because the log has no more entries.
+  bool is_at_end() const { return is_at_end_; }
+  Index index() const { return at_.index; }
+  int64_t wall_ms() const { return stamp_.wall_ms; }
+  uint64_t objects() const { return objects_; }
+  const std::optional<Store>& store() const { return store_; }
+  // Adds the last time that can be restored to an error.
+  std::string with_last_good(const std::string& fault) const {
+    if (!good_ || archive_.was_unreachable()) return fault;
+    return fault + "; the last time that can be restored before that is " + moment_text(good_, good_wall_ms_);
+  }
+  void forget() {
+    store_.reset();
+    at_ = {};
+  }
+
+ private:
+  void note_good() {
+    good_ = at_.index;
+    good_wall_ms_ = stamp_.wall_ms;
+  }
+
+  bool agrees_with(const Mark& mark) const {
+    const std::optional<uint64_t> hash = store_ ? store_->hash() : at_.state_hash;
+    return mark.term == at_.term && (!hash || !mark.state_hash || hash == mark.state_hash);
+  }
+
+  Fault read_parts(const BaseName& base, const Manifest& manifest, bool builds_state) {
+    std::optional<StoreLoader> loader;
+    snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Fault {
+      if (!builds_state) return std::nullopt;
+      if (!loader) loader.emplace(decoder.end()->base);
+      return loader->add(key, value);
+    });
+    std::vector<std::string> paths;
+    for (uint64_t i = 0; i < manifest.parts; ++i) paths.push_back(base.part_path(i));
+    archive_.expect(paths);
+    const std::string subject = "the base " + archive_.full_name(base.path()) + " can't be used: ";
+    std::string part;
+    uint64_t bytes = 0;
+    for (const std::string& path : paths) {
+      if (Fault fault = archive_.load(path, part)) return fault;
+      if (const Fault fault = decoder.feed(part)) return subject + *fault;
+      ++objects_;
+      bytes += part.size();
+      if (hooks_.progress)
+        hooks_.progress("has read " + rounded_size(bytes) + " of " + rounded_size(base.bytes) +
+                        " of the base");
+    }
+    if (const Fault fault = decoder.finish()) return subject + *fault;
+    if (decoder.snapshot() != manifest.snapshot) return subject + "its parts are those of another state";
+    if (!builds_state) return std::nullopt;
+    if (!loader) return subject + "it has no rows";
+    std::variant<Store, std::string> built = std::move(*loader).finish(manifest.end.state_hash);
+    if (const auto* failed = std::get_if<std::string>(&built)) return subject + *failed;
+    store_.emplace(std::get<Store>(std::move(built)));
+    if (hooks_.prepare) hooks_.prepare(*store_);
+    return std::nullopt;
+  }
+
+  std::string broken_chain() const {
+    return "the chain of hashes breaks at revision " + std::to_string(at_.index.value);
+  }
+
+  Fault take(const Segment& segment, const Point& point) {
+    const uint64_t skipped = at_.index.value - segment.before.index.value;
+    const Mark before =
+        skipped == 0 ? segment.before : Mark{at_.index, segment.entries[skipped - 1].term, {}};
+    if (!agrees_with(before)) return broken_chain();
+    for (size_t i = skipped; i < segment.entries.size(); ++i) {
+      const Entry& entry = segment.entries[i];
+      if (at_.index == point.revision || (point.at_ms && entry.stamp.wall_ms > *point.at_ms))
+        return std::nullopt;
+      if (Fault fault = apply(entry)) return fault;
+    }
+    if (!agrees_with({at_.index, at_.term, segment.state_hash})) return broken_chain();
+    at_.state_hash = segment.state_hash;
+    note_good();
+    return std::nullopt;
+  }
+
+  Fault apply(const Entry& entry) {
+    const protocol::Version version =
+        entry.kind == EntryKind::kCommand ? protocol_of_command(entry.payload.view()) : protocol::kOldest;
+    if (version > protocol::kNewest) {
+      note_good();
+      return "revision " + std::to_string(entry.index.value) + " is of cluster version " +
+             std::to_string(version) + ", which needs a later version of Patronus";
+    }
+    if (store_) {
+      (void)store_->apply(entry);
+      while (store_->has_chores()) store_->do_chore();
+    }
+    at_ = {entry.index, entry.term, {}};
+    stamp_ = entry.stamp;
+    return std::nullopt;
+  }
+
+  Archive& archive_;
+  const ReplayHooks& hooks_;
+  std::optional<Store> store_;
+  Mark at_;
+  Stamp stamp_;
+  Index good_;  // the last entry before anything that is wrong
+  int64_t good_wall_ms_ = 0;
+  uint64_t objects_ = 0;
+  bool is_at_end_ = false;
+};
+
+std::variant<Snapshot, std::string> write_snapshot(const Store& store,
+                                                   const std::function<Fault(std::string_view)>& write) {
+  std::string bytes;
+  Fault fault;
+  snapshot::Encoder encoder(store.checkpoint_end(), bytes);
+  store.for_each_row([&](std::string_view key, const RowValue& value) {
+    if (fault) return;
+    encoder.add(key, value.text(), bytes);
+    if (bytes.size() < limits::kMiB) return;
+    fault = write(bytes);
+    bytes.clear();
+  });
+  encoder.finish(bytes);
+  if (!fault) fault = write(bytes);
+  if (fault) return std::move(*fault);
+  return encoder.snapshot();
+}
+
+// Begins at the newest usable one of the first `count` bases. Returns its position.
+std::variant<size_t, std::string> take_newest_base(Archive& archive, const std::vector<BaseName>& bases,
+                                                   size_t count, const ReplayHooks& hooks, Follower& follower,
+                                                   std::string& passed_over) {
+  for (size_t i = count; i-- > 0;) {
+    if (!has_memory_for(bases[i], hooks))
+      return "the state needs about " + rounded_size(bases[i].bytes * limits::kArchiveMemoryFactor) +
+             " of memory, and this machine has less free; use patronusctl backup restore --from on another "
+             "one";
+    Fault fault = follower.take_base(bases[i], true);
+    if (!fault) return i;
+    if (archive.was_unreachable()) return std::move(*fault);
+    if (passed_over.empty()) passed_over = std::move(*fault);
+  }
+  return passed_over + "; no earlier base can be used, so nothing can be restored";
+}
+
+bool is_up_to(const BaseName& base, const Point& point) {
+  return base.index <= point.revision.value_or(base.index) &&
+         base.stamp.wall_ms <= point.at_ms.value_or(base.stamp.wall_ms);
+}
+
+bool has_key_for(const Archive& archive, const BaseName& base) {
+  return std::ranges::count(archive.keys(), base.secret, &Key::secret) > 0;
+}
+
+std::string missing_log(const Archive& archive, Index after, const BaseName& base) {
+  return "the entries " + std::to_string(after.value + 1) + " to " + std::to_string(base.index.value) +
+         " are missing, before the base " + archive.full_name(base.path());
+}
+
+}  // namespace
+
+std::variant<Replayed, std::string> replay(Archive& archive, const Point& point, const ReplayHooks& hooks,
+                                           const std::function<Fault(std::string_view)>& write) {
+  std::variant<std::vector<BaseName>, std::string> listed = archive.bases();
+  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
+  const std::vector<BaseName>& bases = std::get<0>(listed);
+  if (bases.empty()) return "the archive of cluster " + archive.cluster().hex() + " has no base";
+  size_t count = bases.size();
+  while (count > 0 && !is_up_to(bases[count - 1], point)) --count;
+  if (count == 0)
+    return "the archive begins later, at " + moment_text(bases.front().index, bases.front().stamp.wall_ms);
+
+  Follower follower(archive, hooks);
+  std::string passed_over;
+  std::variant<size_t, std::string> begun =
+      take_newest_base(archive, bases, count, hooks, follower, passed_over);
+  if (auto* failed = std::get_if<std::string>(&begun)) return std::move(*failed);
+  Fault fault = follower.follow(point);
+  const bool is_reached = follower.index() == point.revision || follower.wall_ms() == point.at_ms;
+  if (!fault && !is_reached && follower.is_at_end() && follower.index() < bases.back().index) {
+    const auto later = std::ranges::upper_bound(bases, follower.index(), {}, &BaseName::index);
+    fault = missing_log(archive, follower.index(), *later);
+  }
+  if (fault) return follower.with_last_good(passed_over.empty() ? *fault : passed_over + ", and " + *fault);
+  if (point.revision && !is_reached)
+    return "the archive ends earlier, at " + moment_text(follower.index(), follower.wall_ms());
+  if (!passed_over.empty() && hooks.warn) hooks.warn(passed_over + "; an earlier base was used instead");
+
+  std::variant<Snapshot, std::string> written = write_snapshot(*follower.store(), write);
+  if (auto* failed = std::get_if<std::string>(&written)) return std::move(*failed);
+  return Replayed{std::get<Snapshot>(written), follower.store()->hash(), follower.wall_ms(),
+                  bases[std::get<size_t>(begun)].index};
+}
+
+Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks) {
+  std::variant<std::vector<BaseName>, std::string> listed = archive.bases();
+  if (auto* failed = std::get_if<std::string>(&listed))
+    return {.was_unreachable = true, .detail = std::move(*failed)};
+  std::vector<BaseName>& bases = std::get<0>(listed);
+  if (bases.empty()) return {.detail = "the archive has no base"};
+  size_t first = bases.size() - 1;
+  while (first > 0 && bases.size() - first < bases_max && has_key_for(archive, bases[first - 1])) --first;
+  const bool replays = std::all_of(bases.begin() + static_cast<ptrdiff_t>(first), bases.end(),
+                                   [&](const BaseName& base) { return has_memory_for(base, hooks); });
+  Follower follower(archive, hooks);
+  std::string gap;
+  for (size_t i = first; i < bases.size(); ++i) {
+    const BaseName* next = i + 1 < bases.size() ? &bases[i + 1] : nullptr;
+    Fault fault = follower.take_base(bases[i], replays);
+    if (!fault) fault = follower.follow(next != nullptr ? Point{.revision = next->index} : Point{});
+    if (!fault && next != nullptr && follower.index() != next->index)
+      fault = missing_log(archive, follower.index(), *next);
+    if (!fault) continue;
+    // A base that was made because of this gap has mended what can be mended.
+    if (next == nullptr || !next->follows_gap || archive.was_unreachable())
+      return {false,
+              archive.was_unreachable(),
+              next == nullptr && !archive.was_unreachable(),
+              follower.index(),
+              follower.objects(),
+              follower.with_last_good(*fault)};
+    gap = "; it has a known gap before " + rfc3339(next->stamp.wall_ms);
+    follower.forget();
+  }
+  const std::string span = " from " + moment_text(bases[first].index, bases[first].stamp.wall_ms) + " to " +
+                           moment_text(follower.index(), follower.wall_ms());
+  return {true,
+          false,
+          false,
+          follower.index(),
+          follower.objects(),
+          replays ? "a replay" + span + " gives the hashes that the cluster had" + gap
+                  : "all objects" + span + " are intact; they were not replayed, to spare memory" + gap};
+}
+
+}  // namespace patronus::archive

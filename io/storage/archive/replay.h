@@ -1,0 +1,64 @@
+// Builds the state at a point in time from an archive, and verifies an archive in the same way.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "io/storage/archive/archive.h"
+
+namespace patronus {
+class Store;
+}
+
+namespace patronus::archive {
+
+// Without either, it is the end of the archive.
+struct Point {
+  std::optional<int64_t> at_ms = {};  // no entry that is later, by the cluster's clock
+  std::optional<Index> revision = {};
+};
+
+// All may be empty.
+struct ReplayHooks {
+  // It is called often, with a line for the operator.
+  std::function<void(const std::string&)> progress = {};
+  // Gets a line about something that was passed over.
+  std::function<void(const std::string&)> warn = {};
+  // Whether so much memory is free.
+  std::function<bool(uint64_t bytes)> has_memory = {};
+  // Gets the state of a base before the first entry is applied.
+  std::function<void(Store&)> prepare = {};
+};
+
+struct Replayed {
+  Snapshot snapshot;
+  uint64_t state_hash = 0;
+  int64_t wall_ms = 0;  // of its last entry
+  Index base;           // from which it was replayed
+};
+
+// Passes the state to `write` in pieces, as an ordinary snapshot. It never gives an earlier state than the
+// one that was asked for: after damage, the error names the object and the last time that can be restored.
+[[nodiscard]] std::variant<Replayed, std::string> replay(Archive& archive, const Point& point,
+                                                         const ReplayHooks& hooks,
+                                                         const std::function<Fault(std::string_view)>& write);
+
+struct Verification {
+  bool ok = false;
+  bool was_unreachable = false;  // the target has failed, so nothing is known
+  bool needs_base = false;       // the newest base, or the log after it, is damaged
+  Index revision = {};           // up to which it was read
+  uint64_t objects = 0;
+  std::string detail;  // what was compared, or what is wrong
+};
+
+// Replays from each of the newest `bases_max` bases to the next one, and then to the end of the log. The
+// hashes must be those that the cluster had. Without the memory for a state, it only decrypts all objects and
+// checks that none is missing.
+[[nodiscard]] Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks);
+
+}  // namespace patronus::archive

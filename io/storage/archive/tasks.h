@@ -1,0 +1,94 @@
+// What a node has done at a target. The event loop decides on a task, and another thread runs it; the
+// simulator runs it against a target in memory.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "io/storage/archive/changes.h"
+#include "io/storage/archive/coverage.h"
+#include "io/storage/archive/replay.h"
+#include "io/storage/archive/upkeep.h"
+
+namespace patronus::archive {
+
+struct Survey {
+  Head known;
+  // The target must have this node's copies of the database. A path that another container names may lead to
+  // another disk here.
+  bool needs_copies = false;
+};
+struct Append {
+  Segment segment;
+};
+struct StoreBase {
+  bool follows_gap = false;
+  size_t part_bytes = limits::kArchivePartBytes;
+};
+struct Prune {
+  Stamp now;
+};
+struct Verify {
+  size_t bases_max = SIZE_MAX;
+  uint64_t memory_max = UINT64_MAX;
+};
+// Yields a snapshot that the node keeps.
+struct Replay {
+  Point point;
+};
+// Writes, lists, reads and removes a small object.
+struct Probe {};
+
+using Task = std::variant<Survey, Append, StoreBase, Prune, Verify, Replay, ChangeQuery, Probe>;
+
+struct Job {
+  uint64_t ticket = 0;
+  uint32_t lane = 0;  // jobs of one lane run in turn, and those of different lanes at the same time
+  backup::Target target;
+  backup::Credentials credentials;
+  ClusterId cluster;
+  NodeId node;
+  KeyRing keys;
+  Task task;
+};
+
+struct Pruned {
+  bool has_more = false;
+};
+// The job goes on.
+struct Progress {
+  std::string text;
+};
+struct Failure {
+  std::string text;
+};
+struct JobResult {
+  uint64_t ticket = 0;
+  // Append and Probe have no value.
+  std::variant<std::monostate, Failure, Progress, Coverage, BaseName, Pruned, Verification, Replayed,
+               ChangePage>
+      value;
+};
+
+// What jobs need of the node's machine. It is called on the job's thread.
+class Machine {
+ public:
+  virtual ~Machine() = default;
+
+  // A copy of the state in the last checkpoint.
+  [[nodiscard]] virtual std::variant<BaseSource, std::string> copy_state() = 0;
+  // Writes the next bytes of a snapshot, and then makes it one of those that the node keeps.
+  [[nodiscard]] virtual Fault write_snapshot(std::string_view bytes) = 0;
+  [[nodiscard]] virtual Fault keep_snapshot(const Snapshot& snapshot) = 0;
+  [[nodiscard]] virtual ReplayHooks replay_hooks() = 0;
+  // As Archive::expect().
+  virtual void expect(std::vector<std::string>) {}
+};
+
+[[nodiscard]] JobResult run(const Job& job, backup::Objects& objects, Machine& machine);
+
+}  // namespace patronus::archive
