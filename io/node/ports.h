@@ -22,6 +22,9 @@
 #include "io/storage/snapshot/snapshot_file.h"
 
 namespace patronus {
+namespace archive {
+struct Job;
+}
 
 // Identifies a byte stream. The driver assigns the number and never reuses it.
 using ConnId = uint64_t;
@@ -59,6 +62,10 @@ class Ports {
   virtual void look_up(const Address&) {}
   // Sends requests to the process that copies this node's database off site. Returns false if there is none.
   [[nodiscard]] virtual bool ask_backup(const backup::Requests&) { return false; }
+  // Driver::archive_job_done() follows, and before that perhaps reports of progress.
+  virtual void run_archive_job(archive::Job&&) {}
+  // Nobody needs the present jobs of this lane any more. Their results may still come.
+  virtual void cancel_archive_jobs(uint32_t) {}
   // Writes bytes and returns how many were sent at once. Driver::written() reports the rest as it is sent.
   virtual size_t write(ConnId conn, std::string&& bytes) = 0;
   // Bytes queued that the kernel has not taken yet.

@@ -8,6 +8,7 @@ namespace patronus::api {
 std::span<const Operation> admin_operations();
 std::span<const Operation> alarm_operations();
 std::span<const Operation> application_operations();
+std::span<const Operation> archive_operations();
 std::span<const Operation> audit_operations();
 std::span<const Operation> backup_operations();
 std::span<const Operation> batch_operations();
@@ -66,6 +67,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"admin", snapshot_operations},
                                    {"admin", restore_operations},
                                    {"admin", backup_operations},
+                                   {"admin", archive_operations},
                                    {"state", key_operations},
                                    {"state", batch_operations},
                                    {"state", watch_operations},

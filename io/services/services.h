@@ -21,6 +21,7 @@ struct ServiceOptions {
   std::string web_directory = {};  // Config::web_directory
   std::string zone = {};
   std::string ctl_command = {};
+  ArchiveOptions archive = {};
 };
 
 class Services final : public Subjects {

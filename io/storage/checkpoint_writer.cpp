@@ -33,16 +33,21 @@ std::optional<std::string> CheckpointWriter::take_complaint() { return worker_.t
 
 void CheckpointWriter::run() {
   const auto has_work = [](const Shared& shared) {
-    return shared.submitted || shared.wanted_transfer_copy || shared.wanted_snapshot;
+    return shared.submitted || shared.wanted_transfer_copy || shared.wanted_snapshot ||
+           !shared.copies.empty();
   };
   while (!failed_ && worker_.wait(has_work)) {
     if (std::optional<Checkpoint> piece = worker_.take(&Shared::submitted)) {
       const auto not_before = worker_.locked([](const Shared& shared) { return shared.not_before; });
       if (std::chrono::steady_clock::now() >= not_before || rest_until(not_before)) take(std::move(*piece));
     } else if (const auto path = worker_.take(&Shared::wanted_transfer_copy)) {
-      make(*path);
+      SnapshotMade made = make(*path);
+      worker_.publish([&](Shared& shared) { shared.made = std::move(made); });
     } else if (const auto snapshot = worker_.take(&Shared::wanted_snapshot)) {
       save(snapshot->first, snapshot->second);
+    } else {
+      for (const auto& copy : worker_.locked([](Shared& shared) { return std::exchange(shared.copies, {}); }))
+        copy();
     }
   }
   // LMDB requires that the thread that began a transaction ends it.
@@ -191,7 +196,16 @@ void CheckpointWriter::note_damage(const CheckpointError& error) {
 std::optional<std::string> CheckpointWriter::take_damage() { return worker_.take(&Shared::damage); }
 
 // An error here doesn't stop the writer, since the checkpoint store is unchanged.
-void CheckpointWriter::make(const std::string& path) {
+void CheckpointWriter::copy(std::string path, std::function<void(const SnapshotMade&)> done) {
+  worker_.submit([&](Shared& shared) {
+    shared.copies.emplace_back([this, path = std::move(path), done = std::move(done)] {
+      done(make(path));
+      worker_.notify();  // it may have found damage
+    });
+  });
+}
+
+SnapshotMade CheckpointWriter::make(const std::string& path) {
   std::variant<Snapshot, CheckpointError> made =
       write_transfer_copy(*checkpoint_store_, path, [this] { return worker_.is_stopping().load(); });
   checkpoint_store_->release_memory();
@@ -202,7 +216,7 @@ void CheckpointWriter::make(const std::string& path) {
   } else {
     result.snapshot = std::get<Snapshot>(made);
   }
-  worker_.publish([&](Shared& shared) { shared.made = std::move(result); });
+  return result;
 }
 
 void CheckpointWriter::make_snapshot(std::string directory, uint64_t ticket) {

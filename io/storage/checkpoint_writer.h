@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -49,6 +50,9 @@ class CheckpointWriter {
   // `ticket`. Only one may be in progress.
   void make_snapshot(std::string directory, uint64_t ticket);
   [[nodiscard]] std::optional<SnapshotAnswer> take_snapshot();
+  // The same for any thread, and any number at a time. `done` is called on the writer's thread, unless that
+  // stops first.
+  void copy(std::string path, std::function<void(const SnapshotMade&)> done);
   // The reason if a copy has shown that the checkpoint store is damaged.
   [[nodiscard]] std::optional<std::string> take_damage();
   // A line for the operator while the disk is full.
@@ -65,6 +69,7 @@ class CheckpointWriter {
     std::optional<SnapshotMade> made;
     std::optional<std::pair<std::string, uint64_t>> wanted_snapshot;  // its directory and ticket
     std::optional<SnapshotAnswer> saved;
+    std::deque<std::function<void()>> copies;
   };
 
   void run();
@@ -80,7 +85,7 @@ class CheckpointWriter {
   // Retries until the checkpoint is written. False if the writer stops first or an error is final.
   bool insist(std::optional<CheckpointError> failed);
   void finish(Done&& done);
-  void make(const std::string& path);
+  SnapshotMade make(const std::string& path);
   void note_damage(const CheckpointError& error);
   void save(const std::string& directory, uint64_t ticket);
 

@@ -130,7 +130,10 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/snapshots /api/v1/snapshots/restore"},
     {kAdmin,    kUnlimited, "GET PUT", "/api/v1/snapshots/{id}"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/backup/status"},
-    {kAdmin,    kUnlimited, "POST",   "/api/v1/backup/now /api/v1/backup/verify"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/backup/now /api/v1/backup/verify /api/v1/backup/replay"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/backup/targets /api/v1/backup/log /api/v1/backup/replay"},
+    {kAdmin,    kUnlimited, "PUT",    "/api/v1/backup/targets"},
+    {kAdmin,    kUnlimited, "DELETE", "/api/v1/backup/targets"},
 
     // etcd.
     {kNobody,   kAll,       "GET",    "/version"},

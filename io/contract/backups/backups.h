@@ -1,4 +1,4 @@
-// The off-site copies of a node's database.
+// What a node knows of the cluster's archives, and of the off-site copies of its database.
 #pragma once
 
 #include "io/contract/fields.h"
@@ -46,6 +46,57 @@ struct BackupTarget {
   }
 };
 
+struct SecretSpan {
+  std::string fingerprint = {};
+  Time from = {};
+  Time until = {};
+
+  Object table() { return {{"fingerprint", fingerprint}, {"from", from}, {"until", until, kOrNull}}; }
+};
+
+// patronusctl backup set; the node's PATRONUS_BACKUP_TARGETS; those of patronusctl backup run beside it.
+enum class ArchiveSource : uint8_t { kCluster, kNode, kCopies };
+
+struct ArchiveStatus {
+  std::string name = {};
+  std::string url = {};
+  ArchiveSource source = ArchiveSource::kCluster;
+  bool uploads = false;
+  Index revision = {};
+  Time restorable_from = {};
+  Time restorable_until = {};
+  Time last_gap_before = {};
+  std::optional<int64_t> lag_ms = {};
+  Index base_revision = {};
+  Time base_at = {};
+  std::vector<SecretSpan> secrets = {};
+  std::string problem = {};
+  std::string advice = {};
+  std::string progress = {};
+  std::optional<TestRestore> verified = {};
+
+  Object table() {
+    return {"Archive",
+            {{"name", name},
+             {"url", url},
+             {"source", source, one_of("cluster node copies", ArchiveSource::kCluster),
+              "Who names the target: `backup set`, the node's setting, or `backup run` beside the node."},
+             {"uploads", uploads, "This node does. The others list the target every five seconds."},
+             {"revision", revision, kOrNull, "The last one that can be restored. null: there is no base."},
+             {"restorable_from", restorable_from, kOrNull},
+             {"restorable_until", restorable_until, kOrNull},
+             {"last_gap_before", last_gap_before, kOrNull, "Some time before this one can't be restored."},
+             {"lag_ms", lag_ms, "The age of the oldest change that this node has not seen in the archive."},
+             {"base_revision", base_revision, kOrNull, "Of the newest base."},
+             {"base_at", base_at, kOrNull},
+             {"secrets", secrets, "Which cluster secret a restore of each span needs."},
+             {"problem", problem, kOrNull},
+             {"advice", advice, kOrNull, "Why a target of `backup run` gets whole copies instead."},
+             {"progress", progress, kOptional, "Of a verification that is under way."},
+             {"verified", verified, "This node's last verification; `rows` counts objects."}}};
+  }
+};
+
 struct LastCopy {
   uint64_t request = 0;
   Time covered = {};
@@ -70,6 +121,7 @@ struct BackupStatus {
   bool litestream = false;
   Time reported_at = {};
   std::vector<BackupTarget> targets = {};
+  std::vector<ArchiveStatus> archives = {};
   LastCopy now = {};
   BackupRequest verify = {};
 
@@ -81,7 +133,8 @@ struct BackupStatus {
              {"cluster_id", cluster_id, kOrNull},
              {"litestream", litestream},
              {"reported_at", reported_at, kOrNull},
-             {"targets", targets},
+             {"targets", targets, "Of the copies of this node's database."},
+             {"archives", archives},
              {"now", now},
              {"verify", verify}}};
   }

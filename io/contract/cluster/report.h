@@ -86,6 +86,7 @@ struct NodeReport : ShortReport {
   std::string reload_error = {};
   std::optional<bool> has_backups = {};
   std::string backup_problem = {};
+  std::string backup_advice = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
@@ -120,7 +121,8 @@ struct NodeReport : ShortReport {
          {"needs_restart", needs_restart, kOptional, "Variables that had changed when it was reloaded."},
          {"reload_error", reload_error, kOptional, "Why its last reload changed nothing."},
          {"has_backups", has_backups, kOptional},
-         {"backup_problem", backup_problem, kOrNull}},
+         {"backup_problem", backup_problem, kOrNull},
+         {"backup_advice", backup_advice, kOptional, "Why a target of its copies has no archive."}},
         &table_of<ShortReport>()};
   }
 };

@@ -38,12 +38,19 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
                         "target is up to date",
                         ""});
   }
+  for (const Examined& one : examined) {
+    if (one.report.backup_advice.empty()) continue;
+    findings.push_back({Severity::kOk, "no_archive", one.node,
+                        "node " + one.node +
+                            " backs up keys only by whole copies, which are not encrypted and " +
+                            "may be minutes old, because " + one.report.backup_advice,
+                        "give the node access to the target, or run `patronusctl backup set TARGET`", ""});
+  }
   const auto has_none = [](const Examined& one) { return one.has_backups == false; };
   if (examined.empty() || !std::ranges::all_of(examined, has_none)) return;
   findings.push_back({Severity::kOk, "no_backup", "",
                       "no backup is configured: if a majority of the disks is lost, data may be lost too",
-                      "set PATRONUS_BACKUP_TARGETS on each node, and start patronus-backup.service or "
-                      "`patronusctl backup run` beside it",
+                      "name a bucket or a shared directory: `patronusctl backup set s3://BUCKET/patronus`",
                       ""});
 }
 

@@ -82,6 +82,7 @@ struct Config {
   std::string data_dir = "/data/raft";
   std::string database_path;  // empty if there is no database
   Duration database_check_interval = limits::kDatabaseCheckInterval;
+  std::string backup_targets;  // the archiver parses them, so that a mistake doesn't stop the node
   std::optional<RestoreSetting> restore;
   Duration checkpoint_interval = limits::kCheckpointInterval;
   size_t log_retained_bytes = limits::kLogRetainedBytesMax;
@@ -207,6 +208,9 @@ struct Config {
          "/data/dashboard.db, or in PATRONUS_DATA_DIR if that is set"},
         {"DB_CHECK_INTERVAL", setting::duration(database_check_interval, "1s", "86400s"),
          "how often all of that database is checked; header and size are each second"},
+        {"BACKUP_TARGETS", setting::text(backup_targets),
+         "where this node archives the cluster, besides the targets of patronusctl backup set: URLs such as "
+         "s3://bucket/prefix, separated by commas or blanks"},
         {"RESTORE", setting::shown(restore_ms ? rfc3339(*restore_ms) : wanted.at),
          "with an empty data directory, brings back a lost cluster from off site: latest, or a time (RFC "
          "3339)"},

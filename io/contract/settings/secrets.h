@@ -17,12 +17,27 @@ struct NodeSecrets {
   Object table() { return {{"id", id}, {"secrets", secrets, "In its settings. null: it has not reported."}}; }
 };
 
+struct ArchivedSecret {
+  std::string target = {};
+  std::string fingerprint = {};
+  Time from = {};
+  Time until = {};
+
+  Object table() {
+    return {{"target", target},
+            {"fingerprint", fingerprint},
+            {"from", from},
+            {"until", until, kOrNull, "null: the archive has no base with a later secret yet."}};
+  }
+};
+
 struct SecretStatus {
   std::string active = {};
   std::string previous = {};
   std::vector<std::string> retired = {};
   int64_t sites_with_old_keys = 0;
   std::vector<NodeSecrets> nodes = {};
+  std::vector<ArchivedSecret> archived = {};
 
   Object table() {
     return {
@@ -31,7 +46,9 @@ struct SecretStatus {
          {"previous", previous, kOrNull, "It is accepted until it is retired."},
          {"retired", retired},
          {"sites_with_old_keys", sites_with_old_keys, "Their probe keys are derived from an earlier secret."},
-         {"nodes", nodes}}};
+         {"nodes", nodes},
+         {"archived", archived,
+          "The spans of the archives that can be restored only with an earlier secret."}}};
   }
 };
 

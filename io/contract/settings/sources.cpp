@@ -133,7 +133,7 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
     const std::string where = place + ": '" + std::string(is_secret ? name : line) + "' ";
     const std::string_view given = name.starts_with(kPrefix) ? name.substr(kPrefix.size()) : "";
     const std::optional<std::string_view> in_file = setting_in_file(given);
-    if (equals != std::string_view::npos && is_of_patronusctl(given)) continue;
+    if (equals != std::string_view::npos && !is_setting(given) && is_of_patronusctl(given)) continue;
     if (equals == std::string_view::npos || (!is_setting(given) && !in_file)) {
       errors.push_back(where +
                        "is not a setting of this version; use lines such as PATRONUS_NODE_ID=dashboard1");

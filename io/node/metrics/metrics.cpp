@@ -264,6 +264,8 @@ void backup_families(Families& all, const BackupFigures& backup) {
         backup.covered_ms != 0 ? static_cast<double>(backup.covered_ms) / 1000 : kUnknown);
   gauge(all, "patronus_backup_lag_seconds", "Time since then",
         backup.lag_ms ? static_cast<double>(*backup.lag_ms) / 1000 : kUnknown);
+  gauge(all, "patronus_backup_keys_lag_seconds", "Age of the keys at the target that is furthest behind",
+        backup.keys_lag_ms ? static_cast<double>(*backup.keys_lag_ms) / 1000 : kUnknown);
   gauge(all, "patronus_backup_ok",
         "1 if nothing is wrong with any copy off site; NaN: nobody copies this node's database",
         backup.ok ? static_cast<double>(*backup.ok) : kUnknown);

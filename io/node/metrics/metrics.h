@@ -100,9 +100,10 @@ struct ProcessFigures {
 
 // The state of the off-site copies: the worst of all targets.
 struct BackupFigures {
-  int64_t covered_ms = 0;         // Unix time up to which the copy is complete; 0 if unknown
-  std::optional<int64_t> lag_ms;  // the time since then
-  std::optional<bool> ok;         // no copy has a problem; nullopt if nothing is copied
+  int64_t covered_ms = 0;              // Unix time up to which the copy is complete; 0 if unknown
+  std::optional<int64_t> lag_ms;       // the time since then
+  std::optional<bool> ok;              // no copy has a problem; nullopt if nothing is copied
+  std::optional<int64_t> keys_lag_ms;  // nullopt: a target has no keys
 };
 
 struct NamespaceFigures {

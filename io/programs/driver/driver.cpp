@@ -44,7 +44,8 @@ Driver::Driver(DriverOptions options, Ports& ports)
       gateway_({options.request_timeout, options.clients.write_bytes}, node_, secrets_, *this),
       services_({node_.identity().id, options.version,
                  with_timing(std::move(options.settings), node_.context().boot), std::move(options.joins),
-                 std::move(options.web_directory), std::move(options.zone), std::move(options.ctl_command)},
+                 std::move(options.web_directory), std::move(options.zone), std::move(options.ctl_command),
+                 std::move(options.archive)},
                 node_, gateway_, secrets_, ports, *this, metrics_),
       clients_(options.clients, ports, metrics_),
       dispatcher_(services_.view, services_, clients_, *this),
@@ -400,6 +401,7 @@ void Driver::flush() {
   if (boot_is_durable_) report_search();
   if (boot_is_durable_) share_report();
   start_wanted_snapshot();
+  follow_archive();
   // All disks begin with the new writes while this thread sends responses. Followers come first, since the
   // way to their disks is longer.
   links_.flush(now_.mono);
@@ -427,7 +429,7 @@ void Driver::flush() {
     return;
   }
   Instant next = std::min({node_.deadline(), gateway_.deadline(), dispatcher_.deadline(), http_.deadline(),
-                           redis_.deadline(), etcd_.deadline()});
+                           redis_.deadline(), etcd_.deadline(), archive_deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);

@@ -47,6 +47,7 @@ struct DriverOptions {
   ClientLimits clients;
   std::string web_directory;  // Config::web_directory
   std::string ctl_command;    // Config::ctl_command
+  api::ArchiveOptions archive;
   redis::Options redis;
   std::string etcd_address;  // at which gRPC clients reach this node; empty if it serves none
 };
@@ -122,10 +123,10 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
     services_.cluster.revocations_pem = std::move(pem);
   }
 
-  // This node has a database, which can be copied off site.
-  void expect_backup() { services_.backups.backup.has_database = true; }
   // The latest report of the process that copies this node's database off site.
-  void set_backup(backup::Report&& report) { services_.backups.backup.report = std::move(report); }
+  void set_backup(backup::Report&& report);
+  // The result or the progress of Ports::run_archive_job().
+  void archive_job_done(archive::JobResult&& result);
 
   // Values for the process metrics; the owner refreshes them.
   void set_process_figures(const ProcessFigures& figures);
@@ -233,6 +234,9 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   void note_commit();
   void update_peer_targets();
   void report_search();
+  // archive.cpp
+  Instant archive_deadline() const;
+  void follow_archive();
   // copies.cpp
   // Performs an effect that concerns a snapshot; returns false for other effects.
   bool perform_snapshot(Effect& effect);
@@ -311,6 +315,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   std::optional<std::string> removed_;  // the reason to give when the process stops
   bool is_copy_ = false;
   Index noted_commit_;
+  std::optional<Index> archived_through_;          // as last reported to the node
   std::pair<size_t, uint64_t> deny_list_version_;  // changes if the deny list may have
   Node::TargetsVersion targets_;
   bool may_be_listed_;

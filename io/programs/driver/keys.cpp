@@ -7,6 +7,7 @@
 #include "io/base/limits.h"
 #include "io/programs/driver/driver.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/backups/archive_targets.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
@@ -47,6 +48,8 @@ void Driver::keep_signing_key() {
     write_own(std::move(*authority));
   if (std::optional<BatchOp> provider = api::rewrapped_client_secret(node_.store(), secrets_))
     write_own(std::move(*provider));
+  if (std::optional<BatchOp> targets = api::rewrapped_backup_credentials(node_.store(), secrets_))
+    write_own(std::move(*targets));
 }
 
 void Driver::write_own(WriteOp&& op) {

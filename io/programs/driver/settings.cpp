@@ -24,6 +24,7 @@ void Driver::follow_config() {
 
 void Driver::use_settings() {
   next_key_check_ = now_.mono;
+  services_.backups.archiver.reconsider();
   const LiveSettings& values = services_.settings.values();
   SettingTexts texts = texts_of(values);
   if (texts == settings_told_) return;

@@ -43,4 +43,21 @@ std::optional<uint64_t> control_group_memory(const std::string& root) {
   return lowest;
 }
 
+uint64_t free_memory() {
+  // A line such as "MemAvailable:   23456 kB".
+  const auto kibibytes = [](const char* path, std::string_view name) -> std::optional<uint64_t> {
+    const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
+    const auto* lines = std::get_if<std::string>(&text);
+    const size_t at = lines != nullptr ? lines->find(name) : std::string::npos;
+    uint64_t number = 0;
+    if (at == std::string::npos || !(std::istringstream(lines->substr(at + name.size())) >> number))
+      return std::nullopt;
+    return number * limits::kKiB;
+  };
+  const uint64_t limit = control_group_memory().value_or(UINT64_MAX);
+  const uint64_t used = kibibytes("/proc/self/status", "RssAnon:").value_or(0);
+  return std::min(kibibytes("/proc/meminfo", "MemAvailable:").value_or(UINT64_MAX),
+                  limit - std::min(limit, used));
+}
+
 }  // namespace patronus::uv

@@ -12,4 +12,7 @@ namespace patronus::uv {
 // tests.
 [[nodiscard]] std::optional<uint64_t> control_group_memory(const std::string& root = "");
 
+// What this process can allocate besides what it has, without swapping and within its control group's limit.
+[[nodiscard]] uint64_t free_memory();
+
 }  // namespace patronus::uv

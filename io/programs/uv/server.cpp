@@ -81,6 +81,7 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.advertises_https = config.listen_https.has_value();
   options.settings = config.live;
   options.zone = config.zone;
+  options.archive.targets = config.backup_targets;
   options.clients.http.connections = config.http_connections;
   options.clients.redis.connections = config.redis_connections;
   options.clients.grpc.connections = config.etcd_connections;
@@ -175,10 +176,11 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
       [this] { needs_flush_ = true; });
   use_certificates(std::move(certificates));
   if (!database_) return;
-  driver_->expect_backup();
   backup_ = std::make_shared<BackupMailbox>(config_.database_path);
-  reloader_->add(BackupWatch{backup_},
-                 [this](backup::Report report) { driver_->set_backup(std::move(report)); });
+  reloader_->add(BackupWatch{backup_}, [this](backup::Report report) {
+    driver_->set_backup(std::move(report));
+    needs_flush_ = true;
+  });
 }
 
 void Server::look_up(const Address& name) {
@@ -213,6 +215,7 @@ int Server::run() {
   watchdog_.rest();
   // First destroy the objects with threads, since their notifications use the loop.
   prober_.reset();
+  archive_.reset();
   writer_.reset();
   commits_.reset();
   checkpoint_store_.reset();
@@ -236,6 +239,7 @@ int Server::run() {
   passwords_done_.reset();
   web_done_.reset();
   history_done_.reset();
+  archive_done_.reset();
   end_signals();
   heartbeat_.reset();
   return exit_code_;

@@ -8,6 +8,7 @@
 #include "io/contract/settings/config.h"
 #include "io/programs/driver/driver.h"
 #include "io/programs/uv/address_book.h"
+#include "io/programs/uv/archive_workers.h"
 #include "io/programs/uv/backup_mailbox.h"
 #include "io/programs/uv/certificate_reloader.h"
 #include "io/programs/uv/certificates.h"
@@ -72,6 +73,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::string proven_key(ConnId conn) const override { return streams_->proven_key(conn); }
   void note_commit(const EntryId& entry) override { commits_->note(entry); }
   bool ask_backup(const backup::Requests& requests) override;
+  void run_archive_job(archive::Job&& job) override;
+  void cancel_archive_jobs(uint32_t lane) override;
   bool hash_password(auth::PasswordJob&& job) override { return passwords_->submit(std::move(job)); }
   void tell_scripts(uint64_t process, std::string&& message) override { scripts_->tell(process, message); }
   void end_scripts(uint64_t process) override { scripts_->end(process); }
@@ -164,6 +167,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<Handle<uv_async_t>> passwords_done_;
   std::unique_ptr<Handle<uv_async_t>> web_done_;
   std::unique_ptr<Handle<uv_async_t>> history_done_;
+  std::unique_ptr<Handle<uv_async_t>> archive_done_;
   std::vector<std::unique_ptr<Handle<uv_signal_t>>> signals_;
   std::unique_ptr<Handle<uv_signal_t>> hang_up_;
   std::unique_ptr<Handle<uv_timer_t>> heartbeat_;
@@ -176,6 +180,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<LogWriter> writer_;
   std::unique_ptr<CommitWriter> commits_;
   std::unique_ptr<CheckpointWriter> checkpoint_store_;
+  std::unique_ptr<ArchiveWorkers> archive_;
   CheckpointThrottle throttle_;
   std::unique_ptr<DatabaseWriter> database_;  // null without a database
   std::unique_ptr<SnapshotWorker> transfers_of_state_;

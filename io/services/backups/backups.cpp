@@ -14,13 +14,42 @@
 namespace patronus::api {
 namespace {
 
+using Archives = std::vector<contract::ArchiveStatus>;
+
+Archives archives_of(const BackupView& view) {
+  return view.archiver != nullptr ? view.archiver->status() : Archives();
+}
+
+bool uses_archive(const BackupView& view) { return view.archiver != nullptr && view.archiver->is_in_use(); }
+
+bool is_heard(const BackupView& view, int64_t now_ms) {
+  return view.report && now_ms - view.report->at_ms <= in_ms(limits::kBackupReportStale);
+}
+
+// An operator who has run `backup set` may have stopped `backup run` for good, and its last report stays.
+bool expects_copies(const BackupView& view, int64_t now_ms) {
+  if (!view.report) return !uses_archive(view);
+  return is_heard(view, now_ms) || std::ranges::count(archives_of(view), contract::ArchiveSource::kCluster,
+                                                      &contract::ArchiveStatus::source) == 0;
+}
+
+// The time as of which the target has the keys, by a whole copy or by the archive; 0 if it has none.
+int64_t keys_covered_ms(const backup::TargetReport& target, const Archives& archives) {
+  const auto archive = std::ranges::find(archives, target.url, &contract::ArchiveStatus::url);
+  return std::max(target.state_ms, archive != archives.end() ? archive->restorable_until.unix_ms : 0);
+}
+
 // What is wrong with one target; empty if all is well.
-std::string problem_of(const backup::TargetReport& target, const backup::Report& report, int64_t now_ms) {
+std::string problem_of(const backup::TargetReport& target, const backup::Report& report,
+                       const Archives& archives, int64_t now_ms) {
   if (target.covered_ms == 0) return "nothing has been copied to " + target.name + " yet";
   const int64_t lag_ms = now_ms - target.covered_ms;
   if (lag_ms > in_ms(limits::kBackupLagMax))
     return "the copy at " + target.name + " is " + std::to_string(lag_ms / 1000) + " s behind";
   if (!target.state_fault.empty()) return target.name + ": " + target.state_fault;
+  if (const int64_t keys_ms = keys_covered_ms(target, archives);
+      keys_ms != 0 && now_ms - keys_ms > in_ms(limits::kBackupKeysAgeMax))
+    return "the keys at " + target.name + " are as of " + rfc3339(keys_ms);
   for (const backup::VerifyReport& verified : report.verified) {
     if (verified.target == target.name && !verified.ok)
       return "a test restore from " + target.name + " failed: " + verified.detail;
@@ -30,12 +59,10 @@ std::string problem_of(const backup::TargetReport& target, const backup::Report&
 
 // Why nothing is copied; empty if the process that copies works.
 std::string process_problem(const BackupView& view, int64_t now_ms) {
-  if (!view.has_database) return "this node has no database: PATRONUS_DB_PATH is off";
-  if (!view.report)
-    return "nobody copies this node's database off site: set PATRONUS_BACKUP_TARGETS and start patronusctl "
-           "backup run beside it";
+  if (!expects_copies(view, now_ms)) return "";
+  if (!view.report) return "nobody copies this node's data off site: run patronusctl backup set TARGET";
   const backup::Report& report = *view.report;
-  if (now_ms - report.at_ms > in_ms(limits::kBackupReportStale))
+  if (!is_heard(view, now_ms))
     return "patronusctl backup run, which copies this node's database, has not been heard since " +
            rfc3339(report.at_ms);
   if (!report.detail.empty()) return report.detail;
@@ -44,9 +71,14 @@ std::string process_problem(const BackupView& view, int64_t now_ms) {
 
 // What is wrong with the first target that has a problem.
 std::string target_problem(const BackupView& view, int64_t now_ms) {
-  if (!view.report) return "";
+  const Archives archives = archives_of(view);
+  for (const contract::ArchiveStatus& archive : archives) {
+    if (!archive.problem.empty()) return archive.problem;
+  }
+  if (!view.report || !expects_copies(view, now_ms)) return "";
   for (const backup::TargetReport& target : view.report->targets) {
-    if (std::string problem = problem_of(target, *view.report, now_ms); !problem.empty()) return problem;
+    if (std::string problem = problem_of(target, *view.report, archives, now_ms); !problem.empty())
+      return problem;
   }
   return "";
 }
@@ -81,51 +113,91 @@ std::string backup_problem(const BackupView& view, int64_t now_ms) {
   return problem.empty() ? target_problem(view, now_ms) : problem;
 }
 
+bool has_backups(const BackupView& view) { return view.report || uses_archive(view); }
+
+std::string backup_advice(const BackupView& view) {
+  for (const contract::ArchiveStatus& archive : archives_of(view)) {
+    if (!archive.advice.empty()) return archive.advice;
+  }
+  return "";
+}
+
 BackupFigures backup_figures(const BackupView& view, int64_t now_ms) {
   BackupFigures figures;
-  if (!view.report) return figures;
-  figures.ok = false;
-  if (view.report->targets.empty()) return figures;
-  figures.covered_ms = view.report->targets.front().covered_ms;
-  for (const backup::TargetReport& target : view.report->targets)
-    figures.covered_ms = std::min(figures.covered_ms, target.covered_ms);
+  if (!has_backups(view)) return figures;
+  const Archives archives = archives_of(view);
+  std::vector<int64_t> covered;
+  std::vector<int64_t> keys_covered;
+  std::vector<std::string> copied;
+  if (view.report && expects_copies(view, now_ms)) {
+    for (const backup::TargetReport& target : view.report->targets) {
+      covered.push_back(target.covered_ms);
+      keys_covered.push_back(keys_covered_ms(target, archives));
+      copied.push_back(target.url);
+    }
+  }
+  for (const contract::ArchiveStatus& archive : archives) {
+    if (std::ranges::count(copied, archive.url) > 0 || archive.url.empty()) continue;
+    covered.push_back(archive.lag_ms ? now_ms - *archive.lag_ms : 0);
+    keys_covered.push_back(covered.back());
+  }
+  figures.ok = !covered.empty() && backup_problem(view, now_ms).empty();
+  if (covered.empty()) return figures;
+  figures.covered_ms = std::ranges::min(covered);
   if (figures.covered_ms != 0) figures.lag_ms = std::max<int64_t>(0, now_ms - figures.covered_ms);
-  figures.ok = backup_problem(view, now_ms).empty();
+  if (const int64_t keys_ms = std::ranges::min(keys_covered); keys_ms != 0)
+    figures.keys_lag_ms = std::max<int64_t>(0, now_ms - keys_ms);
   return figures;
 }
 
 http::Response backup_status_response(const BackupView& view, const std::string& node, int64_t now_ms) {
   static const backup::Report kNone;
-  const backup::Report& report = view.report ? *view.report : kNone;
+  const backup::Report& report = view.report && expects_copies(view, now_ms) ? *view.report : kNone;
   contract::BackupStatus body{.node = node,
                               .problem = process_problem(view, now_ms),
                               .warning = target_problem(view, now_ms),
                               .cluster_id = report.cluster,
                               .litestream = report.runs,
                               .reported_at = {report.at_ms},
+                              .archives = archives_of(view),
                               .now = {report.now_done, {report.now_ms}, report.now_fault},
                               .verify = {report.verify_done}};
   for (const backup::TargetReport& target : report.targets)
     body.targets.push_back(target_body(target, report, now_ms));
+  if (view.archiver == nullptr) return respond_with(body);
+  // A request is done when the archives and the copies have done it.
+  const contract::LastCopy& uploaded = view.archiver->last_upload();
+  if (uses_archive(view) && !is_heard(view, now_ms)) {
+    body.cluster_id = view.archiver->cluster().hex();
+    if (&report == &kNone) body.reported_at = {now_ms};
+    body.now = uploaded;
+    body.verify.request = view.archiver->verification_done();
+    return respond_with(body);
+  }
+  if (view.archiver->is_uploading()) body.now.request = std::min(body.now.request, uploaded.request);
+  if (body.now.problem.empty() && body.now.request == uploaded.request) body.now.problem = uploaded.problem;
+  if (view.archiver->is_verifying())
+    body.verify.request = std::min(body.verify.request, view.archiver->verification_done());
   return respond_with(body);
 }
 
 std::variant<backup::Requests, Problem> ask_backup(BackupTask task, const BackupView& view,
                                                    const backup::Requests& last, Index applied,
                                                    int64_t now_ms) {
-  if (!view.report || now_ms - view.report->at_ms > in_ms(limits::kBackupReportStale))
+  if (!is_heard(view, now_ms) && !uses_archive(view))
     return Problem::unavailable("backup_not_running", process_problem(view, now_ms));
+  const backup::Report report = view.report.value_or(backup::Report{});
   backup::Requests next = last;
   // The number must be higher than any that this node has used before, also before a restart.
   const auto after = [&](uint64_t asked, uint64_t done) {
     return std::max({asked, done, static_cast<uint64_t>(std::max<int64_t>(0, now_ms))}) + 1;
   };
   if (task == BackupTask::kCopy) {
-    next.now = after(last.now, view.report->now_done);
+    next.now = after(last.now, report.now_done);
     next.now_revision = applied.value;
     next.now_asked_ms = now_ms;
   } else {
-    next.verify = after(last.verify, view.report->verify_done);
+    next.verify = after(last.verify, report.verify_done);
   }
   return next;
 }
@@ -141,15 +213,21 @@ Step request_backup(BackupService& node, BackupTask task, Now now) {
       ask_backup(task, node.backup, node.backup_requests, node.control.applied_index(), now.wall.unix_ms);
   if (auto* refused = std::get_if<Problem>(&asked)) return std::move(*refused);
   const auto& next = std::get<backup::Requests>(asked);
-  if (!node.ports.ask_backup(next))
+  if (is_heard(node.backup, now.wall.unix_ms) && !node.ports.ask_backup(next))
     return Problem::unavailable("backup_not_running", "this node has no database");
+  if (task == BackupTask::kCopy) {
+    node.archiver.request_upload(next.now, Index{next.now_revision}, now);
+  } else {
+    node.archiver.request_verification(next.verify);
+  }
   node.backup_requests = next;
   return respond_with(contract::BackupRequest{task == BackupTask::kCopy ? next.now : next.verify}, 202);
 }
 
 Step back_up_now(BackupService& node, Call&, Now now) {
   Step step = request_backup(node, BackupTask::kCopy, now);
-  if (std::holds_alternative<http::Response>(step)) node.control.hurry_copies();
+  if (std::holds_alternative<http::Response>(step) && is_heard(node.backup, now.wall.unix_ms))
+    node.control.hurry_copies();
   return step;
 }
 
@@ -160,8 +238,8 @@ Step verify_backup(BackupService& node, Call&, Now now) {
 const Operation kBackupOperations[] = {
     {.route = contract::kGetBackupStatus,
      .id = "backupStatus",
-     .summary = "The off-site copies of this node's database",
-     .description = "Reported by `patronusctl backup run` beside this node. Each node has copies of its own.",
+     .summary = "The archives as this node sees them, and the off-site copies of its database",
+     .description = "`patronusctl backup run` beside this node reports the copies. Each node has its own.",
      .need = Need::kViewer,
      .is_diagnostic = true,
      .query = {kAboutNode},
@@ -178,10 +256,11 @@ const Operation kBackupOperations[] = {
      .handler = back_up_now},
     {.route = contract::kVerifyBackup,
      .id = "backupVerify",
-     .summary = "Restores each copy into a temporary directory and compares it with the node's data",
+     .summary =
+         "Replays each archive, restores each copy of the database, and compares them with the node's data",
      .description =
          "Done once `verify.request` in the status is at least the number in the response. `verified` of "
-         "each target has the result.",
+         "each archive and target has the result.",
      .need = Need::kAdmin,
      .query = {kAboutNode},
      .results = {{202, "Requested."}},

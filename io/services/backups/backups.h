@@ -1,5 +1,5 @@
-// /api/v1/backup: the state of this node's off-site copies, as reported by the process that makes them, and
-// requests to that process.
+// /api/v1/backup: the state of the archives and of this node's off-site copies, as reported by the process
+// that makes those, and requests to both.
 #pragma once
 
 #include <optional>
@@ -12,11 +12,18 @@
 
 namespace patronus::api {
 
+class Archiver;
+
 // What this node knows about its backup.
 struct BackupView {
-  bool has_database = false;             // without one there is nothing to copy
-  std::optional<backup::Report> report;  // the latest; nullopt if none has arrived
+  std::optional<backup::Report> report = {};  // the latest; nullopt if none has arrived
+  const Archiver* archiver = nullptr;
 };
+
+// True if an archive or a process that copies the database is set up.
+[[nodiscard]] bool has_backups(const BackupView& view);
+// Why a target of the copies has no archive; empty if all have one.
+[[nodiscard]] std::string backup_advice(const BackupView& view);
 
 // Why there are no copies, or what is wrong with them; empty if all is well.
 [[nodiscard]] std::string backup_problem(const BackupView& view, int64_t now_ms);
@@ -28,7 +35,7 @@ struct BackupView {
                                                     int64_t now_ms);
 
 enum class BackupTask : uint8_t { kCopy, kVerify };
-// Returns `last` with the task's number increased; or an error if no backup process is running. `applied`:
+// Returns `last` with the task's number increased; or an error if nothing makes backups. `applied`:
 // the last entry that this node has applied, which the copy must include.
 [[nodiscard]] std::variant<backup::Requests, Problem> ask_backup(BackupTask task, const BackupView& view,
                                                                  const backup::Requests& last, Index applied,

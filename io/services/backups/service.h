@@ -2,6 +2,7 @@
 #pragma once
 
 #include "io/node/operations/view.h"
+#include "io/services/backups/archiver.h"
 #include "io/services/backups/backups.h"
 #include "io/services/backups/restores.h"
 
@@ -9,8 +10,12 @@ namespace patronus::api {
 
 struct BackupService : View {
   RestoreHandler restore;
-  BackupView backup = {};
+  Archiver archiver;
+  BackupView backup = {.archiver = &archiver};
   backup::Requests backup_requests = {};  // the latest
+  // The last replay: its ticket with the archiver, and its number for clients.
+  uint64_t replay_ticket = 0;
+  uint64_t replay_request = 0;
 };
 
 }  // namespace patronus::api

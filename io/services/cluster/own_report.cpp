@@ -59,9 +59,10 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   contract::NodeReport report;
   for (ComponentView& one : components_of(node.core, now)) report.components.push_back({std::move(one)});
   add_machine(report, figures);
-  report.has_backups = node.backup.report.has_value();
+  report.has_backups = has_backups(node.backup);
   // A cluster without off-site copies may want none.
-  if (node.backup.report) report.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
+  if (has_backups(node.backup)) report.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
+  report.backup_advice = backup_advice(node.backup);
   report.zone = node.zone;
   report.replica = node.core.context().boot.is_replica;
   report.draining = node.core.is_draining();

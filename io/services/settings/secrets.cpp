@@ -15,6 +15,8 @@
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/auth/key_ring.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/backups/archive_targets.h"
+#include "io/services/backups/archiver.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/sdwan/probes/probe_key.h"
@@ -52,6 +54,12 @@ http::Response secret_status(SettingsService& node, Now now) {
   });
   contract::SecretStatus status{record.active, record.previous, record.retired, old_keys};
   for (auto& [id, secrets] : secrets_of_nodes(node, now)) status.nodes.push_back({id, std::move(secrets)});
+  for (const contract::ArchiveStatus& archive : node.cluster.backup.archiver->status()) {
+    for (const contract::SecretSpan& span : archive.secrets) {
+      if (span.fingerprint != record.active)
+        status.archived.push_back({archive.name, span.fingerprint, span.from, span.until});
+    }
+  }
   return respond_with(status);
 }
 
@@ -120,7 +128,8 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
   if (node.crypto.record().previous.empty()) return secret_status(node, now);
   const StateView& store = node.state;
   if (!auth::opens_signing_key(node.crypto.active(), store.accounts()) ||
-      rewrapped_authority(store, node.crypto) || rewrapped_client_secret(store, node.crypto))
+      rewrapped_authority(store, node.crypto) || rewrapped_client_secret(store, node.crypto) ||
+      rewrapped_backup_credentials(store, node.crypto))
     return Problem::conflict("still_in_use",
                              "the leader has not encrypted the cluster's keys with the new secret "
                              "yet; try again in a moment")

@@ -23,7 +23,9 @@ bool has_cluster_secret() {
   return std::getenv("PATRONUS_CLUSTER_SECRET") != nullptr || ::access(file.c_str(), R_OK) == 0;
 }
 
-std::string read_cluster_secret(const std::string& named) {
+std::string read_cluster_secret(const std::string& file) { return read_cluster_secrets(file).back(); }
+
+std::vector<std::string> read_cluster_secrets(const std::string& named) {
   std::string text;
   // On a node's machine no option is necessary.
   const char* set = std::getenv("PATRONUS_CLUSTER_SECRET_FILE");
@@ -39,11 +41,11 @@ std::string read_cluster_secret(const std::string& named) {
         kUsage,
         "this needs the cluster secret: --cluster-secret-file FILE, which patronusctl tls init creates"};
   }
-  std::optional<std::string> secret = parse_cluster_secret(text);
-  if (!secret)
+  std::vector<std::string> secrets = parse_cluster_secrets(text);
+  if (secrets.empty())
     throw Stop{kUsage, (file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
                            " has no valid cluster secret; patronusctl tls init and setup create one"};
-  return std::move(*secret);
+  return secrets;
 }
 
 std::string new_cluster_secret() {

@@ -64,6 +64,11 @@ int print_secrets(const Cluster& cluster, const Answer<SecretStatus>& status) {
   if (status->sites_with_old_keys != 0)
     print_line("sites with a probe key of an earlier secret: " + shown(status->sites_with_old_keys) +
                "; such a key works until you replace it");
+  for (const contract::ArchivedSecret& span : status->archived) {
+    print_line("keep the secret " + span.fingerprint + " to restore the archive at " + span.target +
+               " from " + shown(span.from) + " until " +
+               (span.until.unix_ms != 0 ? shown(span.until) : "its next base, which is under way"));
+  }
   if (!status->previous.empty()) {
     print_line(
         "the previous secret is still accepted; once the users have been active: patronusctl secret retire");

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <sstream>
 #include <system_error>
@@ -63,7 +64,11 @@ std::optional<std::string> restore_at_start(const Config& config,
     return std::nullopt;
   }
   say("restores " + wanted.from + " as of " + wanted.at + " into " + config.data_dir);
+  std::string secrets;
+  for (const std::string& secret : config.cluster_secrets) secrets += format_cluster_secret(secret) + "\n";
+  ::setenv(kRestoreSecretsVariable, secrets.c_str(), 1);
   std::variant<Ended, std::string> ended = run_child(restore_command(config), kPatience);
+  ::unsetenv(kRestoreSecretsVariable);
   if (auto* failed = std::get_if<std::string>(&ended))
     return "PATRONUS_RESTORE='" + wanted.at + "': " + *failed;
   const auto& done = std::get<Ended>(ended);

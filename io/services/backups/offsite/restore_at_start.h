@@ -9,6 +9,9 @@
 
 namespace patronus::backup {
 
+// Gives patronusctl the node's cluster secrets, which may come from any source of settings.
+inline constexpr const char* kRestoreSecretsVariable = "PATRONUS_BACKUP_RESTORE_SECRETS";
+
 // Runs patronusctl to restore into the data directory, if that is empty and the setting names this node. If a
 // configured peer belongs to a cluster, nothing is restored, and this node will join that cluster. Uses
 // the patronusctl beside this program, else the one in PATH. `say` gets progress lines. Returns nullopt if

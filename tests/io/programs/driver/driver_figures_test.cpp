@@ -61,7 +61,6 @@ TEST_F(DriverFigures, TheReportOfTheBackupReachesMetricsAndFindings) {
   backup::Report report;
   report.at_ms = 1'700'000'000'000;  // the node's time
   report.targets = {{"file", "file:///x", "g", backup::LogPosition{1, 2}, report.at_ms - 3'000, 9, 1, ""}};
-  node->expect_backup();
   for (const bool runs : {false, true}) {
     report.runs = runs;
     node->set_backup(backup::Report(report));
@@ -75,7 +74,6 @@ TEST_F(DriverFigures, TheReportOfTheBackupReachesMetricsAndFindings) {
 }
 
 TEST_F(DriverFigures, RequestsReachTheBackupAndACopyBeginsWithACheckpoint) {
-  node->expect_backup();
   EXPECT_NE(ask("POST /api/v1/backup/now").find("backup_not_running"), std::string::npos);
   backup::Report report;
   report.at_ms = 1'700'000'000'000;

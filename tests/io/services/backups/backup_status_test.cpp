@@ -33,7 +33,7 @@ class BackupStatus : public testing::Test {
     return text;
   }
 
-  BackupView view{true, backup::Report{}};
+  BackupView view{backup::Report{}};
   backup::Report& report = *view.report;
 };
 

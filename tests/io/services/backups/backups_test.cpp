@@ -13,7 +13,6 @@ constexpr int64_t kNow = 1'800'000'000'000;
 
 BackupView view_of(int64_t first_covered, int64_t second_covered) {
   BackupView view;
-  view.has_database = true;
   view.report.emplace();
   view.report->runs = true;
   view.report->at_ms = kNow - 500;

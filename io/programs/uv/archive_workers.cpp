@@ -1,0 +1,246 @@
+#include "io/programs/uv/archive_workers.h"
+
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <future>
+#include <system_error>
+#include <utility>
+
+#include "io/base/values/size.h"
+#include "io/base/worker.h"
+#include "io/programs/uv/memory_limit.h"
+#include "io/storage/archive/read_ahead.h"
+#include "io/storage/file.h"
+#include "io/storage/load_state.h"
+#include "io/storage/snapshot_files.h"
+
+namespace patronus::uv {
+namespace {
+
+using backup::Fault;
+
+constexpr auto kCancelPoll = std::chrono::milliseconds(100);
+constexpr auto kProgressInterval = std::chrono::milliseconds(250);
+// Bases and replays leave the processors to the node.
+constexpr int kBulkNiceness = 10;
+// What the archive's files leave free on the disk, for the log and the checkpoints.
+constexpr uint64_t kArchiveDiskReserve = 256 * limits::kMiB;
+
+std::string base_copy_path(const std::string& directory) { return directory + "/snapshot.base"; }
+std::string replay_path(const std::string& directory) { return snapshots_place(directory) + "/replayed"; }
+
+Fault read_exactly(const File& file, uint64_t offset, size_t count, std::string& bytes) {
+  bytes.resize(count);
+  for (size_t got = 0; got < count;) {
+    const ssize_t n = ::pread(file.fd(), bytes.data() + got, count - got, static_cast<off_t>(offset + got));
+    if (n < 0 && errno == EINTR) continue;
+    if (n <= 0) return error_text("read", file.path());
+    got += static_cast<size_t>(n);
+  }
+  return std::nullopt;
+}
+
+// The file has no name any more, so its space is freed with the source, also after a crash.
+std::variant<archive::BaseSource, std::string> source_of(const std::string& path, const SnapshotMade& made) {
+  if (!made.snapshot) return made.failure;
+  std::variant<File, std::string> opened = File::open(path, O_RDWR);
+  (void)remove_file(path);
+  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+  const std::shared_ptr<File> file(new File(std::get<File>(std::move(opened))), [](File* last) {
+    last->close_in_steps();
+    std::default_delete<File>()(last);
+  });
+  return archive::BaseSource{*made.snapshot, [file](uint64_t offset, size_t count, std::string& bytes) {
+                               return read_exactly(*file, offset, count, bytes);
+                             }};
+}
+
+}  // namespace
+
+class ArchiveWorkers::NodeMachine final : public archive::Machine {
+ public:
+  NodeMachine(ArchiveWorkers& owner, uint64_t ticket, const std::atomic<bool>& stop,
+              archive::ReadAhead& objects)
+      : owner_(owner), ticket_(ticket), stop_(stop), objects_(objects) {}
+  ~NodeMachine() override {
+    if (snapshot_.is_open()) (void)remove_file(snapshot_.path());
+  }
+  NodeMachine(const NodeMachine&) = delete;
+  NodeMachine& operator=(const NodeMachine&) = delete;
+
+  std::variant<archive::BaseSource, std::string> copy_state() override {
+    const std::string path = base_copy_path(owner_.directory_);
+    std::error_code error;
+    const uint64_t bytes = std::filesystem::file_size(checkpoint_path(owner_.directory_), error);
+    if (!error && has_less_room(owner_.directory_, bytes + std::min(bytes, kArchiveDiskReserve)))
+      return "the disk of " + owner_.directory_ + " lacks the space for a copy of the state, " +
+             rounded_size(bytes);
+    auto promise = std::make_shared<std::promise<std::variant<archive::BaseSource, std::string>>>();
+    auto copied = promise->get_future();
+    owner_.checkpoints_.copy(
+        path, [path, promise](const SnapshotMade& made) { promise->set_value(source_of(path, made)); });
+    while (copied.wait_for(kCancelPoll) != std::future_status::ready) {
+      if (stop_) return "it was cancelled";
+    }
+    return copied.get();
+  }
+
+  Fault write_snapshot(std::string_view bytes) override {
+    if (stop_) return "it was cancelled";
+    if (!snapshot_.is_open()) {
+      std::error_code ignored;
+      std::filesystem::create_directory(snapshots_place(owner_.directory_), ignored);
+      std::variant<File, std::string> opened =
+          File::open(replay_path(owner_.directory_), O_WRONLY | O_CREAT | O_TRUNC);
+      if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+      snapshot_ = std::get<File>(std::move(opened));
+    }
+    if (has_less_room(owner_.directory_, std::min(written_ + bytes.size(), kArchiveDiskReserve)))
+      return "the disk of " + owner_.directory_ + " lacks the space for the snapshot";
+    // Synced in pieces, since a sync of the log waits for whatever else the disk is doing.
+    Fault fault = snapshot_.write_at(written_, bytes);
+    written_ += bytes.size();
+    return fault ? fault : snapshot_.sync_data();
+  }
+
+  Fault keep_snapshot(const Snapshot& snapshot) override {
+    return patronus::keep_snapshot(owner_.directory_, snapshot_.path(), snapshot_id(snapshot));
+  }
+
+  archive::ReplayHooks replay_hooks() override {
+    return {.progress =
+                [this](const std::string& line) {
+                  const auto now = std::chrono::steady_clock::now();
+                  if (now < next_progress_) return;
+                  next_progress_ = now + kProgressInterval;
+                  owner_.publish({ticket_, archive::Progress{line}});
+                },
+            .has_memory = [](uint64_t bytes) { return bytes <= free_memory(); }};
+  }
+
+  void expect(std::vector<std::string> names) override { objects_.expect(std::move(names)); }
+
+ private:
+  ArchiveWorkers& owner_;
+  uint64_t ticket_;
+  const std::atomic<bool>& stop_;
+  archive::ReadAhead& objects_;
+  File snapshot_;
+  uint64_t written_ = 0;
+  std::chrono::steady_clock::time_point next_progress_;
+};
+
+class ArchiveWorkers::Lane {
+ public:
+  explicit Lane(ArchiveWorkers& owner) : owner_(owner), worker_([] {}, [this] { run(); }) {}
+  ~Lane() { cancel(); }
+  Lane(const Lane&) = delete;
+  Lane& operator=(const Lane&) = delete;
+
+  void submit(archive::Job&& job) {
+    worker_.submit([&](Queue& queue) { queue.push_back(std::move(job)); });
+  }
+  void cancel() {
+    worker_.locked([&](Queue& queue) {
+      queue.clear();
+      stop_ = true;
+    });
+  }
+
+ private:
+  using Queue = std::deque<archive::Job>;
+
+  void run() {
+    while (worker_.wait([](const Queue& queue) { return !queue.empty(); })) {
+      const std::optional<archive::Job> job =
+          worker_.locked([&](Queue& queue) -> std::optional<archive::Job> {
+            if (queue.empty()) return std::nullopt;
+            stop_ = false;
+            archive::Job first = std::move(queue.front());
+            queue.pop_front();
+            return first;
+          });
+      if (job) owner_.publish(execute(*job));
+    }
+  }
+
+  archive::JobResult execute(const archive::Job& job) {
+    // The archiver repeats these itself. They are the only ones of their lane, and someone waits for them.
+    const bool is_of_log = std::holds_alternative<archive::Survey>(job.task) ||
+                           std::holds_alternative<archive::Append>(job.task);
+    if (!is_of_log) (void)::setpriority(PRIO_PROCESS, 0, kBulkNiceness);
+    const backup::Access access{job.credentials, &stop_,
+                                !is_of_log && !std::holds_alternative<archive::Probe>(job.task)};
+    const bool is_known = objects_ && target_ == job.target && access_.repeats == access.repeats &&
+                          access_.credentials.key == job.credentials.key &&
+                          access_.credentials.secret == job.credentials.secret;
+    if (!is_known) {
+      target_ = job.target;
+      access_ = access;
+      objects_ = backup::open_objects(target_, access_);
+    }
+    if (!objects_)
+      return {job.ticket,
+              archive::Failure{"Google Cloud needs an HMAC key; give one with patronusctl backup set"}};
+    archive::ReadAhead objects(*objects_, [&] { return backup::open_objects(job.target, access); });
+    NodeMachine machine(owner_, job.ticket, stop_, objects);
+    return archive::run(job, objects, machine);
+  }
+
+  ArchiveWorkers& owner_;
+  std::atomic<bool> stop_ = false;
+  // Used only by the lane's thread.
+  backup::Target target_;
+  backup::Access access_;
+  std::unique_ptr<backup::Objects> objects_;
+  Worker<Queue> worker_;  // last, since its thread uses all other members
+};
+
+ArchiveWorkers::ArchiveWorkers(std::string directory, CheckpointWriter& checkpoints,
+                               std::function<void()> notify)
+    : directory_(std::move(directory)), checkpoints_(checkpoints), notify_(std::move(notify)) {
+  // What a former process has left.
+  for (const std::string& path :
+       {base_copy_path(directory_), base_copy_path(directory_) + ".new", replay_path(directory_)})
+    (void)remove_file(path);
+}
+
+// All lanes begin to stop before the first one is waited for.
+ArchiveWorkers::~ArchiveWorkers() {
+  for (const auto& [number, lane] : lanes_) lane->cancel();
+}
+
+void ArchiveWorkers::submit(archive::Job&& job) {
+  std::unique_ptr<Lane>& lane = lanes_[job.lane];
+  if (!lane) lane = std::make_unique<Lane>(*this);
+  lane->submit(std::move(job));
+}
+
+void ArchiveWorkers::cancel(uint32_t lane) {
+  if (const auto found = lanes_.find(lane); found != lanes_.end()) found->second->cancel();
+}
+
+void ArchiveWorkers::publish(archive::JobResult&& result) {
+  {
+    const std::lock_guard lock(mutex_);
+    results_.push_back(std::move(result));
+  }
+  notify_();
+}
+
+std::optional<archive::JobResult> ArchiveWorkers::take_result() {
+  const std::lock_guard lock(mutex_);
+  if (results_.empty()) return std::nullopt;
+  archive::JobResult result = std::move(results_.front());
+  results_.pop_front();
+  return result;
+}
+
+}  // namespace patronus::uv

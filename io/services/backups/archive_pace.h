@@ -1,0 +1,48 @@
+// When a node uploads to its archive. The simulator uses smaller values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "core/base/limits.h"
+#include "io/storage/archive/archive_limits.h"
+
+namespace patronus {
+
+struct ArchivePace {
+  // A new base follows when the log since the last one is as large as that, but at least this large.
+  uint64_t log_bytes_min = 64 * limits::kMiB;
+  Duration base_interval_min = std::chrono::minutes(1);
+  Duration base_interval_max = std::chrono::hours(24);  // unless nothing has changed
+  size_t segment_bytes = limits::kArchiveSegmentBytes;
+  size_t part_bytes = limits::kArchivePartBytes;
+  // A node that doesn't upload lists the target this often while the state changes.
+  Duration survey_interval = std::chrono::seconds(5);
+  // A target may list an object this much later than it has stored it.
+  Duration list_delay_max = std::chrono::seconds(30);
+  Duration base_patience = std::chrono::minutes(30);  // for another node's base
+  Duration base_retry_min = std::chrono::seconds(5);  // doubled after each failure
+  Duration prune_interval = std::chrono::minutes(10);
+};
+
+namespace limits {
+
+inline constexpr Duration kArchiveTick = 100ms;
+inline constexpr Duration kArchiveHurriedSurvey = 250ms;  // while `backup now` waits
+inline constexpr Duration kArchiveLeaderSurvey = 30s;
+inline constexpr Duration kArchiveIdleSurvey = 5min;
+inline constexpr Duration kArchiveRetryMin = 250ms;
+inline constexpr Duration kArchiveRetryMax = 5s;
+inline constexpr Duration kArchiveUnseenRetryMax = 1min;  // for a target that only `backup run` may reach
+inline constexpr Duration kArchiveBaseRetryMax = 30min;
+inline constexpr Duration kArchiveFailureGrace = 30s;  // a target may fail so long before that is reported
+inline constexpr Duration kArchiveVerifyInterval = 24h;
+// A verification that nobody has asked for replays only if it needs less memory.
+inline constexpr uint64_t kArchiveOwnVerifyBytes = 512 * kMiB;
+// Whole copies come at least once an hour. Keys that are much older than that are reported.
+inline constexpr Duration kBackupKeysAgeMax = 2h;
+inline constexpr size_t kArchiveQueriesMax = 8;  // of operators, at a time
+inline constexpr Duration kArchiveQueryPatience = 45s;
+
+}  // namespace limits
+}  // namespace patronus

@@ -1,0 +1,70 @@
+#include "io/services/backups/archive_targets.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "core/state/rights/cluster_settings.h"
+#include "io/node/operations/settings_keys.h"
+
+namespace patronus::api {
+namespace {
+
+// Credentials are bound to their target, so that nobody can send them to another one.
+std::string place_of_credentials(const std::string& url) { return "backup-credentials:" + url; }
+
+std::optional<backup::Credentials> credentials_in(const BackupRecord::Target& stored, auth::Crypto& crypto) {
+  if (stored.wrapped_credentials.empty()) return backup::Credentials{};
+  const std::optional<std::string> plain =
+      crypto.unwrap(stored.wrapped_credentials, place_of_credentials(stored.url));
+  if (!plain) return std::nullopt;
+  Reader in(*plain);
+  backup::Credentials credentials;
+  credentials.key = in.bytes(plain->size());
+  credentials.secret = in.bytes(plain->size());
+  return credentials;
+}
+
+bool is_open(const StoredTarget& one) { return one.credentials.has_value(); }
+
+}  // namespace
+
+std::vector<StoredTarget> stored_targets(const StateView& state, auth::Crypto& crypto) {
+  const std::optional<KeyView> key = state.get(kConfigNamespace, kBackupKey);
+  const BackupRecord record = deserialized<BackupRecord>(key ? key->value : "").value_or(BackupRecord{});
+  std::vector<StoredTarget> targets;
+  for (const BackupRecord::Target& stored : record.targets) {
+    std::variant<backup::Target, std::string> parsed = backup::parse_target(stored.url);
+    if (auto* target = std::get_if<backup::Target>(&parsed))
+      targets.push_back({std::move(*target), credentials_in(stored, crypto)});
+  }
+  return targets;
+}
+
+std::string targets_record(const std::vector<StoredTarget>& targets, const std::string& change,
+                           auth::Crypto& crypto) {
+  BackupRecord record{change.substr(0, limits::kAuditDetailBytesMax), {}};
+  for (const auto& [target, credentials] : targets) {
+    BackupRecord::Target& stored = record.targets.emplace_back();
+    stored.url = target.url();
+    if (!credentials || credentials->secret.empty()) continue;
+    std::string plain;
+    Writer out(plain);
+    out.bytes(credentials->key);
+    out.bytes(credentials->secret);
+    stored.wrapped_credentials = crypto.wrap(plain, place_of_credentials(stored.url));
+    auth::wipe(plain);
+  }
+  return serialized(record);
+}
+
+std::optional<BatchOp> rewrapped_backup_credentials(const StateView& state, auth::ClusterSecrets& secrets) {
+  if (std::ranges::all_of(stored_targets(state, secrets.active()), is_open)) return std::nullopt;
+  const std::vector<StoredTarget> targets = stored_targets(state, secrets);
+  if (!std::ranges::all_of(targets, is_open)) return std::nullopt;
+  return settings_batch(kConfigNamespace, std::string(kBackupKey),
+                        targets_record(targets, "encrypted with the new cluster secret", secrets),
+                        revision_of_key(state, kConfigNamespace, kBackupKey));
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,30 @@
+// The targets that `patronusctl backup set` stores in the state, with their credentials.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/state/kv/key_ops.h"
+#include "core/state/state_view.h"
+#include "io/protocols/auth/cluster_secrets.h"
+#include "io/storage/archive/objects.h"
+
+namespace patronus::api {
+
+struct StoredTarget {
+  backup::Target target;
+  // nullopt if this node's secrets don't decrypt them. Empty ones stand for those of the machine.
+  std::optional<backup::Credentials> credentials;
+};
+
+// Targets that this release can't read are left out.
+[[nodiscard]] std::vector<StoredTarget> stored_targets(const StateView& state, auth::Crypto& crypto);
+// The value of the key kBackupKey. `change` is for the audit log.
+[[nodiscard]] std::string targets_record(const std::vector<StoredTarget>& targets, const std::string& change,
+                                         auth::Crypto& crypto);
+// A write that encrypts the credentials with the active secret; nullopt if they are already.
+[[nodiscard]] std::optional<BatchOp> rewrapped_backup_credentials(const StateView& state,
+                                                                  auth::ClusterSecrets& secrets);
+
+}  // namespace patronus::api

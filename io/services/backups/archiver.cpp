@@ -1,0 +1,267 @@
+#include "io/services/backups/archiver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/services/backups/offsite/limits.h"
+
+namespace patronus::api {
+namespace {
+
+using Lane = TargetArchiver::Lane;
+using contract::ArchiveSource;
+
+// Lanes for queries come first. Then each target has two.
+constexpr uint32_t kFirstTargetLane = limits::kArchiveQueriesMax;
+
+bool is_same_place(const backup::Target& a, const backup::Target& b) {
+  return a.kind == b.kind && a.account == b.account && a.endpoint == b.endpoint && a.bucket == b.bucket &&
+         a.path == b.path;
+}
+
+bool has_same_credentials(const StoredTarget& a, const StoredTarget& b) {
+  if (!a.credentials || !b.credentials) return !a.credentials && !b.credentials;
+  return a.credentials->key == b.credentials->key && a.credentials->secret == b.credentials->secret;
+}
+
+}  // namespace
+
+Archiver::Archiver(const View& view, ArchiveOptions options) : view_(view), pace_(options.pace) {
+  if (options.targets.empty()) return;
+  std::variant<std::vector<backup::Target>, std::string> parsed = backup::parse_targets(options.targets);
+  if (auto* targets = std::get_if<0>(&parsed)) {
+    own_targets_ = std::move(*targets);
+  } else {
+    own_problem_ = "PATRONUS_BACKUP_TARGETS: " + std::get<std::string>(parsed);
+  }
+}
+
+void Archiver::set_copied_targets(std::vector<std::string> urls) {
+  if (urls == copied_urls_) return;
+  copied_urls_ = std::move(urls);
+  is_stale_ = true;
+}
+
+// Those of the cluster, then those of the node's setting, then those that only `backup run` knows.
+std::vector<Archiver::Destination> Archiver::wanted_destinations() {
+  std::vector<Destination> all;
+  const auto add = [&](StoredTarget one, ArchiveSource source) -> Destination& {
+    const auto known = std::ranges::find_if(
+        all, [&](const Destination& other) { return is_same_place(other.stored.target, one.target); });
+    if (known != all.end()) return *known;
+    const std::string name = one.target.name;
+    const auto is_taken = [&](const Destination& other) {
+      return other.stored.target.name == one.target.name;
+    };
+    for (int number = 2; std::ranges::any_of(all, is_taken); ++number)
+      one.target.name = name + "-" + std::to_string(number);
+    return all.emplace_back(Destination{std::move(one), source});
+  };
+  for (StoredTarget& one : stored_targets(view_.state, view_.crypto))
+    add(std::move(one), ArchiveSource::kCluster);
+  for (const backup::Target& target : own_targets_)
+    add({target, backup::Credentials{}}, ArchiveSource::kNode);
+  for (const std::string& url : copied_urls_) {
+    std::variant<backup::Target, std::string> parsed = backup::parse_target(url);
+    if (auto* target = std::get_if<backup::Target>(&parsed)) {
+      Destination& one = add({std::move(*target), backup::Credentials{}}, ArchiveSource::kCopies);
+      one.is_copied = one.source != ArchiveSource::kCluster;
+    }
+  }
+  return all;
+}
+
+void Archiver::follow_targets(const ArchivedNode& node) {
+  keys_.clear();
+  if (!view_.crypto.lacks_active()) {
+    for (auth::Crypto* secret : view_.crypto.accepted()) keys_.push_back(archive::key_of(*secret));
+  }
+  const bool is_same_cluster = std::exchange(cluster_, node.cluster) == node.cluster;
+  std::vector<Destination> wanted = wanted_destinations();
+  for (Destination& one : wanted) {
+    const auto known = std::ranges::find_if(destinations_, [&](const Destination& old) {
+      return old.stored.target == one.stored.target && has_same_credentials(old.stored, one.stored) &&
+             old.source == one.source;
+    });
+    if (known == destinations_.end() || !is_same_cluster) continue;
+    known->is_copied = one.is_copied;
+    one = std::move(*known);
+    destinations_.erase(known);
+  }
+  for (Destination& one : wanted) {
+    if (one.archiver) continue;
+    // A lane is used again, so that threads don't add up.
+    const auto is_taken = [&](const Destination& other) {
+      return other.archiver && other.first_lane == one.first_lane;
+    };
+    for (one.first_lane = kFirstTargetLane; std::ranges::any_of(wanted, is_taken);) one.first_lane += 2;
+    one.archiver.emplace(one.stored.target, one.source == ArchiveSource::kCopies, pace_, node);
+    if (upload_) one.archiver->hurry(upload_->through);
+  }
+  for (const Destination& old : destinations_) {
+    view_.ports.cancel_archive_jobs(old.first_lane);
+    view_.ports.cancel_archive_jobs(old.first_lane + 1);
+  }
+  destinations_ = std::move(wanted);
+}
+
+void Archiver::take(archive::JobResult&& result) {
+  results_.push_back(std::move(result));
+  next_step_ = {};
+}
+
+void Archiver::step(const ArchivedNode& node) {
+  for (archive::JobResult& result : std::exchange(results_, {})) take_result(std::move(result), node);
+  if (std::exchange(is_stale_, false) || cluster_ != node.cluster) follow_targets(node);
+  is_replica_ = node.is_replica;
+  next_step_ = destinations_.empty() || is_replica_ ? Instant::never() : node.now + limits::kArchiveTick;
+  for (Destination& destination : destinations_) {
+    if (!is_replica_) start_tasks(destination, node);
+  }
+  follow_upload(node.now);
+}
+
+void Archiver::take_result(archive::JobResult&& result, const ArchivedNode& node) {
+  const bool is_progress = std::holds_alternative<archive::Progress>(result.value);
+  if (const auto query = queries_.find(result.ticket); query != queries_.end()) {
+    query->second.is_running = is_progress;
+    query->second.result = std::move(result);
+    return;
+  }
+  for (Destination& one : destinations_) {
+    for (const Lane lane : {Lane::kLog, Lane::kBulk}) {
+      if (one.tickets.at(static_cast<size_t>(lane)) == result.ticket)
+        return one.archiver->finish(lane, std::move(result), node);
+    }
+  }
+}
+
+uint64_t Archiver::submit(const StoredTarget& target, uint32_t lane, archive::Task&& task) {
+  const uint64_t ticket = next_ticket_++;
+  if (keys_.empty() || !target.credentials) {
+    take({ticket, archive::Failure{"this node does not have the cluster secret that the state names"}});
+  } else {
+    view_.ports.run_archive_job(
+        {ticket, lane, target.target, *target.credentials, cluster_, view_.self, keys_, std::move(task)});
+  }
+  return ticket;
+}
+
+void Archiver::start_tasks(Destination& destination, const ArchivedNode& node) {
+  for (const Lane lane : {Lane::kLog, Lane::kBulk}) {
+    const auto number = static_cast<uint32_t>(lane);
+    if (std::optional<archive::Task> task = destination.archiver->next(lane, node))
+      destination.tickets.at(number) =
+          submit(destination.stored, destination.first_lane + number, std::move(*task));
+  }
+}
+
+std::optional<Index> Archiver::needs_log_after(const Log& log) const {
+  if (is_replica_) return std::nullopt;
+  std::optional<Index> lowest;
+  for (const Destination& one : destinations_) {
+    const std::optional<Index> needed = one.is_in_use() ? one.archiver->needs_log_after(log) : std::nullopt;
+    if (needed) lowest = std::min(*needed, lowest.value_or(*needed));
+  }
+  return lowest;
+}
+
+bool Archiver::take_checkpoint_wish() {
+  bool is_wished = false;
+  for (Destination& one : destinations_) is_wished = one.archiver->take_checkpoint_wish() || is_wished;
+  return is_wished;
+}
+
+std::vector<contract::ArchiveStatus> Archiver::status() const {
+  std::vector<contract::ArchiveStatus> all;
+  if (is_replica_) return all;
+  for (const Destination& one : destinations_) {
+    contract::ArchiveStatus& status = all.emplace_back(one.archiver->status());
+    status.source = one.source;
+    // The whole copies go on without the archive, so an installation that has them is as safe as it was.
+    const bool is_failed_test = status.verified && !status.verified->ok && status.revision;
+    if (one.is_copied && !is_failed_test) status.advice = std::exchange(status.problem, "");
+  }
+  if (!own_problem_.empty())
+    all.push_back({.name = "-", .source = ArchiveSource::kNode, .advice = own_problem_});
+  return all;
+}
+
+bool Archiver::is_in_use() const {
+  return !is_replica_ && std::ranges::any_of(destinations_, &Destination::is_in_use);
+}
+
+void Archiver::request_upload(uint64_t number, Index through, Now now) {
+  upload_ = Upload{number, through, now};
+  for (Destination& one : destinations_) one.archiver->hurry(through);
+  next_step_ = {};
+}
+
+void Archiver::follow_upload(Instant now) {
+  if (!upload_) return;
+  const auto behind = std::ranges::find_if(destinations_, [&](const Destination& one) {
+    return !is_replica_ && one.is_in_use() && one.archiver->head() < upload_->through;
+  });
+  if (behind == destinations_.end()) {
+    last_upload_ = {upload_->number, {upload_->asked.wall.unix_ms}, ""};
+  } else if (now - upload_->asked.mono > limits::kBackupNowPatience) {
+    last_upload_.request = upload_->number;
+    last_upload_.problem = behind->archiver->problem();
+    if (last_upload_.problem.empty())
+      last_upload_.problem = "the archive at " + behind->stored.target.name + " has not caught up";
+    behind->archiver->hurry({});
+  } else {
+    return;
+  }
+  upload_.reset();
+}
+
+void Archiver::request_verification(uint64_t number) {
+  verification_ = number;
+  for (Destination& one : destinations_) {
+    if (!is_replica_ && one.is_in_use()) one.archiver->request_verification(number);
+  }
+  next_step_ = {};
+}
+
+uint64_t Archiver::verification_done() const {
+  uint64_t done = verification_;
+  for (const Destination& one : destinations_) {
+    if (one.archiver->is_verification_pending()) done = std::min(done, one.archiver->verification_done());
+  }
+  return done;
+}
+
+const StoredTarget* Archiver::find_target(const std::string& name) const {
+  const Destination* best = nullptr;
+  for (const Destination& one : destinations_) {
+    if (!name.empty() && one.stored.target.name != name) continue;
+    if (best == nullptr || one.archiver->head() > best->archiver->head()) best = &one;
+  }
+  return best != nullptr ? &best->stored : nullptr;
+}
+
+std::optional<uint64_t> Archiver::ask(const StoredTarget& target, archive::Task&& task) {
+  for (uint32_t lane = 0; lane < limits::kArchiveQueriesMax && cluster_; ++lane) {
+    const auto uses_it = [&](const auto& one) { return one.second.is_running && one.second.lane == lane; };
+    if (std::ranges::any_of(queries_, uses_it)) continue;
+    const uint64_t ticket = submit(target, lane, std::move(task));
+    queries_.emplace(ticket, Query{lane});
+    return ticket;
+  }
+  return std::nullopt;
+}
+
+const archive::JobResult* Archiver::answer(uint64_t ticket) const {
+  const auto query = queries_.find(ticket);
+  return query != queries_.end() && query->second.result ? &*query->second.result : nullptr;
+}
+
+void Archiver::forget(uint64_t ticket) {
+  const auto query = queries_.find(ticket);
+  if (query == queries_.end()) return;
+  if (query->second.is_running) view_.ports.cancel_archive_jobs(query->second.lane);
+  queries_.erase(query);
+}
+
+}  // namespace patronus::api

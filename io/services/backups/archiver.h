@@ -1,0 +1,111 @@
+// A node's part in the cluster's archives: knows the targets, gives the tasks of each one's TargetArchiver to
+// the ports, and runs what operators ask for. It is pure, and does nothing while there is no target.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/node/operations/view.h"
+#include "io/services/backups/archive_targets.h"
+#include "io/services/backups/target_archiver.h"
+
+namespace patronus::api {
+
+struct ArchiveOptions {
+  std::string targets;  // PATRONUS_BACKUP_TARGETS
+  ArchivePace pace;
+};
+
+class Archiver {
+ public:
+  Archiver(const View& view, ArchiveOptions options);
+
+  // The node's secrets or the state's settings may have changed.
+  void reconsider() { is_stale_ = true; }
+  // The URLs to which `patronusctl backup run` copies this node's database.
+  void set_copied_targets(std::vector<std::string> urls);
+
+  // Call step() at this time at the latest.
+  Instant deadline() const { return is_stale_ ? Instant{} : next_step_; }
+  // Only for a node that belongs to a cluster. A replica runs operators' tasks and no others.
+  void step(const ArchivedNode& node);
+  // The next step() takes it.
+  void take(archive::JobResult&& result);
+  // As in TargetArchiver, for all targets.
+  [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
+  [[nodiscard]] bool take_checkpoint_wish();
+
+  const ClusterId& cluster() const { return cluster_; }
+  [[nodiscard]] std::vector<contract::ArchiveStatus> status() const;
+  // True if a target relies on the archive: it has a base, or no other process copies there.
+  [[nodiscard]] bool is_in_use() const;
+
+  // `number` is above all earlier ones. It is done when every target has the entry, or after two minutes.
+  void request_upload(uint64_t number, Index through, Now now);
+  bool is_uploading() const { return upload_.has_value(); }
+  const contract::LastCopy& last_upload() const { return last_upload_; }
+  void request_verification(uint64_t number);
+  bool is_verifying() const { return verification_done() < verification_; }
+  [[nodiscard]] uint64_t verification_done() const;
+
+  // The named target, or with an empty name the one that is furthest.
+  [[nodiscard]] const StoredTarget* find_target(const std::string& name) const;
+  // Runs an operator's task, and returns its ticket; nullopt if too many run. forget() must follow.
+  [[nodiscard]] std::optional<uint64_t> ask(const StoredTarget& target, archive::Task&& task);
+  // The result or the latest progress; null if there is none yet.
+  [[nodiscard]] const archive::JobResult* answer(uint64_t ticket) const;
+  void forget(uint64_t ticket);
+
+ private:
+  struct Destination {
+    StoredTarget stored;
+    contract::ArchiveSource source = contract::ArchiveSource::kCluster;
+    bool is_copied = false;  // `backup run` copies there too
+    std::optional<TargetArchiver> archiver = {};
+    uint32_t first_lane = 0;
+    std::array<uint64_t, 2> tickets = {};  // of its running tasks, by lane
+
+    bool is_in_use() const { return archiver && (!is_copied || archiver->head()); }
+  };
+  struct Query {
+    uint32_t lane = 0;
+    bool is_running = true;
+    std::optional<archive::JobResult> result = {};
+  };
+  struct Upload {
+    uint64_t number = 0;
+    Index through;
+    Now asked;
+  };
+
+  std::vector<Destination> wanted_destinations();
+  void follow_targets(const ArchivedNode& node);
+  void take_result(archive::JobResult&& result, const ArchivedNode& node);
+  uint64_t submit(const StoredTarget& target, uint32_t lane, archive::Task&& task);
+  void start_tasks(Destination& destination, const ArchivedNode& node);
+  void follow_upload(Instant now);
+
+  const View& view_;
+  ArchivePace pace_;
+  std::vector<backup::Target> own_targets_;
+  std::string own_problem_;  // what is wrong with the setting
+  std::vector<std::string> copied_urls_;
+  bool is_stale_ = true;
+  bool is_replica_ = false;
+  ClusterId cluster_;
+  archive::KeyRing keys_;  // empty if the node lacks the active secret
+  std::vector<Destination> destinations_;
+  Instant next_step_ = Instant::never();
+  uint64_t next_ticket_ = 1;
+  std::vector<archive::JobResult> results_;
+  std::map<uint64_t, Query> queries_;
+  std::optional<Upload> upload_;
+  contract::LastCopy last_upload_;
+  uint64_t verification_ = 0;
+};
+
+}  // namespace patronus::api

@@ -1,0 +1,156 @@
+// Decides what one node does for the archive at one target: when it lists, uploads the log, stores a base,
+// verifies and prunes. It is pure; io/storage/archive/README.md has the rules and their reasons.
+//
+// It has one task at a time in each of two lanes, so that a large base doesn't delay the log.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/raft/log.h"
+#include "io/contract/backups/backups.h"
+#include "io/services/backups/archive_pace.h"
+#include "io/storage/archive/tasks.h"
+
+namespace patronus::api {
+
+// What the archive needs to know about its node.
+struct ArchivedNode {
+  const Log& log;
+  ClusterId cluster;
+  Index applied;
+  uint64_t state_hash = 0;
+  Index checkpoint;
+  bool is_replica = false;
+  bool leads = false;
+  bool is_fresh = false;   // it has heard of the cluster's latest entries
+  bool is_trusted = true;  // nothing says that its log or its state is wrong
+  size_t rank = 0;         // among the members: the lowest steps in first
+  std::string secret;      // the fingerprint of the active one
+  Instant now;
+  Stamp cluster_time;
+};
+
+class TargetArchiver {
+ public:
+  enum class Lane : uint8_t { kLog, kBulk };
+
+  // `needs_copies`: see archive::Survey.
+  TargetArchiver(backup::Target target, bool needs_copies, const ArchivePace& pace, const ArchivedNode& node);
+
+  // Call it regularly. finish() must follow for each task, and also takes reports of its progress.
+  [[nodiscard]] std::optional<archive::Task> next(Lane lane, const ArchivedNode& node);
+  void finish(Lane lane, archive::JobResult&& result, const ArchivedNode& node);
+  // The log must keep the entries after this one; nullopt if none are of use.
+  [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
+  // True once for each base that needs a checkpoint.
+  [[nodiscard]] bool take_checkpoint_wish();
+
+  // Uploads up to this entry without waiting for the target's interval.
+  void hurry(Index through) { hurried_through_ = through; }
+  void request_verification(uint64_t number) { verify_wanted_ = number; }
+  // The latest request that a finished verification has answered.
+  uint64_t verification_done() const { return verify_done_; }
+  bool is_verification_pending() const { return verify_wanted_ > verify_done_; }
+
+  const backup::Target& target() const { return target_; }
+  // The last entry that can be restored; 0 if there is no base.
+  Index head() const { return head_; }
+  // As of the last call of next(). Empty if all is well.
+  [[nodiscard]] std::string problem() const;
+  [[nodiscard]] contract::ArchiveStatus status() const;
+
+ private:
+  // This node had archived up to `index`, and the target has not listed that since.
+  struct Doubt {
+    Instant since;
+    Index index;
+  };
+
+  bool uploads(const ArchivedNode& node) const { return node.is_trusted && (node.leads || stands_in_after_); }
+  Index tip() const { return tip_ ? tip_->last : Index{}; }
+  void follow(const ArchivedNode& node);
+  void check_history(const ArchivedNode& node);
+  Instant next_survey(const ArchivedNode& node) const;
+  std::optional<archive::Task> next_of_log(const ArchivedNode& node);
+  std::optional<archive::Task> next_of_bulk(const ArchivedNode& node);
+  void choose_start(const ArchivedNode& node);
+  bool has_gap() const { return !head_ || (sent_ && head_ < *sent_) || is_damaged_; }
+  // The entry that the next base must contain; nullopt if none is due.
+  std::optional<Index> base_due(const ArchivedNode& node) const;
+  void take_survey(archive::Coverage&& found, const ArchivedNode& node);
+  void take_head(archive::Coverage&& found);
+  void judge_uploader(Index by_others, bool has_advanced, const ArchivedNode& node);
+  void note_new_base(const ArchivedNode& node);
+  void take_base(archive::BaseName&& base, const ArchivedNode& node);
+  void finish_log(archive::JobResult&& result, const ArchivedNode& node);
+  void finish_bulk(archive::JobResult&& result, const ArchivedNode& node);
+
+  backup::Target target_;
+  bool needs_copies_;
+  ArchivePace pace_;
+  Instant started_;
+  Index log_base_at_start_;
+
+  // What the target has.
+  std::optional<Instant> surveyed_;  // when the last successful survey began
+  archive::Head listed_;
+  std::vector<archive::BaseName> bases_;
+  std::optional<archive::SegmentName> tip_;
+  Index head_;  // by the lists, and by what this node has stored since
+  std::optional<Doubt> doubt_;
+  Index foreign_through_;               // up to here the archive has another history than this node's log
+  std::optional<Instant> ahead_since_;  // the archive has entries that this node lacks
+
+  // Who uploads.
+  bool has_led_ = false;
+  std::optional<Index> stands_in_after_;  // the tip when this follower stepped in
+  std::optional<Instant> stalled_since_;  // the node has entries that nobody uploads
+  std::optional<Instant> baseless_since_;
+
+  // The lane of the log.
+  std::optional<Instant> log_task_since_;
+  Index head_at_survey_;
+  std::optional<archive::Mark> appending_;  // the end of the segment that is under way
+  std::optional<Index> sent_;               // this node has uploaded the log from run_start_ up to here
+  std::optional<uint64_t> sent_hash_;
+  Index run_start_;
+  Index hurried_through_;
+  bool must_survey_ = true;
+  Instant next_append_;
+  Instant log_retry_at_;
+  Duration log_retry_{};
+  std::string log_failure_;
+  Instant log_fails_since_;
+
+  // The lane of everything else.
+  enum class Bulk : uint8_t { kNone, kBase, kPrune, kVerify };
+  Bulk bulk_ = Bulk::kNone;
+  std::optional<Index> base_from_;  // the next base waits for a checkpoint with this entry
+  std::string base_secret_;         // that was active at that entry
+  bool wishes_checkpoint_ = false;
+  bool is_damaged_ = false;
+  Instant base_retry_at_;
+  Duration base_retry_{};
+  std::string base_failure_;
+  Instant next_prune_;
+  std::string prune_failure_;
+  Instant verify_at_ = Instant::never();  // although nobody has asked
+  std::optional<Instant> verified_at_;
+  std::optional<contract::TestRestore> verified_;
+  std::string progress_;
+  uint64_t verify_wanted_ = 0;
+  uint64_t verify_running_ = 0;
+  uint64_t verify_done_ = 0;
+
+  // For the status.
+  Instant now_;
+  bool uploads_ = false;
+  std::optional<int64_t> lag_ms_;
+  int64_t covered_ms_ = 0;  // by the cluster's clock
+};
+
+}  // namespace patronus::api
