@@ -7,6 +7,7 @@
 
 #include "io/base/time_text.h"
 #include "io/services/backups/offsite/node_state.h"
+#include "io/storage/archive/coverage.h"
 
 namespace patronus::backup {
 namespace {
@@ -114,8 +115,15 @@ class StateCopying {
 
 }  // namespace
 
-StateTarget open_state_target(const Target& target, const ClusterId&) {
-  return {target.name, open_objects(target), [] { return Index{}; }};
+StateTarget open_state_target(const Target& target, const ClusterId& cluster) {
+  StateTarget opened{target.name, open_objects(target), {}};
+  // If the target can't be listed, the attempt to copy reports the error.
+  opened.archived = [objects = opened.objects.get(), cluster] {
+    if (objects == nullptr) return Index{};
+    const std::variant<Index, std::string> found = archived_through(*objects, cluster);
+    return std::holds_alternative<Index>(found) ? std::get<Index>(found) : Index{};
+  };
+  return opened;
 }
 
 Index await_archive(const StateTarget& target, Index wanted, std::chrono::steady_clock::time_point deadline) {
