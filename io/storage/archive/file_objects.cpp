@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <functional>
 #include <system_error>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "io/base/random_word.h"
@@ -101,7 +102,7 @@ class FileObjects : public Objects {
     if (!file.is_open() && errno == ENOENT) return std::optional<std::string>();
     struct stat about{};
     if (!file.is_open() || ::fstat(file.fd(), &about) != 0) return error_text("read", path);
-    if (static_cast<uint64_t>(about.st_size) > bytes_max)
+    if (std::cmp_greater(about.st_size, bytes_max))
       return path + " is too long: more than " + std::to_string(bytes_max) + " bytes";
     std::string bytes;
     if (Fault failed = file.read_all(bytes, bytes_max)) return std::move(*failed);

@@ -120,8 +120,8 @@ std::variant<StateObject, std::string> put_state(Objects& objects, const Cluster
   const bool is_whole = std::filesystem::file_size(file, error) <= place.part_bytes;
   if (error) return "can't read " + file + ": " + error.message();
   const std::string folder = folder_of(cluster, node, place.is_recent);
-  const StateObject state{folder + "/" + id + std::string(is_whole ? kWholeSuffix : kPartsSuffix),
-                          index_in_snapshot_id(id).value_or(Index{})};
+  StateObject state{folder + "/" + id + std::string(is_whole ? kWholeSuffix : kPartsSuffix),
+                    index_in_snapshot_id(id).value_or(Index{})};
   std::variant<Listing, std::string> listed = objects.list(folder);
   if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
   // Before the upload, which may need the space.

@@ -37,7 +37,7 @@ class FileObjects : public ::testing::Test {
     root_ = home_ + "/new/target";
     objects_ = open_file_objects(root_);
   }
-  ~FileObjects() override { fs::remove_all(home_); }
+  void TearDown() override { fs::remove_all(home_); }
 
   void leave_file(const std::string& name, std::chrono::minutes age) const {
     const fs::path path = root_ + "/" + name;
@@ -168,10 +168,10 @@ class ObjectCredentials : public ::testing::Test {
  protected:
   void set(const char* name, const std::string& value) {
     names_.push_back(name);
-    ::setenv(name, value.c_str(), 1);
+    ::setenv(name, value.c_str(), 1);  // NOLINT(concurrency-mt-unsafe): no other thread reads it
   }
-  ~ObjectCredentials() override {
-    for (const char* name : names_) ::unsetenv(name);
+  void TearDown() override {
+    for (const char* name : names_) ::unsetenv(name);  // NOLINT(concurrency-mt-unsafe)
   }
 
   std::vector<const char*> names_;

@@ -37,7 +37,7 @@ class StateCopies : public ::testing::Test {
     wish_.archive_patience = {};
     write_keys(20, 60min);
   }
-  ~StateCopies() override { fs::remove_all(home_); }
+  void TearDown() override { fs::remove_all(home_); }
 
   // The node applies entries that were made this long ago, and writes a checkpoint.
   void write_keys(int count, Duration ago) {
