@@ -14,6 +14,7 @@
 #include "io/services/backups/offsite/state_schedule.h"
 #include "io/services/backups/offsite/verify_keys.h"
 #include "io/storage/archive/file_objects.h"
+#include "io/storage/archive/names.h"
 #include "io/storage/load_state.h"
 #include "tests/io/storage/stored_states.h"
 
@@ -151,6 +152,25 @@ TEST_F(StateCopies, EndWhileTheArchiveHasTheCheckpoint) {
   expect_verified("ok", "in the archive");
   write_keys(1, 0s);
   expect_verified("NOT OK", "no copy of the keys");
+  EXPECT_TRUE(copy().is_copied);
+}
+
+TEST_F(StateCopies, ResumeWhenTheArchiveAtTheTargetHasAGap) {
+  targets_[0] = open_state_target(std::get<Target>(parse_target("file://" + home_ + "/near")), kCluster);
+  const auto archive_object = [&](const std::string& path) {
+    ASSERT_EQ(targets_[0].objects->write(kCluster.hex() + "/archive/" + path, "x"), std::nullopt);
+  };
+  const auto archive_last_entry = [&] {
+    archive_object(archive::SegmentName{store_.applied(), store_.applied(), 0, now_ms_, 1, "a"}.path());
+  };
+  archive_object(
+      archive::BaseName{store_.applied(), store_.base().stamp, 1, false, "0123456789abcdef"}.path());
+  EXPECT_FALSE(copy().is_copied);
+  write_keys(1, 0s);
+  archive_last_entry();
+  EXPECT_FALSE(copy().is_copied);
+  write_keys(2, 0s);
+  archive_last_entry();
   EXPECT_TRUE(copy().is_copied);
 }
 
