@@ -1,11 +1,13 @@
-// patronusctl backup: status of the off-site copies, and operations on them.
+// patronusctl backup: status of the archives and the off-site copies, and operations on them.
 #include "io/programs/patronusctl/client/commands.h"
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 
 #include "io/contract/backups/backups.h"
 #include "io/contract/cluster/nodes.h"
+#include "io/programs/patronusctl/backups/archive_commands.h"
 #include "io/programs/patronusctl/backups/backup_local.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
@@ -19,11 +21,13 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kReportPollInterval = 300ms;
-constexpr auto kVerifyPatience = 10min;
+constexpr auto kVerifyPatience = 6h;  // it replays all of the archive
+constexpr auto kNodeSilencePatience = 1min;
 
 struct BackupGiven : LocalBackup {
   std::string node;  // empty: all nodes
   std::optional<std::string> database_here;
+  SourceGiven source;
 };
 
 // In the list of states, for a node that tells none.
@@ -53,33 +57,55 @@ std::string fault_of(const HttpReply& reply) {
   return reply.status == 0 ? reply.error : shown(problem_of(reply).detail);
 }
 
-// Adds a row for each target of the node. False if something is wrong there.
+std::string outcome_of(const std::optional<contract::TestRestore>& verified) {
+  if (!verified) return "verified: never";
+  return verified->ok ? "verified: ok, " + shown(verified->at) : "verified: NOT OK: " + verified->detail;
+}
+
+// Adds a row for each archive of the node. False if one that is in use has nothing to restore.
+bool add_archive_rows(const std::string& node, const contract::BackupStatus& status, Table& rows) {
+  bool is_well = true;
+  for (const contract::ArchiveStatus& one : status.archives) {
+    std::string remark = one.verified || one.uploads ? outcome_of(one.verified) : "";
+    if (!one.revision) remark = "no base yet";
+    if (one.last_gap_before.unix_ms != 0)
+      remark += (remark.empty() ? "" : "; ") + ("a gap ends at " + shown(one.last_gap_before));
+    if (!one.problem.empty() || !one.advice.empty()) remark = one.problem + one.advice;
+    const bool is_copied = std::ranges::count(status.targets, one.url, &contract::BackupTarget::url) > 0;
+    is_well = is_well && (one.revision || is_copied);
+    rows.push_back({node, one.name, shown(one.uploads), shown(one.restorable_from),
+                    shown(one.restorable_until), shown(one.revision), shown(one.lag_ms), remark});
+  }
+  return is_well;
+}
+
+// Adds a row for each copy of the node's database. False if something is wrong there.
 bool add_rows(const std::string& node, const BackupAnswer& reply, Table& rows) {
   const std::string problem = reply.status == 200 ? reply->problem : fault_of(reply);
-  bool is_well = reply.status == 200 && problem.empty();
-  if (reply->targets.empty()) rows.push_back({node, "-", "-", "-", "-", "-", "-", shown(problem)});
+  bool is_well = reply.status == 200 && problem.empty() && reply->warning.empty();
+  if (reply->targets.empty() && !problem.empty())
+    rows.push_back({node, "-", "-", "-", "-", "-", "-", "-", problem});
   for (const contract::BackupTarget& target : reply->targets) {
     const std::string& fault = problem.empty() ? target.state_problem : problem;
     const auto& verified = target.verified;
-    const std::string outcome = !verified      ? "never"
-                                : verified->ok ? "ok, " + shown(verified->at)
-                                               : "NOT OK: " + verified->detail;
     const bool is_behind = !target.lag_ms || *target.lag_ms > in_ms(limits::kBackupLagMax);
     is_well = is_well && fault.empty() && !is_behind && (!verified || verified->ok);
     rows.push_back({node, target.name, shown(target.generation), shown(target.position), shown(target.lag_ms),
-                    shown(target.last_success), shown(target.state_revision),
-                    fault.empty() ? "verified: " + outcome : fault});
+                    shown(target.last_success), shown(target.state_revision), shown(target.state_at),
+                    fault.empty() ? outcome_of(verified) : fault});
   }
   return is_well;
 }
 
 int status(Cluster& cluster, const BackupGiven& given) {
+  Table archives;
   Table rows;
   bool is_well = true;
   contract::List<contract::Json> all;
   for (const contract::NodeView& node : nodes_of(cluster, given.node)) {
     const BackupAnswer reply = backup_of(cluster, node);
     if (reply.status == 401 || reply.status == 403) return explain(reply);
+    is_well = add_archive_rows(node.id, *reply, archives) && is_well;
     is_well = add_rows(node.id, reply, rows) && is_well;
     all.items.push_back({reply.status == 200 ? json_of(reply).serialize()
                                              : contract::to_json(UnknownBackup{node.id, fault_of(reply)})});
@@ -87,12 +113,19 @@ int status(Cluster& cluster, const BackupGiven& given) {
   if (cluster.format() == Format::kJson) {
     print_line(contract::to_json(all));
   } else {
-    print_table({"NODE", "TARGET", "GENERATION", "POSITION", "LAG MS", "LAST SUCCESS", "STATE", ""}, rows);
+    if (!archives.empty())
+      print_table({"NODE", "ARCHIVE", "UPLOADS", "RESTORABLE FROM", "UNTIL", "REVISION", "LAG MS", ""},
+                  archives);
+    if (!archives.empty() && !rows.empty()) print_line("");
+    if (!rows.empty())
+      print_table(
+          {"NODE", "TARGET", "GENERATION", "POSITION", "LAG MS", "LAST SUCCESS", "STATE", "KEYS AS OF", ""},
+          rows);
   }
   return is_well ? kOk : kDegraded;
 }
 
-// Sends a request to one node and waits until its backup supervisor has completed it.
+// Sends a request to one node and waits until its archiver and its backup supervisor have completed it.
 class Asking {
  public:
   enum class Task : uint8_t { kCopy, kVerify };
@@ -110,15 +143,22 @@ class Asking {
   // Call this after ask() has succeeded. For programs it prints the status that shows the result.
   int wait(std::chrono::nanoseconds patience) {
     const auto until = std::chrono::steady_clock::now() + patience;
+    auto heard = std::chrono::steady_clock::now();
     std::string problem;
-    while (std::chrono::steady_clock::now() < until) {
+    for (ProgressTimer timer; std::chrono::steady_clock::now() < until;) {
       std::this_thread::sleep_for(kReportPollInterval);
       const BackupAnswer reply = backup_of(cluster_, node_);
+      const auto now = std::chrono::steady_clock::now();
+      if (now - heard > kNodeSilencePatience) break;
       if (reply.status == 0 || reply.status == 503) continue;
       if (reply.status != 200) return explain(reply);
       body_ = *reply;
       if (!body_.problem.empty()) problem = ": " + body_.problem;
-      if ((copies_ ? body_.now.request : body_.verify.request) < request_) continue;
+      if (body_.problem.empty()) heard = now;
+      if ((copies_ ? body_.now.request : body_.verify.request) < request_) {
+        tell_progress(timer);
+        continue;
+      }
       if (cluster_.format() == Format::kJson) print_line(json_of(reply).serialize());
       return kOk;
     }
@@ -128,6 +168,13 @@ class Asking {
   const contract::BackupStatus& body() const { return body_; }
 
  private:
+  void tell_progress(ProgressTimer& timer) const {
+    for (const contract::ArchiveStatus& one : body_.archives) {
+      if (!one.progress.empty() && timer.is_due())
+        print_warning(node_.id + ", " + one.name + ": " + one.progress);
+    }
+  }
+
   Cluster& cluster_;
   contract::NodeView node_;
   bool copies_;
@@ -164,7 +211,16 @@ int back_up_now(Cluster& cluster, const BackupGiven& given) {
   return worst;
 }
 
+int verify_archive_here(Format format, const SourceGiven& given) {
+  const archive::Verification found = ArchiveSource(read_source(given), given.secret_file).verify();
+  contract::TestRestore body{found.ok, {wall_now_ms()}, found.revision.value, found.objects, found.detail};
+  print_line(format == Format::kJson ? contract::to_json(body)
+                                     : (found.ok ? "ok, " : "NOT OK: ") + found.detail);
+  return found.ok ? kOk : kError;
+}
+
 int verify(const Connection& connection, const BackupGiven& given) {
+  if (!given.source.from.empty()) return verify_archive_here(connection.format, given.source);
   if (given.database_here)
     return verify_here(connection.format,
                        {given.targets, *given.database_here, given.data_directory, given.litestream});
@@ -179,13 +235,17 @@ int verify(const Connection& connection, const BackupGiven& given) {
       worst = code;
       continue;
     }
-    for (const contract::BackupTarget& target : asking.body().targets) {
-      const bool is_well = target.verified && target.verified->ok;
+    const auto report = [&](const std::string& name, const std::optional<contract::TestRestore>& verified) {
+      const bool is_well = verified && verified->ok;
       if (!is_well) worst = kError;
       if (cluster.format() != Format::kJson)
-        print_line(node.id + ", " + target.name + ": " + (is_well ? "ok, " : "NOT OK: ") +
-                   (target.verified ? target.verified->detail : "-"));
+        print_line(node.id + ", " + name + ": " + (is_well ? "ok, " : "NOT OK: ") +
+                   (verified ? verified->detail : "-"));
+    };
+    for (const contract::ArchiveStatus& one : asking.body().archives) {
+      if (one.verified) report("archive at " + one.name, one.verified);
     }
+    for (const contract::BackupTarget& target : asking.body().targets) report(target.name, target.verified);
   }
   return worst;
 }
@@ -194,22 +254,27 @@ int verify(const Connection& connection, const BackupGiven& given) {
 
 void add_backup_commands(const Verb& top) {
   auto& given = top.keep<BackupGiven>();
-  const Verb backup = top.group("backup", "The copies off site that Litestream keeps.");
-  backup.add(
-      "status",
-      "For each node and target: generation, position, how far behind. Exit code 3 if something is wrong.",
-      {status, given}, {{"--node", given.node, "only this one"}});
+  const Verb backup =
+      top.group("backup", "The encrypted archive of every change, and Litestream's copies of the database.");
+  add_archive_commands(backup);
+  backup.add("status",
+             "For each node and target: what can be restored, and how far behind it is. Exit code 3 if "
+             "something is wrong.",
+             {status, given}, {{"--node", given.node, "only this one"}});
   backup.add("now", "Waits until every target has all that was written by now.", {back_up_now, given},
              {{"--node", given.node, "only of this one"}});
-  backup.add("verify",
-             "Has each node restore its copies into a scratch place, check them, and "
-             "compare them with what it has. With --db "
-             "this is done here, beside one node.",
-             {verify, given},
-             {{"--node", given.node, "only of this one"},
-              {"--db", given.database_here, "of the database at this path, here"},
-              targets_option(given),
-              litestream_option(given)});
+  backup.add(
+      "verify",
+      "Has each node replay the archive from base to base and compare the hashes, and restore and check its "
+      "copies of the database. With --from, the archive is verified here; with --db, the copies of one node.",
+      {verify, given},
+      {{"--node", given.node, "only of this one"},
+       {"--db", given.database_here, "of the database at this path, here"},
+       Option("--from", given.source.from, "the archive at this target, here").excludes("--node --db"),
+       cluster_option(given.source),
+       secret_file_option(given.source),
+       targets_option(given),
+       litestream_option(given)});
   add_local_backup_commands(backup);
 }
 

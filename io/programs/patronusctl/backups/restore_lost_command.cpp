@@ -1,4 +1,5 @@
-// patronusctl backup restore: restores a lost cluster from its off-site copies.
+// patronusctl backup restore: restores a lost cluster from its archive or its off-site copies. It also writes
+// a state of the archive to a file, or restores it into the running cluster.
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 #include "io/base/json/writer.h"
 #include "io/base/random_word.h"
 #include "io/base/time_text.h"
+#include "io/programs/patronusctl/backups/archive_commands.h"
 #include "io/programs/patronusctl/backups/backup_local.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/scratch.h"
@@ -23,9 +25,13 @@ namespace patronus::ctl {
 namespace {
 
 struct RestoreLostGiven : LocalBackup {
-  std::string from;
-  std::string cluster;
+  SourceGiven source;
   std::string at = "latest";
+  std::optional<uint64_t> revision;
+  std::string snapshot;
+  bool into_cluster = false;
+  std::string target;
+  RestoreIntoCluster restore;
   std::vector<std::string> nodes;
   std::string founder;
   // The others are for a node's own restore; patronusd sets them.
@@ -60,8 +66,9 @@ void print_restored(Format format, const backup::RestoredLost& restored, const C
     return;
   }
   print_rows({{"cluster", restored.lost.hex() + ", which is lost"},
-              {"database", "of node " + restored.node + ", revision " + std::to_string(restored.index.value) +
-                               ", of " + rfc3339(restored.wall_ms)},
+              {restored.node.empty() ? "archive" : "database",
+               (restored.node.empty() ? "" : "of node " + restored.node + ", ") + "revision " +
+                   std::to_string(restored.index.value) + ", of " + rfc3339(restored.wall_ms)},
               {"keys", restored.state ? std::to_string(summary.keys) + ", as of revision " +
                                             std::to_string(restored.state->value) + ", of " +
                                             rfc3339(restored.keys_ms.value_or(0))
@@ -147,20 +154,51 @@ bool join_instead(const RestoreLostGiven& given, const ClusterId& lost, backup::
   return true;
 }
 
+std::variant<backup::RestoredLost, std::string> restore_from_archive(ArchiveSource& source,
+                                                                     const archive::Point& point,
+                                                                     const backup::RestoreLost& wanted) {
+  // Not only after a replay, which may take long.
+  if (const std::string name = data_in(wanted.directory);
+      !name.empty() && !has_restore_note(wanted.directory))
+    return wanted.directory + " is not empty (" + name + "); restore into an empty data directory";
+  const std::string file = wanted.scratch + "/state.snapshot";
+  const archive::Replayed replayed = source.replay_to(file, point);
+  std::variant<SnapshotSummary, std::string> restored = restore_snapshot(
+      {file, wanted.directory, false, wanted.incarnation, wanted.cluster, wanted.before_writing});
+  if (auto* failed = std::get_if<std::string>(&restored)) return std::move(*failed);
+  const Index index = replayed.snapshot.index;
+  return backup::RestoredLost{source.cluster(),
+                              "",
+                              index,
+                              replayed.wall_ms,
+                              index,
+                              replayed.wall_ms,
+                              std::get<SnapshotSummary>(restored)};
+}
+
+int restore_to_file(const RestoreLostGiven& given, Format format) {
+  ArchiveSource source(read_source(given.source), given.source.secret_file);
+  const archive::Replayed replayed = source.replay_to(given.snapshot, read_point(given.at, given.revision));
+  const std::string at = rfc3339(replayed.wall_ms);
+  if (format != Format::kJson) {
+    print_line(given.snapshot + " has the state of revision " +
+               std::to_string(replayed.snapshot.index.value) + ", of " + at +
+               "; it is not encrypted, so keep it secret");
+    return kOk;
+  }
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().field("file", given.snapshot).field("cluster_id", source.cluster().hex());
+  out.field("revision", replayed.snapshot.index.value).field("at", at).finish();
+  print_line(text);
+  return kOk;
+}
+
 int restore_lost(const RestoreLostGiven& given, Format format) {
   backup::RestoreLost wanted;
-  wanted.source = or_stop(backup::parse_source(given.from), "--from: ", kUsage);
-  if (!given.cluster.empty()) {
-    wanted.source.cluster = backup::parse_cluster_id(given.cluster);
-    if (!wanted.source.cluster)
-      throw Stop{kUsage, "--cluster " + given.cluster + " is no cluster's id: 32 hexadecimal digits"};
-  }
-  if (given.at != "latest") {
-    wanted.at_ms = parse_time(given.at);
-    if (!wanted.at_ms)
-      throw Stop{kUsage,
-                 "--at " + given.at + " is no time; use latest, or RFC 3339 such as 2026-03-01T12:00:00Z"};
-  }
+  wanted.source = read_source(given.source);
+  const archive::Point point = read_point(given.at, given.revision);
+  wanted.at_ms = point.at_ms;
   for (const std::string& node : given.nodes) {
     if (!is_node_id(node)) throw Stop{kUsage, "--node " + node + " is no node's id"};
   }
@@ -202,7 +240,12 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
                                  scratch.path());
     };
   }
-  const std::variant<backup::RestoredLost, std::string> restored = backup::restore_lost(wanted);
+  std::optional<ArchiveSource> archive;
+  if (point.revision || (objects && given.nodes.empty()))
+    archive.emplace(wanted.source, given.source.secret_file);
+  const std::variant<backup::RestoredLost, std::string> restored =
+      archive && archive->is_best_for(point) ? restore_from_archive(*archive, point, wanted)
+                                             : backup::restore_lost(wanted);
   if (const auto* fault = std::get_if<std::string>(&restored)) {
     if (has_claimed) (void)backup::remove_claim(*objects, *wanted.source.cluster, given.at);
     throw Stop{kError, *fault};
@@ -212,22 +255,55 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   return kOk;
 }
 
+int restore_backup(const Connection& connection, const RestoreLostGiven& given) {
+  if (!given.into_cluster) {
+    if (given.source.from.empty())
+      throw Stop{kUsage,
+                 "--from is required, unless --into-cluster restores from the running cluster's archive"};
+    return given.snapshot.empty() ? restore_lost(given, connection.format)
+                                  : restore_to_file(given, connection.format);
+  }
+  const archive::Point point = read_point(given.at, given.revision);
+  Cluster cluster(connection);
+  if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+  RestoreIntoCluster restore = given.restore;
+  restore.yes = connection.yes;
+  return restore_archive_into_cluster(cluster, given.source, given.target, point, std::move(restore));
+}
+
 }  // namespace
 
 void add_restore_lost_command(const Verb& backup) {
   auto& given = backup.keep<RestoreLostGiven>();
-  backup.add(
+  const Verb verb = backup.add(
       "restore",
-      "When all nodes are lost: finds the furthest copy at a target, and "
-      "makes an empty data directory the first node of "
-      "a new cluster that has what it has. Needs Litestream.",
-      {restore_lost, given},
-      {Option("--from", given.from, "the target, or <target>/<cluster id>").required(),
-       {"--cluster", given.cluster, "the lost cluster's id; needed where several have backups there"},
+      "Replays the archive to a time or a revision. With --into-cluster, that state replaces the keys of the "
+      "running "
+      "cluster, or of some namespaces. Otherwise all nodes are lost, and an empty data directory becomes the "
+      "first "
+      "node of a new cluster; a target without an archive then needs Litestream.",
+      {restore_backup, given},
+      {{"--from", given.source.from, "the target, or <target>/<cluster id>"},
+       cluster_option(given.source).needs("--from"),
+       secret_file_option(given.source).needs("--from"),
        Option("--at", given.at, "as of this time: RFC 3339, such as 2026-03-01T12:00:00Z; or latest")
            .with_default(),
+       Option("--revision", given.revision, "as of this revision; backup log lists them").excludes("--at"),
+       {"--into-cluster", given.into_cluster, "the cluster that runs; without --from, from its own archive"},
+       Option("--target", given.target, "the name of that archive; default: the one that is furthest")
+           .needs("--into-cluster")
+           .excludes("--from"),
+       Option("--dry-run", given.restore.dry_run, "says what would be done, and does nothing")
+           .needs("--into-cluster"),
+       Option("--keep-sessions", given.restore.keep_sessions, "who is logged in stays so")
+           .needs("--into-cluster"),
+       Option("--other-cluster", given.restore.other_cluster, "the archive may be another cluster's")
+           .needs("--into-cluster"),
+       Option("--snapshot", given.snapshot, "only writes the state to this snapshot file")
+           .excludes("--into-cluster"),
        Option("--node", given.nodes,
-              "only this node's copy; may be repeated. Needed with GCS without an HMAC key")
+              "uses this node's copy of the database instead of the archive; may be repeated. Needed with "
+              "GCS without an HMAC key")
            .repeated(),
        data_directory_option(given),
        Option("--node-id", given.founder, "the id of the node whose data directory it is [PATRONUS_NODE_ID]")
@@ -242,6 +318,7 @@ void add_restore_lost_command(const Verb& backup) {
        Option("--peer-cert", given.peer_certificate, "as PATRONUS_PEER_CERT").under(""),
        Option("--peer-key", given.peer_key, "as PATRONUS_PEER_KEY").under(""),
        Option("--peer-ca", given.peer_authority, "as PATRONUS_PEER_CA").under("")});
+  add_selection_options(verb, given.restore.selection);
 }
 
 }  // namespace patronus::ctl

@@ -1,0 +1,226 @@
+#include "io/programs/patronusctl/backups/archive_commands.h"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "io/base/time_text.h"
+#include "io/base/values/duration.h"
+#include "io/contract/backups/archive.h"
+#include "io/contract/backups/backups.h"
+#include "io/contract/cluster/nodes.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/services/backups/archive_pace.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr auto kArchivePoll = std::chrono::milliseconds(200);
+constexpr auto kFirstBasePatience = std::chrono::seconds(20);
+constexpr auto kReplaySilencePatience = std::chrono::seconds(30);
+
+struct SetGiven {
+  std::vector<std::string> targets;
+  bool uses_role = false;
+};
+
+struct LogGiven {
+  std::string ns;
+  std::string since;
+  std::string until;
+  std::string target;
+};
+
+// Waits until the node sees a base at each stored target. Returns what it lacks or reports instead.
+std::string await_archives(Cluster& cluster, const contract::NodeView& node,
+                           const contract::StoredTargets& stored,
+                           std::chrono::steady_clock::time_point until) {
+  (void)cluster.ask_about(node.id, node.address, to(contract::kBackUpNow).repeatable());
+  ProgressTimer timer;
+  while (true) {
+    const Answer<contract::BackupStatus> status(
+        cluster.ask_about(node.id, node.address, to(contract::kGetBackupStatus)));
+    if (!is_success(status)) return "it does not respond";
+    std::string lacks;
+    for (const contract::StoredTargetView& target : stored.targets) {
+      const auto found = std::ranges::find(status->archives, target.url, &contract::ArchiveStatus::url);
+      if (found != status->archives.end() && !found->problem.empty()) return found->problem;
+      if (found == status->archives.end() || !found->revision) lacks = target.name;
+    }
+    if (lacks.empty()) return "";
+    if (std::chrono::steady_clock::now() > until)
+      return "it sees no base at " + lacks + " yet; a large state takes a while";
+    if (timer.is_due()) print_warning("node " + node.id + " waits for the first base at " + lacks);
+    std::this_thread::sleep_for(kArchivePoll);
+  }
+}
+
+void print_what_to_keep(const contract::StoredTargets& stored) {
+  print_line("");
+  print_line(
+      "Keep these outside the cluster. Without them, nothing can be restored when all nodes are lost:");
+  Rows rows;
+  for (const contract::StoredTargetView& target : stored.targets) {
+    rows.emplace_back("target", target.url);
+    if (!target.url.starts_with("file:"))
+      rows.emplace_back("credentials", "keys that can read " + target.name);
+  }
+  rows.emplace_back("cluster secret",
+                    "the nodes' file cluster-secret, whose fingerprint is " + stored.secret);
+  print_rows(rows);
+  print_line("");
+  print_line("To restore a lost cluster:");
+  print_line("patronusctl backup restore --from " + shell_quoted(stored.targets.front().url) + " --cluster " +
+             stored.cluster_id + " --cluster-secret-file FILE --data-dir DIRECTORY");
+}
+
+int set_targets(Cluster& cluster, const SetGiven& given) {
+  std::string list;
+  for (const std::string& url : given.targets) list += url + " ";
+  contract::WantedTargets body;
+  for (const backup::Target& target : or_stop(backup::parse_targets(list), "", kUsage)) {
+    const backup::Credentials keys =
+        given.uses_role ? backup::Credentials{} : backup::credentials_in_environment(target.kind);
+    if (target.kind == backup::TargetKind::kFile) {
+      print_warning(target.path +
+                    " is a path on the nodes; it must lead to the same storage on all, outside their disks");
+    } else if (keys.secret.empty() && !given.uses_role) {
+      print_warning("this environment has no lasting keys for " + target.name +
+                    ", so each node uses its own environment or its machine's role; see backup set --help");
+    }
+    body.targets.push_back({target.url(), keys.key, keys.secret});
+  }
+  Question question = to(contract::kSetBackupTargets).with(body).repeatable();
+  question.patience = limits::kArchiveQueryPatience * static_cast<int64_t>(body.targets.size()) +
+                      limits::kRequestTimeoutDefault;
+  const Answer<contract::StoredTargets> stored(successful(cluster.ask(question)));
+  const auto until = std::chrono::steady_clock::now() + kFirstBasePatience;
+  bool is_seen = true;
+  for (const contract::NodeView& node : call(cluster, to(contract::kListNodes))->nodes) {
+    const std::string lacks = await_archives(cluster, node, *stored, until);
+    if (!lacks.empty()) print_warning("node " + node.id + ": " + lacks);
+    is_seen = is_seen && lacks.empty();
+  }
+  if (cluster.format() == Format::kJson) return tell(cluster, stored, "");
+  print_line(is_seen ? "The cluster archives every change, and all nodes see the archive."
+                     : "The targets are set. patronusctl backup status shows when the archive is complete.");
+  print_what_to_keep(*stored);
+  return kOk;
+}
+
+int unset_targets(Cluster& cluster) {
+  const Answer<contract::StoredTargets> before = call(cluster, to(contract::kGetBackupTargets));
+  if (before->targets.empty())
+    return tell(cluster, before,
+                "no target is stored; those of PATRONUS_BACKUP_TARGETS are settings of each node");
+  if (!may_go_on(cluster, "stop archiving to " + before->targets.front().url +
+                              (before->targets.size() > 1 ? " and the other stored targets" : "")))
+    return kUsage;
+  return tell(
+      cluster, call(cluster, to(contract::kUnsetBackupTargets).repeatable()),
+      "the cluster has stopped archiving to its stored targets; what is there stays until you delete it");
+}
+
+// A time, or how long ago.
+std::string read_moment(const std::string& text, const std::string& option) {
+  if (text.empty()) return "";
+  if (const std::optional<int64_t> time = parse_time(text)) return rfc3339(*time);
+  if (const std::optional<Duration> ago = parse_duration(text))
+    return rfc3339(std::max<int64_t>(0, wall_now_ms() - in_ms(*ago)));
+  throw Stop{kUsage,
+             option + " " + text + " is no time; use 2026-03-01T12:00:00Z, or 30m for half an hour ago"};
+}
+
+int list_archived_changes(Cluster& cluster, const LogGiven& given) {
+  auto request = to(contract::kListArchivedChanges);
+  request.query("namespace", given.ns).query("target", given.target);
+  request.query("since", read_moment(given.since, "--since"))
+      .query("until", read_moment(given.until, "--until"));
+  request.patience = limits::kArchiveQueryPatience + limits::kRequestTimeoutDefault;
+  return print_list(cluster, request, [](const contract::ArchivedChange& change) {
+    return Rows{{"TIME", shown(change.at)},
+                {"REVISION", shown(change.revision)},
+                {"CALLER", shown(change.caller_name.empty() ? change.caller : change.caller_name)},
+                {"NAMESPACE", shown(change.ns)},
+                {"OPERATION", change.operation},
+                {"COUNT", shown(change.count)}};
+  });
+}
+
+contract::ReplayStatus replay_on_node(Cluster& cluster, const std::string& target,
+                                      const archive::Point& point) {
+  const contract::ReplayRequest body{point.at_ms ? rfc3339(*point.at_ms) : "",
+                                     point.revision.value_or(Index{}).value, target};
+  const contract::ReplayStatus begun = *call(cluster, to(contract::kBeginReplay).with(body));
+  const std::string address = call(cluster, to(contract::kGetNode, begun.node))->address;
+  auto heard = std::chrono::steady_clock::now();
+  for (ProgressTimer timer;;) {
+    std::this_thread::sleep_for(kArchivePoll);
+    const Answer<contract::ReplayStatus> status(
+        cluster.ask_about(begun.node, address, to(contract::kGetReplay)));
+    const auto now = std::chrono::steady_clock::now();
+    const bool is_silent = status.status == 0 || status.status == 503;
+    if (is_silent && now - heard < kReplaySilencePatience) continue;
+    if (!is_silent && !is_success(status)) throw Stop{explain(status)};
+    if (status->request != begun.request)
+      throw Stop{kError, "nothing was restored: node " + begun.node + " has stopped its replay; try again"};
+    if (status->state == "failed") throw Stop{kError, "nothing was restored: " + status->error};
+    if (status->state == "done") return *status;
+    heard = now;
+    if (!status->progress.empty() && timer.is_due())
+      print_warning("node " + begun.node + " " + status->progress);
+  }
+}
+
+}  // namespace
+
+int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source, const std::string& target,
+                                 const archive::Point& point, RestoreIntoCluster restore) {
+  if (source.from.empty()) {
+    const contract::ReplayStatus replayed = replay_on_node(cluster, target, point);
+    restore.node = replayed.node;
+    restore.snapshot_id = replayed.id;
+    return restore_into_cluster(cluster, restore);
+  }
+  const ClusterId running = backup::parse_cluster_id(status_of(cluster)->cluster_id).value_or(ClusterId{});
+  const Scratch scratch;
+  restore.file = scratch.path() + "/state.snapshot";
+  (void)ArchiveSource(read_source(source), source.secret_file, running).replay_to(restore.file, point);
+  return restore_into_cluster(cluster, restore);
+}
+
+void add_archive_commands(const Verb& backup) {
+  auto& set = backup.keep<SetGiven>();
+  backup.add(
+      "set",
+      "Tests the targets, and has the cluster archive every change there, encrypted. They replace the stored "
+      "targets. The keys in this environment are stored with them, encrypted: AWS_ACCESS_KEY_ID and "
+      "AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; PATRONUS_GCS_ACCESS_KEY_ID and "
+      "PATRONUS_GCS_SECRET_ACCESS_KEY.",
+      {set_targets, set},
+      {{"TARGET", set.targets,
+        "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or gcs://bucket/prefix; "
+        "retention=24h is how far back it can be restored"},
+       {"--machine-role", set.uses_role,
+        "stores no keys: each node uses its environment or its machine's role"}});
+  backup.add("unset", "Stops archiving to the targets of backup set. Nothing is deleted there.",
+             unset_targets);
+  auto& log = backup.keep<LogGiven>();
+  backup.add("log",
+             "Lists the archived changes by time, caller and namespace. To undo one, restore to the revision "
+             "before it.",
+             {list_archived_changes, log},
+             {{"--namespace", log.ns, "only changes of this namespace"},
+              {"--since", log.since,
+               "a time such as 2026-03-01T12:00:00Z, or how long ago, such as 2h; default: 10m"},
+              {"--until", log.until, "the same; default: the end of the archive"},
+              {"--target", log.target, "its name; default: the one that is furthest"}});
+}
+
+}  // namespace patronus::ctl
