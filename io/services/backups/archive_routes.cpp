@@ -19,6 +19,7 @@ namespace patronus::api {
 namespace {
 
 constexpr Duration kAnswerPoll = std::chrono::milliseconds(20);
+constexpr Duration kUploadPatience = std::chrono::seconds(8);
 constexpr Duration kChangesByDefault = std::chrono::minutes(10);
 constexpr BodyLimits kTargetsBody{limits::kBackupTargetsMax * 5 * limits::kKiB};
 
@@ -204,6 +205,49 @@ contract::ReplayStatus replay_status(const BackupService& node) {
 
 Step get_replay(BackupService& node, Call&, Now) { return respond_with(replay_status(node)); }
 
+struct WantedReplay {
+  StoredTarget target;
+  archive::Point point;
+  Index applied;  // when it was asked for
+  Instant until;
+};
+
+// The status of the archive if it may still lack changes from before the point. It is about a second behind.
+std::optional<contract::ArchiveStatus> missing_from_archive(const BackupService& node,
+                                                            const WantedReplay& wanted) {
+  const Index needed = std::min(wanted.applied, wanted.point.revision.value_or(wanted.applied));
+  for (contract::ArchiveStatus& one : node.archiver.status()) {
+    const bool has_time = wanted.point.at_ms && *wanted.point.at_ms < one.restorable_until.unix_ms;
+    if (one.name == wanted.target.target.name && one.revision && one.revision < needed && !has_time)
+      return std::move(one);
+  }
+  return std::nullopt;
+}
+
+Step start_replay(BackupService& node, const WantedReplay& wanted, Now now) {
+  if (replay_status(node).state == "running")
+    return Problem::conflict("replay_under_way",
+                             "this node is replaying its archive already; wait until that ends");
+  const std::optional<contract::ArchiveStatus> behind = missing_from_archive(node, wanted);
+  if (behind && now.mono < wanted.until) {
+    return Pause{now.mono + kAnswerPoll, [&node, wanted](Pause::Reason reason, Now later) -> Step {
+                   return reason == Pause::Reason::kProgress ? start_replay(node, wanted, later)
+                                                             : archive_busy();
+                 }};
+  }
+  if (behind && (wanted.point.at_ms || wanted.point.revision))
+    return Problem::conflict("archive_behind", "the archive at " + behind->name +
+                                                   " reaches only to revision " +
+                                                   std::to_string(behind->revision.value) +
+                                                   "; patronusctl backup status says why");
+  const std::optional<uint64_t> ticket = node.archiver.ask(wanted.target, archive::Replay{wanted.point});
+  if (!ticket) return archive_busy();
+  node.archiver.forget(std::exchange(node.replay_ticket, *ticket));
+  node.replay_request =
+      std::max(node.replay_request + 1, static_cast<uint64_t>(std::max<int64_t>(0, now.wall.unix_ms)));
+  return respond_with(replay_status(node), 202);
+}
+
 Step begin_replay(BackupService& node, Call& call, Now now) {
   contract::ReplayRequest body;
   if (auto problem = read_into(body, call, nullptr, {limits::kOperatorBodyBytesMax})) return *problem;
@@ -219,18 +263,13 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
                                               " is in the future: the cluster's clock shows " +
                                               rfc3339(node.cluster_stamp(now).wall_ms));
   }
-  if (replay_status(node).state == "running")
-    return Problem::conflict("replay_under_way",
-                             "this node is replaying its archive already; wait until that ends");
   std::variant<StoredTarget, Problem> target = target_named(node, body.target);
   if (auto* problem = std::get_if<Problem>(&target)) return std::move(*problem);
-  const std::optional<uint64_t> ticket =
-      node.archiver.ask(std::get<StoredTarget>(target), archive::Replay{point});
-  if (!ticket) return archive_busy();
-  node.archiver.forget(std::exchange(node.replay_ticket, *ticket));
-  node.replay_request =
-      std::max(node.replay_request + 1, static_cast<uint64_t>(std::max<int64_t>(0, now.wall.unix_ms)));
-  return respond_with(replay_status(node), 202);
+  const WantedReplay wanted{std::get<StoredTarget>(std::move(target)), point, node.state.applied(),
+                            now.mono + kUploadPatience};
+  if (missing_from_archive(node, wanted))
+    node.archiver.request_upload(node.backup_requests.now, wanted.applied, now);
+  return start_replay(node, wanted, now);
 }
 
 const Operation kArchiveOperations[] = {
@@ -289,6 +328,7 @@ const Operation kArchiveOperations[] = {
      .description =
          "It changes nothing in the cluster. POST /api/v1/snapshots/restore restores the snapshot.",
      .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
      .results = {{202, "It has begun; GET shows its progress."}},
      .errors = {404, 409},

@@ -147,7 +147,16 @@ uint64_t Archiver::submit(const StoredTarget& target, uint32_t lane, archive::Ta
   return ticket;
 }
 
+void Archiver::log_problem(Destination& destination) {
+  const std::string problem = destination.is_in_use() ? destination.archiver->problem() : "";
+  if (std::exchange(destination.has_problem, !problem.empty()) == !problem.empty()) return;
+  view_.ports.log(
+      {NoticeKind::kOperator,
+       problem.empty() ? "the archive at " + destination.stored.target.name + " works again" : problem});
+}
+
 void Archiver::start_tasks(Destination& destination, const ArchivedNode& node) {
+  log_problem(destination);
   for (const Lane lane : {Lane::kLog, Lane::kBulk}) {
     const auto number = static_cast<uint32_t>(lane);
     if (std::optional<archive::Task> task = destination.archiver->next(lane, node))

@@ -68,6 +68,7 @@ class Archiver {
     std::optional<TargetArchiver> archiver = {};
     uint32_t first_lane = 0;
     std::array<uint64_t, 2> tickets = {};  // of its running tasks, by lane
+    bool has_problem = false;
 
     bool is_in_use() const { return archiver && (!is_copied || archiver->head()); }
   };
@@ -86,6 +87,8 @@ class Archiver {
   void follow_targets(const ArchivedNode& node);
   void take_result(archive::JobResult&& result, const ArchivedNode& node);
   uint64_t submit(const StoredTarget& target, uint32_t lane, archive::Task&& task);
+  // When it begins, and when it ends.
+  void log_problem(Destination& destination);
   void start_tasks(Destination& destination, const ArchivedNode& node);
   void follow_upload(Instant now);
 

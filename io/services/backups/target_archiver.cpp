@@ -123,7 +123,7 @@ std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& nod
 // Continues where the archive ends. If the log doesn't reach back so far, the archive has a gap.
 void TargetArchiver::choose_start(const ArchivedNode& node) {
   // A base may be ahead of the segments.
-  const Index unbroken = tip() ? std::min(head_, tip()) : head_;
+  const Index unbroken = std::min(head_, tip());
   if (sent_ && *sent_ >= unbroken && can_continue_after(*sent_, node.log)) return;
   sent_.reset();
   sent_hash_.reset();
