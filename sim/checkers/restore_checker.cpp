@@ -29,20 +29,43 @@ std::optional<std::string> restored_name(const RestoreSelection& selection, std:
   return std::nullopt;
 }
 
+using RestoredRows = std::map<std::string, std::pair<std::string, std::string>>;
+
+void compare_restored(const RestoredRows& found, const RestoredRows& wanted, const std::string& id,
+                      Index revision) {
+  if (const auto [got, held] = std::ranges::mismatch(found, wanted);
+      got != found.end() || held != wanted.end()) {
+    const auto describe = [](const RestoredRows& rows, RestoredRows::const_iterator row) {
+      std::string text =
+          row == rows.end() ? "no more rows" : row->first.substr(1) + " (" + row->second.first + ")";
+      std::ranges::replace(text, '\0', '/');
+      return text;
+    };
+    throw Violation("restore", "after the restore of " + id + " at index " + std::to_string(revision.value) +
+                                   ", the state has " + describe(found, got) + " where the snapshot has " +
+                                   describe(wanted, held));
+  }
+}
+
+bool has_staged_lifetimes(const Staging& staging) {
+  bool has = false;
+  for (const auto& [number, piece] : staging.pieces()) {
+    StagedReader in(piece.view());
+    while (const std::optional<StagedRow> row = in.next()) has |= row->ttl_ms != 0 || row->lease;
+  }
+  return has;
+}
+
 }  // namespace
 
 void RestoreChecker::check(const Store& state, Instant now) {
-  using Rows = std::map<std::string, std::pair<std::string, std::string>>;
+  using Rows = RestoredRows;
   Rows wanted;
   Rows found;
   const Restoration& restoration = *state.staging().last();
   const RestoreSelection& selection = restoration.begun.selection;
   // The node that was asked decides by the version that it knew then, which is at least the snapshot's.
-  bool keeps_lifetimes = false;
-  for (const auto& [number, piece] : state.staging().pieces()) {
-    StagedReader in(piece.view());
-    while (const std::optional<StagedRow> row = in.next()) keeps_lifetimes |= row->ttl_ms != 0 || row->lease;
-  }
+  bool keeps_lifetimes = has_staged_lifetimes(state.staging());
   // The restored part of a row, without the revisions that it gets here. `lease_ms`: the time of its state.
   KeyReader wanted_keys;
   KeyReader found_keys;
@@ -92,19 +115,7 @@ void RestoreChecker::check(const Store& state, Instant now) {
   state.for_each_row([&](std::string_view key, const RowValue& value) {
     note(found, key, value.text(), state.base().stamp.lease_ms);
   });
-  if (const auto [got, held] = std::ranges::mismatch(found, wanted);
-      got != found.end() || held != wanted.end()) {
-    const auto describe = [](const Rows& rows, Rows::const_iterator row) {
-      std::string text =
-          row == rows.end() ? "no more rows" : row->first.substr(1) + " (" + row->second.first + ")";
-      std::ranges::replace(text, '\0', '/');
-      return text;
-    };
-    throw Violation("restore", "after the restore of " + id + " at index " +
-                                   std::to_string(restoration.revision.value) + ", the state has " +
-                                   describe(found, got) + " where the snapshot has " +
-                                   describe(wanted, held));
-  }
+  compare_restored(found, wanted, id, restoration.revision);
   // Clients see the restore as one write of every key, at the time of its commit.
   Restored& restored = restores_[restoration.revision.value];
   restored.when = now;

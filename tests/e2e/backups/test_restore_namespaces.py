@@ -29,7 +29,7 @@ class RestoreNamespaces(Case):
                 made = node.post("/api/v1/tokens", {"name": name, "role": "operator", "redis_namespace": name})
                 self.assert_status(made, 201)
                 wire = Wire(redis_port)
-                wait_for("the token is known", lambda: wire.ask(b"AUTH", made.json()["token"].encode()).value == b"OK")
+                wait_for("the token is known", lambda: wire.ask(b"AUTH", made.json()["token"].encode()).kind == "+")
                 self.addCleanup(wire.close)
                 return wire
 
