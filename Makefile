@@ -27,7 +27,7 @@ provide = if [ -e build/CMakeCache.txt ]; then \
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
 OTHER_NODE := $(FASTEST)/patronusd
-package test test-rest test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-neighbours bench-return: build-optimised
+package test test-rest test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-neighbours bench-return bench-archive: build-optimised
 endif
 
 TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
@@ -273,6 +273,11 @@ bench-return: ## how a node that was away catches up; RETURN=--help
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load
 	@bench/return.py $(RETURN)
+
+bench-archive: ## what archiving costs, and the archive and restore of 3 GiB; ARCHIVE=--help
+	@deploy/deps.sh build bench
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-load
+	@bench/archive.py $(ARCHIVE)
 
 # Figure 16 of the Raft paper, in the simulator: the time without a leader after a crash. Options in FIGURE16, such as
 # FIGURE16='--trials 100'; the drawing is build/figure16.svg.

@@ -101,6 +101,7 @@ set(FEATURES
   sdwan site_files
   haproxy monitoring service compose
   redis redis_programs etcd etcdctl
+  archive
   patronusctl doctor example)
 foreach(NAME ${FEATURES} fixtures surface)
   e2e_test(e2e/${NAME} test_${NAME}.py)
@@ -179,7 +180,7 @@ e2e_test(e2e/full_upgrade full_upgrade.py MAKE build-releases ${FOR_PRODUCTION})
 e2e_test(e2e/full_pages_upgrade full_pages_upgrade.py MAKE build-releases)
 
 only_in_full(conda-forge)
-foreach(NAME autoscaler django etcd_kubernetes etcd_programs etcd_traefik minio providers redis_programs traefik)
+foreach(NAME archive autoscaler django etcd_kubernetes etcd_programs etcd_traefik minio providers redis_programs traefik)
   e2e_test(e2e/full_${NAME} full_${NAME}.py)
 endforeach()
 e2e_test(e2e/full_kubernetes full_kubernetes.py MAKE build-releases)

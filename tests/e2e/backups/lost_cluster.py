@@ -12,6 +12,7 @@ import tempfile
 import time
 from pathlib import Path
 from typing import Mapping, Optional
+from urllib.parse import unquote, urlsplit
 
 from case import Case
 from certificates import patronusctl
@@ -87,6 +88,13 @@ class LostCluster(Case):
         litestream()
 
     def start_beside(self, cluster: Cluster, targets: str, settings: Optional[Mapping[str, str]] = None) -> None:
+        # As in Compose, the nodes can't use the target themselves, so it gets whole copies and no archive. They have no keys
+        # for a bucket, and in a directory a file has the name of the archive's folder.
+        for url in re.split("[ ,]", targets):
+            if url.startswith("file://"):
+                folder = Path(unquote(urlsplit(url).path)) / cluster_id(cluster)
+                folder.mkdir(parents=True, exist_ok=True)
+                (folder / "archive").touch()
         self.beside = [Beside(node, targets, self.ports.take(), settings) for node in cluster.nodes]
 
     def wait_shipped(self, revision: int = 1) -> None:

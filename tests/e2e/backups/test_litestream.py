@@ -92,7 +92,10 @@ class Litestream(LostCluster):
         """Where no states can be put must not have them put elsewhere all the time: only so many are kept."""
         with Cluster(size=1, settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"}).start() as cluster:
             place = self.home / "states"
-            self.start_beside(cluster, f"file://{place},gcs://nowhere", {"PATRONUS_BACKUP_STATE_INTERVAL": "1h"})
+            self.start_beside(cluster, f"file://{place},gcs://nowhere", {
+                "PATRONUS_BACKUP_STATE_INTERVAL": "1h",
+                # Litestream then fails at once, and doesn't look for a metadata server.
+                "GOOGLE_APPLICATION_CREDENTIALS": "/nonexistent"})
             wait_for("a state", lambda: list(place.rglob("*.snapshot")))
             for number in range(10):
                 self.assert_status(cluster.nodes[0].put("demo", f"key{number}", b"value"), 201)
@@ -103,7 +106,7 @@ class Litestream(LostCluster):
         with Cluster(size=1, settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"}).start() as cluster:
             node = cluster.nodes[0]
             status = node.ask("GET", "/api/v1/backup/status").json()
-            self.assertIn("patronusctl backup run", status["problem"])
+            self.assertIn("patronusctl backup set", status["problem"])
             self.assert_problem(node.post("/api/v1/backup/now"), 503)
             metrics = prometheus.parse(node.ask("GET", "/metrics").text())
             for name in ("patronus_backup_last_success_timestamp_seconds", "patronus_backup_lag_seconds"):

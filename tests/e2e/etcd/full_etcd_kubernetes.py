@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import itertools
+import json
 import tempfile
 import threading
 import time
@@ -15,6 +16,7 @@ from case import Case, main
 from control_plane import NAMESPACE, ControlPlane, kubernetes_programs
 from etcd_cluster import GrpcCluster
 from etcd_server import EtcdCluster
+from load import Writers, check_stored
 from waiting import wait_for
 
 MAPS = f"/api/v1/namespaces/{NAMESPACE}/configmaps"
@@ -152,6 +154,44 @@ class Kubernetes(Case):
             self._controllers(plane)
             plane.close()
         self.saw("large lists, pages, values and keys; a change after a compaction; " + seen)
+
+    def test_is_put_back_from_the_archive(self) -> None:
+        with GrpcCluster().start() as cluster:
+            assert isinstance(cluster, GrpcCluster)
+
+            def ctl(*arguments: str) -> str:
+                done = cluster.ctl(*arguments)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                return done.stdout
+
+            def names() -> set[str]:
+                """While the API server fills its cache again, it responds with 429 and no items."""
+                return {one["metadata"]["name"] for one in plane.request("GET", MAPS + "?labelSelector=kept").json().get("items", [])}
+
+            token = cluster.add_token("kubernetes")
+            ctl("namespace", "set", "kubernetes", "--preset", "kubernetes")
+            ctl("backup", "set", f"file://{cluster.directory}/backups")
+            plane = self._plane("--etcd-servers=" + ",".join(f"https://127.0.0.1:{port}" for port in cluster.node_ports),
+                                f"--etcd-cafile={cluster.ca}", f"--etcd-certfile={token['certificate']}", f"--etcd-keyfile={token['key']}")
+            kept = {f"kept-{number}" for number in range(100)}
+            for name in kept:
+                plane.create(MAPS, {"metadata": {"name": name, "labels": {"kept": "yes"}}, "data": {"a": name}})
+            created = int(plane.get(MAPS + "?limit=1")["metadata"]["resourceVersion"])
+            with Writers(cluster, threads=2) as writers:
+                plane.kubectl("delete", "configmap", "--selector=kept", "--wait=false")
+                self.assertEqual(names(), set())
+                ctl("backup", "now")
+                changes = json.loads(ctl("backup", "log", "--namespace", "kubernetes", "-o", "json"))["items"]
+                mistake = next(one for one in changes if one["operation"] == "delete" and one["revision"] > created)
+                told = ctl("backup", "restore", "--into-cluster", "--namespace", "kubernetes", "--revision",
+                           str(mistake["revision"] - 1), "--yes")
+                wait_for("the running API server to list them again", lambda: names() == kept, 120)
+                written = writers.finish()
+            check_stored(cluster.nodes[0], written)
+            self.assertEqual(plane.get(MAPS + "/kept-7")["data"], {"a": "kept-7"})
+            self._controllers(plane)
+            plane.close()
+        self.saw(f"{len(written)} writes of another application, none lost:\n{told}")
 
     def test_on_etcd(self) -> None:
         with EtcdCluster(3) as etcd:

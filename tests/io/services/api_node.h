@@ -81,7 +81,15 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
         dispatcher_.fetched(answer, node.now());
       });
     };
+    ports_.ask_archive = [this](archive::Job&& job) {
+      tasks_.emplace_back([this, job = std::move(job)] {
+        services_.backups.archiver.take(archive_target(job));
+        follow_archive();
+        node.pass(std::chrono::milliseconds(20));  // a request looks for the result at intervals
+      });
+    };
     write(services_.accounts.logins.missing_key().value());
+    follow_archive();
     if (!has_admin) return;
     write(CreateUserOp{"u", "u@example.org", "U", UserRole::kAdmin, hashed("correct horse battery"), false});
     write(OpenSessionOp{"s", "u", 1, kHourMs, kHourMs, "", ""});
@@ -186,6 +194,15 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   std::optional<Answer> fixed_result;  // for all requests of its kind, which then don't reach the node
   std::vector<std::string> drains;     // "on user u", "off user u"
   std::function<WebAnswer(const WebRequest&)> web;  // other servers
+  // Runs what an operator asks of an archive. The node itself uploads nothing, like a replica.
+  std::function<archive::JobResult(const archive::Job&)> archive_target = [](const archive::Job& job) {
+    archive::JobResult result{job.ticket, {}};
+    if (std::holds_alternative<archive::ChangeQuery>(job.task))
+      result.value = archive::ChangePage{{{Index{7}, 1'000, "u", "app", "put", 2}}, {}};
+    if (std::holds_alternative<archive::Replay>(job.task))
+      result.value = archive::Replayed{{Index{7}, 1, 0}, 0, 1'000, Index{1}};
+    return result;
+  };
   bool may_drain = true;
   std::optional<NodeId> known_leader;  // instead of the node itself
 
@@ -197,6 +214,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
     }
     void log(const Notice& notice) override { notices.push_back(notice); }
     bool ask_backup(const backup::Requests&) override { return true; }
+    void run_archive_job(archive::Job&& job) override { ask_archive(std::move(job)); }
     bool query_history(history::Query&& query) override {
       ask_history(std::move(query));
       return true;
@@ -210,6 +228,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
     std::vector<Notice> notices;
     std::function<void(history::Query&&)> ask_history;
     std::function<void(WebRequest&&)> ask_web;
+    std::function<void(archive::Job&&)> ask_archive;
   };
 
   static api::ServiceOptions named(api::ServiceOptions&& options) {
@@ -231,6 +250,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
           std::exchange(config_changes_, changes) != changes) {
         crypto.follow((*node).store());
         services_.settings.follow((*node).store());
+        follow_archive();
       }
       if (result && id.value != 0) gateway_.answered(id, *result, node.now());
     });
@@ -277,6 +297,23 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   NodeId leader_id() const override { return known_leader.value_or((*node).raft().leader()); }
   Index applied_index() const override { return (*node).store().applied(); }
   ProcessFigures process_figures() const override { return figures; }
+
+  void follow_archive() {
+    services_.backups.archiver.reconsider();
+    services_.backups.archiver.step({(*node).raft().log(),
+                                     LoneNode::kCluster,
+                                     {},
+                                     0,
+                                     {},
+                                     true,
+                                     false,
+                                     true,
+                                     true,
+                                     0,
+                                     "",
+                                     node.now().mono,
+                                     {}});
+  }
 
   void flush() {
     server_.prepare(node.now());

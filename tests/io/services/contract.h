@@ -33,7 +33,7 @@ class Contract : public ::testing::Test {
     backup::Report report;
     report.at_ms = api_.node.now().wall.unix_ms;
     report.targets = {{"s3", "s3://x", "g", backup::LogPosition{1, 2}, report.at_ms, 0, 0, ""}};
-    api_.services().backups.backup = {true, report};
+    api_.services().backups.backup.report = report;
     for (const char* role : {"viewer", "operator"}) {
       const std::string id = role;
       api_.write(CreateUserOp{id, id + "@example.org", id, *role_of(role), "stored", false});

@@ -86,6 +86,13 @@ void Contract::check_copies() {
   check("restoreStatus", "GET /api/v1/snapshots/restore", 200);
   check("restore", "POST /api/v1/snapshots/restore", 200,
         R"({"id":")" + api_.kSnapshot + R"(","dry_run":true})");
+  check("setBackupTargets", "PUT /api/v1/backup/targets", 200,
+        R"({"targets":[{"url":"s3://bucket/prefix","key":"k","secret":"s"}]})");
+  check("backupTargets", "GET /api/v1/backup/targets", 200);
+  check("backupLog", "GET /api/v1/backup/log?namespace=app&since=2023-01-01", 200);
+  check("replay", "POST /api/v1/backup/replay", 202, R"({"revision":7})");
+  check("replayStatus", "GET /api/v1/backup/replay", 200);
+  check("unsetBackupTargets", "DELETE /api/v1/backup/targets", 200);
   check("backupStatus", "GET /api/v1/backup/status", 200);
   check("backupNow", "POST /api/v1/backup/now", 202);
   check("backupVerify", "POST /api/v1/backup/verify", 202);

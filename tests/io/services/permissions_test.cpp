@@ -93,7 +93,7 @@ class Stage {
     api.recovery = {test::LoneNode::kCluster, Term{1}, Index{9}, Index{9}, 1, true, true, true, {}};
     backup::Report report;
     report.at_ms = api.node.now().wall.unix_ms;
-    api.services().backups.backup = {true, report};
+    api.services().backups.backup.report = report;
   }
 
   ApiAnswer ask(const Request& request, const std::string& headers, const std::string& secret = {}) {

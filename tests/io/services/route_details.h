@@ -61,6 +61,8 @@ inline std::map<std::string, Details> details_of_the_rest() {
   const std::string policy = R"({"name":"p","source_site":"{site}","destination_site":"{other site}"})";
   const std::string key = R"({"key":"YQ=="})";
   return {
+      {"PUT /api/v1/backup/targets", {R"({"targets":[{"url":"file:///backups"}]})"}},
+      {"POST /api/v1/backup/replay", {"{}"}},
       {"PUT /api/v1/namespaces/{namespace}", {"{}"}},
       {"POST /api/v1/groups", {R"({"name":"g"})"}},
       {"PUT /api/v1/groups/{name}", {R"({"users":[]})"}},

@@ -60,7 +60,8 @@ TEST_F(DriverFigures, ACheckpointTakesAsLongAsItsWrite) {
 TEST_F(DriverFigures, TheReportOfTheBackupReachesMetricsAndFindings) {
   backup::Report report;
   report.at_ms = 1'700'000'000'000;  // the node's time
-  report.targets = {{"file", "file:///x", "g", backup::LogPosition{1, 2}, report.at_ms - 3'000, 9, 1, ""}};
+  report.targets = {{"file", "file:///x", "g", backup::LogPosition{1, 2}, report.at_ms - 3'000, 9,
+                     report.at_ms - 9'000, ""}};
   for (const bool runs : {false, true}) {
     report.runs = runs;
     node->set_backup(backup::Report(report));
@@ -70,6 +71,7 @@ TEST_F(DriverFigures, TheReportOfTheBackupReachesMetricsAndFindings) {
   }
   expect_in("/api/v1/backup/status", R"("lag_ms":3000)");
   expect_metric("patronus_backup_lag_seconds 3");
+  expect_metric("patronus_backup_keys_lag_seconds 9");
   expect_metric("patronus_backup_last_success_timestamp_seconds 1699999997");
 }
 

@@ -44,14 +44,24 @@ TEST(Backups, ShowEachTarget) {
 
 TEST(Backups, SayWhyThereAreNone) {
   const auto problem = [](const BackupView& view) { return status_of(view).get("problem").to_str(); };
-  EXPECT_NE(problem({}).find("PATRONUS_DB_PATH is off"), std::string::npos);
-  EXPECT_NE(problem({true, std::nullopt}).find("patronusctl backup run"), std::string::npos);
+  EXPECT_NE(problem({}).find("patronusctl backup set"), std::string::npos);
   BackupView silent = view_of(1, 1);
   silent.report->at_ms = kNow - limits::kBackupReportStale.count() / 1'000'000 - 1;
   EXPECT_NE(problem(silent).find("has not been heard since"), std::string::npos);
   BackupView stopped = view_of(1, 1);
   stopped.report->runs = false;
   EXPECT_NE(problem(stopped).find("Litestream does not run"), std::string::npos);
+}
+
+TEST(Backups, OldKeysAreAProblemAlthoughTheDatabaseIsCopied) {
+  BackupView view = view_of(kNow - 1'000, kNow - 1'000);
+  view.report->targets.pop_back();
+  view.report->targets.front().state_ms = kNow - 60'000;
+  EXPECT_EQ(backup_problem(view, kNow), "");
+  EXPECT_EQ(backup_figures(view, kNow).keys_lag_ms, 60'000);
+  view.report->targets.front().state_ms = kNow - 3 * 3'600'000LL;
+  EXPECT_EQ(backup_problem(view, kNow), "the keys at file are as of 2027-01-15T05:00:00.000Z");
+  EXPECT_EQ(backup_figures(view, kNow).ok, false);
 }
 
 // The worst target counts. A target without a known copy counts as empty.
