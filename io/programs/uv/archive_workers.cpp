@@ -1,6 +1,7 @@
 #include "io/programs/uv/archive_workers.h"
 
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -158,6 +159,7 @@ class ArchiveWorkers::Lane {
   using Queue = std::deque<archive::Job>;
 
   void run() {
+    ::prctl(PR_SET_NAME, "archive");  // so that top and the benchmark show its share
     while (worker_.wait([](const Queue& queue) { return !queue.empty(); })) {
       const std::optional<archive::Job> job =
           worker_.locked([&](Queue& queue) -> std::optional<archive::Job> {

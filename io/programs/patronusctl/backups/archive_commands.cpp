@@ -102,7 +102,8 @@ int set_targets(Cluster& cluster, const SetGiven& given) {
   const Answer<contract::StoredTargets> stored(successful(cluster.ask(question)));
   const auto until = std::chrono::steady_clock::now() + kFirstBasePatience;
   bool is_seen = true;
-  for (const contract::NodeView& node : call(cluster, to(contract::kListNodes))->nodes) {
+  const auto listed = call(cluster, to(contract::kListNodes));
+  for (const contract::NodeView& node : listed->nodes) {
     const std::string lacks = await_archives(cluster, node, *stored, until);
     if (!lacks.empty()) print_warning("node " + node.id + ": " + lacks);
     is_seen = is_seen && lacks.empty();
