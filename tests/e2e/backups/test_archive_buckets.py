@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import json
-import os
-import signal
 
 from archived import SECRET, Archived, archive_of, wait_archived
 from case import main
 from cluster import Cluster
 from load import Writers
 from offsite import AZURE_KEY, S3, S3_SECRETS, Azure
+from proxy import Mode, Proxies
 from test_azure import create_container
 from waiting import wait_for
 
@@ -36,12 +35,17 @@ class ArchiveInBuckets(Archived):
         self.lose_and_restore(server.target, {"LITESTREAM_AZURE_ACCOUNT_KEY": AZURE_KEY})
 
     def test_a_bucket_that_hangs_stops_neither_writes_nor_a_restart(self) -> None:
-        server = self.s3()
+        port, proxies = self.ports.take(), Proxies()
+        self.addCleanup(proxies.close)
+        server = S3(self.home, port)
+        self.addCleanup(server.kill)
+        link = proxies.add(self.ports.take(), port)
+        target = server.target.replace(f":{port}", f":{link.listen_port}")
         with Cluster().start() as cluster:
-            wrong = self.ctl(cluster, "backup", "set", server.target.replace("backups", "none"), code=1, **S3_SECRETS).stderr
+            wrong = self.ctl(cluster, "backup", "set", target.replace("backups", "none"), code=1, **S3_SECRETS).stderr
             self.assertIn("NoSuchBucket", wrong)
-            self.ctl(cluster, "backup", "set", server.target, **S3_SECRETS)
-            os.kill(server.process.pid, signal.SIGSTOP)
+            self.ctl(cluster, "backup", "set", target, **S3_SECRETS)
+            proxies.set_modes([link], Mode.BLACKHOLE)
             with Writers(cluster) as writers:
                 writers.wait_for_more(500)
                 leader = cluster.leader()
@@ -50,9 +54,9 @@ class ArchiveInBuckets(Archived):
                 leader.start()
                 writers.wait_for_more(500)
                 last = max(one.mod_revision for one in writers.finish())
-            os.kill(server.process.pid, signal.SIGCONT)
+            proxies.set_modes([link], Mode.OPEN)
             wait_archived(cluster.leader(), last)
-            verified = json.loads(self.ctl(None, "backup", "verify", "--from", server.target, "-o", "json", **SECRET, **S3_SECRETS).stdout)
+            verified = json.loads(self.ctl(None, "backup", "verify", "--from", target, "-o", "json", **SECRET, **S3_SECRETS).stdout)
             self.assertGreaterEqual(verified["revision"], last)
             self.assertNotIn("gap", verified["detail"])
             self.ctl(cluster, "backup", "unset", "--yes")

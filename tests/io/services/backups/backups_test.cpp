@@ -73,7 +73,7 @@ TEST(Backups, MetricsShowTheWorstTarget) {
 }
 
 TEST(Backups, MetricsSayWhetherAnythingIsWrong) {
-  EXPECT_EQ(backup_figures({true, std::nullopt}, kNow).ok, std::nullopt) << "nobody copies";
+  EXPECT_EQ(backup_figures({}, kNow).ok, std::nullopt) << "nobody copies";
   BackupView well = view_of(kNow - 1'000, kNow - 1'000);
   well.report->targets[1].state_fault.clear();
   EXPECT_EQ(backup_figures(well, kNow).ok, true);
@@ -109,7 +109,7 @@ TEST(Backups, NumbersOfRequestsOnlyGrow) {
   const auto verify = ask_backup(BackupTask::kVerify, view, last, Index{8}, kNow);
   EXPECT_GT(std::get<backup::Requests>(verify).verify, view.report->verify_done);
   EXPECT_EQ(
-      std::get<Problem>(ask_backup(BackupTask::kCopy, {true, std::nullopt}, last, Index{8}, kNow)).status,
+      std::get<Problem>(ask_backup(BackupTask::kCopy, {}, last, Index{8}, kNow)).status,
       503);
 }
 
