@@ -100,7 +100,10 @@ void Node::start(Now now, Effects& out) {
   health_.ok("wal", now);
   health_.ok("keys", now);
   health_.ok("clients", now);
+  // Only a started node can be told what its archive lacks, so it compacts nothing yet.
+  archived_ = raft.log().base_index();
   do_duties(now, out);
+  archived_.reset();
 }
 
 void Node::step(Now now, Event&& event, Effects& out) {

@@ -76,6 +76,8 @@ void Driver::start() {
   follow_config();
   performing_ = true;
   perform(effects);
+  // Before the node's first step, which would compact entries that the archive lacks.
+  follow_archive();
   process_events();
   flush();
 }
