@@ -18,6 +18,8 @@ struct ArchivePace {
   size_t part_bytes = limits::kArchivePartBytes;
   // A node that doesn't upload lists the target this often while the state changes.
   Duration survey_interval = std::chrono::seconds(5);
+  Duration leader_survey_interval = std::chrono::seconds(30);
+  Duration idle_survey_interval = std::chrono::minutes(5);
   // A target may list an object this much later than it has stored it.
   Duration list_delay_max = std::chrono::seconds(30);
   Duration base_patience = std::chrono::minutes(30);  // for another node's base
@@ -29,8 +31,6 @@ namespace limits {
 
 inline constexpr Duration kArchiveTick = 100ms;
 inline constexpr Duration kArchiveHurriedSurvey = 250ms;  // while `backup now` waits
-inline constexpr Duration kArchiveLeaderSurvey = 30s;
-inline constexpr Duration kArchiveIdleSurvey = 5min;
 inline constexpr Duration kArchiveRetryMin = 250ms;
 inline constexpr Duration kArchiveRetryMax = 5s;
 inline constexpr Duration kArchiveUnseenRetryMax = 1min;  // for a target that only `backup run` may reach

@@ -68,12 +68,16 @@ void TargetArchiver::check_history(const ArchivedNode& node) {
   } else if (!ahead_since_ && node.is_fresh) {
     ahead_since_ = node.now;
   }
-  if (latest <= foreign_through_ || latest <= node.log.base_index() || latest > node.applied) return;
-  if (node.log.at(latest).stamp.wall_ms == (latest == tip() ? tip_->wall_ms : listed_.wall_ms)) return;
-  foreign_through_ = latest;
-  head_ = {};
-  sent_.reset();
-  doubt_.reset();
+  // Both ends count: another node may have continued the log after the gap, and not yet stored a base.
+  for (const auto& [end, wall_ms] :
+       {std::pair(listed_.index, listed_.wall_ms), std::pair(tip(), tip_ ? tip_->wall_ms : 0)}) {
+    if (end <= foreign_through_ || end <= node.log.base_index() || end > node.applied) continue;
+    if (node.log.at(end).stamp.wall_ms == wall_ms) continue;
+    foreign_through_ = end;
+    head_ = {};
+    sent_.reset();
+    doubt_.reset();
+  }
 }
 
 Instant TargetArchiver::next_survey(const ArchivedNode& node) const {
@@ -83,8 +87,8 @@ Instant TargetArchiver::next_survey(const ArchivedNode& node) const {
   // The leader knows its own uploads. It lists to count their bytes, and to notice what was deleted.
   if (node.leads)
     return *surveyed_ +
-           (listed_.index < node.applied ? limits::kArchiveLeaderSurvey : limits::kArchiveIdleSurvey);
-  if (!is_behind) return *surveyed_ + limits::kArchiveIdleSurvey;
+           (listed_.index < node.applied ? pace_.leader_survey_interval : pace_.idle_survey_interval);
+  if (!is_behind) return *surveyed_ + pace_.idle_survey_interval;
   return *surveyed_ + (head_ < hurried_through_ ? limits::kArchiveHurriedSurvey : pace_.survey_interval);
 }
 
@@ -193,11 +197,12 @@ void TargetArchiver::take_survey(archive::Coverage&& found, const ArchivedNode& 
 // The lists may lack what was stored a moment ago. What they lack for longer was deleted.
 void TargetArchiver::take_head(archive::Coverage&& found) {
   const Index listed = listed_.base > foreign_through_ ? listed_.index : Index{};
-  const bool lacks_base = !bases_.empty() && listed_.base < bases_.back().index;
+  const Index newest_base = bases_.empty() ? Index{} : bases_.back().index;
+  const bool lacks_base = listed_.base < newest_base;
   if (listed >= head_at_survey_ && !lacks_base) {
     doubt_.reset();
-  } else if (!doubt_ || (listed >= doubt_->index && !lacks_base)) {
-    doubt_ = Doubt{*surveyed_, head_at_survey_};
+  } else if (!doubt_ || (listed >= doubt_->index && listed_.base >= doubt_->base)) {
+    doubt_ = Doubt{*surveyed_, head_at_survey_, newest_base};
   } else if (*surveyed_ - doubt_->since > pace_.list_delay_max) {
     doubt_.reset();
     head_ = listed;
@@ -314,12 +319,13 @@ void TargetArchiver::note_new_base(const ArchivedNode& node) {
 }
 
 std::optional<Index> TargetArchiver::needs_log_after(const Log& log) const {
-  if (!surveyed_) {
+  const Index through = sent_ ? *sent_ : std::max(head_, tip());
+  // This node has seen nothing of the archive yet, so that may end anywhere in its log.
+  if (!through) {
     // A target that only another container can reach must not keep the log for good.
     const bool may_be_needed = !needs_copies_ && log.base_index() <= log_base_at_start_;
     return may_be_needed ? std::optional(log.base_index()) : std::nullopt;
   }
-  const Index through = sent_ ? *sent_ : std::max(head_, tip());
   // One entry more, to compare it with the archive's last one.
   return can_continue_after(through, log) ? std::optional(through.prev()) : std::nullopt;
 }

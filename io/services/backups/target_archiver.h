@@ -64,10 +64,11 @@ class TargetArchiver {
   [[nodiscard]] contract::ArchiveStatus status() const;
 
  private:
-  // This node had archived up to `index`, and the target has not listed that since.
+  // This node had archived up to `index`, with this base, and the target has not listed that since.
   struct Doubt {
     Instant since;
     Index index;
+    Index base;
   };
 
   bool uploads(const ArchivedNode& node) const { return node.is_trusted && (node.leads || stands_in_after_); }
