@@ -47,6 +47,9 @@ std::variant<std::vector<BaseName>, std::string> Archive::bases() {
   for (const backup::Object& object : std::get<backup::Listing>(listed).objects) {
     if (std::optional<BaseName> base = BaseName::parse(object.name)) all.push_back(std::move(*base));
   }
+  std::ranges::stable_sort(all, {}, [&](const BaseName& base) {
+    return std::pair(base.index, !keys_.empty() && base.secret == keys_.front().secret);
+  });
   return all;
 }
 

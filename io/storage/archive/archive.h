@@ -77,7 +77,8 @@ class Archive {
   // The name at the target of an object of the archive.
   [[nodiscard]] std::string full_name(std::string_view path) const;
 
-  // All are in ascending order. Objects with other names are ignored.
+  // All are in ascending order. Objects with other names are ignored. Of two bases of one state, the
+  // one with the first key's secret counts as the newer.
   [[nodiscard]] std::variant<std::vector<BaseName>, std::string> bases();
   [[nodiscard]] std::variant<std::vector<uint64_t>, std::string> log_folders();
   [[nodiscard]] std::variant<std::vector<SegmentName>, std::string> segments(uint64_t folder);

@@ -20,6 +20,7 @@ std::variant<Coverage, std::string> survey(Archive& archive, const Head& known, 
   if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
   const std::vector<uint64_t>& folders = std::get<0>(listed);
   const uint64_t first_folder = head.base ? head.folder : UINT64_MAX;
+  bool has_known_end = head.index == head.base;
   std::vector<SegmentName> beyond;  // segments after a gap; one of a later folder may close it
   for (const uint64_t folder : folders) {
     if (folder < first_folder && folder != folders.back()) continue;
@@ -27,6 +28,7 @@ std::variant<Coverage, std::string> survey(Archive& archive, const Head& known, 
     if (auto* failed = std::get_if<std::string>(&segments)) return std::move(*failed);
     for (SegmentName& one : std::get<0>(segments)) {
       if (!found.tip || one.last > found.tip->last) found.tip = one;
+      has_known_end = has_known_end || one.last == known.index;
       if (one.writer != self) found.by_others = std::max(found.by_others, one.last);
       if (head.base && one.last > head.index) beyond.push_back(std::move(one));
     }
@@ -38,6 +40,7 @@ std::variant<Coverage, std::string> survey(Archive& archive, const Head& known, 
     }
     beyond.erase(beyond.begin(), next);
   }
+  if (!has_known_end) return survey(archive, {}, self);
   return found;
 }
 

@@ -27,7 +27,8 @@ struct Coverage {
   Index by_others;                 // the latest entry in a segment of another node
 };
 
-// Lists the log from `known` on, if that is a head after the newest base. So it usually reads three lists.
+// Lists the log from `known` on, if that is a head after the newest base and its segment is still there. So
+// it usually reads three lists.
 [[nodiscard]] std::variant<Coverage, std::string> survey(Archive& archive, const Head& known = {},
                                                          const NodeId& self = {});
 

@@ -1,8 +1,8 @@
 // The names of an archive's objects, below <target>/<cluster id>/archive/:
 //
-//   bases/<index>-<lease ms>-<wall ms>-<bytes>-<1 after a gap, else 0>-<secret>   says that a base is
-//   complete parts/<index>-<secret>/<number>                                               the pieces of its
-//   snapshot log/<folder>/<first>-<last>-<wall ms>-<bytes>-<node>                          entries of the log
+//   bases/<index>-<lease ms>-<wall ms>-<bytes>-<1 after a gap, else 0>-<secret>   a base is complete
+//   parts/<index>-<secret>/<number>                                               a piece of its snapshot
+//   log/<folder>/<first>-<last>-<wall ms>-<bytes>-<node>                          entries of the log
 //
 // Names say all that the rules for uploads and retention need, so those rules only list. A folder of the log
 // has ten minutes of lease time, by the last entry of each segment. Lease time never goes back.

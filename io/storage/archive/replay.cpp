@@ -49,11 +49,7 @@ class Follower {
     LogReader reader(archive_, folder_at(stamp_));
     while (at_.index != point.revision) {
       std::variant<std::optional<Segment>, std::string> read = reader.read(at_.index.next());
-      if (auto* failed = std::get_if<std::string>(&read)) {
-        // The time that an error names as the last one must be restorable.
-        if (point.at_ms == stamp_.wall_ms && !archive_.was_unreachable()) break;
-        return std::move(*failed);
-      }
+      if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
       const auto& segment = std::get<std::optional<Segment>>(read);
       is_at_end_ = !segment;
       if (is_at_end_) break;
@@ -72,6 +68,10 @@ class Follower {
   int64_t wall_ms() const { return stamp_.wall_ms; }
   uint64_t objects() const { return objects_; }
   const std::optional<Store>& store() const { return store_; }
+  // True if this is the time that with_last_good() names, and no later entry was applied.
+  bool is_at_last_good(const Point& point) const {
+    return point.at_ms == good_wall_ms_ && at_.index == good_ && !archive_.was_unreachable();
+  }
   // Adds the last time that can be restored to an error.
   std::string with_last_good(const std::string& fault) const {
     if (!good_ || archive_.was_unreachable()) return fault;
@@ -219,6 +219,13 @@ bool has_key_for(const Archive& archive, const BaseName& base) {
   return std::ranges::count(archive.keys(), base.secret, &Key::secret) > 0;
 }
 
+// Retention removes a base before its parts and its log.
+bool was_pruned(Archive& archive, const BaseName& base) {
+  const std::variant<std::vector<BaseName>, std::string> listed = archive.bases();
+  const auto* bases = std::get_if<0>(&listed);
+  return bases != nullptr && !bases->empty() && bases->front().index > base.index;
+}
+
 std::string missing_log(const Archive& archive, Index after, const BaseName& base) {
   return "the entries " + std::to_string(after.value + 1) + " to " + std::to_string(base.index.value) +
          " are missing, before the base " + archive.full_name(base.path());
@@ -243,12 +250,14 @@ std::variant<Replayed, std::string> replay(Archive& archive, const Point& point,
       take_newest_base(archive, bases, count, hooks, follower, passed_over);
   if (auto* failed = std::get_if<std::string>(&begun)) return std::move(*failed);
   Fault fault = follower.follow(point);
-  const bool is_reached = follower.index() == point.revision || follower.wall_ms() == point.at_ms;
+  const bool is_reached = follower.index() == point.revision;
   if (!fault && !is_reached && follower.is_at_end() && follower.index() < bases.back().index) {
     const auto later = std::ranges::upper_bound(bases, follower.index(), {}, &BaseName::index);
     fault = missing_log(archive, follower.index(), *later);
   }
-  if (fault) return follower.with_last_good(passed_over.empty() ? *fault : passed_over + ", and " + *fault);
+  // The time that an error names as the last one must be restorable.
+  if (fault && !follower.is_at_last_good(point))
+    return follower.with_last_good(passed_over.empty() ? *fault : passed_over + ", and " + *fault);
   if (point.revision && !is_reached)
     return "the archive ends earlier, at " + moment_text(follower.index(), follower.wall_ms());
   if (!passed_over.empty() && hooks.warn) hooks.warn(passed_over + "; an earlier base was used instead");
@@ -278,6 +287,11 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
     if (!fault && next != nullptr && follower.index() != next->index)
       fault = missing_log(archive, follower.index(), *next);
     if (!fault) continue;
+    if (next != nullptr && !archive.was_unreachable() && was_pruned(archive, bases[i])) {
+      first = i + 1;
+      follower.forget();
+      continue;
+    }
     // A base that was made because of this gap has mended what can be mended.
     if (next == nullptr || !next->follows_gap || archive.was_unreachable())
       return {false,
