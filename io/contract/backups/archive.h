@@ -80,7 +80,8 @@ struct ReplayRequest {
   Object table() {
     return {{"at", at, optional(text(64)), "A time in RFC 3339. Default: the end of the archive."},
             {"revision", revision, optional(integer(1)), "Instead of a time."},
-            {"target", target, optional(text(128)), "Its name. Default: the one that is furthest."}};
+            {"target", target, optional(text(128)),
+             "Its name. Default: the working one that reaches furthest back."}};
   }
 };
 

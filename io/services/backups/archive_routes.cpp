@@ -309,7 +309,7 @@ const Operation kArchiveOperations[] = {
      .query = {{"since", kText, "A time in RFC 3339. Default: ten minutes ago."},
                {"until", kText, "A time in RFC 3339. Default: the end of the archive."},
                {"namespace", kText, "Only changes of this namespace."},
-               {"target", kText, "Its name. Default: the one that is furthest."},
+               {"target", kText, "Its name. Default: the working one that reaches furthest back."},
                kCursor},
      .results = {{200, "A page."}},
      .errors = {404, 409},

@@ -1,6 +1,7 @@
 #include "io/services/backups/archiver.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "io/services/backups/offsite/limits.h"
@@ -242,10 +243,14 @@ uint64_t Archiver::verification_done() const {
 }
 
 const StoredTarget* Archiver::find_target(const std::string& name) const {
+  const auto rank = [](const Destination& one) {
+    const contract::ArchiveStatus status = one.archiver->status();
+    return std::tuple(!status.revision, !status.problem.empty(), status.restorable_from.unix_ms);
+  };
   const Destination* best = nullptr;
   for (const Destination& one : destinations_) {
     if (!name.empty() && one.stored.target.name != name) continue;
-    if (best == nullptr || one.archiver->head() > best->archiver->head()) best = &one;
+    if (best == nullptr || rank(one) < rank(*best)) best = &one;
   }
   return best != nullptr ? &best->stored : nullptr;
 }

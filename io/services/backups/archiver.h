@@ -52,7 +52,7 @@ class Archiver {
   bool is_verifying() const { return verification_done() < verification_; }
   [[nodiscard]] uint64_t verification_done() const;
 
-  // The named target, or with an empty name the one that is furthest.
+  // The named target, or with an empty name the working one that reaches furthest back.
   [[nodiscard]] const StoredTarget* find_target(const std::string& name) const;
   // Runs an operator's task, and returns its ticket; nullopt if too many run. forget() must follow.
   [[nodiscard]] std::optional<uint64_t> ask(const StoredTarget& target, archive::Task&& task);

@@ -221,7 +221,7 @@ void add_archive_commands(const Verb& backup) {
               {"--since", log.since,
                "a time such as 2026-03-01T12:00:00Z, or how long ago, such as 2h; default: 10m"},
               {"--until", log.until, "the same; default: the end of the archive"},
-              {"--target", log.target, "its name; default: the one that is furthest"}});
+              {"--target", log.target, "its name; default: the working one that reaches furthest back"}});
 }
 
 }  // namespace patronus::ctl

@@ -11,7 +11,7 @@ namespace patronus::ctl {
 
 void add_archive_commands(const Verb& backup);
 
-// Without `source.from`, a node replays its archive at the target with this name, or the furthest one.
+// Without `source.from`, a node replays its archive at the target with this name, or at the best one.
 // `restore` has no snapshot yet. Returns the exit code.
 [[nodiscard]] int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source,
                                                const std::string& target, const archive::Point& point,

@@ -100,7 +100,8 @@ ClusterId ArchiveSource::find_cluster(const ClusterId& running) {
   std::string names;
   for (const ClusterId& id : there) {
     archive::Archive archive(*objects_, id);
-    const archive::Head head = or_stop(archive::survey(archive)).head;
+    const std::variant<archive::Coverage, std::string> found = archive::survey(archive);
+    const archive::Head head = found.index() == 0 ? std::get<0>(found).head : archive::Head{};
     names +=
         (names.empty() ? "" : ", ") + id.hex() + (head.base ? " (until " + rfc3339(head.wall_ms) + ")" : "");
   }

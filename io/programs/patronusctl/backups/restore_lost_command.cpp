@@ -290,7 +290,8 @@ void add_restore_lost_command(const Verb& backup) {
            .with_default(),
        Option("--revision", given.revision, "as of this revision; backup log lists them").excludes("--at"),
        {"--into-cluster", given.into_cluster, "the cluster that runs; without --from, from its own archive"},
-       Option("--target", given.target, "the name of that archive; default: the one that is furthest")
+       Option("--target", given.target,
+              "the name of that archive; default: the working one that reaches furthest back")
            .needs("--into-cluster")
            .excludes("--from"),
        Option("--dry-run", given.restore.dry_run, "says what would be done, and does nothing")
