@@ -201,13 +201,14 @@ class Pages(PagesCase):
                 ends.callback(Beside(node, f"file://{away}/{node}", ports.take()).kill_all)
             self.go(page, "backups")
             page.wait_text(*(f"Off-site copies of {node}" for node in self.cluster.nodes), f"file://{away}/{first}",
-                           f"file://{away}/{second}", "backup run beside it")
+                           f"file://{away}/{second}", "patronusctl backup set TARGET")
             page.click("text=Back up now")
             page.click("dialog button.main")
             done = "Every target has everything written until now."
             text = page.wait_text(f"{first}: ", f"{second}: ", selector="dialog [role=status]")
             self.assertEqual((text.count(done), f"{third}: " in text), (2, False), text)
             page.click("text=Close")
+            self.assertEqual(page.wait_text("in the archive").count("Archive at file"), 2)
         page.click("text=Take a snapshot")
         page.click("dialog button.main")
         row = page.wait_text("dashboard", selector="tbody tr")

@@ -10,6 +10,7 @@ import signal
 import subprocess
 import tempfile
 from pathlib import Path
+from urllib.parse import quote
 
 from browser import AXE, PLAYWRIGHT, Browser, Page
 from case import Case, main
@@ -88,7 +89,10 @@ class MakeRun(Case):
             go(page, "settings", "log_level")
             run(command_of(page, "Change log_level", log_level="warn"))
             run(command_of(page, "Undo"), "--yes")
-            go(page, "backups", "make stop && make run")
+            go(page, "backups", "No off-site copies")
+            target = shlex.quote(f"file://{quote(str(tree))}/archive")
+            run(shown(page, "backup set").split("'")[0] + target)
+            page.wait_text("Restorable", "Uploaded by")
             run(command_of(page, "Take a snapshot"))
             go(page, "nodes", "dashboard3")
             self.assertEqual(why_not(page, "Add node"), "make run always has three nodes.")
@@ -112,15 +116,14 @@ class MakeRun(Case):
 
 class OneNode(OneNodeCase):
     def test_files_go_through_standard_input_and_output_of_containers(self) -> None:
-        programs = {"docker compose exec dashboard1 patronusctl": "docker compose up -d",
-                    "kubectl -n shop exec -it dashboard-0 -- patronusctl": "./update.sh"}
+        programs = ["docker compose exec dashboard1 patronusctl", "kubectl -n shop exec -it dashboard-0 -- patronusctl"]
         runtimes = f"""{RUNTIMES}ctl() {{ {self.node.environment["PATRONUS_CTL_COMMAND"]} "$@"; }}\n"""
-        for program, backup in programs.items():
+        for program in programs:
             page = self.browser.open(f"https://{self.node.address}/#/backups")
             self.addCleanup(page.call, "close")
             page.run("{ const parse = Response.prototype.json; Response.prototype.json = async function () {"
                      f" const all = await parse.call(this); all.ctl_command &&= {json.dumps(program)}; return all; }} }} 0")
-            shown(log_in(page), backup)
+            shown(log_in(page), f"{program} backup set")
             self.assert_status(self.node.put("demo", "key", b"saved"), 200, 201)
             self.shell(runtimes + command_of(page, "Take a snapshot"))
             self.assert_status(self.node.put("demo", "key", b"changed"), 200)

@@ -1,21 +1,35 @@
-// Off-site copies, and snapshots with restore and preview.
+// Archives and their changes, Litestream's copies, and snapshots. All restores have a preview.
 import { h } from "./view.js";
-import { app, dismiss, notify } from "./state.js";
+import { app, dismiss, notify, update } from "./state.js";
 import { Problem, about, ask_nodes, explain, may, read, who_answers, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { file_command, installed } from "./installation.js";
+import { invalid } from "./forms.js";
+import { file_command } from "./installation.js";
 import { expire } from "./poll.js";
 import { download, upload } from "./snapshot_files.js";
-import { ago, button, bytes, card, command, duration, empty, facts, list, pending, state, table, title, under } from "./ui.js";
+import {
+  ago, button, bytes, card, command, duration, empty, facts, list, pending, quoted, state, table, time_of, title, under,
+} from "./ui.js";
+
+/**
+ * @typedef {Record<string, any>} Values
+ * @typedef {(text: string) => void} Tell
+ * @typedef {{ node: string, target: string, until: string }} Source An archive, and the node that replays it.
+ */
 
 const PATIENCE_MS = 120_000;
 const SNAPSHOT_MS = 75_000; // a node reads the whole snapshot before it answers
 const SILENCE_MS = 30_000;
+const CHANGE_PAGES = 10; // for one click; each page reads many objects at the target
 const wait = ms => new Promise(resolve => setTimeout(resolve, ms));
 
-// Has each node that has copies do this, and shows what came of it.
+// Nodes of earlier releases report no archives.
+/** @type {(backup: Values) => Values[]} */
+export const places = backup => [...(backup.archives ?? []), ...backup.targets];
+
+// Has each node that has a target do this, and shows what came of it.
 async function have_done(part, result) {
-  const nodes = [...app.data.backups.value].filter(([, backup]) => backup.targets.length > 0);
+  const nodes = [...app.data.backups.value].filter(([, backup]) => places(backup).length > 0);
   const ask_one = async node => {
     const { request } = await write("POST", about(node, `backup/${part}`), undefined, { keyed: false });
     for (const began = Date.now(); Date.now() - began < PATIENCE_MS; await wait(1000)) {
@@ -45,13 +59,13 @@ const back_up = () =>
   });
 const verify = () =>
   ask({
-    title: "Verify the copies",
+    title: "Verify the backups",
     label: "Verify",
-    text: "Every copy is restored to a temporary directory and compared. The cluster isn't changed.",
+    text: "Every archive is replayed, and every copy is restored and compared. The cluster isn't changed.",
     command: "patronusctl backup verify",
     run: () =>
       have_done("verify", backup =>
-        backup.targets.map(target => h("span", { key: target.name }, target.name, " ", verified(target), " ")),
+        places(backup).map(one => [one.secrets && "archive at ", one.name, " ", verified(one), " "]),
       ),
   });
 const take = () =>
@@ -84,42 +98,53 @@ async function end_of_restore(snapshot, begun, tell) {
   }
 }
 
+/** @type {(snapshot: Values, wish: Values) => Promise<Values>} */
+const request_restore = ({ node, id }, wish) =>
+  write("POST", about(node, "snapshots/restore"), { id, ...wish }, { keyed: false, timeout_ms: SNAPSHOT_MS });
+
+/** @type {(snapshot: Values) => Promise<void>} */
 async function restore(snapshot) {
-  const path = about(snapshot.node, "snapshots/restore");
   const checking = notify("ok", "The snapshot is being checked…", 0, "restore");
-  let preview;
   try {
-    const wish = { id: snapshot.id, dry_run: true, other_cluster: true };
-    preview = await write("POST", path, wish, { keyed: false, timeout_ms: SNAPSHOT_MS });
-  } catch (problem) {
-    return ask({ title: "This snapshot can't be restored", text: problem.message });
-  } finally {
-    dismiss(checking);
+    const preview = await request_restore(snapshot, { dry_run: true, other_cluster: true });
+    const verb = `snapshot restore --into-cluster${preview.same_cluster ? "" : " --other-cluster"}`;
+    confirm_restore(snapshot, preview, file_command(verb, "<", `${snapshot.id}.snapshot`));
+  } catch (/** @type {any} */ problem) {
+    ask({ title: "This snapshot can't be restored", text: problem.message });
   }
+  dismiss(checking);
+}
+
+// `selection` is empty for everything. Only a snapshot from a replay has `at`, the time of its last change.
+/** @type {(snapshot: Values, preview: Values, line: string, selection?: Values) => void} */
+function confirm_restore(snapshot, preview, line, selection = {}) {
+  /** @type {Values[] | undefined} */
+  const some = preview.namespaces;
+  const name = some && (selection.as ?? selection.app ?? some[0].as);
+  const when = snapshot.at ? `${time_of(snapshot.at)}, revision ${snapshot.revision}` : `${duration(preview.age_ms)} ago`;
   ask({
-    title: "Restore a snapshot",
+    title: `Restore ${name ?? "everything"}`,
     danger: true,
     label: "Restore",
-    confirm: "restore",
+    confirm: name ?? "restore",
     text: [
       !preview.same_cluster && h("b", {}, "This snapshot is of another cluster. "),
-      `Keys, sites and policies become those of ${duration(preview.age_ms)} ago. What was written since is lost. Users, passwords and nodes stay. Other sessions end: ${preview.sessions_end}. `,
+      some
+        ? `These keys are replaced by those of ${when}. Other namespaces stay. `
+        : `Keys, sites and policies become those of ${when}. What was written since is lost. Users, passwords and nodes stay. Other sessions end: ${preview.sessions_end}. `,
       preview.left_out_text && h("b", {}, `Some keys are ${preview.left_out_text}. `),
-      "The command needs the downloaded file.",
+      !snapshot.at && "The command needs the downloaded file.",
     ],
-    effects: [
-      ["Keys", preview.keys_now, preview.keys],
-      ["Sites", preview.sites_now, preview.sites],
-      ["Policies", preview.policies_now, preview.policies],
-    ],
-    command: file_command(
-      `snapshot restore --into-cluster${preview.same_cluster ? "" : " --other-cluster"}`,
-      "<",
-      `${snapshot.id}.snapshot`,
-    ),
-    run: async (_, tell) => {
-      const wish = { id: snapshot.id, other_cluster: !preview.same_cluster };
-      const begun = await write("POST", path, wish, { keyed: false, timeout_ms: SNAPSHOT_MS });
+    effects: some
+      ? some.filter((one, at) => !at || one.keys || one.keys_now).map(one => [`Keys of ${one.as}`, one.keys_now, one.keys])
+      : [
+          ["Keys", preview.keys_now, preview.keys],
+          ["Sites", preview.sites_now, preview.sites],
+          ["Policies", preview.policies_now, preview.policies],
+        ],
+    command: line,
+    run: async (/** @type {unknown} */ _, /** @type {Tell} */ tell) => {
+      const begun = await request_restore(snapshot, { ...selection, other_cluster: !preview.same_cluster });
       const now = await end_of_restore(snapshot, begun, tell);
       return now.state === "failed"
         ? state("critical", now.error)
@@ -132,6 +157,159 @@ async function restore(snapshot) {
   });
 }
 
+// The browser shows and reads the time in its own zone. Swedish writes it as the field needs it.
+/** @type {(name: string, label: string, time: string | number) => Values} */
+const time_field = (name, label, time) => ({
+  name,
+  label,
+  type: "datetime-local",
+  step: 1,
+  required: true,
+  value: new Date(time).toLocaleString("sv"),
+});
+
+// Returns the snapshot that the node has made. Only that node can restore it.
+/** @type {(source: Source, point: Values, tell: Tell) => Promise<Values>} */
+async function replay({ node }, point, tell) {
+  const path = about(node, "backup/replay");
+  const { request } = await write("POST", path, point, { keyed: false });
+  for (; ; await wait(500)) {
+    const now = await read(path);
+    if (now.request !== request || now.error) throw new Problem(409, { detail: now.error ?? `${node} has stopped its replay` });
+    if (now.state === "done") return now;
+    tell(`${node} ${now.progress ?? "replays the archive"}…`);
+  }
+}
+
+// Restores to a time, or to just before `change`.
+/** @type {(source: Source, change?: Values) => void} */
+function restore_archive(source, change) {
+  const is_app = /^(FLUSHALL|SWAPDB)$/.test(change?.operation);
+  ask({
+    title: change ? `Restore to before revision ${change.revision}` : "Restore to a time",
+    label: "Preview",
+    text: "The archive is replayed for a preview. The cluster isn't changed.",
+    fields: [
+      !change && time_field("at", "Time", source.until),
+      {
+        name: "scope",
+        label: "Restore",
+        value: is_app ? "app" : change && !change.namespace ? "" : "namespace",
+        options: [
+          ["namespace", "A namespace"],
+          ["app", "An application, with all its databases"],
+          ["", "Everything"],
+        ],
+      },
+      { name: "name", label: "Name", value: change?.namespace },
+      { name: "as", label: "Under another name", hint: "Empty: in place." },
+    ].filter(Boolean),
+    run: async (/** @type {Values} */ { at, scope, name, as }, /** @type {Tell} */ tell) => {
+      if (scope ? !name : name || as) throw invalid("name", scope ? "is missing" : "must be empty to restore everything");
+      const form = app.dialog;
+      const point = { target: source.target, ...(change ? { revision: change.revision - 1 } : { at: new Date(at).toISOString() }) };
+      const selection = { ...(scope === "app" ? { app: name } : scope && { namespaces: [name] }), ...(as && { as }) };
+      const options = Object.entries({ ...point, [scope]: name, as }).map(([key, value]) => (value ? ` --${key} ${quoted(`${value}`)}` : ""));
+      try {
+        const snapshot = await replay(source, point, tell);
+        const preview = await request_restore(snapshot, { ...selection, dry_run: true });
+        // The user may have closed the form and opened another one.
+        while (app.dialog && app.dialog !== form) await wait(500);
+        confirm_restore(snapshot, preview, `patronusctl backup restore --into-cluster${options.join("")}`, selection);
+        app.dialog.opener = form.opener;
+      } catch (/** @type {any} */ problem) {
+        throw Object.assign(problem, { maybe_applied: false });
+      }
+    },
+  });
+}
+
+// Changes are loaded on request and never polled, since the node reads them from the target. A page may be empty.
+/** @type {(known: Values) => Promise<void>} */
+async function load_changes({ source, query, items = [], cursor }) {
+  for (let pages = 0; pages < CHANGE_PAGES && cursor !== null; ++pages) {
+    const given = Object.entries({ ...query, target: source.target, cursor }).filter(([, value]) => value);
+    const page = await read(`backup/log?${new URLSearchParams(given)}`, { timeout_ms: SNAPSHOT_MS });
+    items = [...items, ...page.items];
+    cursor = page.cursor ?? null;
+  }
+  app.data.archived = { source, query, items, cursor };
+  update();
+}
+
+/** @type {(source: Source) => void} */
+const list_changes = source =>
+  ask({
+    title: "List changes",
+    label: "List",
+    fields: [{ name: "namespace", label: "Namespace", hint: "Empty: all." }, time_field("since", "Since", Date.now() - 600_000)],
+    run: (/** @type {Values} */ { namespace, since }) => load_changes({ source, query: { namespace, since: new Date(since).toISOString() } }),
+  });
+
+/** @type {(known: Values) => unknown} */
+const changes = known =>
+  card(
+    `Changes of ${known.query.namespace || "everything"} since ${time_of(known.query.since)}`,
+    table(
+      "changes",
+      known.items,
+      /** @type {{ name: string, class?: string, value: (one: Values) => unknown, view?: (one: Values) => unknown }[]} */ ([
+        { name: "Time", class: "wrap", value: one => -one.revision, view: one => (one.at ? time_of(one.at) : "–") },
+        { name: "Caller", class: "middle", value: one => one.caller_name ?? one.caller },
+        { name: "Namespace", class: "middle", value: one => one.namespace },
+        { name: "Operation", value: one => one.operation, view: one => [`${one.count} × ${one.operation}`, under(one.namespace)] },
+        {
+          name: "Restore",
+          class: "end",
+          value: () => "",
+          // A restore leaves accounts, nodes and the cluster's own namespaces as they are. A row without a time is a gap.
+          view: one =>
+            one.at &&
+            !/^(accounts|nodes)$/.test(one.operation) &&
+            !one.namespace?.startsWith("_") &&
+            button("To before…", () => restore_archive(known.source, one), { kind: "plain", role: "admin" }),
+        },
+      ]),
+      one => `${one.revision} ${one.namespace} ${one.operation}`,
+      "Time",
+    ),
+    known.cursor && button("Load later ones", () => load_changes(known).catch(problem => notify("critical", explain(problem))), { role: "" }),
+  );
+
+// `views` are what the nodes say about one archive. The node that uploads knows its end best.
+/** @type {(views: Values[]) => unknown} */
+function archive(views) {
+  const usable = views.filter(view => view.revision);
+  const uploaders = views.filter(view => view.uploads);
+  const one = usable.find(view => view.uploads) ?? usable[0] ?? views[0];
+  const tested = views.filter(view => view.verified).sort((a, b) => b.verified.at.localeCompare(a.verified.at));
+  // A follower replays if there is one, since the leader has more to do.
+  const source = { node: (usable.find(view => !view.uploads) ?? one).node, target: one.name, until: one.restorable_until };
+  const why_not = one.revision ? "" : "The archive has no base yet.";
+  return card(
+    `Archive at ${one.name}`,
+    h(
+      "div",
+      { class: "body stack" },
+      views.map(({ node, problem, advice }) => (problem || advice) && h("p", {}, state(problem ? "critical" : "advice", `${node}: ${problem ?? advice}`))),
+      facts([
+        ["Target", h("code", {}, one.url)],
+        ["Restorable", why_not || `${time_of(one.restorable_from)} to ${time_of(one.restorable_until)}`],
+        ["Gap", one.last_gap_before && state("warning", `some time before ${time_of(one.last_gap_before)} can't be restored`)],
+        ["Behind", one.revision && behind(one)],
+        ["Uploaded by", list(uploaders.map(view => view.node)) || "–"],
+        ["Restore", verified(tested[0] ?? one)],
+      ]),
+    ),
+    may("admin") && [
+      button("List changes", () => list_changes(source), { role: "", why_not }),
+      button("Restore to a time…", () => restore_archive(source), { role: "admin", why_not }),
+    ],
+  );
+}
+
+/** @type {(one: Values) => unknown} */
+const behind = one => (one.lag_ms == null ? "first copy under way" : state(one.lag_ms > 60_000 ? "critical" : "ok", duration(one.lag_ms)));
 const verified = target =>
   !target.verified
     ? state("unknown", "not verified yet")
@@ -162,69 +340,66 @@ export const backups = {
   view() {
     const known = app.data.backups?.value;
     if (!known?.size) return [title("Backups"), pending("backups"), exports()];
+    const archives = [...known].flatMap(([node, backup]) => (backup.archives ?? []).map((/** @type {Values} */ one) => ({ ...one, node })));
     const has_copies = [...known.values()].some(backup => backup.targets.length > 0);
+    const has_targets = has_copies || archives.length > 0;
     const nodes = app.data.status.value.nodes.filter(node => !["expected", "replica"].includes(node.standing));
-    const options = { role: "admin", why_not: has_copies ? "" : "No node has a backup target." };
+    const options = { role: "admin", why_not: has_targets ? "" : "No node has a backup target." };
     return [
       title(
         "Backups",
         button("Verify now", verify, options),
         button("Back up now", back_up, options),
       ),
-      has_copies
-        ? nodes.map(({ id }) => card(`Off-site copies of ${id}`, copies(known.get(id))))
-        : card("Off-site copies", no_copies()),
+      // The nodes' own targets may have the same name, so a card's title is no key.
+      [...new Set(archives.map(one => one.url))].map(url =>
+        h("div", { key: `archive ${url}` }, archive(archives.filter(one => one.url === url))),
+      ),
+      may("admin") && app.data.archived && changes(app.data.archived),
+      has_targets ? nodes.map((/** @type {Values} */ { id }) => copies(id, known.get(id), has_copies)) : card("Off-site copies", no_copies()),
       may("admin") && snapshots(),
       exports(),
     ];
   },
 };
 
-function no_copies() {
-  const [how, line] = installed({
-    usual: [
-      "On each node, install Litestream 0.3.14, copy /usr/share/doc/patronus/examples/backup.conf to /etc/patronus/backup.conf with mode 0600, write the target and its credentials there, and run:",
-      "systemctl enable --now patronus-backup",
-    ],
-    local: ["Install Litestream or npm, and start again without PATRONUS_BACKUP_TARGETS=off:", "make stop && make run"],
-    compose: ["Start the services litestream1 to 3, in deploy/compose:", "docker compose up -d"],
-    kubernetes: [
-      "In deploy/kubernetes, enable components/backup and create its Secret, as README.md shows. Then:",
-      "kubectl apply -k . && ./update.sh",
-    ],
-    dev: ["A development node doesn't."],
-  });
-  return empty(
+const no_copies = () =>
+  empty(
     "No off-site copies",
-    `If all nodes are lost, so is the data. Each node can copy its database to another place every second. ${how}`,
-    line && command(line),
+    "If all nodes are lost, so is the data. This command has the cluster archive every change, encrypted. Its --help explains targets and keys.",
+    command("patronusctl backup set 's3://BUCKET/patronus?region=REGION'"),
   );
-}
 
-const copies = backup =>
-  !backup
-    ? h("p", { class: "body" }, state("unknown", "The node doesn't answer."))
-    : [
-        backup.problem && h("p", { class: "body" }, state("critical", backup.problem)),
-        backup.targets.map(target),
-        !backup.problem &&
-          backup.targets.length === 0 &&
-          h("p", { class: "body" }, state("warning", "The node has no off-site copy.")),
-      ];
+/** @type {(id: string, backup: Values | undefined, has_copies: boolean) => unknown} */
+const copies = (id, backup, has_copies) =>
+  (backup ? backup.problem || backup.targets.length > 0 : has_copies) &&
+  card(
+    `Off-site copies of ${id}`,
+    backup
+      ? [
+          backup.problem && h("p", { class: "body" }, state("critical", backup.problem)),
+          backup.targets.map((/** @type {Values} */ one) => target(one, places(backup))),
+        ]
+      : h("p", { class: "body" }, state("unknown", "The node doesn't answer.")),
+  );
 
-const target = one =>
+// Whole copies of the keys pause while an archive at the same place has them.
+/** @type {(one: Values, all: Values[]) => unknown} */
+const target = (one, all) =>
   h(
     "div",
     { class: "body", key: one.name },
     facts([
       ["Target", h("code", {}, one.url)],
+      ["Behind", behind(one)],
       [
-        "Behind",
-        one.lag_ms == null
-          ? "first copy under way"
-          : state(one.lag_ms > 60_000 ? "critical" : "ok", duration(one.lag_ms)),
+        "Keys of namespaces",
+        one.state_problem
+          ? state("critical", one.state_problem)
+          : all.some(other => other.url === one.url && other.revision && !other.advice)
+            ? "in the archive"
+            : ["copied ", ago(one.state_at)],
       ],
-      ["Keys of namespaces", one.state_problem ? state("critical", one.state_problem) : ["copied ", ago(one.state_at)]],
       ["Restore", verified(one)],
     ]),
   );

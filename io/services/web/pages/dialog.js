@@ -84,7 +84,7 @@ export function field({ name, label, type = "text", hint, options, value, requir
       )
     : type === "textarea"
       ? h("textarea", { ...shared, value: value ?? "" })
-      : h("input", { ...shared, type, value: value ?? "", step: type === "number" ? "any" : null });
+      : h("input", { ...shared, type, value: value ?? "", step: type === "number" ? "any" : more.step });
   return h("label", { key: name }, label, input, hint && h("small", {}, hint));
 }
 

@@ -1,6 +1,7 @@
 // The first page: whether the cluster works, and what to do.
 import { h } from "./view.js";
 import { app } from "./state.js";
+import { places } from "./backups.js";
 import { drill, last_drill } from "./drill.js";
 import { transfer } from "./nodes.js";
 import { alarm_card, all_alarms, known_alarms } from "./alarms.js";
@@ -187,22 +188,27 @@ function worst_state(path) {
 }
 
 function backup_state(backup) {
-  if (backup.targets.length === 0) return state("warning", "no off-site copy");
+  // An archive with advice is replaced by Litestream's copies at the same target.
+  const all = places(backup).filter(one => !one.advice);
+  if (all.length === 0) return state("warning", "no off-site copy");
   if (backup.problem) return state("critical", backup.problem);
   if (backup.warning) return state("warning", backup.warning);
-  const lag = Math.max(...backup.targets.map(target => target.lag_ms ?? Infinity));
-  const verified = backup.targets.map(target => target.verified);
+  const lag = Math.max(...all.map(target => target.lag_ms ?? Infinity));
+  // Only the node that uploads verifies an archive by itself.
+  const verified = all.filter(one => one.uploads !== false || one.verified).map(target => target.verified);
   const bad = verified.some(one => one && !one.ok);
   return [
     lag === Infinity
       ? state("warning", "first copy under way")
       : state(lag > 60_000 ? "critical" : "ok", `${duration(lag)} behind`),
-    " · ",
-    bad
-      ? state("critical", "the last verification failed")
-      : verified.every(Boolean)
-        ? ["restore verified ", ago(verified.map(one => one.at).sort()[0])]
-        : "restore not verified yet",
+    verified.length > 0 && [
+      " · ",
+      bad
+        ? state("critical", "the last verification failed")
+        : verified.every(Boolean)
+          ? ["restore verified ", ago(verified.map(one => one.at).sort()[0])]
+          : "restore not verified yet",
+    ],
   ];
 }
 
@@ -230,13 +236,14 @@ const first_steps = () =>
         h("span", {}, "Store a value, and find it under ", h("a", { href: "#/state" }, "State"), ":"),
         command("patronusctl state put demo greeting hello"),
       ),
-      h("li", {}, "Have the data copied to another place: ", h("a", { href: "#/backups" }, "Backups")),
+      h("li", {}, "Archive every change in another place: ", h("a", { href: "#/backups" }, "Backups")),
     ),
   );
 const is_new = () =>
   app.data.summary?.value?.sites.total === 0 &&
   app.data.drill?.value?.never &&
-  app.data.backup?.value?.targets.length === 0;
+  app.data.backup?.value &&
+  places(app.data.backup.value).length === 0;
 
 // Nodes of a version without findings answer 404.
 function to_do() {
