@@ -6,7 +6,8 @@
 #   ADMIN_EMAIL, ADMIN_PASSWORD  run makes the first administrator
 #   DEMO=1  run also makes sites and policies, with responders behind simulated lines
 #   FORCE=1  restart takes a node down although another one is not ready
-#   PATRONUS_BACKUP_TARGETS  where the database's copies go; off: nowhere. Without it .run/backup
+#   PATRONUS_BACKUP_TARGETS  where the nodes archive the cluster; off: nowhere. Without it .run/backup
+#   PATRONUS_LITESTREAM      the path of Litestream, which then also copies each node's database there
 set -euo pipefail
 umask 077 # secrets and the setup token are in what is written here
 # For this script alone: programs that it starts must not inherit a password in their environment.
@@ -132,14 +133,16 @@ launch() {
 }
 
 launch_node() {
-  local node=$1 number plain=off redis=off etcd=off
+  local node=$1 number plain=off redis=off etcd=off archive=()
   is_running "$node" && return 0
   number=$(number_of "$node")
   mkdir -p ".run/$node"
   if [ -e .run/plain ]; then plain="127.0.0.1:$((8080 + number))"; fi
   if [ -e .run/redis ]; then redis="127.0.0.1:$((6380 + number))"; fi
   if [ -e .run/etcd ]; then etcd="127.0.0.1:$((2380 + number))"; fi
-  launch "$node" ".run/$node/log" env -u PATRONUS_CONFIG -u PATRONUS_CLUSTER_SECRET PATRONUS_NODE_ID="$node" \
+  if [ -e .run/backup-targets ]; then archive=(PATRONUS_BACKUP_TARGETS="$(cat .run/backup-targets)"); fi
+  launch "$node" ".run/$node/log" env -u PATRONUS_CONFIG -u PATRONUS_CLUSTER_SECRET -u PATRONUS_BACKUP_TARGETS \
+    "${archive[@]}" PATRONUS_NODE_ID="$node" \
     PATRONUS_NODE_ADDR="127.0.0.1:$((8442 + number))" PATRONUS_LISTEN_PLAIN="$plain" PATRONUS_REDIS_ADDR="$redis" \
     PATRONUS_TLS_CERT=".run/tls/$node.crt" PATRONUS_TLS_KEY=".run/tls/$node.key" \
     PATRONUS_PEER_ADDR="127.0.0.1:$((7442 + number))" PATRONUS_PEERS="$peers" PATRONUS_PEER_CA=.run/tls/ca.crt PATRONUS_TLS_CRL=.run/tls/ca.crl \
@@ -182,7 +185,7 @@ start_one() {
 }
 
 # Which of them are to run: none, if there is nowhere to copy to, or no Litestream.
-backups() { if [ -e .run/backup-targets ]; then printf '%s.backup\n' "${nodes[@]}"; fi; }
+backups() { if [ -e .run/backup-targets ] && [ -e .run/litestream-program ]; then printf '%s.backup\n' "${nodes[@]}"; fi; }
 
 # A path as a part of a URL.
 url_path() {
@@ -196,14 +199,20 @@ url_path() {
 }
 
 prepare_backups() {
-  local program targets=${PATRONUS_BACKUP_TARGETS:-file://$(url_path "$PWD")/.run/backup}
-  rm -f .run/backup-targets
-  if [ "$targets" = off ]; then return 0; fi
-  program=${PATRONUS_LITESTREAM:-$(command -v litestream || true)}
-  # It stays for the next run, and for the tests.
-  if [ -z "$program" ]; then program=$(deploy/litestream/get.sh "$PWD/.run/litestream") || { echo "Nothing is copied off site."; return 0; }; fi
-  echo "$program" >.run/litestream-program
-  echo "$targets" >.run/backup-targets
+  local node before=off targets=${PATRONUS_BACKUP_TARGETS:-file://$(url_path "$PWD")/.run/backup}
+  if [ -e .run/backup-targets ]; then before=$(<.run/backup-targets); fi
+  rm -f .run/backup-targets .run/litestream-program
+  if [ "$targets" != off ]; then echo "$targets" >.run/backup-targets; fi
+  if [ "$targets" != off ] && [ -n "${PATRONUS_LITESTREAM:-}" ]; then echo "$PATRONUS_LITESTREAM" >.run/litestream-program; fi
+  for node in "${nodes[@]}"; do
+    if [ "$targets" != "$before" ] && is_running "$node"; then
+      echo "$node runs already, and keeps its backup targets until make restart NODE=$node."
+    fi
+    if [ -e .run/litestream-program ]; then continue; fi
+    # A node that finds the report of an earlier run warns that its copies have stopped.
+    stop_one "$node.backup"
+    rm -f ".run/$node/.dashboard.db-backup/report.json"
+  done
 }
 
 # SIGTERM: a node drains, HAProxy ends at once. With "now" it is told again and again, so that it does not drain.
@@ -330,7 +339,8 @@ EOT
     echo "  etcd         etcdctl --endpoints 127.0.0.1:2379 --user NAME:TOKEN, nodes on 2381 to 2383"
     echo "  etcd token   build/patronusctl token add NAME --role operator --etcd NAME --private"
   fi
-  if [ -e .run/backup-targets ]; then echo "  copies       $(cat .run/backup-targets), by Litestream; build/patronusctl backup status"; fi
+  if [ -e .run/backup-targets ]; then echo "  archive      $(cat .run/backup-targets); build/patronusctl backup status"; fi
+  if [ -e .run/litestream-program ]; then echo "  copies       of each node's database, by Litestream, at the same place"; fi
   if [ -e .run/demo/password ]; then echo "  demo login   $demo_admin, with the password in .run/demo/password"; fi
   if [ -e .run/setup-token ]; then echo "  setup token  .run/setup-token, to make the first administrator"; fi
   cat <<EOT
@@ -412,9 +422,9 @@ run() {
 start_cluster() {
   local had_data=$1 node began=$SECONDS
   make_certificates
+  prepare_backups
   for node in "${nodes[@]}"; do start_one "$node"; done
   wait_ready "${nodes[@]}"
-  prepare_backups
   for node in $(backups); do start_one "$node"; done
   start_one haproxy
   wait_balanced "${nodes[@]}"

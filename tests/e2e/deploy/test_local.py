@@ -58,7 +58,7 @@ class Local(Case):
         if taken:
             raise unittest.SkipTest(f"ports {taken} are in use, and there is no network of its own for this test")
         # People have spaces and more in the names of their directories.
-        self.directory = Path(tempfile.mkdtemp(prefix="patronus e2e, 100% \u00fc-"))
+        self.directory = Path(tempfile.mkdtemp(prefix="patronus e2e, 100% $HOME \u00fc-"))
         self.run_directory = self.directory / ".run"
         (self.directory / "deploy").symlink_to(ROOT / "deploy")
         (self.directory / "build").symlink_to(binary().parent)
@@ -66,7 +66,7 @@ class Local(Case):
         self.addCleanup(self._local, "stop")
 
     def _environment(self, settings: Mapping[str, str]) -> dict[str, str]:
-        return clean_environment({"FRESH": "", "DETACH": "", "PLAIN": "", "DEMO": "", "PATRONUS_LITESTREAM": str(litestream()), **settings})
+        return clean_environment({"FRESH": "", "DETACH": "", "PLAIN": "", "DEMO": "", **settings})
 
     def _local(self, *arguments: str, **settings: str) -> subprocess.CompletedProcess[str]:
         with (self.directory / "answer").open("w+") as answer:
@@ -158,7 +158,7 @@ class Local(Case):
         self.saw(f"killed {node} and HAProxy came back, Ctrl-C ended all, the data stayed")
 
     def test_ctrl_c_during_a_command_substitution(self) -> None:
-        """The script reads .run/backup-targets and another file in one command. Here `cat` sends the signal in between."""
+        """The script reads .run/backup-targets in a command substitution. Here `cat` sends the signal meanwhile."""
         cat = self.directory / "programs" / "cat"
         cat.parent.mkdir()
         cat.write_text('#!/bin/sh\n[ "$1" != .run/backup-targets ] || kill -INT $(ps -o sid= -p $$)\n'
@@ -201,6 +201,33 @@ class Local(Case):
         for port in PORTS:
             self.assertTrue(is_free(port), f"port {port} is still served")
 
+    def _check_archived(self, client: FrontClient) -> None:
+        """Every node sees an archive that can be restored, and has no complaint."""
+        def is_archived(node: str) -> bool:
+            status = client.ask("GET", f"/api/v1/backup/status?node={node}").json()
+            archives = status.get("archives", [])
+            return len(archives) == 1 and archives[0]["revision"] is not None and not status["problem"] and not status["warning"]
+
+        for node in ("dashboard1", "dashboard2", "dashboard3"):
+            wait_for(f"{node} to see the archive", lambda node=node: is_archived(node))
+        self.assertTrue(any((self.run_directory / "backup").iterdir()))
+
+    def test_litestream_on_request(self) -> None:
+        told = self._do("run", DETACH="1", PATRONUS_LITESTREAM=str(litestream()), ADMIN_EMAIL=ADMIN["email"],
+                        ADMIN_PASSWORD=ADMIN["password"])
+        self.assertIn("by Litestream", told)
+        wait_for("a copy of each node", lambda: len(list((self.run_directory / "backup").glob("*/*/generations"))) == 3)
+        self._do("stop")
+        self.assertIn("dashboard1.backup dashboard2.backup dashboard3.backup", self._do("start"))
+        wait_for("the backup processes to listen", lambda: not any(map(is_free, (9191, 9192, 9193))))
+        self._do("stop")
+        self.assertNotIn("Litestream", self._do("run", DETACH="1"))
+        client = self._logged_in()
+        self._check_archived(client)
+        self.assertEqual(client.ask("GET", "/api/v1/backup/status").json()["targets"], [])
+        self.assertIn("keeps its backup targets until", self._do("run", DETACH="1", PATRONUS_BACKUP_TARGETS="off"))
+        self.saw("copies beside the archive, and no warning about them in a run without Litestream")
+
     def test_detached(self) -> None:
         told = self._do("run", DETACH="1", PLAIN="1")
         self.assertIn("https://127.0.0.1:8440", told)
@@ -217,20 +244,20 @@ class Local(Case):
         self.assertEqual(self._do("start", "dashboard2"), "dashboard2 is ready\n")
         self.assertEqual(self._do("restart", "dashboard1"), "dashboard1 is ready\n")
         self.assert_status(client.get("app", "key"), 200)
-        # Each node's database is copied, by a Litestream of its own.
-        wait_for("the copies", lambda: len(list((self.run_directory / "backup").glob("*/*/generations"))) == 3)
+        self._check_archived(client)
+        self.assertIn("  archive      file:///", told)
+        self.assertEqual((self._pid("dashboard1.backup"), list(self.run_directory.glob("litestream*"))), (0, []))
         self.assertEqual(self._do("start"), "everything runs already\n")
         for name in ("dashboard1", "dashboard3"):
             os.kill(self._pid(name), signal.SIGKILL)
         wait_for("the killed nodes to end", lambda: is_free(8443) and is_free(8445))
         self.assertEqual(self._do("start"), "started dashboard1 dashboard3\n")
         self._do("stop")
-        self.assertEqual(self._do("start"), "started dashboard1 dashboard2 dashboard3 dashboard1.backup dashboard2.backup "
-                                            "dashboard3.backup haproxy\n")
+        self.assertEqual(self._do("start"), "started dashboard1 dashboard2 dashboard3 haproxy\n")
         self.assert_status(client.get("app", "key"), 200)
-        wait_for("the backup processes to listen", lambda: not any(map(is_free, (9191, 9192, 9193))))
+        self._check_archived(client)
         self.assertIn("ready after", self._do("run", DETACH="1", FRESH="1", PATRONUS_BACKUP_TARGETS="off"))
-        self.assertEqual(self._pid("dashboard1.backup"), 0)
+        self.assertNotIn(b"PATRONUS_BACKUP_TARGETS", Path(f"/proc/{self._pid('dashboard1')}/environ").read_bytes())
         self.assert_status(self._client().post("/api/v1/auth/login", ADMIN), 401)
         self.assertTrue((self.run_directory / "setup-token").exists())
         self.assertEqual(self._do("stop"), "stopped\n")
