@@ -107,6 +107,14 @@ check_restore() {
   say "restored from a snapshot"
 }
 
+# The node itself archives, within its unit's sandbox.
+check_archive() {
+  patronusctl backup set file:///var/backups/patronus >/dev/null || fail "the node can't archive to /var/backups/patronus"
+  patronusctl backup verify >/dev/null || fail "the archive can't be verified"
+  patronusctl backup unset --yes >/dev/null
+  say "archive: $(find /var/backups/patronus -type f | wc -l) objects"
+}
+
 has_copy() { [ -n "$(find /srv/copies -type f)" ]; }
 
 check_backup() {
@@ -171,6 +179,7 @@ check_removal() {
   for path in /var/lib/patronus /etc/patronus /usr/share/patronus /lib/systemd/system/patronusd.service; do
     [ ! -e "$path" ] || fail "$path is left after a purge"
   done
+  [ -d /var/backups/patronus ] || fail "a purge has deleted the archive"
   say "removed, purged"
 }
 
@@ -180,6 +189,7 @@ configure
 check_service
 check_renewal
 check_restore
+check_archive
 check_backup
 check_haproxy
 check_upgrade
