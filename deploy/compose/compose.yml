@@ -18,7 +18,8 @@
 #   PATRONUS_POSTGRES         127.0.0.1:5432   and for PostgreSQL's primary
 #   PATRONUS_EXPORT_NAMESPACES                 namespaces that are copied to PostgreSQL, separated by commas
 #   PATRONUS_EXPORT_REPLACE                    after a restore: the id of the former cluster, whose rows are overwritten
-#   PATRONUS_BACKUP_TARGETS   file:///backup   where copies go. That is a volume of this machine; another place is safer
+#   PATRONUS_BACKUP_TARGETS   file:///backup   where the archive and Litestream's copies go. That is a volume of this
+#                                              machine; another place is safer
 #
 # Each up renews certificates that end within 90 days. Nodes notice, and HAProxy is told: docker compose kill -s SIGUSR2 haproxy
 # To update without interruption, build, and then replace one node after the other, the next when patronusctl status is well:
@@ -45,7 +46,15 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   mem_limit: 2g
 
+x-backup: &backup
+  PATRONUS_BACKUP_TARGETS: ${PATRONUS_BACKUP_TARGETS:-file:///backup}
+  LITESTREAM_ACCESS_KEY_ID:
+  LITESTREAM_SECRET_ACCESS_KEY:
+  LITESTREAM_AZURE_ACCOUNT_KEY:
+
 x-settings: &settings
+  # The nodes write the archive: it is encrypted with the cluster secret, which Litestream's containers don't have.
+  <<: *backup
   PATRONUS_PEERS: dashboard1=dashboard1:7443,dashboard2=dashboard2:7443,dashboard3=dashboard3:7443
   PATRONUS_PEER_CA: /etc/patronus/tls/ca.crt
   PATRONUS_TLS_CRL: /etc/patronus/tls/ca.crl
@@ -67,11 +76,7 @@ x-litestream: &litestream
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  environment:
-    PATRONUS_BACKUP_TARGETS: ${PATRONUS_BACKUP_TARGETS:-file:///backup}
-    LITESTREAM_ACCESS_KEY_ID:
-    LITESTREAM_SECRET_ACCESS_KEY:
-    LITESTREAM_AZURE_ACCOUNT_KEY:
+  environment: *backup
 
 x-patroni: &patroni
   image: localhost/patronus/postgres
@@ -130,7 +135,7 @@ services:
       <<: *settings
       PATRONUS_TLS_CERT: /etc/patronus/tls/dashboard1.crt
       PATRONUS_TLS_KEY: /etc/patronus/tls/dashboard1.key
-    volumes: ["dashboard1:/data", "certificates:/etc/patronus/tls:ro"]
+    volumes: ["backup:/backup", "dashboard1:/data", "certificates:/etc/patronus/tls:ro"]
 
   dashboard2:
     <<: *node
@@ -140,7 +145,7 @@ services:
       <<: *settings
       PATRONUS_TLS_CERT: /etc/patronus/tls/dashboard2.crt
       PATRONUS_TLS_KEY: /etc/patronus/tls/dashboard2.key
-    volumes: ["dashboard2:/data", "certificates:/etc/patronus/tls:ro"]
+    volumes: ["backup:/backup", "dashboard2:/data", "certificates:/etc/patronus/tls:ro"]
 
   dashboard3:
     <<: *node
@@ -150,7 +155,7 @@ services:
       <<: *settings
       PATRONUS_TLS_CERT: /etc/patronus/tls/dashboard3.crt
       PATRONUS_TLS_KEY: /etc/patronus/tls/dashboard3.key
-    volumes: ["dashboard3:/data", "certificates:/etc/patronus/tls:ro"]
+    volumes: ["backup:/backup", "dashboard3:/data", "certificates:/etc/patronus/tls:ro"]
 
   litestream1:
     <<: *litestream

@@ -2,6 +2,12 @@
 # HAProxy finds it by itself. For a fifth one copy this file, with 5 in place of each 4, up to seven nodes. To remove it:
 # docker compose exec dashboard1 patronusctl node remove dashboard4, and without this file: docker compose up -d --remove-orphans
 # Its data does not come back: docker volume rm compose_dashboard4
+x-backup: &backup
+  PATRONUS_BACKUP_TARGETS: ${PATRONUS_BACKUP_TARGETS:-file:///backup}
+  LITESTREAM_ACCESS_KEY_ID:
+  LITESTREAM_SECRET_ACCESS_KEY:
+  LITESTREAM_AZURE_ACCOUNT_KEY:
+
 services:
   certificates4:
     image: localhost/patronus/dashboard
@@ -30,6 +36,7 @@ services:
     container_name: patronus-dashboard-4
     hostname: dashboard4
     environment:
+      <<: *backup
       # It joins these, and never begins a cluster of its own.
       PATRONUS_PEERS: dashboard1=dashboard1:7443,dashboard2=dashboard2:7443,dashboard3=dashboard3:7443
       PATRONUS_FOUNDING_NODES: "0"
@@ -43,7 +50,7 @@ services:
     depends_on:
       certificates4:
         condition: service_completed_successfully
-    volumes: ["dashboard4:/data", "certificates:/etc/patronus/tls:ro"]
+    volumes: ["backup:/backup", "dashboard4:/data", "certificates:/etc/patronus/tls:ro"]
     restart: unless-stopped
     logging:
       driver: json-file
@@ -59,11 +66,7 @@ services:
     depends_on:
       litestream1:
         condition: service_started
-    environment:
-      PATRONUS_BACKUP_TARGETS: ${PATRONUS_BACKUP_TARGETS:-file:///backup}
-      LITESTREAM_ACCESS_KEY_ID:
-      LITESTREAM_SECRET_ACCESS_KEY:
-      LITESTREAM_AZURE_ACCOUNT_KEY:
+    environment: *backup
     volumes: ["backup:/backup", "dashboard4:/data"]
     restart: unless-stopped
     logging:

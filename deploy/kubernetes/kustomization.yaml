@@ -13,7 +13,8 @@ replicas: # 3 at first, then 5 or 7, on as many machines. Before it goes down, r
     count: 3
 
 # components:
-#   - components/backup
+#   - components/backup # Litestream's copies; the archive needs no component
+#   - components/restore
 #   - components/replicas # before ingress, which changes its pods too
 #   - components/ingress
 

@@ -11,7 +11,8 @@ spec:
   selector:
     matchLabels: *labels
 ---
-# Only nodes reach the nodes' own port; certificates protect it as well.
+# Only nodes reach the nodes' own port; certificates protect it as well. Outgoing connections, such as those to the
+# targets of backups, are not restricted.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

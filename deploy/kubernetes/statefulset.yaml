@@ -108,7 +108,7 @@ spec:
               containerPort: 8443
             - name: peers
               containerPort: 7443
-          # The node answers once its data is open: this gives it ten minutes. components/backup gives it a day.
+          # The node answers once its data is open: this gives it ten minutes. The components backup and restore give it a day.
           startupProbe:
             httpGet: &live
               path: /health/live

@@ -53,6 +53,17 @@ class ComposeFiles(Case):
         (told,) = {one["environment"].get("PATRONUS_CTL_COMMAND") for one in services.values() if one.get("command") == ["patronusd"]}
         self.assertIn(f"\n{told} status\n", (COMPOSE / "README.md").read_text())
 
+    def test_nodes_archive_where_litestream_copies(self) -> None:
+        given = {"PATRONUS_BACKUP_TARGETS": "s3://bucket/prefix", "LITESTREAM_SECRET_ACCESS_KEY": "secret"}
+        for settings, expected in (({}, {"PATRONUS_BACKUP_TARGETS": "file:///backup"}), (given, given)):
+            services = self.services(**settings)
+            for number in (1, 2, 3):
+                node, copies = services[f"dashboard{number}"], services[f"litestream{number}"]
+                for one in (node, copies):
+                    self.assertLessEqual(expected.items(), one["environment"].items())
+                    self.assertIn("backup:/backup:rw", one["volumes"])
+                self.assertNotIn("certificates", " ".join(copies["volumes"]), "Litestream must not get the cluster secret")
+
     def test_settings(self) -> None:
         services = self.services("--profile", "postgres", PATRONUS_HOST="www.example.org", PATRONUS_HTTPS="8443")
         self.assertIn("--host=www.example.org", services["certificates"]["command"])

@@ -27,7 +27,7 @@ class Manifests(Case):
     def test_an_api_server_would_take_them(self) -> None:
         plain = self.kustomization.render()
         check(plain)
-        self.kustomization.use(["backup", "ingress"])
+        self.kustomization.use(["backup", "restore", "ingress"])
         everything = self.kustomization.render()
         check(everything)
         self.assertEqual(find(plain, "Service")["spec"]["type"], "LoadBalancer")
@@ -37,7 +37,18 @@ class Manifests(Case):
         self.assertIn(backend["port"]["name"], [port["name"] for port in ports])
         authority = find(everything, "Service")["metadata"]["annotations"]["haproxy.org/server-ca"]
         self.assertIn("tls.crt", secrets(everything)[authority.removeprefix("patronus/")])
-        self.saw(f"{len(plain)} objects, with both components {len(everything)}")
+        self.saw(f"{len(plain)} objects, with components {len(everything)}")
+
+    def test_the_archive_and_its_restore_need_no_litestream(self) -> None:
+        self.kustomization.use(["restore"])
+        manifests = self.kustomization.render()
+        check(manifests)
+        pod = find(manifests, "StatefulSet")["spec"]["template"]["spec"]
+        (node,) = pod["containers"] + pod.get("initContainers", [])
+        self.assertEqual(node["envFrom"], [{"secretRef": {"name": "dashboard-backup"}}])
+        self.assertIn("PATRONUS_CLUSTER_SECRET_FILE", [one["name"] for one in node["env"]])
+        self.assertEqual(node["startupProbe"]["failureThreshold"] * node["startupProbe"]["periodSeconds"], 86400)
+        self.assertEqual(find(manifests, "NetworkPolicy")["spec"]["policyTypes"], ["Ingress"], "nodes must reach their targets")
 
     def test_they_belong_together(self) -> None:
         manifests = self.kustomization.render()

@@ -54,7 +54,7 @@ spec:
               readOnly: true
             - name: tmp
               mountPath: /tmp
-      # The node itself reads the copies for PATRONUS_RESTORE.
+      # The node archives to the same targets, and reads them for PATRONUS_RESTORE.
       containers:
         - name: patronusd
           envFrom:

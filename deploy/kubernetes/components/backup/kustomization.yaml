@@ -1,4 +1,5 @@
-# Copies off site: `patronusctl backup run` beside each node. The Secret dashboard-backup says where to.
+# Litestream's copies: `patronusctl backup run` beside each node. The Secret dashboard-backup says where to, and the
+# nodes archive there too.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 images:
