@@ -323,17 +323,18 @@ groups:
         labels: *now
         annotations: *revocations
 
-      # Not a number, and silent, where nobody copies the database.
+      # Not a number, and silent, on a node with neither an archive nor Litestream's copies.
       - alert: BackupFails
         expr: patronus_backup_ok == 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The copies off site of {{ $labels.instance }} fail or lag
+          summary: The backups of {{ $labels.instance }} fail or lag
           description: >-
-            If all nodes were lost now, recent writes would be missing. `patronusctl backup status` names the target and the cause;
-            `patronusctl backup verify` checks the copies after it is fixed.
+            An archive or a copy of the database is behind, can't be reached, or has failed its verification. If all nodes were lost
+            now, writes could be missing. `patronusctl backup status` names the target and the cause; `patronusctl backup verify`
+            checks the backups after it is fixed.
 
       # Every exporter of a schema reports its lag, also one that waits. Give each schema a job whose name begins like this.
       - alert: ExportLags

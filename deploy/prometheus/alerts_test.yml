@@ -343,6 +343,17 @@ tests:
         expr: ALERTS{alertname="BackupFails"}
         exp_samples:
           - {labels: 'ALERTS{alertname="BackupFails",alertstate="firing",severity="warning",instance="a"}', value: 1}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: BackupFails
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The backups of a fail or lag
+              description: >-
+                An archive or a copy of the database is behind, can't be reached, or has failed its verification. If all nodes
+                were lost now, writes could be missing. `patronusctl backup status` names the target and the cause;
+                `patronusctl backup verify` checks the backups after it is fixed.
 
   - name: exports of which one exporter is well, of which all lag, and of which none runs
     interval: 1m

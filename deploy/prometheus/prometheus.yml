@@ -35,7 +35,7 @@ scrape_configs:
       - targets: [haproxy:8404]
 
   # Litestream's metrics listen on loopback unless PATRONUS_BACKUP_METRICS_ADDR names a private address. The alert about
-  # backups does not need them: each node tells how its own copies are.
+  # backups does not need them: each node reports the archives and its own copies. Without Litestream, remove this job.
   - job_name: patronus-litestream
     static_configs:
       - targets: [dashboard1:9190, dashboard2:9190, dashboard3:9190]
