@@ -260,14 +260,14 @@ void process_families(Families& all, const ProcessFigures& process) {
 
 void backup_families(Families& all, const BackupFigures& backup) {
   gauge(all, "patronus_backup_last_success_timestamp_seconds",
-        "Unix time up to which every target off site has the database; NaN: nothing is known to be there",
+        "Unix time up to which every backup target has the changes; NaN: nothing is known to be there",
         backup.covered_ms != 0 ? static_cast<double>(backup.covered_ms) / 1000 : kUnknown);
   gauge(all, "patronus_backup_lag_seconds", "Time since then",
         backup.lag_ms ? static_cast<double>(*backup.lag_ms) / 1000 : kUnknown);
   gauge(all, "patronus_backup_keys_lag_seconds", "Age of the keys at the target that is furthest behind",
         backup.keys_lag_ms ? static_cast<double>(*backup.keys_lag_ms) / 1000 : kUnknown);
   gauge(all, "patronus_backup_ok",
-        "1 if nothing is wrong with any copy off site; NaN: nobody copies this node's database",
+        "1 if nothing is wrong with any archive or copy off site; NaN: there is no backup",
         backup.ok ? static_cast<double>(*backup.ok) : kUnknown);
 }
 
