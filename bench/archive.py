@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -B
 """What the archive costs three nodes under writes, and how a large state is archived and restored. The target is a directory,
 unless --target names another; its keys are taken from the environment. Exit code: 0 if it could be measured, else 1."""
 
 from __future__ import annotations
-
-import sys
-
-sys.dont_write_bytecode = True  # Write no __pycache__ into the checkout.
 
 import argparse
 import json
 import os
 import shutil
 import subprocess
+import sys
 import threading
 import time
 from pathlib import Path
@@ -99,7 +96,8 @@ class Archive:
         """Of all nodes in microseconds, and the share of the archive's threads."""
         nodes = self.cluster.nodes
         before, threads_before = sum(self.cluster.cpu_seconds()), sum(map(archive_threads_seconds, nodes))
-        writes = self.load("--clients", "64", "--keys", "10000", "--value-size", "256", "--warmup", "0", "--seconds", str(self.arguments.seconds))
+        writes = self.load("--clients", "64", "--keys", "10000", "--value-size", "256", "--warmup", "0",
+                           "--seconds", str(self.arguments.seconds))
         seconds = sum(self.cluster.cpu_seconds()) - before
         return 1e6 * seconds / writes, (sum(map(archive_threads_seconds, nodes)) - threads_before) / seconds
 
@@ -140,8 +138,12 @@ class Archive:
         began = time.monotonic()
         setting.start()
         say("archiving them")
-        self.cluster.wait_for("a base", lambda: samples.append(allocated_mib(node)) or self.has_base(),  # type: ignore[func-returns-value]
-                              LARGE_SECONDS_MAX)
+
+        def is_archived() -> bool:
+            samples.append(allocated_mib(node))
+            return self.has_base()
+
+        self.cluster.wait_for("a base", is_archived, LARGE_SECONDS_MAX)
         figures = {"keys": keys, "base_seconds": time.monotonic() - began, "node_mib_before": samples[0], "node_mib_most": max(samples)}
         setting.join()
         before = self.target_bytes()
@@ -151,10 +153,11 @@ class Archive:
             figures |= {"base_mib": before / MIB, "bytes_for_100_small_writes": self.target_bytes() - before}
         cluster_id = self.ctl("status")["cluster_id"]
         node.kill()
-        shutil.rmtree(self.directory / "large" / node.name)
+        data = self.directory / "large" / node.name
+        shutil.rmtree(data)
         say("restoring them")
         began = time.monotonic()
-        restored = self.ctl("backup", "restore", "--from", self.target, "--cluster", cluster_id, "--data-dir", str(self.directory / "large" / node.name))
+        restored = self.ctl("backup", "restore", "--from", self.target, "--cluster", cluster_id, "--data-dir", str(data))
         figures |= {"restore_seconds": time.monotonic() - began, "keys_restored": restored["keys"] - 1}  # without the key `first`
         node.start()
         self.cluster.wait_for("the restored node", lambda: self.cluster.is_ready(self.cluster.addresses[0]), LARGE_SECONDS_MAX)
@@ -176,7 +179,7 @@ def main() -> int:
     for case in arguments.cases.split(","):
         print(f"{case}, {result['about']['cpus']} CPUs:")
         for name, value in result[case].items():
-            print(f"  {name.replace('_', ' '):32}{value:>14,.3f}" if isinstance(value, float) else f"  {name.replace('_', ' '):32}{value:>10,}")
+            print(f"  {name.replace('_', ' '):32}" + (f"{value:>14,.3f}" if isinstance(value, float) else f"{value:>10,}"))
     return 0
 
 

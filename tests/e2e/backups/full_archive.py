@@ -35,7 +35,8 @@ class Load:
         self.times: dict[str, dict[str, float]] = {namespace: {} for namespace in writes}
         self.pause = 0.002
         self._stopping = threading.Event()
-        self._threads = [threading.Thread(target=self._run, args=(write, self.times[name], prefix), daemon=True) for name, write in writes.items()]
+        self._threads = [threading.Thread(target=self._run, args=(write, self.times[name], prefix), daemon=True)
+                         for name, write in writes.items()]
         for thread in self._threads:
             thread.start()
 
@@ -126,7 +127,8 @@ class Losses(Archived):
             load.go_on(2)
             before_loss(load)
             ages.append(self.lose(load))
-        self.saw(f"{LOSSES} losses; the oldest lost write was acknowledged {max(ages):.2f} s before, in the median {sorted(ages)[LOSSES // 2]:.2f} s")
+        self.saw(f"{LOSSES} losses; the oldest lost write was acknowledged {max(ages):.2f} s before, "
+                 f"in the median {sorted(ages)[LOSSES // 2]:.2f} s")
 
     def test_under_load(self) -> None:
         self.repeat(lambda load: load.go_on(random.uniform(0, 1)))

@@ -100,7 +100,8 @@ class Archive(Archived):
             cluster.log_in()
             wait_archived(node, node.put("demo", "after", b"2").json()["mod_revision"])
             destroy(cluster)
-            earlier = ("backup", "restore", "--from", self.files, "--revision", str(before), "--snapshot", str(self.home / "state.snapshot"))
+            earlier = ("backup", "restore", "--from", self.files, "--revision", str(before),
+                       "--snapshot", str(self.home / "state.snapshot"))
             self.assertIn(old, self.ctl(None, *earlier, code=1, PATRONUS_CLUSTER_SECRET=NEW_SECRET).stderr)
             self.ctl(None, *earlier, "--cluster-secret-file", str(secrets))
             secrets.write_text(NEW_SECRET + "\n")
