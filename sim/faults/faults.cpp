@@ -255,6 +255,7 @@ void World::operate() {
 void World::heal() {
   troubled_ = false;
   rare_.stop();
+  if (archive_) archive_->heal();
   network_.heal_all();
   network_.speed_up_all();
   network_.set_refusing(false);

@@ -52,6 +52,7 @@ inline std::string label_of(HostId id) { return name_of_host(id) + (id == origin
 // snapshot has these entries on its disk; the checkers need to know their terms.
 using SnapshotTerms = std::map<std::pair<Index, uint64_t>, std::vector<Term>>;
 
+class ArchiveTarget;
 class Files;
 class Lines;
 class Prober;
@@ -101,6 +102,8 @@ class Host final : private Ports {
   }
   // Its next processes have an SD-WAN engine, which probes over these lines.
   void use_lines(Lines& lines) { lines_ = &lines; }
+  // Its next processes archive the log at this target.
+  void use_archive(ArchiveTarget& target) { archive_ = &target; }
   Lines& lines() const { return *lines_; }
   // Adds what it has measured since the last call to its history. Without that, it has none.
   void record_history();
@@ -261,6 +264,9 @@ class Host final : private Ports {
   void compact_log(uint64_t first_kept_segment) override;
   void checkpoint(Checkpoint&& piece) override;
   void take_checkpoint();
+  // host_archive.cpp
+  class ArchiveMachine;
+  void run_archive_job(archive::Job&& job) override;
   // host_name.cpp
   static Address name_of_nodes();
   static std::string numbered_address(HostId id);
@@ -348,6 +354,7 @@ class Host final : private Ports {
   std::function<void(const Node&, const ClientWrite&)> on_write_;
   std::unique_ptr<Replay> replay_;  // null: what the node does is not repeated
   Lines* lines_ = nullptr;
+  ArchiveTarget* archive_ = nullptr;
   struct Scripts {
     std::shared_ptr<ScriptProcess> process;
     Instant busy_until;

@@ -91,6 +91,10 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.settings = own_settings();
   options.secrets = sim_secrets(special_.secrets, fresh_word());
   options.zone = zone();
+  if (archive_ != nullptr) {
+    const std::string interval = std::to_string(in_ms(profile_.archive.sync_interval));
+    options.archive = {"file:///backups?sync-interval=" + interval + "ms", profile_.archive.pace};
+  }
   options.boot.is_replica = special_.is_replica;
   options.boot.auto_join = special_.auto_join;
   options.joins = {special_.authority, std::make_shared<SimIssuer>()};

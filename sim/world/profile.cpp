@@ -163,6 +163,34 @@ void draw_features(Track& tape, Profile& p) {
   if (tape.chance(400)) p.zones = 1 + tape.choose(3);
 }
 
+// The pace is so quick that a short world has many bases, parts and prunings.
+ArchiveProfile draw_archive(Track& tape) {
+  ArchiveProfile archive;
+  archive.is_on = tape.chance(250);
+  if (!archive.is_on) return archive;
+  ArchivePace& pace = archive.pace;
+  pace.log_bytes_min = 1 + tape.choose(30'000);
+  pace.base_interval_min = tape.pause(300ms, 3s);
+  pace.base_interval_max = tape.pause(2s, 20s);
+  pace.segment_bytes = 2'000 + tape.choose(50'000);
+  pace.part_bytes = 4'000 + tape.choose(30'000);
+  pace.survey_interval = tape.pause(300ms, 1s);
+  pace.leader_survey_interval = 2 * pace.survey_interval;
+  pace.idle_survey_interval = 10 * pace.survey_interval;
+  pace.list_delay_max = 1s;
+  pace.base_patience = 3s;
+  pace.base_retry_min = 50ms;
+  pace.prune_interval = tape.pause(500ms, 3s);
+  archive.sync_interval = 100ms * (10 - tape.choose(10));
+  archive.retention = tape.pause(200ms, 10s);
+  if (tape.chance(400)) archive.latency_max = tape.between(1ms, 200ms);
+  // Some targets are later than the nodes expect.
+  if (tape.chance(400)) archive.list_delay_max = tape.between(0ms, 2s);
+  if (tape.chance(400)) archive.failure_permille = tape.choose(100);
+  if (tape.chance(400)) archive.outage_permille = tape.choose(100);
+  return archive;
+}
+
 // A clone must not take part while the usual checkers run, so all nodes must know each other's addresses.
 bool allows_clones(const Profile& p) { return !p.churn && !p.by_name && !p.uncapped && wanted_trial.empty(); }
 
@@ -257,6 +285,8 @@ Profile draw_profile(Tape& tape) {
     // A restore would take their elements and their counter back.
     profile.workers = !profile.restores && track.chance(350);
   }
+  // Where committed entries are lost, a revision has more than one state.
+  if (!profile.loses) profile.archive = draw_archive(tape.track("archive-profile"));
   return profile;
 }
 
@@ -325,6 +355,7 @@ std::string Profile::describe() const {
   name(courier, "courier");
   name(watches, "watches");
   name(files, "files");
+  name(archive.is_on, "archive");
   name(ceilings != Ceilings{} && !files, "low-ceilings");
   name(value_bytes > 0, "large-values");
   const auto rare = std::count_if(rare_turns.begin(), rare_turns.end(), [](uint32_t gap) { return gap > 0; });

@@ -13,9 +13,22 @@
 #include "core/base/time.h"
 #include "core/node/boot.h"
 #include "core/node/event.h"
+#include "io/services/backups/archive_pace.h"
 #include "sim/world/tape.h"
 
 namespace patronus::sim {
+
+// The nodes' archive, and the faults of its target (sim/world/archive_target.h).
+struct ArchiveProfile {
+  bool is_on = false;
+  ArchivePace pace;
+  Duration sync_interval{};
+  Duration retention{};
+  Duration latency_max = std::chrono::milliseconds(1);  // of one operation
+  Duration list_delay_max{};
+  uint32_t failure_permille = 0;  // of operations
+  uint32_t outage_permille = 0;   // of jobs
+};
 
 struct Profile {
   uint32_t nodes = 3;
@@ -47,6 +60,7 @@ struct Profile {
   // Largest size of clients' values; 0: as short as possible.
   size_t value_bytes = 0;
   Ceilings ceilings{};
+  ArchiveProfile archive;
   Duration work_time = std::chrono::nanoseconds(25);  // for each step of counted work
 
   // Fault families.

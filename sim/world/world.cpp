@@ -51,6 +51,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
       readiness_(profile_, hosts_),
       memory_(profile_),
       calm_(profile_, hosts_, network_, checkers_, courier_) {
+  if (profile_.archive.is_on) archive_.emplace(profile_, events_, tape, hosts_);
   for (HostId id = 0; id < profile_.nodes + profile_.extras; ++id) {
     hosts_.push_back(std::make_unique<Host>(
         id, profile_, events_, tape, network_, trace_,
@@ -64,6 +65,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
           if (profile_.loses) losses_.after_step(host);
           if (is_losing_) return;
           checkers_.after_step(host);
+          if (archive_) archive_->after_step(host);
           locks_.after_step(host, events_.now());
           changes_.after_step(host);
           stamps_.after_step(host, events_.now());
@@ -83,6 +85,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
         },
         snapshot_terms_));
     hosts_.back()->use_lines(lines_);
+    if (archive_) hosts_.back()->use_archive(archive_->target());
     hosts_.back()->set_on_write(
         [this](const Node& node, const ClientWrite& write) { auditor_.before_write(node, write); });
     if (trace_.keeps()) hosts_.back()->set_on_down([this](const Host& host) { record_down(host); });
@@ -206,7 +209,9 @@ void World::finish() {
     if (profile_.examined) examine();
     if (profile_.trusts_reports) trust_reports();
     no_lock_outlives_its_lease();
+    if (archive_) archive_->demand_complete_archive();
   }
+  if (archive_) archive_->at_end();
   no_flapping();
   too_hard_ = checkers_.at_end(history_);
   for (const auto& host : hosts_) host->finish_files();
@@ -332,6 +337,7 @@ void World::report_counts(Outcome& outcome) const {
     outcome.faults["rot found out"] += host->rot_found();
     outcome.faults["rolled back disk found out"] += host->rollbacks_found_out();
   }
+  if (archive_) archive_->report(outcome.faults);
   rare_.report(outcome.faults);
   outcome.faults["frame lost"] = network_.frames_lost();
   outcome.faults["frame damaged"] = network_.frames_damaged();

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/checkers/archive_checker.h"
 #include "sim/checkers/auditor.h"
 #include "sim/checkers/calm_checker.h"
 #include "sim/checkers/change_checker.h"
@@ -290,6 +291,7 @@ class World final : private Network::Hosts {
   MemoryChecker memory_;
   CalmChecker calm_;
   LossChecker losses_;
+  std::optional<ArchiveChecker> archive_;
   StateCounts states_;
   std::map<std::string, uint64_t> faults_;
   std::map<NodeId, Instant> doomed_;  // removals that were requested, and when last

@@ -209,7 +209,8 @@ void ReportTrials::the_cluster_is_shown_as_it_is() {
 }
 
 std::string ReportTrials::wrong_findings(const Host& asked) {
-  std::set<std::string> truth{"ok no_backup -"};
+  std::set<std::string> truth;
+  if (!profile_.archive.is_on) truth.insert("ok no_backup -");
   if (nodes_.size() == 1) truth.insert("ok one_voter -");
   if (nodes_.size() % 2 == 0) truth.insert("ok even_voters -");
   if (nodes_.size() > 1 && left() == majority()) truth.insert("warning no_spare -");
@@ -220,7 +221,9 @@ std::string ReportTrials::wrong_findings(const Host& asked) {
   bool was_advice = false;
   for (const picojson::value& one : array_of(shown, "findings")) {
     const std::string severity = text_of(one, "severity");
-    found.insert(severity + " " + text_of(one, "code") + " " + text_of(one, "node"));
+    // The faults of the archive's target show for a while.
+    if (!profile_.archive.is_on || text_of(one, "code") != "backup")
+      found.insert(severity + " " + text_of(one, "code") + " " + text_of(one, "node"));
     if (was_advice && severity != "ok") return "the most serious is not first in " + shown.serialize();
     was_advice = severity == "ok";
     const std::string command = text_of(one, "command");

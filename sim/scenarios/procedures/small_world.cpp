@@ -33,6 +33,7 @@ Profile SmallWorld::calm_profile(const Profile& like, uint32_t nodes) {
   calm.chunks = like.chunks;
   calm.duplication = like.duplication;
   calm.replays = like.replays;
+  calm.archive = like.archive;
   return calm;
 }
 
@@ -50,11 +51,16 @@ SmallWorld::SmallWorld(Examination& outside, const Profile& profile, const Speci
                    .network = network_,
                    .trace = trace_,
                    .world = {[this] { return examination_.nodes; }, [this] { wait_until_ready(); }}} {
+  if (profile_.archive.is_on) {
+    archive_.emplace(profile_, events_, tape_, hosts_);
+    archive_->heal();
+  }
   for (HostId id = 0; id < profile_.nodes + profile_.extras; ++id) {
     hosts_.push_back(std::make_unique<Host>(
         id, profile_, events_, tape_, network_, trace_,
         [this](const Host& host) {
           if (is_checked_) checkers_.after_step(host);
+          if (archive_) archive_->after_step(host);
         },
         [this] { return checkers_.committed() > 0; },
         [this](const Host& host) {
@@ -62,6 +68,7 @@ SmallWorld::SmallWorld(Examination& outside, const Profile& profile, const Speci
         },
         snapshot_terms_));
     hosts_.back()->special() = special;
+    if (archive_) hosts_.back()->use_archive(archive_->target());
     if (id < profile_.nodes) examination_.nodes.push_back(hosts_.back().get());
   }
   for (uint32_t i = 0; i < kExaminerHands; ++i)
@@ -142,6 +149,9 @@ void SmallWorld::demand_rest() {
       return kept.requests + kept.http_requests + kept.effects == 0;
     });
   }
+  if (!archive_) return;
+  archive_->demand_complete_archive();
+  archive_->at_end();
 }
 
 Exchange* SmallWorld::hand(HostId host) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/checkers/archive_checker.h"
 #include "sim/checkers/checkers.h"
 #include "sim/faults/rare_turns.h"
 #include "sim/scenarios/procedures/trials.h"
@@ -46,7 +47,8 @@ class SmallWorld final : private Network::Hosts {
   void wait_until(const std::string& what, Duration patience, const std::function<bool()>& holds);
   // Until all that run are ready.
   void wait_until_ready();
-  // Nodes must free what they kept for requests that have ended. Throws a violation if they don't.
+  // Nodes must free what they kept for requests that have ended. Throws a violation if they don't, or if
+  // their archive doesn't get all entries.
   void demand_rest();
 
  private:
@@ -77,6 +79,7 @@ class SmallWorld final : private Network::Hosts {
   SnapshotTerms snapshot_terms_;
   std::vector<std::unique_ptr<Host>> hosts_;
   Checkers checkers_;
+  std::optional<ArchiveChecker> archive_;
   bool is_checked_ = true;
   Examination examination_;
 };

@@ -1,0 +1,262 @@
+#include "sim/checkers/archive_checker.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/world/sim_crypto.h"
+#include "sim/world/violation.h"
+
+namespace patronus::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr int kReplaysAtEnd = 3;
+
+std::string_view last_piece(std::string_view name) { return name.substr(name.rfind('/') + 1); }
+
+// The base that has this object, be it its own or one of its parts; 0 for other objects.
+Index base_of_object(std::string_view name) {
+  if (name.find("/parts/") != std::string_view::npos)
+    return Index{archive::leading_number(last_piece(name.substr(0, name.rfind('/')))).value()};
+  const bool is_base = name.find("/bases/") != std::string_view::npos;
+  return is_base ? archive::BaseName::parse(last_piece(name)).value().index : Index{};
+}
+
+}  // namespace
+
+ArchiveChecker::ArchiveChecker(const Profile& profile, Events& events, Tape& tape,
+                               const std::vector<std::unique_ptr<Host>>& hosts)
+    : profile_(profile),
+      events_(events),
+      tape_(tape.track("archive-replays")),
+      hosts_(hosts),
+      target_(profile.archive, events, tape,
+              [this](const archive::Job& job, const std::vector<ArchiveTarget::Operation>& operations) {
+                after_job(job, operations);
+              }) {
+  replay_soon();
+}
+
+void ArchiveChecker::after_step(const Host& host) {
+  // The log is kept for the archive only up to its limit and while the disk has space. A node that has
+  // installed a snapshot never had the entries before it.
+  may_have_gaps_ = may_have_gaps_ || profile_.log_retention.bytes_max < limits::kLogBytesMax ||
+                   host.node().raft().room() < LogSpace::kUnknown || host.installs() > 0;
+  const Store& store = host.node().store();
+  const std::optional<Configuration>& configuration = store.base().configuration;
+  if (std::exchange(seen_[host.id()], store.applied()) == store.applied() || !configuration) return;
+  const ClusterId& id = configuration->cluster_id;
+  Cluster& cluster = clusters_.try_emplace(id.hex(), Cluster{id}).first->second;
+  cluster.states.try_emplace(store.applied(), State{store.hash(), store.base().stamp.wall_ms});
+}
+
+void ArchiveChecker::heal() {
+  target_.heal();
+  busy_at_ = events_.now();
+}
+
+void ArchiveChecker::after_job(const archive::Job& job,
+                               const std::vector<ArchiveTarget::Operation>& operations) {
+  for (const archive::Key& key : job.keys) {
+    if (std::ranges::count(keys_, key.secret, &archive::Key::secret) == 0) keys_.push_back(key);
+  }
+  if (operations.empty()) return;
+  for (const ArchiveTarget::Operation& operation : operations) {
+    if (!operation.name.starts_with(job.cluster.hex() + "/"))
+      throw Violation("archive", job.node + " changes " + operation.name + ", which is not its cluster's");
+  }
+  Cluster& cluster = clusters_.at(job.cluster.hex());
+  if (const auto* prune = std::get_if<archive::Prune>(&job.task))
+    return check_removals(cluster, job, prune->now, operations);
+  if (const auto* append = std::get_if<archive::Append>(&job.task)) {
+    const Index last = append->segment.entries.back().index;
+    check_need(job, last > cluster.uploaded);
+    cluster.uploaded = std::max(cluster.uploaded, last);
+  } else if (const auto base = archive::BaseName::parse(last_piece(operations.back().name))) {
+    // A verification that a late list has misled asks for a base of the same state.
+    check_need(job, std::ranges::count(cluster.bases, *base) == 0);
+    cluster.bases.push_back(*base);
+    ++counts_[base->follows_gap ? "archive base after a gap" : "archive base"];
+  }
+}
+
+// Nothing is written while nothing changes, once the nodes have had the time to see what the target has.
+void ArchiveChecker::check_need(const archive::Job& job, bool is_new) {
+  const Duration patience = limits::kArchiveRetryMax + 4 * profile_.archive.pace.list_delay_max;
+  const Host* first = leader();
+  if (is_new || !target_.is_healed() || first == nullptr) {
+    busy_at_ = events_.now();
+  } else if (events_.now() - busy_at_ > patience) {
+    throw Violation("archive", job.node + " stores again what the archive has, although nothing has changed");
+  }
+}
+
+// The oldest promised second needs the newest base that is older than the retention, and all after it.
+void ArchiveChecker::check_removals(Cluster& cluster, const archive::Job& job, const Stamp& now,
+                                    const std::vector<ArchiveTarget::Operation>& operations) {
+  const int64_t retention_ms = in_ms(profile_.archive.retention);
+  Index needed;
+  for (const archive::BaseName& base : bases_of(cluster)) {
+    if (base.stamp.lease_ms + retention_ms <= now.lease_ms &&
+        base.stamp.wall_ms + retention_ms <= now.wall_ms)
+      needed = base.index;
+  }
+  cluster.promised_from = std::max(cluster.promised_from, needed);
+  for (const ArchiveTarget::Operation& operation : operations) {
+    const Index base = base_of_object(operation.name);
+    // The number of the folder doesn't matter here.
+    const Index last = base ? base : archive::SegmentName::parse(0, last_piece(operation.name)).value().last;
+    if (last >= needed)
+      throw Violation("archive", job.node + " removes " + operation.name + ", although the promised span " +
+                                     "begins with the base of revision " + std::to_string(needed.value));
+  }
+}
+
+std::vector<archive::BaseName> ArchiveChecker::bases_of(const Cluster& cluster) {
+  return std::get<0>(archive::Archive(target_.objects(), cluster.id).bases());
+}
+
+bool ArchiveChecker::is_covered(const Cluster& cluster, Index revision) {
+  Index reached;
+  for (const archive::BaseName& base : bases_of(cluster)) {
+    if (base.index <= revision) reached = base.index;
+  }
+  if (!reached || reached < cluster.promised_from) return false;
+  archive::Archive archive(target_.objects(), cluster.id);
+  std::vector<archive::SegmentName> all;
+  const auto folders = archive.log_folders();
+  for (const uint64_t folder : std::get<0>(folders)) {
+    const auto segments = archive.segments(folder);
+    all.insert(all.end(), std::get<0>(segments).begin(), std::get<0>(segments).end());
+  }
+  std::ranges::sort(all);
+  for (const archive::SegmentName& one : all) {
+    if (one.first <= reached.next()) reached = std::max(reached, one.last);
+  }
+  return reached >= revision;
+}
+
+std::optional<archive::Replayed> ArchiveChecker::restore(const Cluster& cluster, const archive::KeyRing& keys,
+                                                         const archive::Point& point, bool must_succeed) {
+  archive::Archive archive(target_.objects(), cluster.id, keys);
+  const archive::ReplayHooks hooks{
+      .prepare = [&](Store& store) { store.set_response_limits(profile_.responses); }};
+  const auto result = archive::replay(archive, point, hooks, [](std::string_view) { return std::nullopt; });
+  const std::string asked = point.revision ? "revision " + std::to_string(point.revision->value)
+                                           : "the time " + std::to_string(point.at_ms.value_or(0));
+  if (const auto* failure = std::get_if<std::string>(&result)) {
+    if (must_succeed) throw Violation("archive", asked + " can't be restored: " + *failure);
+    ++counts_["archive replay refused"];
+    return std::nullopt;
+  }
+  const auto& replayed = std::get<archive::Replayed>(result);
+  const Index index = replayed.snapshot.index;
+  const auto known = cluster.states.find(index);
+  if (index != point.revision.value_or(index) || replayed.wall_ms > point.at_ms.value_or(replayed.wall_ms))
+    throw Violation("archive", "a replay to " + asked + " gives revision " + std::to_string(index.value));
+  if (known == cluster.states.end()) return replayed;
+  if (known->second.hash != replayed.state_hash)
+    throw Violation("archive", "a replay to " + asked + " gives a state that the cluster never had");
+  ++counts_["archive replayed"];
+  return replayed;
+}
+
+void ArchiveChecker::replay_soon() {
+  events_.after(tape_.pause(500ms, 5s), [this] {
+    if (target_.is_healed()) return;
+    for (const auto& [id, cluster] : clusters_) replay_somewhere(cluster);
+    replay_soon();
+  });
+}
+
+// Mostly within the promised span.
+void ArchiveChecker::replay_somewhere(const Cluster& cluster) {
+  const uint64_t last = cluster.states.rbegin()->first.value;
+  const uint64_t first = tape_.chance(100) ? 0 : cluster.promised_from.value;
+  const auto& [revision, state] =
+      *cluster.states.lower_bound(Index{first + tape_.choose(static_cast<uint32_t>(last - first + 1))});
+  if (!tape_.chance(400)) {
+    (void)restore(cluster, keys_, {.revision = revision}, is_covered(cluster, revision));
+    return;
+  }
+  // If the cluster's time was set back, it names several states.
+  const bool is_promised =
+      std::ranges::is_sorted(cluster.states, {}, [](const auto& one) { return one.second.wall_ms; }) &&
+      is_covered(cluster, revision);
+  const std::optional<archive::Replayed> replayed =
+      restore(cluster, keys_, {.at_ms = state.wall_ms}, is_promised);
+  if (is_promised && replayed->snapshot.index < revision)
+    throw Violation("archive", "a replay to the time of revision " + std::to_string(revision.value) +
+                                   " ends at revision " + std::to_string(replayed->snapshot.index.value));
+}
+
+const Host* ArchiveChecker::leader() const {
+  const Host* found = nullptr;
+  for (const auto& host : hosts_) {
+    if (!host->is_up() || !host->node().raft().is_leader()) continue;
+    if (found == nullptr || host->node().raft().term() > found->node().raft().term()) found = host.get();
+  }
+  return found;
+}
+
+// It has only the secrets in the leader's settings, so a base must have followed a switch of the secret.
+void ArchiveChecker::demand_complete_archive() {
+  const Instant limit = events_.now() + 20 * profile_.election_timeout + 30s;
+  const auto pass_until = [&](const std::string& what, const auto& holds) {
+    while (!holds()) {
+      if (events_.now() > limit) throw Violation("archive", what + " after all is healed");
+      const Instant end = events_.now() + 50ms;
+      events_.at(end, [] {});
+      while (events_.now() < end) events_.step();
+    }
+  };
+  const auto serves = [&] {
+    return leader() != nullptr && leader()->node().store().base().term == leader()->node().raft().term();
+  };
+  pass_until("nobody leads", serves);
+  const Store& store = leader()->node().store();
+  const Cluster& cluster = clusters_.at(store.base().configuration->cluster_id.hex());
+  archive::KeyRing keys;
+  for (const auth::ClusterSecret& secret : sim_secrets(hosts_[leader()->id()]->special().secrets, 0))
+    keys.push_back(archive::key_of(*secret.crypto));
+  const Index wanted = store.applied();
+  Index revision;
+  pass_until("the archive does not get revision " + std::to_string(wanted.value), [&] {
+    const std::vector<archive::BaseName> bases = bases_of(cluster);
+    if (bases.empty() || std::ranges::count(keys, bases.back().secret, &archive::Key::secret) == 0)
+      return false;
+    revision = std::max(wanted, bases.back().index);
+    return is_covered(cluster, revision);
+  });
+  (void)restore(cluster, keys, {.revision = revision}, true);
+  ++counts_["archive complete"];
+}
+
+void ArchiveChecker::demand_no_gap(const Cluster& cluster) {
+  const std::vector<archive::BaseName> bases = bases_of(cluster);
+  for (size_t i = 1; i < bases.size(); ++i) {
+    const Index before = bases[i].index.prev();
+    const bool is_due = bases[i - 1].index >= cluster.promised_from && bases[i - 1].index <= before &&
+                        is_covered(cluster, bases.back().index.next());
+    if (is_due && !is_covered(cluster, before))
+      throw Violation("archive", "the archive has a gap before revision " + std::to_string(before.value + 1) +
+                                     ", although the nodes could keep their logs");
+  }
+  ++counts_["archive without a gap"];
+}
+
+void ArchiveChecker::at_end() {
+  for (const auto& [id, cluster] : clusters_) {
+    for (int i = 0; i < kReplaysAtEnd; ++i) replay_somewhere(cluster);
+    if (!may_have_gaps_ && !profile_.uncapped) demand_no_gap(cluster);
+  }
+}
+
+void ArchiveChecker::report(std::map<std::string, uint64_t>& counts) const {
+  target_.report(counts);
+  for (const auto& [what, count] : counts_) counts[what] += count;
+}
+
+}  // namespace patronus::sim
