@@ -146,7 +146,7 @@ surface: build-dev ## record new routes, fields, verbs, flags and metrics in tes
 
 fixtures: build-dev ## store one of everything in tests/fixtures/next, after a change of a format
 	@deploy/deps.sh unit test
-	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings
+	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings write-archive
 	@tests/e2e/run.py tests/e2e/releases/make_fixtures.py next
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.

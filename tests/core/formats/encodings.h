@@ -262,6 +262,7 @@ inline void add_records(int version, Lines& lines) {
         ApiToken{
             "name", UserRole::kMember, {}, 10, 11, "maker", "", "", {}, std::vector<std::string>{"host"}});
     add("UnknownCost", SiteEndpoint{"192.0.2.1:7", "lte", SiteEndpoint::kUnknownCost});
+    add("BackupRecord", BackupRecord{"change", {{"s3://bucket/path", "wrapped"}}});
   }
 #endif
   lines.push_back("record StoredAuthority " +

@@ -38,7 +38,7 @@ class RaftCompaction : public ::testing::Test {
   void cut(size_t i) {
     cluster_->step(i, [&](Raft& raft, RaftOutput&) {
       raft.set_applied(raft.applicable());
-      while (compact_log(raft, retention_, raft.applicable(), held_after_)) {
+      while (compact_log(raft, retention_, raft.applicable(), held_after_, archived_)) {
       }
     });
   }
@@ -49,6 +49,7 @@ class RaftCompaction : public ::testing::Test {
   std::optional<RaftCluster> cluster_;
   LogRetention retention_ = kNoTail;
   std::optional<Index> held_after_;
+  std::optional<Index> archived_;
   size_t leader_ = 0;
   size_t other_ = 0;
   size_t third_ = 0;
@@ -186,6 +187,27 @@ TEST_F(RaftCompaction, EntriesAfterAHeldSnapshotStayAlthoughAllMembersHaveThem) 
   propose(5);
   cut(leader_);
   EXPECT_EQ(cluster_->raft(leader_).log().base_index(), *held_after_);
+}
+
+TEST_F(RaftCompaction, EntriesThatTheArchiveLacksStayUpToTheLimit) {
+  begin({0, 0, 2000}, 5);
+  const Log& log = cluster_->raft(leader_).log();
+  archived_ = cluster_->raft(leader_).commit();
+  propose(10);
+  cut(leader_);
+  EXPECT_EQ(log.base_index(), *archived_);
+  propose(10);
+  cut(leader_);
+  EXPECT_GT(log.base_index(), *archived_);
+  EXPECT_LE(log.bytes(), 2000U);
+}
+
+TEST_F(RaftCompaction, AFullDiskKeepsNothingForTheArchive) {
+  begin(kNoTail, 10);
+  archived_ = Index{2};
+  cluster_->raft(leader_).set_log_space(limits::kLogMarginBytes);
+  cut(leader_);
+  EXPECT_EQ(cluster_->raft(leader_).log().base_index(), cluster_->raft(leader_).commit());
 }
 
 TEST_F(RaftCompaction, AMemberThatNeedsRemovedEntriesNeedsASnapshot) {

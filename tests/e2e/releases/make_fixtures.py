@@ -174,6 +174,9 @@ def main(release: str) -> None:
     if not is_first:
         (place / "encodings.txt").write_text(encodings(release))
         (place / "definitions.txt").write_text("\n".join(definitions(ROOT if release == NEXT else source_of(release))) + "\n")
+    if release == NEXT:
+        shutil.rmtree(place / "archive", ignore_errors=True)
+        subprocess.run([str(ROOT / "build-dev/write-archive"), str(place / "archive")], check=True)
     print(f"wrote {place}")
 
 
