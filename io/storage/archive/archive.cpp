@@ -1,6 +1,7 @@
 #include "io/storage/archive/archive.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/archive.h"
@@ -47,8 +48,9 @@ std::variant<std::vector<BaseName>, std::string> Archive::bases() {
   for (const backup::Object& object : std::get<backup::Listing>(listed).objects) {
     if (std::optional<BaseName> base = BaseName::parse(object.name)) all.push_back(std::move(*base));
   }
-  std::ranges::stable_sort(all, {}, [&](const BaseName& base) {
-    return std::pair(base.index, !keys_.empty() && base.secret == keys_.front().secret);
+  std::ranges::sort(all, {}, [&](const BaseName& base) {
+    const bool has_first_key = !keys_.empty() && base.secret == keys_.front().secret;
+    return std::tuple(base.index, has_first_key, base.follows_gap, base.secret);
   });
   return all;
 }

@@ -193,11 +193,11 @@ std::variant<Snapshot, std::string> write_snapshot(const Store& store,
   return encoder.snapshot();
 }
 
-// Begins at the newest usable one of the first `count` bases. Returns its position.
+// Begins at the newest usable base. Returns its position.
 std::variant<size_t, std::string> take_newest_base(Archive& archive, const std::vector<BaseName>& bases,
-                                                   size_t count, const ReplayHooks& hooks, Follower& follower,
+                                                   const ReplayHooks& hooks, Follower& follower,
                                                    std::string& passed_over) {
-  for (size_t i = count; i-- > 0;) {
+  for (size_t i = bases.size(); i-- > 0;) {
     if (!has_memory_for(bases[i], hooks))
       return "the state needs about " + rounded_size(bases[i].bytes * limits::kArchiveMemoryFactor) +
              " of memory, and this machine has less free; use patronusctl backup restore --from on another "
@@ -239,15 +239,15 @@ std::variant<Replayed, std::string> replay(Archive& archive, const Point& point,
   if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
   const std::vector<BaseName>& bases = std::get<0>(listed);
   if (bases.empty()) return "the archive of cluster " + archive.cluster().hex() + " has no base";
-  size_t count = bases.size();
-  while (count > 0 && !is_up_to(bases[count - 1], point)) --count;
-  if (count == 0)
+  // An earlier base may have a later time, if the clock was set back.
+  std::vector<BaseName> starts = bases;
+  std::erase_if(starts, [&](const BaseName& base) { return !is_up_to(base, point); });
+  if (starts.empty())
     return "the archive begins later, at " + moment_text(bases.front().index, bases.front().stamp.wall_ms);
 
   Follower follower(archive, hooks);
   std::string passed_over;
-  std::variant<size_t, std::string> begun =
-      take_newest_base(archive, bases, count, hooks, follower, passed_over);
+  std::variant<size_t, std::string> begun = take_newest_base(archive, starts, hooks, follower, passed_over);
   if (auto* failed = std::get_if<std::string>(&begun)) return std::move(*failed);
   Fault fault = follower.follow(point);
   const bool is_reached = follower.index() == point.revision;
@@ -265,7 +265,7 @@ std::variant<Replayed, std::string> replay(Archive& archive, const Point& point,
   std::variant<Snapshot, std::string> written = write_snapshot(*follower.store(), write);
   if (auto* failed = std::get_if<std::string>(&written)) return std::move(*failed);
   return Replayed{std::get<Snapshot>(written), follower.store()->hash(), follower.wall_ms(),
-                  bases[std::get<size_t>(begun)].index};
+                  starts[std::get<size_t>(begun)].index};
 }
 
 Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks) {

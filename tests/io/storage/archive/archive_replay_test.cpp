@@ -209,6 +209,13 @@ TEST_F(ArchiveReplay, UsesAnEarlierBaseIfTheNewestIsDamaged) {
   EXPECT_TRUE(has(refusal(), "nothing can be restored"));
 }
 
+TEST_F(ArchiveReplay, NeverFallsBackToABaseOfALaterTime) {
+  (void)add_base(archive_, history_.state(13));
+  const archive::BaseName damaged{Index{15}, history_.stamp(6), 1, false, key_named('a').secret};
+  objects_.all[archive_.full_name(damaged.path())] = "";
+  expect_state({.at_ms = history_.stamp(8).wall_ms}, 8);
+}
+
 TEST_F(ArchiveReplay, VerificationComparesTheHashAtTheNextBase) {
   ArchivedHistory other(100'000);
   other.grow_to(12);
