@@ -290,6 +290,10 @@ void World::report(Outcome& outcome) const {
   }
   outcome.states = states_;
   outcome.responses = generator_.responses();
+  // A cluster that has lost its majority for good responds to nothing, whatever the generator draws.
+  std::erase_if(outcome.responses, [&](const auto& one) {
+    return profile_.uncapped && (one.first.ends_with(": not done") || one.first.ends_with(": unknown"));
+  });
   report_counts(outcome);
   outcome.trace = trace_.lines();
   outcome.hosts = static_cast<uint32_t>(hosts_.size());
