@@ -30,7 +30,7 @@ class Host::ArchiveMachine final : public archive::Machine {
 
   backup::Fault keep_snapshot(const Snapshot& snapshot) override {
     const std::string id = snapshot_id(snapshot);
-    host_.snapshots_[id] = {{id, snapshot.index, snapshot.bytes, host_.clock().wall}, std::move(written_)};
+    host_.snapshots_[id] = {{id, snapshot.index, snapshot.bytes, host_.clock().wall}, written_};
     return std::nullopt;
   }
 

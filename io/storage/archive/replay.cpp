@@ -101,6 +101,7 @@ class Follower {
       return loader->add(key, value);
     });
     std::vector<std::string> paths;
+    paths.reserve(manifest.parts);
     for (uint64_t i = 0; i < manifest.parts; ++i) paths.push_back(base.part_path(i));
     archive_.expect(paths);
     const std::string subject = "the base " + archive_.full_name(base.path()) + " can't be used: ";

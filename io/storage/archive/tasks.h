@@ -86,7 +86,7 @@ class Machine {
   [[nodiscard]] virtual Fault keep_snapshot(const Snapshot& snapshot) = 0;
   [[nodiscard]] virtual ReplayHooks replay_hooks() = 0;
   // As Archive::expect().
-  virtual void expect(std::vector<std::string>) {}
+  virtual void expect(std::vector<std::string>) {}  // NOLINT(performance-unnecessary-value-param)
 };
 
 [[nodiscard]] JobResult run(const Job& job, backup::Objects& objects, Machine& machine);

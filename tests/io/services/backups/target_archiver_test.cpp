@@ -57,7 +57,7 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
   }
   void compact(TestNode& node) {
     node.log.persisted(PersistId{persists_});
-    while (node.log.size() > 0) node.log.compact_first();
+    while (node.log.base_index() < node.log.last_index()) node.log.compact_first();
   }
   void remove_all(const std::string& folder) {
     std::erase_if(objects_.all, [&](const auto& one) { return one.first.find(folder) != std::string::npos; });
