@@ -7,6 +7,7 @@ from __future__ import annotations
 import argparse
 import json
 import os
+import random
 import shutil
 import subprocess
 import sys
@@ -40,6 +41,11 @@ def parse_arguments() -> argparse.Namespace:
     if not set(arguments.cases.split(",")) <= {"cost", "large"} or min(arguments.rounds, arguments.seconds, arguments.mebibytes) < 1:
         parser.error("--cases takes cost and large; the numbers must be at least 1")
     return arguments
+
+
+def large_value(number: int) -> bytes:
+    """Random bytes, so that compression doesn't shrink the archive."""
+    return random.Random(number).randbytes(LARGE_VALUE_BYTES)
 
 
 def archive_threads_seconds(node: Node) -> float:
@@ -119,6 +125,14 @@ class Archive:
     def target_bytes(self) -> int:
         return sum(path.stat().st_size for path in self.files.rglob("*") if path.is_file())
 
+    def ask_large_key(self, method: str, number: int, value: bytes | None = None) -> bytes:
+        self.cluster.renew_login()
+        answer = self.cluster.ask(self.cluster.addresses[0], method, f"/api/v1/state/large/{number}", value,
+                                  self.cluster.header_fields(), 60)
+        if answer is None or answer.status not in (200, 201):
+            raise BenchError(f"{method} of the large key {number}: {answer}")
+        return answer.body
+
     def has_base(self) -> bool:
         answer = self.cluster.ask(self.cluster.addresses[0], "GET", "/api/v1/backup/status", headers=self.cluster.header_fields())
         return answer is not None and any(one["revision"] for one in answer.json()["archives"])
@@ -132,7 +146,8 @@ class Archive:
         self.ctl("config", "set", "quota_bytes", f"{self.arguments.mebibytes + 512}MiB")
         keys = self.arguments.mebibytes * MIB // LARGE_VALUE_BYTES + 1
         say(f"writing {keys} keys")
-        self.load("--clients", "8", "--keys", str(keys), "--value-size", str(LARGE_VALUE_BYTES), "--each-key-once", "--timeout", "60")
+        for number in range(keys):
+            self.ask_large_key("PUT", number, large_value(number))
         samples = [allocated_mib(node)]
         setting = threading.Thread(target=self.ctl, args=("backup", "set", self.target))
         began = time.monotonic()
@@ -144,7 +159,8 @@ class Archive:
             return self.has_base()
 
         self.cluster.wait_for("a base", is_archived, LARGE_SECONDS_MAX)
-        figures = {"keys": keys, "base_seconds": time.monotonic() - began, "node_mib_before": samples[0], "node_mib_most": max(samples)}
+        figures = {"large_keys": keys, "base_seconds": time.monotonic() - began,
+                   "node_mib_before": samples[0], "node_mib_most": max(samples)}
         setting.join()
         before = self.target_bytes()
         self.load("--clients", "1", "--keys", str(SMALL_WRITES), "--value-size", "256", "--each-key-once")
@@ -158,11 +174,13 @@ class Archive:
         say("restoring them")
         began = time.monotonic()
         restored = self.ctl("backup", "restore", "--from", self.target, "--cluster", cluster_id, "--data-dir", str(data))
-        figures |= {"restore_seconds": time.monotonic() - began, "keys_restored": restored["keys"] - 1}  # without the key `first`
+        figures |= {"restore_seconds": time.monotonic() - began, "keys_restored": restored["keys"]}
         node.start()
         self.cluster.wait_for("the restored node", lambda: self.cluster.is_ready(self.cluster.addresses[0]), LARGE_SECONDS_MAX)
-        if figures["keys_restored"] != keys:
-            raise BenchError(f"{figures['keys_restored']} of {keys} keys were restored")
+        self.cluster.log_in()
+        for number in range(keys):
+            if self.ask_large_key("GET", number) != large_value(number):
+                raise BenchError(f"the large key {number} has another value after the restore")
         return figures
 
     def stop(self) -> None:
