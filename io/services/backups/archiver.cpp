@@ -210,7 +210,7 @@ void Archiver::request_upload(uint64_t number, Index through, Now now) {
 void Archiver::follow_upload(Instant now) {
   if (!upload_) return;
   const auto behind = std::ranges::find_if(destinations_, [&](const Destination& one) {
-    return !is_replica_ && one.is_in_use() && one.archiver->head() < upload_->through;
+    return !is_replica_ && one.is_in_use() && !one.archiver->has(upload_->through);
   });
   if (behind == destinations_.end()) {
     last_upload_ = {upload_->number, {upload_->asked.wall.unix_ms}, ""};

@@ -49,9 +49,9 @@ void TargetArchiver::follow(const ArchivedNode& node) {
     return;
   }
   // The archive has everything from before the first entry that it lacks.
-  if (head_ >= node.applied) {
+  if (has(node.applied)) {
     covered_ms_ = node.cluster_time.wall_ms;
-  } else if (head_ >= node.log.base_index()) {
+  } else if (head_ < node.applied && head_ >= node.log.base_index()) {
     covered_ms_ = node.log.at(head_.next()).stamp.wall_ms;
   } else if (head_ == listed_.index) {
     covered_ms_ = listed_.wall_ms;

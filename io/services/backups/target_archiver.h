@@ -59,6 +59,8 @@ class TargetArchiver {
   const backup::Target& target() const { return target_; }
   // The last entry that can be restored; 0 if there is no base.
   Index head() const { return head_; }
+  // An archive that is ahead of this node may have another history under the same indexes.
+  bool has(Index index) const { return head_ >= index && !ahead_since_; }
   // As of the last call of next(). Empty if all is well.
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] contract::ArchiveStatus status() const;

@@ -317,6 +317,8 @@ TEST_F(RolledBackArchivers, ReportThatAndContinueBeyondTheOtherHistory) {
   run(90s, true);
   EXPECT_EQ(writes_, before);
   EXPECT_NE(nodes_[0].archiver->problem().find("rolled back"), std::string::npos);
+  EXPECT_FALSE(nodes_[0].archiver->has(history_.last()));
+  EXPECT_GE(nodes_[0].archiver->status().lag_ms, 80'000);
   run(20s, true);
   run(2s);
   expect_complete();
