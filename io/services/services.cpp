@@ -14,7 +14,7 @@ Services::Services(ServiceOptions options, const Node& node, Gateway& gateway, a
     : settings(std::move(options.settings), gateway.store()),
       view{std::move(options.self), gateway, gateway.store(), crypto, settings, ports, control, metrics,
            redirect_scheme},
-      backups{view, {node, crypto}, {view, std::move(options.archive)}},
+      backups{view, {node, crypto}, {view, options.archive}},
       network{view,
               [this](const NodeId& id, Now now) { return all_reports(cluster, now)[id].probes_cut_off; }},
       cluster{view,

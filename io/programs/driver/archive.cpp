@@ -8,6 +8,7 @@ namespace patronus {
 
 void Driver::set_backup(backup::Report&& report) {
   std::vector<std::string> urls;
+  urls.reserve(report.targets.size());
   for (const backup::TargetReport& target : report.targets) urls.push_back(target.url);
   services_.backups.archiver.set_copied_targets(std::move(urls));
   services_.backups.backup.report = std::move(report);

@@ -231,14 +231,14 @@ void ArchiveWorkers::cancel(uint32_t lane) {
 
 void ArchiveWorkers::publish(archive::JobResult&& result) {
   {
-    const std::lock_guard lock(mutex_);
+    const std::scoped_lock lock(mutex_);
     results_.push_back(std::move(result));
   }
   notify_();
 }
 
 std::optional<archive::JobResult> ArchiveWorkers::take_result() {
-  const std::lock_guard lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   if (results_.empty()) return std::nullopt;
   archive::JobResult result = std::move(results_.front());
   results_.pop_front();

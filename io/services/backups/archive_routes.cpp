@@ -143,7 +143,7 @@ std::variant<archive::ChangeQuery, Problem> change_query(const BackupService& no
       return Problem::bad_request(
           "bad_time", std::string(name) + " is no time; use RFC 3339, such as 2026-03-01T12:00:00Z");
     if (name == "since") query.since_ms = *time;
-    if (name == "until") query.until_ms = *time;
+    if (name == "until") query.until_ms = time;
   }
   if (const std::string* cursor = request.param("cursor")) {
     const int64_t after = exact_number(*cursor).value_or(0);

@@ -27,7 +27,7 @@ bool has_same_credentials(const StoredTarget& a, const StoredTarget& b) {
 
 }  // namespace
 
-Archiver::Archiver(const View& view, ArchiveOptions options) : view_(view), pace_(options.pace) {
+Archiver::Archiver(const View& view, const ArchiveOptions& options) : view_(view), pace_(options.pace) {
   if (options.targets.empty()) return;
   std::variant<std::vector<backup::Target>, std::string> parsed = backup::parse_targets(options.targets);
   if (auto* targets = std::get_if<0>(&parsed)) {

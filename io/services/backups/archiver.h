@@ -22,7 +22,7 @@ struct ArchiveOptions {
 
 class Archiver {
  public:
-  Archiver(const View& view, ArchiveOptions options);
+  Archiver(const View& view, const ArchiveOptions& options);
 
   // The node's secrets or the state's settings may have changed.
   void reconsider() { is_stale_ = true; }

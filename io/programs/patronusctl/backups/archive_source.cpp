@@ -24,6 +24,7 @@ namespace patronus::ctl {
 namespace {
 
 archive::KeyRing read_archive_keys(const std::string& file) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* of_node = std::getenv(backup::kRestoreSecretsVariable);
   if (of_node == nullptr && file.empty() && !has_cluster_secret())
     throw Stop{
