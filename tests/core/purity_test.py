@@ -23,8 +23,10 @@ MAY_KNOW = {
     "node": {"base", "raft", "state", "snapshot"},
 }
 # The folders of io that use the network or start processes. The simulator may include the others: they do no I/O, or are the
-# storage, whose files it compares with its own disks. It may also include all limits.
+# storage, whose files it compares with its own disks. It may also include all limits, and the archive's tasks with the interface that
+# they have to a target.
 NOT_FOR_SIM = {"archive", "curl", "dev", "offsite", "patronusctl", "tls", "uv"}
+FOR_SIM = {"io/storage/archive/objects.h", "io/storage/archive/tasks.h"}
 INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^>"]+)[>"]')
 FORBIDDEN_WORDS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device|unordered_\w+|"
                              r"thread|mutex|printf|fopen)\b")
@@ -57,7 +59,7 @@ def broken_rule(path: pathlib.Path, is_system: bool, name: str) -> str:
         return "io never includes sim or tests"
     if top == "sim" and to[:1] == ("tests",):
         return "sim never includes tests"
-    if top == "sim" and to[:1] == ("io",) and NOT_FOR_SIM & set(to) and to[-1] != "limits.h":
+    if top == "sim" and to[:1] == ("io",) and NOT_FOR_SIM & set(to) and to[-1] != "limits.h" and "/".join(to) not in FOR_SIM:
         return f"sim doesn't include {'/'.join(to[:-1])}, only parts of io that do no I/O, and the local storage"
     return ""
 

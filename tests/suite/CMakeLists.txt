@@ -130,7 +130,7 @@ suite_test(computes sim/minimise_interrupted ${PYTHON} ${ROOT}/tests/sim/minimis
 suite_test(computes sim/mutants_sample ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SIM} 16)
 
 # These cases mostly wait, so they run side by side.
-foreach(PIECE from_s3 told pace backup_now)
+foreach(PIECE from_s3 told pace backup_now in_parts)
   e2e_test(e2e/litestream_${PIECE} test_litestream.py -k ${PIECE})
 endforeach()
 e2e_test(e2e/package test_package.py MAKE test-package)

@@ -163,7 +163,7 @@ TEST(Findings, AdvisesBackupsIfNoNodeHasAny) {
   all[0].has_backups = false;
   EXPECT_TRUE(find(all).empty()) << "the other one may have them";
   all[1].has_backups = false;
-  EXPECT_TRUE(finds(find(all), Severity::kOk, "no backup is configured", "PATRONUS_BACKUP_TARGETS"));
+  EXPECT_TRUE(finds(find(all), Severity::kOk, "no backup is configured", "patronusctl backup set"));
 }
 
 TEST(Findings, WarnsOfFileSystems) {
