@@ -7,6 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from archived import SECRET
 from case import main
 from client import Client
 from cluster import ADMIN, PASSWORD, ROOT, Cluster, Node
@@ -93,7 +94,8 @@ class Fixtures(Ctl):
         for release in (FIRST, *LATER):
             with self.subTest(release), Cluster(1) as cluster:
                 fixture = self.unpack(release)
-                done = restore({}, "--from", f"file://{fixture.home}/backups", "--data-dir", str(cluster.nodes[0].data), "--node-id", "n1")
+                done = restore(SECRET if release == NEXT else {},  # only an archive needs it
+                               "--from", f"file://{fixture.home}/backups", "--data-dir", str(cluster.nodes[0].data), "--node-id", "n1")
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
                 node = self.start(cluster)
                 fixture.check(node, ("everywhere",))
