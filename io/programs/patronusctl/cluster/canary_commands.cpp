@@ -82,7 +82,7 @@ class CanaryTrial {
     CanaryCheck state = check_state();
     while (state.result != Comparison::kWorse &&
            Clock::now() < (state.result == Comparison::kGood ? end : end + kComparisonPatience)) {
-      if (Clock::now() < settles) follow_new_process();
+      if (Clock::now() < settles) follow_new_processes();
       send_requests();
       std::this_thread::sleep_for(kLookInterval);
       state = check_state();
@@ -95,9 +95,12 @@ class CanaryTrial {
     return look_at_node(cluster_, id)->report.value_or(contract::NodeReport());
   }
 
-  void follow_new_process() {
-    const contract::NodeReport report = report_of(canary_);
-    if (report.process != first_.at(canary_).process) first_[canary_] = report;
+  // Of all nodes, since one that has just started may have answered without the others' reports.
+  void follow_new_processes() {
+    for (auto& [id, first] : first_) {
+      contract::NodeReport report = report_of(id);
+      if (!report.process.empty() && report.process != first.process) first = std::move(report);
+    }
   }
 
   // So that a cluster without clients can be judged too. Behind a load balancer, the nodes may be out of
