@@ -7,7 +7,7 @@ namespace patronus::api {
 // Each is in the file of its resource.
 std::span<const Operation> admin_operations();
 std::span<const Operation> alarm_operations();
-std::span<const Operation> application_operations();
+std::span<const Operation> application_login_operations();
 std::span<const Operation> archive_operations();
 std::span<const Operation> audit_operations();
 std::span<const Operation> backup_operations();
@@ -83,7 +83,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"auth", session_operations},
                                    {"users", user_operations},
                                    {"users", token_operations},
-                                   {"applications", application_operations},
+                                   {"applications", application_login_operations},
                                    {"sites", site_operations},
                                    {"policies", policy_operations},
                                    {"paths", path_operations},

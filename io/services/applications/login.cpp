@@ -362,7 +362,7 @@ Step exchange_code(View& node, Call& call, Now now) {
   return use_code(node, code->id, call.origin.request_id, began_here, std::move(response));
 }
 
-const Operation kApplicationOperations[] = {
+const Operation kApplicationLoginOperations[] = {
     {.path = "/api/v1/auth/check",
      .id = "check",
      .summary = "Who the client of another application is, for the application's load balancer",
@@ -422,6 +422,6 @@ const Operation kApplicationOperations[] = {
 
 }  // namespace
 
-std::span<const Operation> application_operations() { return kApplicationOperations; }
+std::span<const Operation> application_login_operations() { return kApplicationLoginOperations; }
 
 }  // namespace patronus::api
