@@ -351,6 +351,15 @@ inline constexpr int64_t kLockPlaceMs = 5'000;
 inline constexpr size_t kLockWaitersShown = 1'000;  // counted for a list of locks
 
 // Tokens of programs.
+inline constexpr size_t kApplicationsMax = 1'024;
+inline constexpr size_t kApplicationBytesMax = 64 * kKiB;  // encoded, with all its login rules
+inline constexpr size_t kApplicationHostsMax = 16;
+inline constexpr size_t kUpstreamsMax = 16;   // of one host
+inline constexpr size_t kLoginRulesMax = 64;  // of one host
+inline constexpr size_t kLoginPathBytesMax = 256;
+inline constexpr size_t kLoginGroupsMax = 16;                  // of one rule
+inline constexpr int64_t kOverlapSecondsMax = 365 * 86'400LL;  // of a token and its successor
+inline constexpr size_t kApiTokensMax = 4 * kApplicationsMax;
 inline constexpr size_t kApiTokenNameBytesMax = 128;
 inline constexpr size_t kApiTokenNamespacesMax = 32;
 inline constexpr size_t kApiTokenKeysMax = 32;  // client certificates of one token

@@ -156,6 +156,8 @@ enum class Mutant {
   kNoGrantCheckAtApply,       // only the node that took a write checks its namespace
   kIgnoreLeaseScope,          // anybody may renew or end any lease
   kIgnoreNamespaceQuota,      // only the cluster's quota limits a namespace
+  kQuotaForEachDatabase,      // each of an application's namespaces may take its whole quota
+  kOpenApplications,          // an application's namespaces are not private
   kEvictLatest,               // eviction begins with the key that expires last
   kKeepRefusedChanges,        // a write that doesn't fit is refused, but not undone
   kReadPresentForPast,        // a read at an old revision lacks the keys that were replaced since

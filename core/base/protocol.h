@@ -47,5 +47,6 @@ inline constexpr Version kEvictionByAge = 3;     // Eviction::kOldest
 inline constexpr Version kUnknownCosts = 3;      // a line's cost may be unknown
 inline constexpr Version kAuditedValues = 3;     // records of sites and policies have old and new values
 inline constexpr Version kUnscopedLeases = 3;    // any writer ends a lease of version 1 without private keys
+inline constexpr Version kApplications = 3;      // applications own namespaces, tokens and login rules
 
 }  // namespace patronus::protocol

@@ -36,6 +36,7 @@ Audited audit_refresh(const RefreshSessionOp& op, const WriteResult& result);
 Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
 Audited audit_restore(const FinishRestoreOp& op, const WriteResult& result);
 Audited audit_batch(const BatchOp& op, const WriteResult& result);
+Audited audit_application(const PutApplicationOp& op, const WriteResult& result);
 Audited audit_import(std::string action, const WriteResult& result);
 
 // An import needs this much of the quota for each row, besides its own size.
@@ -61,6 +62,19 @@ inline constexpr std::tuple kOperations = [] {
                            return audited(op.drops_settings ? "namespace.delete" : "namespace.clear", op.ns,
                                           "keys: " + std::to_string(result.number));
                          }},
+
+      Operation<PutApplicationOp>{kAdmin, audit_application},
+      Operation<RotateApplicationOp>{kAdmin,
+                                     [](const auto& op, auto&) {
+                                       return audited("app.rotate", op.name,
+                                                      "token " + op.token.id + ", overlap " +
+                                                          std::to_string(op.overlap_ms / 1000) + " s");
+                                     }},
+      Operation<RemoveApplicationOp>{kAdmin,
+                                     [](const auto& op, auto& result) {
+                                       return audited("app.remove", op.name,
+                                                      "keys: " + std::to_string(result.number));
+                                     }},
 
       Operation<CreateUserOp>{kAdmin, audit_creation},
       Operation<UpdateUserOp>{kAdmin, audit_update},

@@ -9,6 +9,7 @@
 
 #include "core/base/archive.h"
 #include "core/state/accounts/account_ops.h"
+#include "core/state/applications/application_ops.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
 #include "core/state/members/member_ops.h"
@@ -24,8 +25,9 @@ namespace patronus {
 
 // In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
 // follows.
-using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
-                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp>;
+using WriteOp =
+    std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp, EditOp,
+                 RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp, ApplicationOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>
@@ -38,6 +40,8 @@ template <>
 inline constexpr uint8_t kTagOf<LeaseOp> = 7;
 template <>
 inline constexpr uint8_t kTagOf<ReplicaOp> = 12;
+template <>
+inline constexpr uint8_t kTagOf<ApplicationOp> = 16;
 static_assert(has_own_tags(std::type_identity<WriteOp>{}, 9), "9 is retired");
 
 // The role that a user needs for it. Only administrators may write the system's own keys.

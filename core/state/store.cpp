@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/raft/configuration.h"
+#include "core/state/applications/application_writes.h"
 #include "core/state/audit/audit.h"
 #include "core/state/kv/writes.h"
 #include "core/state/operation_table.h"

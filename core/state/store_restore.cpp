@@ -88,7 +88,7 @@ Outcome Store::switch_keys(const Stamp& stamp, RestoreCounts& counts) {
   if (!fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
   of<Tables>().become(next.tables(), applied(), counts);
   SavedSettings settings = next.settings();
-  std::erase_if(settings, [&](const auto& one) { return registry().configured().contains(one.first); });
+  std::erase_if(settings, [&](const auto& one) { return registry().has_settings(one.first); });
   take_next_keys(settings, stamp, counts);
   return Outcome::kOk;
 }

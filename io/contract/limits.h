@@ -43,8 +43,7 @@ inline constexpr Duration kRestoreRetryMax = 2s;
 inline constexpr Duration kRestorePatience = 60s;         // without progress
 inline constexpr Duration kRestoreDiscardPatience = 10s;  // then the leader deletes what is left
 
-// Tokens of programs, and of nodes that join.
-inline constexpr size_t kApiTokensMax = 1'000;
+// Tokens of nodes that join.
 inline constexpr Duration kJoinTokenLife = 1h;
 inline constexpr size_t kJoinTokensMax = 100;  // that haven't expired
 inline constexpr size_t kJoinNamesMax = 16;    // of one certificate

@@ -1,6 +1,7 @@
 #include "io/storage/restore_merge.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "core/state/kv/access_keys.h"
@@ -28,6 +29,40 @@ Base base_of(const DatabaseContent& database, const std::optional<StateContent>&
 
 bool is_settings_row(std::string_view key) {
   return is_access_row(key) && key_name(key).ns == kSettingsNamespace;
+}
+
+// The keys of an application that was removed after the snapshot return, and must be as private as they were.
+// This gives the snapshot settings for them, unless it has some or the database has an owner for them.
+void add_settings_of_removed(const StateRows& database, StateRows& snapshot) {
+  const auto is_application = [](std::string_view key) {
+    return is_access_row(key) && key_name(key).ns == kApplicationNamespace;
+  };
+  std::map<std::string, KeyView, std::less<>> removed;  // the application's key, by namespace
+  std::set<std::string, std::less<>> with_keys;
+  for (const auto& [key, value] : snapshot) {
+    if (is_key_row(key) && !with_keys.contains(key_name(key).ns)) with_keys.emplace(key_name(key).ns);
+    const std::optional<KeyView> row = is_application(key) ? decode_key_row(key, value) : std::nullopt;
+    if (!row) continue;
+    for (const std::string& ns : namespaces_of_application(row->key, row->value)) removed.emplace(ns, *row);
+  }
+  for (const auto& [key, value] : snapshot) {
+    if (is_settings_row(key)) removed.erase(std::string(key_name(key).key));
+  }
+  for (const auto& [key, value] : database) {
+    const std::optional<KeyView> row = is_application(key) ? decode_key_row(key, value) : std::nullopt;
+    if (!row) continue;
+    for (const std::string& ns : namespaces_of_application(row->key, row->value)) removed.erase(ns);
+  }
+  const std::string closed = serialized(NamespaceSettings{.is_private = true});
+  StateRows added;
+  for (auto [ns, row] : removed) {
+    if (!with_keys.contains(ns)) continue;
+    row.key = ns;
+    row.value = closed;
+    name_row(kSettingsNamespace, ns, added.emplace_back().first);
+    added.back().second = encode_key_row(row).text();
+  }
+  snapshot.insert(snapshot.end(), added.begin(), added.end());
 }
 
 protocol::Version version_of(const DatabaseContent& database) {
@@ -68,6 +103,7 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
     if (static_cast<RowKind>(key.front()) == RowKind::kPolicy) policies.insert(key.substr(1));
   }
   if (snapshot) {
+    add_settings_of_removed(merged.rows, snapshot->rows);
     for (auto& row : snapshot->rows) {
       const auto kind = static_cast<RowKind>(row.first.front());
       // Between snapshot and database, the cluster may have been upgraded, or a policy deleted.

@@ -28,6 +28,7 @@ std::string described(const NamespaceSettings& settings) {
   if (settings.history_bytes) parts.push_back("history " + std::to_string(*settings.history_bytes));
   if (settings.eviction == Eviction::kExpiring) parts.emplace_back("evicts");
   if (settings.eviction == Eviction::kOldest) parts.emplace_back("evicts the oldest");
+  if (settings.eviction == Eviction::kNever) parts.emplace_back("never evicts");
   for (const Grant& grant : settings.grants) {
     parts.push_back(std::string(grantee_text(grant.kind)) + " " + grant.name +
                     (grant.access == Action::kWrite ? " writes" : " reads"));
@@ -71,6 +72,33 @@ Audited audit_config(std::string_view key, std::string_view value) {
 }
 
 }  // namespace
+
+Audited audit_application(const PutApplicationOp& op, const WriteResult&) {
+  const Application& one = op.application;
+  std::vector<std::string> parts;
+  if (op.token) parts.push_back("token " + op.token->id);
+  if (one.has_redis) parts.emplace_back("redis");
+  if (!one.etcd_namespace.empty()) parts.push_back("etcd " + one.etcd_namespace);
+  if (one.quota_bytes) parts.push_back("quota " + std::to_string(*one.quota_bytes));
+  if (one.history_bytes) parts.push_back("history " + std::to_string(*one.history_bytes));
+  if (one.eviction != Eviction::kNone)
+    parts.push_back("eviction " + std::string(eviction_text(one.eviction)));
+  if (one.connections_max) parts.push_back("connections " + std::to_string(*one.connections_max));
+  if (one.work_percent) parts.push_back("work " + std::to_string(*one.work_percent) + " %");
+  for (const LoginHost& host : one.hosts) {
+    parts.push_back("host " + host.host);
+    for (const std::string& upstream : host.upstreams) parts.push_back("to " + upstream);
+    for (const LoginRule& rule : host.rules) {
+      std::string text =
+          rule.path + (rule.is_public ? " public" : " for " + std::string(role_text(rule.role)));
+      for (const std::string& group : rule.groups)
+        text += (&group == rule.groups.data() ? " in " : " or ") + group;
+      parts.push_back(std::move(text));
+    }
+  }
+  const char* action = op.expected ? "app.set" : op.token ? "app.add" : "app.adopt";
+  return audited(action, op.name, shortened(listed(parts), limits::kAuditDetailBytesMax));
+}
 
 Audited audit_creation(const CreateUserOp& op, const WriteResult&) {
   return audited("user.create", op.id, op.email + ", " + std::string(role_text(op.role)),

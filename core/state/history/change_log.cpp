@@ -47,7 +47,9 @@ bool ChangeLog::compact(std::string_view ns, Index oldest, Index at, const Regis
 void ChangeLog::forget(Index revision, const Registry& registry) {
   shared_.compact(revision, compacted_);
   histories_.remove_all();
-  for (const auto& [ns, settings] : registry.configured()) set_budget(ns, settings.history_bytes);
+  registry.for_each_settings([&](const std::string& ns, const NamespaceSettings& settings) {
+    set_budget(ns, settings.history_bytes);
+  });
 }
 
 void ChangeLog::set_budget(std::string_view ns, Histories::Budget budget) {

@@ -18,8 +18,8 @@ class Keys;
 // Tokens of machines that join, and the authority that signs their certificates.
 inline constexpr std::string_view kJoinNamespace = "_join";
 // In ascending order.
-inline constexpr std::array kAccessNamespaces{kConfigNamespace, kGroupNamespace, kJoinNamespace,
-                                              kSettingsNamespace, kApiTokenNamespace};
+inline constexpr std::array kAccessNamespaces{kApplicationNamespace, kConfigNamespace,   kGroupNamespace,
+                                              kJoinNamespace,        kSettingsNamespace, kApiTokenNamespace};
 
 [[nodiscard]] bool decides_access(std::string_view ns);
 // True if the row is such a key.

@@ -81,8 +81,9 @@ void tidy_up(Transaction& keys) {
     keys.commit();
     if (keys.keys().space(ns).clearing) {
       keys.sweep(ns, left);
-    } else if (keys.keys().registry().settings(ns).eviction != Eviction::kNone) {
-      keys.evict(ns, keys.keys().excess(ns), left);
+    } else if (const Budget budget = keys.keys().registry().budget_of(ns);
+               budget.eviction != Eviction::kNone) {
+      keys.evict(budget, keys.keys().excess(budget), left);
       keys.commit();
     }
   }

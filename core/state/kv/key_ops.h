@@ -40,11 +40,14 @@ void serialize_value(auto& ar, Blob& value) {
 // The system keeps its own keys in namespaces that clients can't read or write. Only BatchOp writes them.
 [[nodiscard]] inline bool is_system_namespace(std::string_view ns) { return ns.starts_with('_'); }
 // Those that apply() reads from protocol::kNamespaces on (core/state/rights/registry.h).
+inline constexpr std::string_view kApplicationNamespace = "_apps";
 inline constexpr std::string_view kConfigNamespace = "_config";
 inline constexpr std::string_view kGroupNamespace = "_groups";
 inline constexpr std::string_view kSettingsNamespace = "_namespaces";
 // For each application of Redis clients, the letters of notify-keyspace-events.
 inline constexpr std::string_view kKeyEventsNamespace = "_redis_events";
+// The scripts of Redis clients (core/state/redis/script_cache.cpp).
+inline constexpr std::string_view kScriptsNamespace = "_redis_scripts";
 // Processes that hold something for Redis clients (core/state/redis/holdings.h).
 inline constexpr std::string_view kHoldersNamespace = "_redis_holders";
 
@@ -186,6 +189,7 @@ struct BatchOp {
     ar(branches, limits::kBatchOpsMax, 12);
     if (ns == kConfigNamespace || ns == kGroupNamespace || ns == kSettingsNamespace)
       ar.needs(protocol::kNamespaces);
+    ar.check(ns != kApplicationNamespace);  // they have operations of their own
   }
   friend bool operator==(const BatchOp&, const BatchOp&) = default;
 };

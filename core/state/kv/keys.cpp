@@ -91,9 +91,14 @@ size_t Keys::system_bytes() const {
   return bytes;
 }
 
-size_t Keys::excess(std::string_view ns) const {
-  const std::optional<size_t> quota = registry_.quota_of(registry_.settings(ns));
-  return quota ? growth(*quota, space(ns).used_bytes()) : 0;
+size_t Keys::used_bytes(const Budget& budget) const {
+  size_t bytes = 0;
+  for_each_space(budget, [&](std::string_view, const Space& keys) { bytes += keys.used_bytes(); });
+  return bytes;
+}
+
+size_t Keys::excess(const Budget& budget) const {
+  return budget.quota ? growth(*budget.quota, used_bytes(budget)) : 0;
 }
 
 uint64_t Keys::evicted(std::string_view ns) const {
@@ -154,7 +159,9 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
   } else if (ns == kLockNamespace) {
     ++released_;
   } else if (ns == kSettingsNamespace) {
-    evicted_.erase(std::string(key));
+    if (!registry_.has_settings(key)) evicted_.erase(std::string(key));
+  } else if (ns == kApplicationNamespace && before) {
+    for (const std::string& owned : namespaces_of_application(key, old.value)) evicted_.erase(owned);
   }
   meter_.add(limits::kChangedKeyWork);
   settle(space);
@@ -200,12 +207,23 @@ void Keys::follow_system_key(std::string_view ns, const KeyView& one, bool adds)
     return settle(space);
   }
   registry_.note(ns, one.key, adds ? std::optional(one.value) : std::nullopt);
-  if (ns == kSettingsNamespace && space(one.key).keeps_ages != evicts_oldest(one.key))
-    unordered_.emplace(one.key, "");
-  // Another quota may call for evictions.
-  if (ns == kSettingsNamespace) settle(one.key);
-  if (ns != kConfigNamespace) return;
-  for (const auto& [name, settings] : registry_.configured()) settle(name);
+  if (ns == kApplicationNamespace) follow_settings(namespaces_of_application(one.key, one.value));
+  if (ns == kSettingsNamespace) {
+    // The namespace may join or leave the budget of its application.
+    const std::string_view name = registry_.owner_of(one.key);
+    const Application* owner = registry_.application(name);
+    follow_settings(owner != nullptr ? owner->namespaces(name) : std::vector{std::string(one.key)});
+  }
+  if (ns == kConfigNamespace)
+    registry_.for_each_settings([&](const std::string& name, const NamespaceSettings&) { settle(name); });
+}
+
+void Keys::follow_settings(const std::vector<std::string>& namespaces) {
+  for (const std::string& ns : namespaces) {
+    if (space(ns).keeps_ages != evicts_oldest(ns) && spaces_.contains(ns)) unordered_.emplace(ns, "");
+    // Another quota may call for evictions.
+    settle(ns);
+  }
 }
 
 void Keys::set_clearing(std::string_view ns, const Clearing& clearing, const std::vector<KeyView>& later) {
@@ -230,19 +248,29 @@ void Keys::settle(std::string_view ns) {
 
 void Keys::settle(Spaces::iterator space) {
   auto& [ns, keys] = *space;
-  int64_t due = keys.expiring.empty() ? 0 : keys.expiring.begin()->expires_lease_ms();
-  const bool may_keep_ages = keys.keeps_ages || is_unordered();
-  const Eviction eviction = due != 0 || may_keep_ages ? registry_.settings(ns).eviction : Eviction::kNone;
-  const bool can_evict = eviction == Eviction::kOldest ? keys.items.size() > keys.leased_count
-                                                       : eviction == Eviction::kExpiring && due != 0;
-  const bool must_evict = can_evict && excess(ns) > 0;
-  if (keys.clearing || must_evict) due = 1;
-  if (due != keys.due_lease_ms) {
-    due_.erase({keys.due_lease_ms, ns});
-    if (due != 0) due_.emplace(due, ns);
-    keys.due_lease_ms = due;
+  const bool may_evict =
+      !keys.expiring.empty() || keys.keeps_ages || is_unordered() || !registry_.applications().empty();
+  const Budget budget = may_evict ? registry_.budget_of(ns) : Budget{ns};
+  if (budget.eviction == Eviction::kNone) {
+    update_due(ns, keys, false);
+  } else {
+    // What one namespace takes decides whether the others must evict.
+    const bool is_full = excess(budget) > 0;
+    visit_spaces(spaces_, budget, [&](std::string_view name, Space& one) { update_due(name, one, is_full); });
   }
   if (keys.items.empty() && keys.lease_bytes == 0 && !keys.clearing) spaces_.erase(space);
+}
+
+void Keys::update_due(std::string_view ns, Space& keys, bool is_full) {
+  int64_t due = keys.expiring.empty() ? 0 : keys.expiring.begin()->expires_lease_ms();
+  const Eviction eviction = is_full ? registry_.settings(ns).eviction : Eviction::kNone;
+  const bool must_evict = eviction == Eviction::kOldest ? keys.items.size() > keys.leased_count
+                                                        : eviction == Eviction::kExpiring && due != 0;
+  if (keys.clearing || must_evict) due = 1;
+  if (due == keys.due_lease_ms) return;
+  due_.erase({keys.due_lease_ms, std::string(ns)});
+  if (due != 0) due_.emplace(due, ns);
+  keys.due_lease_ms = due;
 }
 
 }  // namespace patronus

@@ -121,8 +121,11 @@ class Keys : public CustomComponent {
   size_t system_count() const;
   size_t system_bytes() const;
   const Registry& registry() const { return registry_; }
-  // By how many bytes the namespace exceeds its own quota.
-  size_t excess(std::string_view ns) const;
+  // Calls `visit` with the name and the Space of each namespace of the budget that has one.
+  void for_each_space(const Budget& budget, const auto& visit) const { visit_spaces(spaces_, budget, visit); }
+  // What counts in the budget, and by how many bytes that exceeds its quota.
+  size_t used_bytes(const Budget& budget) const;
+  size_t excess(const Budget& budget) const;
 
   // Of the last entry; from 1, because a key that expires at 0 never does.
   int64_t lease_ms() const { return lease_ms_; }
@@ -170,6 +173,21 @@ class Keys : public CustomComponent {
     Item item;
   };
 
+  // Most databases of an application are empty, so this searches only where it must.
+  static void visit_spaces(auto& spaces, const Budget& budget, const auto& visit) {
+    auto at = spaces.lower_bound(budget.is_shared() ? budget.namespaces.front() : budget.name);
+    if (!budget.is_shared() && at != spaces.end() && at->first == budget.name) visit(budget.name, at->second);
+    for (auto ns = budget.namespaces.begin(); at != spaces.end();) {
+      ns = std::lower_bound(ns, budget.namespaces.end(), at->first);
+      if (ns == budget.namespaces.end()) return;
+      if (*ns != at->first) {
+        at = spaces.lower_bound(*ns);
+      } else {
+        visit(std::string_view(*ns++), (at++)->second);
+      }
+    }
+  }
+
   // Gives the key this content in the entry `at`, or removes it if `after` is empty. Returns what it had.
   Item exchange(std::string_view ns, std::string_view key, Item after, Index at);
   // Begins or continues to clear a namespace. It ends when nothing is left to remove. `later`: all its keys
@@ -196,6 +214,10 @@ class Keys : public CustomComponent {
   // Updates due_, and removes a namespace that has nothing left.
   void settle(Spaces::iterator space);
   void settle(std::string_view ns);
+  // `is_full`: its budget exceeds the quota.
+  void update_due(std::string_view ns, Space& keys, bool is_full);
+  // The settings in effect for these namespaces may have changed.
+  void follow_settings(const std::vector<std::string>& namespaces);
   // Call it before the row changes.
   void touch(std::string_view ns, std::string_view key);
 

@@ -60,7 +60,7 @@ bool is_out_of_scope(const StoredLease& stored, const Transaction& keys) {
 std::optional<WriteResult> lack_of_room(std::string_view owner, const Transaction& keys) {
   const Registry& registry = keys.keys().registry();
   if (const std::optional<Room> own = keys.room_of(owner); own && own->system == 0)
-    return namespace_is_full(owner, registry.quota_of(registry.settings(owner)).value());
+    return namespace_is_full(owner, registry.budget_of(owner).quota.value());
   if (limits::kLeaseRoomBytes > keys.room().system) return refused(Outcome::kQuotaExceeded);
   return std::nullopt;
 }

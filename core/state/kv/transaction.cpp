@@ -8,21 +8,15 @@
 #include "core/base/mutant.h"
 
 namespace patronus {
-namespace {
-
-constexpr std::string_view kExpiredEvent = "expired";
-constexpr std::string_view kEvictedEvent = "evicted";
-
-}  // namespace
 
 Room Transaction::room() const {
   return Room::of(terms_.others_bytes + bytes_before_, keys_.registry().quota(), terms_.version);
 }
 
 std::optional<Room> Transaction::room_of(std::string_view ns) const {
-  const std::optional<size_t> quota = keys_.registry().quota_of(keys_.registry().settings(ns));
-  if (!quota || MUTANT(kIgnoreNamespaceQuota)) return std::nullopt;
-  return Room::of(keys_.space(ns).used_bytes(), *quota, terms_.version);
+  const Budget budget = keys_.registry().budget_of(ns);
+  if (!budget.quota || MUTANT(kIgnoreNamespaceQuota)) return std::nullopt;
+  return Room::of(keys_.used_bytes(budget), *budget.quota, terms_.version);
 }
 
 KeyView Transaction::put(std::string_view ns, KeyView content) {
@@ -74,11 +68,11 @@ void Transaction::reap(size_t count_max) {
   reaped_for_ = keys_.elements().changed();
 }
 
-size_t Transaction::growth_of(std::string_view ns) const {
+size_t Transaction::growth_of(const Budget& budget) const {
   size_t freed = 0;
   size_t added = 0;
   for (const Step& step : steps_) {
-    if (step.ns != ns || !step.is_news) continue;
+    if (!budget.covers(step.ns) || !step.is_news) continue;
     freed += step.before ? cost_of(step.before.view()) : 0;
     added += step.after ? cost_of(step.after.view()) : 0;
   }
@@ -86,8 +80,8 @@ size_t Transaction::growth_of(std::string_view ns) const {
 }
 
 std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share share) {
-  const NamespaceSettings& settings = keys_.registry().settings(ns);
-  const std::optional<size_t> quota = keys_.registry().quota_of(settings);
+  const Budget budget = keys_.registry().budget_of(ns);
+  const std::optional<size_t>& quota = budget.quota;
   const auto cluster_lacks = [&] {
     return growth(room().left_for(share), growth(bytes_before_, keys_.quota_bytes()));
   };
@@ -95,12 +89,12 @@ std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share sha
   const auto namespace_lacks = [&]() -> size_t {
     if (!quota || MUTANT(kIgnoreNamespaceQuota)) return 0;
     const Share own = share == Share::kEdits ? Share::kOrdinary : share;
-    const size_t excess =
-        growth(Room::of(0, *quota, terms_.version).left_for(own), keys_.space(ns).used_bytes());
-    return excess == 0 ? 0 : std::min(excess, growth_of(ns));
+    const size_t used = keys_.used_bytes(MUTANT(kQuotaForEachDatabase) ? Budget{ns} : budget);
+    const size_t excess = growth(Room::of(0, *quota, terms_.version).left_for(own), used);
+    return excess == 0 ? 0 : std::min(excess, growth_of(budget));
   };
-  if (settings.eviction != Eviction::kNone)
-    evict(ns, std::max(cluster_lacks(), namespace_lacks()), limits::kEvictedPerWriteMax);
+  if (budget.eviction != Eviction::kNone)
+    evict(budget, std::max(cluster_lacks(), namespace_lacks()), limits::kEvictedPerWriteMax);
   if (has_clash_) return refused(Outcome::kRefused);
   if (namespace_lacks() > 0) return namespace_is_full(ns, *quota);
   return cluster_lacks() > 0 ? std::optional(refused(Outcome::kQuotaExceeded)) : std::nullopt;
@@ -114,12 +108,20 @@ std::optional<WriteResult> Transaction::commit(std::span<const std::string_view>
   return refusal;
 }
 
+void Transaction::follow_history_budgets(const Step& step) {
+  const auto follow = [&](std::string_view ns) {
+    log_.set_budget(ns, keys_.registry().settings(ns).history_bytes);
+  };
+  if (step.ns == kSettingsNamespace) follow((step.after ? step.after : step.before).key());
+  if (step.ns != kApplicationNamespace) return;
+  for (const Item* item : {&step.before, &step.after}) {
+    if (*item) std::ranges::for_each(namespaces_of_application(item->key(), item->view().value), follow);
+  }
+}
+
 void Transaction::commit() {
   for (Step& step : steps_) {
-    if (step.ns == kSettingsNamespace) {
-      const std::string_view ns = (step.after ? step.after : step.before).key();
-      log_.set_budget(ns, keys_.registry().settings(ns).history_bytes);
-    }
+    if (is_system_namespace(step.ns)) follow_history_budgets(step);
     if (step.event == kEvictedEvent) ++keys_.evicted_[step.ns];
     if (!step.is_news || is_system_namespace(step.ns)) continue;
     if (!step.event.empty() && terms_.news != nullptr && wants_key_events(keys_)) {
@@ -145,32 +147,6 @@ void Transaction::roll_back() {
   for (; !replaced_.empty(); replaced_.pop_back())
     keys_.elements_.exchange(replaced_.back().first, std::move(replaced_.back().second), keys_.meter());
   has_clash_ = false;
-}
-
-size_t Transaction::evict(std::string_view ns, size_t bytes, size_t count_max) {
-  if (bytes == 0) return 0;
-  const Space& space = keys_.space(ns);
-  std::vector<Item> chosen;
-  size_t freed = 0;
-  const auto choose_from = [&](const auto& order) {
-    for (auto at = order.begin(); at != order.end() && freed < bytes; ++at) {
-      const Item& item = MUTANT(kEvictLatest) && chosen.empty() ? order.back() : *at;
-      const KeyView one = item.view();
-      keys_.meter().add(limits::kLookedKeyWork);
-      if (one.mod_revision == terms_.at || (!chosen.empty() && chosen.front().key() == one.key)) continue;
-      if (chosen.size() == count_max) break;
-      chosen.push_back(item);
-      freed += space.is_cleared(one) ? 0 : cost_of(one);
-    }
-  };
-  // A node has done this between the entries.
-  while (keys_.is_unordered()) keys_.order_some(keys_.meter());
-  keys_.evicts_oldest(ns) ? choose_from(space.by_age) : choose_from(space.expiring);
-  for (const Item& item : chosen) {
-    remove(ns, item.key());
-    steps_.back().event = kEvictedEvent;
-  }
-  return chosen.size();
 }
 
 void Transaction::end_history(std::string_view ns) {

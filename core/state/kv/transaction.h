@@ -57,7 +57,7 @@ class Transaction {
   }
   // What was left of the cluster's quota before the changes that aren't committed.
   [[nodiscard]] Room room() const;
-  // What is left of a namespace's own quota; nullopt if it has none.
+  // What is left of the quota of a namespace's budget; nullopt if it has none.
   [[nodiscard]] std::optional<Room> room_of(std::string_view ns) const;
 
   // Sets the key's value, types and lifetime, and returns it with its revisions. The views that a transaction
@@ -82,9 +82,9 @@ class Transaction {
   // True if committed changes are in a namespace of clients.
   [[nodiscard]] bool has_changed_keys() const { return has_changed_keys_; }
 
-  // Removes keys that expire until `bytes` are free in the namespace, but at most `count_max`, and none that
-  // this entry has written. Returns how many.
-  size_t evict(std::string_view ns, size_t bytes, size_t count_max);
+  // Removes keys by the budget's rule until `bytes` are free, but at most `count_max`, and none that this
+  // entry has written. Returns how many.
+  size_t evict(const Budget& budget, size_t bytes, size_t count_max);
   // These can't be undone. All changes before them must be committed.
   void clear(std::string_view ns);
   // The same for the keys of earlier entries. `later` has all that this entry has written there.
@@ -104,6 +104,9 @@ class Transaction {
   }
 
  private:
+  static constexpr std::string_view kExpiredEvent = "expired";
+  static constexpr std::string_view kEvictedEvent = "evicted";
+
   struct Step {
     std::string ns;
     Item before;
@@ -115,8 +118,9 @@ class Transaction {
   // Evicts. Returns the refusal if the changes still don't fit.
   [[nodiscard]] std::optional<WriteResult> make_room(std::string_view ns, Share share);
 
-  // What the steps have added to the namespace, less what they have freed.
-  [[nodiscard]] size_t growth_of(std::string_view ns) const;
+  // What the steps have added to the budget, less what they have freed.
+  [[nodiscard]] size_t growth_of(const Budget& budget) const;
+  void follow_history_budgets(const Step& step);
 
   Keys& keys_;
   ChangeLog& log_;

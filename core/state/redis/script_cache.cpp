@@ -10,7 +10,6 @@
 namespace patronus::redis {
 namespace {
 
-constexpr std::string_view kScriptsNamespace = "_redis_scripts";
 constexpr size_t kDigestBytes = 40;
 
 std::string script_key(const Call& c, std::string_view digest) {

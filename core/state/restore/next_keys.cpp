@@ -78,6 +78,8 @@ void NextKeys::add_piece(std::string_view piece, Index snapshot, const Keys& pre
       add_key(*row, present);
     } else if (row->ns == kSettingsNamespace) {
       settings_.emplace(row->key, deserialized<NamespaceSettings>(row->value).value());
+    } else if (row->ns == kApplicationNamespace) {
+      for (std::string& ns : namespaces_of_application(row->key, row->value)) owned_.push_back(std::move(ns));
     } else if (row->ns == kStagedElements) {
       add_element(*row, present);
     } else {
@@ -237,6 +239,15 @@ bool NextKeys::complete(const Staging& staging, Keys& present, Index at) {
   while (is_behind(staging)) step(staging, present);
   close_collection(present);
   if (!MUTANT(kRestoreWithoutLease)) remove_orphans(present);
+  // Applications are not restored, but their keys stay private without them.
+  for (const std::string& ns : owned_) {
+    const auto copy = destinations_.find(ns);
+    const bool has_keys = destinations_.empty()
+                              ? keys_.count(ns) > 0
+                              : copy != destinations_.end() && keys_.count(copy->second) > 0;
+    if (has_keys) settings_.emplace(ns, NamespaceSettings{.is_private = true});
+  }
+  present.meter().add(owned_.size() * limits::kRedisFindWork);
   return !is_faulty_ && empty_collections_ == 0;
 }
 

@@ -69,6 +69,7 @@ class NextKeys {
   Keys keys_;
   Tables tables_;
   SavedSettings settings_;
+  std::vector<std::string> owned_;  // the namespaces of the snapshot's applications
   // These three are empty without a selection.
   std::map<std::string, std::string, std::less<>> destinations_;  // by the snapshot's namespace
   std::set<std::string, std::less<>> replaced_;

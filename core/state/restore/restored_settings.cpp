@@ -12,7 +12,7 @@ NamespaceSettings settings_of_copy(const RestoredNamespace& one, const SavedSett
   const Registry& registry = present.registry();
   const auto found = saved.find(one.from);
   const NamespaceSettings then = found == saved.end() ? NamespaceSettings{} : found->second;
-  NamespaceSettings settings = registry.configured().contains(one.from) ? registry.settings(one.from) : then;
+  NamespaceSettings settings = registry.has_settings(one.from) ? registry.settings(one.from) : then;
   present.meter().add(registry.tokens().size() * limits::kRedisFindWork);
   settings.is_private =
       settings.is_private || then.is_private ||
@@ -30,7 +30,7 @@ bool has_grant(const NamespaceSettings& settings, const Grant& wanted) {
 
 std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& one, const SavedSettings& saved,
                                                    const Keys& present) {
-  if (present.registry().configured().contains(one.to)) return std::nullopt;
+  if (present.registry().has_settings(one.to)) return std::nullopt;
   if (!one.is_copy()) {
     const auto found = saved.find(one.from);
     return found == saved.end() ? std::nullopt : std::optional(found->second);
@@ -45,7 +45,7 @@ std::optional<std::string> check_exposure(const RestoredNamespace& one, const Sa
   const Registry& registry = present.registry();
   const NamespaceSettings original = settings_of_copy(one, saved, present);
   const NamespaceSettings& destination = registry.settings(one.to);
-  const bool exists = registry.configured().contains(one.to) || present.count(one.to) > 0;
+  const bool exists = registry.has_settings(one.to) || present.count(one.to) > 0;
   if (exists && original.is_private && !destination.is_private)
     return one.to + " exists and is not private, but a copy of " + one.from + " must be";
   for (const Grant& grant : destination.grants) {

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
+#include "core/state/rights/application.h"
 #include "core/state/rights/namespace_settings.h"
 #include "core/state/rows.h"
 
@@ -91,7 +92,10 @@ std::optional<StagedRow> StagedReader::next() {
   const bool is_settings = version_ >= protocol::kRestoredSettings && row.ns == kSettingsNamespace &&
                            !has_lifetime && is_bytes && !namespace_fault(row.key) &&
                            deserialized<NamespaceSettings>(row.value);
-  ok_ = in.ok() && (is_sane || is_settings);
+  const bool is_application = version_ >= protocol::kApplications && row.ns == kApplicationNamespace &&
+                              !has_lifetime && is_bytes && !namespace_fault(row.key) &&
+                              deserialized<Application>(row.value);
+  ok_ = in.ok() && (is_sane || is_settings || is_application);
   if (!ok_) return std::nullopt;
   begin_ = at_;
   at_ += in.position();

@@ -37,7 +37,8 @@ struct StagedRow {
   ValueType type = ValueType::kBytes;
 
   [[nodiscard]] bool is_key() const {
-    return ns != kStagedTables && ns != kStagedElements && ns != kSettingsNamespace;
+    return ns != kStagedTables && ns != kStagedElements && ns != kSettingsNamespace &&
+           ns != kApplicationNamespace;
   }
   // In the quota.
   [[nodiscard]] size_t cost() const;

@@ -38,6 +38,8 @@ enum class Eviction : uint8_t {
   kNone = 1,      // a write that doesn't fit is refused
   kExpiring = 2,  // it removes keys that have a time to live, the nearest expiry first
   kOldest = 3,    // it removes keys without a lease, the least recently written first
+  // Only as a namespace's own setting: kNone, although its application evicts. It is never in effect.
+  kNever = 4,
 };
 [[nodiscard]] constexpr std::string_view eviction_text(Eviction eviction) {
   return eviction == Eviction::kNone ? "none" : eviction == Eviction::kExpiring ? "expiring" : "oldest";
@@ -55,7 +57,7 @@ struct NamespaceSettings {
     ar(history_bytes);
     ar.check(quota_bytes.value_or(0) <= limits::kQuotaBytesMax &&
              history_bytes.value_or(0) <= limits::kHistoryBudgetMax);
-    ar(eviction, ar.has(protocol::kEvictionByAge) ? Eviction::kOldest : Eviction::kExpiring);
+    ar(eviction, ar.has(protocol::kEvictionByAge) ? Eviction::kNever : Eviction::kExpiring);
     ar(is_private);
     ar(grants, limits::kGrantsMax, 6);
   }

@@ -36,7 +36,11 @@ bool role_permits(const Principal& who, Action action) {
 void Registry::note(std::string_view ns, std::string_view key, std::optional<std::string_view> value) {
   if (ns == kApiTokenNamespace) follow(tokens_, key, value);
   if (ns == kGroupNamespace) follow(groups_, key, value);
-  if (ns == kSettingsNamespace) follow(settings_, key, value);
+  if (ns == kApplicationNamespace) note_application(key, value);
+  if (ns == kSettingsNamespace) {
+    follow(settings_, key, value);
+    derive_settings(key);
+  }
   if (ns != kConfigNamespace) return;
   ++config_changes_;
   if (key != kClusterSettingsKey) return;
@@ -52,8 +56,8 @@ const Group* Registry::group(std::string_view name) const { return find_in(group
 
 const NamespaceSettings& Registry::settings(std::string_view ns) const {
   static const NamespaceSettings kDefaults;
-  const NamespaceSettings* own = find_in(settings_, ns);
-  return own == nullptr ? kDefaults : *own;
+  const InEffect* found = find_in(in_effect_, ns);
+  return found == nullptr ? kDefaults : found->settings;
 }
 
 size_t Registry::quota() const { return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax)); }
@@ -123,13 +127,6 @@ bool Registry::covers(const Principal& who, const LeaseScope& scope) const {
     return !who.is_limited() && includes(who.role, scope.is_open ? UserRole::kOperator : UserRole::kAdmin);
   return std::ranges::all_of(scope.namespaces,
                              [&](const std::string& ns) { return permits(who, Action::kWrite, ns); });
-}
-
-std::string_view Registry::application_of(std::string_view id) const {
-  const ApiToken* found = token(id);
-  if (found == nullptr) return id;
-  if (!found->redis_namespace.empty()) return found->redis_namespace;
-  return found->etcd_namespace.empty() ? id : found->etcd_namespace;
 }
 
 }  // namespace patronus

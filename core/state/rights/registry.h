@@ -1,18 +1,22 @@
-// The keys of the system that most requests depend on, decoded: tokens, groups, the settings of namespaces,
-// and those of the cluster. It follows these keys and has no rows of its own. It decides who may use a
-// namespace, for the node that takes a request and again for apply().
+// The keys of the system that most requests depend on, decoded: applications, tokens, groups, the settings of
+// namespaces, and those of the cluster. It follows these keys and has no rows of its own. It decides who may
+// use a namespace, for the node that takes a request and again for apply().
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/lease_ops.h"
+#include "core/state/rights/application.h"
 #include "core/state/rights/cluster_settings.h"
 #include "core/state/rights/namespace_settings.h"
 #include "core/state/rights/role.h"
@@ -21,7 +25,7 @@ namespace patronus {
 
 [[nodiscard]] inline bool is_in_registry(std::string_view ns) {
   return ns == kApiTokenNamespace || ns == kGroupNamespace || ns == kSettingsNamespace ||
-         ns == kConfigNamespace;
+         ns == kConfigNamespace || ns == kApplicationNamespace;
 }
 
 // A user or program that is known. Valid until the next entry.
@@ -40,6 +44,20 @@ enum class Permission : uint8_t {
   kPrivate,
 };
 
+// A quota with its rule of eviction: of one namespace, or of several namespaces of an application together.
+// Valid until the next entry, and as long as the name that it was asked for.
+struct Budget {
+  std::string_view name;             // of the namespace or application
+  std::optional<size_t> quota = {};  // nullopt: only the cluster's quota limits it
+  Eviction eviction = Eviction::kNone;
+  std::span<const std::string> namespaces = {};  // in ascending order; empty if it is a namespace's own
+
+  [[nodiscard]] bool is_shared() const { return !namespaces.empty(); }
+  [[nodiscard]] bool covers(std::string_view ns) const {
+    return is_shared() ? std::binary_search(namespaces.begin(), namespaces.end(), ns) : ns == name;
+  }
+};
+
 class Registry {
  public:
   template <typename T>
@@ -49,22 +67,45 @@ class Registry {
   void note(std::string_view ns, std::string_view key, std::optional<std::string_view> value);
 
   // What is scarce is shared among applications: tokens with the same Redis name or etcd namespace are one,
-  // and any other token or user is one by itself. Valid as long as the id, and until the next entry.
+  // also with those for just one of its namespaces. Any other token or user is one by itself, and has its id
+  // as the name. Valid as long as the id, and until the next entry.
   [[nodiscard]] std::string_view application_of(std::string_view id) const;
+  // Empty for a token that is one by itself.
+  [[nodiscard]] std::string_view application_of(const ApiToken& token) const;
+  // The ids, in ascending order. It looks at all tokens.
+  [[nodiscard]] std::vector<std::string> tokens_of(std::string_view application) const;
+  // These know only applications that are stored, and not those that consist of tokens alone. They return
+  // null or an empty name if there is none.
+  [[nodiscard]] const ByName<Application>& applications() const { return applications_; }
+  [[nodiscard]] const Application* application(std::string_view name) const;
+  [[nodiscard]] std::string_view owner_of(std::string_view ns) const;
+  [[nodiscard]] const ByName<std::string>& owners() const { return owners_; }  // by namespace
+  [[nodiscard]] std::string_view application_at(std::string_view host) const;
+  [[nodiscard]] const LoginHost* login_host(std::string_view host) const;
+
   // Null if there is none. Valid until the next entry.
   [[nodiscard]] const ApiToken* token(std::string_view id) const;
   [[nodiscard]] const Group* group(std::string_view name) const;
-  // The defaults for a namespace that has no settings.
+  // Those in effect: its own, what it gets from its application, or the defaults. The quota is only its own.
   [[nodiscard]] const NamespaceSettings& settings(std::string_view ns) const;
+  // Of its own, or from its application.
+  [[nodiscard]] bool has_settings(std::string_view ns) const { return in_effect_.contains(ns); }
+  // Calls `visit` with the name and the settings in effect of each such namespace.
+  void for_each_settings(const auto& visit) const {
+    for (const auto& [ns, one] : in_effect_) visit(ns, one.settings);
+  }
+  // In which the namespace counts.
+  [[nodiscard]] Budget budget_of(std::string_view ns) const;
   [[nodiscard]] const ByName<ApiToken>& tokens() const { return tokens_; }
   [[nodiscard]] const ByName<Group>& groups() const { return groups_; }
+  // The namespaces' own settings, as they are stored.
   [[nodiscard]] const ByName<NamespaceSettings>& configured() const { return settings_; }
   // The cluster's quota.
   [[nodiscard]] size_t quota() const;
   [[nodiscard]] const ClusterSettings& cluster_settings() const { return cluster_settings_; }
   // Rises whenever a key of kConfigNamespace changes. It differs between processes.
   [[nodiscard]] uint64_t config_changes() const { return config_changes_; }
-  // What the namespace may use; nullopt: only the cluster's quota limits it.
+  // What a budget with these settings has; nullopt: only the cluster's quota limits it.
   [[nodiscard]] std::optional<size_t> quota_of(const NamespaceSettings& settings) const;
 
   [[nodiscard]] bool is_in_group(std::string_view user, std::string_view group) const;
@@ -82,11 +123,34 @@ class Registry {
   [[nodiscard]] bool covers(const Principal& who, const LeaseScope& scope) const;
 
  private:
+  // The namespaces of an application that have no quota or rule of eviction of their own.
+  struct Pool {
+    std::string application;
+    std::optional<uint64_t> quota_bytes;
+    Eviction eviction = Eviction::kNone;
+    std::vector<std::string> namespaces;
+  };
+  struct InEffect {
+    NamespaceSettings settings;
+    std::shared_ptr<const Pool> pool;
+  };
+
+  // registry_applications.cpp
+  void note_application(std::string_view name, std::optional<std::string_view> value);
+  // These update `in_effect_`.
+  void derive_settings(std::string_view ns);
+  void derive_application(std::string_view name);
+  void derive(std::string_view ns, const Application* owner, std::shared_ptr<const Pool> pool);
+
   [[nodiscard]] bool is_granted(const Principal& who, Action action, const NamespaceSettings& settings) const;
 
   ByName<ApiToken> tokens_;
   ByName<Group> groups_;
   ByName<NamespaceSettings> settings_;
+  ByName<Application> applications_;
+  ByName<std::string> owners_;  // applications, by namespace
+  ByName<std::string> hosts_;   // the same, by host
+  ByName<InEffect> in_effect_;
   ClusterSettings cluster_settings_;
   std::optional<size_t> quota_;
   uint64_t config_changes_ = 0;

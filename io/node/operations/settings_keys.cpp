@@ -58,7 +58,9 @@ Step write_settings_key(const StateView& store, const Call& call, std::string_vi
 
 uint64_t history_budgets(const Registry& registry) {
   uint64_t sum = 0;
-  for (const auto& [name, settings] : registry.configured()) sum += settings.history_bytes.value_or(0);
+  registry.for_each_settings([&](const std::string&, const NamespaceSettings& settings) {
+    sum += settings.history_bytes.value_or(0);
+  });
   return sum;
 }
 

@@ -23,8 +23,11 @@ RestoreSelection selection_of_application(const std::string& name, const std::st
     has_redis = has_redis || !token.redis_namespace.empty();
     if (!token.etcd_namespace.empty()) of_etcd.insert(token.etcd_namespace);
   }
+  const Application* stored = store.registry().application(name);
+  if (stored != nullptr) has_redis = has_redis || stored->has_redis;
+  if (stored != nullptr && !stored->etcd_namespace.empty()) of_etcd.insert(stored->etcd_namespace);
   RestoreSelection selection;
-  const int64_t databases = has_redis || of_etcd.empty() ? limits::kRedisDatabases : 1;
+  const int64_t databases = has_redis || (of_etcd.empty() && stored == nullptr) ? limits::kRedisDatabases : 1;
   for (int64_t number = 0; number < databases; ++number) {
     selection.push_back({redis_database(name, number), redis_database(copy, number)});
     of_etcd.erase(selection.back().from);

@@ -10,6 +10,7 @@
 #include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/quota.h"
+#include "core/state/rights/application.h"
 #include "core/state/rows.h"
 #include "io/storage/snapshot/limits.h"
 
@@ -52,15 +53,34 @@ std::optional<std::string> RestoreSource::add_settings(std::string_view key, std
     if (!selected_keys_.contains(row->key)) return std::nullopt;
     std::optional<NamespaceSettings> settings = deserialized<NamespaceSettings>(row->value);
     if (!settings) return kFault;
-    selected_settings_.emplace(row->key, std::move(*settings));
+    selected_settings_.insert_or_assign(std::string(row->key), std::move(*settings));
   }
   return put({kSettingsNamespace, row->key, {}, row->value});
+}
+
+// It only tells that the application's namespaces were private.
+std::optional<std::string> RestoreSource::add_application(std::string_view key, std::string_view value) {
+  const std::optional<KeyView> row = decode_key_row(key, value);
+  const std::vector<std::string> namespaces =
+      row ? namespaces_of_application(row->key, row->value) : std::vector<std::string>();
+  if (namespaces.empty()) return "an application in it makes no sense";
+  if (target_.version < protocol::kApplications)
+    return "it has applications, whose keys this cluster can keep private only once all its nodes are "
+           "upgraded";
+  bool is_needed = is_whole();
+  for (const std::string& ns : namespaces) {
+    if (!selected_keys_.contains(ns)) continue;
+    selected_settings_.emplace(ns, NamespaceSettings{.is_private = true});
+    is_needed = true;
+  }
+  return is_needed ? put({kApplicationNamespace, row->key, {}, row->value}) : std::nullopt;
 }
 
 std::optional<std::string> RestoreSource::add_key(std::string_view key, std::string_view value) {
   const KeyName name = key_name(key);
   if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings)
     return add_settings(key, value);
+  if (name.ns == kApplicationNamespace) return add_application(key, value);
   if (name.ns.starts_with('_')) return std::nullopt;  // the system's own keys
   const auto selected = selected_keys_.find(name.ns);
   if (!is_whole() && selected == selected_keys_.end()) return std::nullopt;

@@ -51,6 +51,7 @@ class RestoreSource {
   std::optional<std::string> add(std::string_view key, std::string_view value);
   std::optional<std::string> add_key(std::string_view key, std::string_view value);
   std::optional<std::string> add_settings(std::string_view key, std::string_view value);
+  std::optional<std::string> add_application(std::string_view key, std::string_view value);
   bool is_whole() const { return target_.selection.empty(); }
   // The count that the key belongs to if it is left out; null if it is restored.
   uint64_t* left_out_as(const KeyView& row);

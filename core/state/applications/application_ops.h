@@ -1,0 +1,84 @@
+// The operations on applications (core/state/rights/application.h). Each changes the application, its tokens
+// and its namespaces in one entry.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/protocol.h"
+#include "core/state/accounts/api_token.h"
+#include "core/state/kv/key_ops.h"
+#include "core/state/rights/application.h"
+
+namespace patronus {
+
+struct NamedToken {
+  std::string id;
+  ApiToken token;
+
+  void serialize(auto& ar) {
+    ar(id, limits::kAccountIdBytesMax);
+    ar(token);
+  }
+  friend bool operator==(const NamedToken&, const NamedToken&) = default;
+};
+
+// Creates or changes an application. kNameTaken: another one has one of its namespaces or hosts.
+struct PutApplicationOp {
+  static constexpr uint8_t kTag = 0;
+  std::string name;
+  Application application;
+  Index expected;                        // its mod_revision; 0: it must be new
+  std::optional<NamedToken> token = {};  // of a new one, unless it adopts tokens that exist
+
+  void serialize(auto& ar) {
+    ar(name, limits::kNamespaceBytesMax);
+    ar(application);
+    ar(expected);
+    ar(token);
+    ar.needs(protocol::kApplications);
+  }
+  friend bool operator==(const PutApplicationOp&, const PutApplicationOp&) = default;
+};
+
+// Adds a token, and lets others of the application expire. Those that have expired by then are deleted.
+struct RotateApplicationOp {
+  static constexpr uint8_t kTag = 1;
+  std::string name;
+  NamedToken token;
+  std::vector<std::string> replaced;  // ids
+  int64_t overlap_ms = 0;             // for so long they stay valid at most
+
+  void serialize(auto& ar) {
+    ar(name, limits::kNamespaceBytesMax);
+    ar(token);
+    ar(replaced, limits::kApiTokensMax, 4, limits::kAccountIdBytesMax);
+    ar(overlap_ms);
+    ar.check(overlap_ms >= 0 && overlap_ms <= limits::kOverlapSecondsMax * 1000);
+    ar.needs(protocol::kApplications);
+  }
+  friend bool operator==(const RotateApplicationOp&, const RotateApplicationOp&) = default;
+};
+
+// Deletes an application with its tokens, and the keys, histories and settings of its namespaces. The
+// result's number is that of the keys.
+struct RemoveApplicationOp {
+  static constexpr uint8_t kTag = 2;
+  std::string name;
+  Expected expected = {};
+
+  void serialize(auto& ar) {
+    ar(name, limits::kNamespaceBytesMax);
+    ar(expected);
+    ar.needs(protocol::kApplications);
+  }
+  friend bool operator==(const RemoveApplicationOp&, const RemoveApplicationOp&) = default;
+};
+
+using ApplicationOp = std::variant<PutApplicationOp, RotateApplicationOp, RemoveApplicationOp>;
+
+}  // namespace patronus

@@ -1,0 +1,24 @@
+#include "core/state/rights/application.h"
+
+#include <algorithm>
+
+#include "core/base/archive.h"
+#include "core/state/accounts/api_token.h"
+
+namespace patronus {
+
+std::vector<std::string> Application::namespaces(std::string_view name) const {
+  std::vector<std::string> all;
+  for (int64_t number = 0; number < (has_redis ? limits::kRedisDatabases : 1); ++number)
+    all.push_back(redis_database(name, number));
+  if (!etcd_namespace.empty() && std::ranges::count(all, etcd_namespace) == 0) all.push_back(etcd_namespace);
+  std::ranges::sort(all);
+  return all;
+}
+
+std::vector<std::string> namespaces_of_application(std::string_view name, std::string_view value) {
+  const std::optional<Application> application = deserialized<Application>(value);
+  return application ? application->namespaces(name) : std::vector<std::string>();
+}
+
+}  // namespace patronus

@@ -1,0 +1,83 @@
+// An application: what it owns, its limits and its login rules. It is the value of a key of the system with
+// the application's name. Its tokens are those that name its namespaces (Registry::application_of).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/state/rights/namespace_settings.h"
+#include "core/state/rights/role.h"
+
+namespace patronus {
+
+// Who may open a path and those below it. Of a host's rules, the one with the longest path decides.
+struct LoginRule {
+  std::string path;
+  bool is_public = false;                // no login is needed
+  UserRole role = UserRole::kMember;     // the lowest
+  std::vector<std::string> groups = {};  // the user must be in one of them, if there are any
+
+  void serialize(auto& ar) {
+    ar(path, limits::kLoginPathBytesMax);
+    ar(is_public);
+    ar(role, UserRole::kMember);
+    ar(groups, limits::kLoginGroupsMax, 4, limits::kGroupNameBytesMax);
+  }
+  friend bool operator==(const LoginRule&, const LoginRule&) = default;
+};
+
+struct LoginHost {
+  std::string host;                         // as in a URL
+  std::vector<std::string> upstreams = {};  // where the load balancer sends its requests
+  std::vector<LoginRule> rules = {};
+
+  void serialize(auto& ar) {
+    ar(host, limits::kAddressBytesMax);
+    ar(upstreams, limits::kUpstreamsMax, 4, limits::kAddressBytesMax);
+    ar(rules, limits::kLoginRulesMax, 10);
+  }
+  friend bool operator==(const LoginHost&, const LoginHost&) = default;
+};
+
+struct Application {
+  bool has_redis = false;
+  std::string etcd_namespace = {};             // empty: it doesn't use etcd's API
+  std::optional<uint64_t> quota_bytes = {};    // of its namespaces together
+  std::optional<uint64_t> history_bytes = {};  // of each namespace
+  Eviction eviction = Eviction::kNone;
+  std::optional<uint64_t> connections_max = {};  // at each node
+  std::optional<uint64_t> work_percent = {};     // of each node's time
+  std::vector<LoginHost> hosts = {};
+  int64_t created_wall_ms = 0;
+  std::string created_by = {};  // a user's id
+
+  // The namespaces that it owns if it has this name, in ascending order.
+  [[nodiscard]] std::vector<std::string> namespaces(std::string_view name) const;
+
+  void serialize(auto& ar) {
+    ar(has_redis);
+    ar(etcd_namespace, limits::kNamespaceBytesMax);
+    ar(quota_bytes);
+    ar(history_bytes);
+    ar(eviction, Eviction::kOldest);
+    ar(connections_max);
+    ar(work_percent);
+    ar.check(quota_bytes.value_or(0) <= limits::kQuotaBytesMax &&
+             history_bytes.value_or(0) <= limits::kHistoryBudgetMax && work_percent != 0U &&
+             work_percent.value_or(0) <= 100);
+    ar(hosts, limits::kApplicationHostsMax, 12);
+    ar(created_wall_ms);
+    ar(created_by, limits::kAccountIdBytesMax);
+  }
+  friend bool operator==(const Application&, const Application&) = default;
+};
+
+// For the key and the value with which an application is stored; none if the value makes no sense.
+[[nodiscard]] std::vector<std::string> namespaces_of_application(std::string_view name,
+                                                                 std::string_view value);
+
+}  // namespace patronus
