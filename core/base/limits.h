@@ -353,7 +353,7 @@ inline constexpr size_t kLockWaitersShown = 1'000;  // counted for a list of loc
 // Tokens of programs.
 inline constexpr size_t kApplicationsMax = 1'024;
 inline constexpr size_t kApplicationBytesMax = 64 * kKiB;  // encoded, with all its login rules
-inline constexpr size_t kApplicationHostsMax = 16;
+inline constexpr size_t kLoginHostsMax = 16;
 inline constexpr size_t kUpstreamsMax = 16;   // of one host
 inline constexpr size_t kLoginRulesMax = 64;  // of one host
 inline constexpr size_t kLoginPathBytesMax = 256;

@@ -69,7 +69,7 @@ struct Application {
     ar.check(quota_bytes.value_or(0) <= limits::kQuotaBytesMax &&
              history_bytes.value_or(0) <= limits::kHistoryBudgetMax && work_percent != 0U &&
              work_percent.value_or(0) <= 100);
-    ar(hosts, limits::kApplicationHostsMax, 12);
+    ar(hosts, limits::kLoginHostsMax, 12);
     ar(created_wall_ms);
     ar(created_by, limits::kAccountIdBytesMax);
   }

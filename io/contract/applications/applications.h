@@ -80,7 +80,7 @@ struct ApplicationSettings {
          {"work_percent", work_percent, defaulted(integer(1, 100)),
           "How much of a node's time its requests may take; further ones wait. null: all that the other "
           "applications leave."},
-         {"hosts", hosts, defaulted(at_most(limits::kApplicationHostsMax)),
+         {"hosts", hosts, defaulted(at_most(limits::kLoginHostsMax)),
           "The hosts at which users log in to it."}}};
   }
 };
