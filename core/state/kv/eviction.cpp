@@ -16,7 +16,7 @@ struct Victim {
   Item item;
 };
 
-struct Wanted {
+struct EvictionGoal {
   size_t bytes = 0;
   size_t count_max = 0;
   Index spared;  // the keys of this entry stay
@@ -25,7 +25,7 @@ struct Wanted {
 // Merges the namespaces' lists, which are each in the order of eviction.
 template <typename Order>
 std::vector<Victim> choose_victims(const Keys& keys, const Budget& budget,
-                                   SortedList<Item, Order> Space::* list, const Wanted& wanted) {
+                                   SortedList<Item, Order> Space::* list, const EvictionGoal& wanted) {
   struct Cursor {
     std::string_view ns;
     const Space* space;
@@ -62,7 +62,7 @@ size_t Transaction::evict(const Budget& budget, size_t bytes, size_t count_max) 
   if (bytes == 0 || budget.eviction == Eviction::kNone) return 0;
   // A node has done this between the entries.
   while (keys_.is_unordered()) keys_.order_some(keys_.meter());
-  const Wanted wanted{bytes, count_max, terms_.at};
+  const EvictionGoal wanted{bytes, count_max, terms_.at};
   const std::vector<Victim> chosen = budget.eviction == Eviction::kOldest
                                          ? choose_victims(keys_, budget, &Space::by_age, wanted)
                                          : choose_victims(keys_, budget, &Space::expiring, wanted);
