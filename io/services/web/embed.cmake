@@ -4,14 +4,22 @@ cmake_policy(VERSION 3.25)
 file(GLOB FILES LIST_DIRECTORIES FALSE ${PAGES}/*.html ${PAGES}/*.js ${PAGES}/*.css ${PAGES}/*.svg)
 list(SORT FILES)
 
-# The document names all modules, so that a browser loads them at once. Only pages with charts load the library.
+# The document names main.js and all that it imports, so that a browser loads the first page at once. The other pages and the
+# library for charts are loaded on demand.
 set(LINKS "")
-foreach(FILE ${FILES})
-  get_filename_component(NAME ${FILE} NAME)
-  if(NAME MATCHES "[.]js$" AND NOT NAME STREQUAL "start.js")
+set(SEEN "")
+set(DUE main.js)
+while(DUE)
+  list(POP_FRONT DUE NAME)
+  if(NOT NAME IN_LIST SEEN)
+    list(APPEND SEEN ${NAME})
     string(APPEND LINKS "<link rel=\"later\" href=\"assets/@VERSION@/${NAME}\">\n")
+    file(READ ${PAGES}/${NAME} TEXT)
+    string(REGEX MATCHALL "from \"[.]/[a-z_]+[.]js" IMPORTS "${TEXT}")
+    list(TRANSFORM IMPORTS REPLACE "from \"[.]/" "")
+    list(APPEND DUE ${IMPORTS})
   endif()
-endforeach()
+endwhile()
 
 set(SCRATCH ${OUT}.d)
 file(REMOVE_RECURSE ${SCRATCH})
@@ -23,12 +31,20 @@ set(SOURCES ${FILES})
 list(FILTER SOURCES INCLUDE REGEX "[.](js|css)$")
 execute_process(COMMAND ${MINIFY} ${SOURCES} --outdir=${SCRATCH} COMMAND_ERROR_IS_FATAL ANY)
 
-# Only the parts of Chart.js that draw lines, which saves 8 KB.
+# Only the parts of Chart.js that draw lines, which saves more than a third. esbuild keeps a class that a statement such as
+# `BarController.id = 'bar'` names, so these statements become dead code. The copy imports from the original's folder.
 set(PARTS "LineController, LineElement, LinearScale, PointElement")
-file(WRITE ${SCRATCH}/entry "import { Chart, ${PARTS} } from \"${CHARTJS}\"; Chart.register(${PARTS}); export { Chart };")
+set(UNUSED "(Bar|Bubble|Doughnut|PolarArea|Pie|Radar|Scatter)Controller|(Arc|Bar)Element|Tooltip")
+string(APPEND UNUSED "|(Category|Logarithmic|RadialLinear|Time|TimeSeries)Scale")
+get_filename_component(FOLDER ${CHARTJS} DIRECTORY)
+file(READ ${CHARTJS} TEXT)
+string(REGEX REPLACE "\n((${UNUSED})[.][A-Za-z]+ = )" "\nif (false) \\1" TEXT "${TEXT}")
+string(REGEX REPLACE " from '[.]/" " from '${FOLDER}/" TEXT "${TEXT}")
+file(WRITE ${SCRATCH}/library.mjs "${TEXT}")
+file(WRITE ${SCRATCH}/entry "import { Chart, ${PARTS} } from \"${SCRATCH}/library.mjs\"; Chart.register(${PARTS}); export { Chart };")
 execute_process(COMMAND ${MINIFY} --bundle --format=esm --outfile=${SCRATCH}/chart.min.js INPUT_FILE ${SCRATCH}/entry
   COMMAND_ERROR_IS_FATAL ANY)
-file(REMOVE ${SCRATCH}/entry)
+file(REMOVE ${SCRATCH}/entry ${SCRATCH}/library.mjs)
 file(GLOB FILES ${SCRATCH}/*)
 
 set(HASHES "")

@@ -10,9 +10,12 @@ from cluster import ROOT, Cluster
 from pages_data_case import PAGES_FROM_DISK, go, log_in, why_not
 from pages_network_case import NetworkCase
 from releases import programs_of
+from waiting import wait_for
 
 RELEASE = "20a673b"
 UPGRADE = "This needs cluster version 2: finish the upgrade of all nodes."
+LOAD_PAGES = """import(document.querySelector('script').src.replace('start.js', 'on_demand.js')).then(({ on_demand }) =>
+    ['keys', 'locks', 'access', 'backups', 'settings', 'nodes'].every(name => on_demand(name, '').title() !== ''))"""
 
 
 class Data(Case):
@@ -24,6 +27,7 @@ class Data(Case):
             new.start()
             page = browser.open(f"https://{new.nodes[0].address}/#/state")
             page.wait_text("Log in")
+            wait_for("the pages to be loaded", lambda: page.run(LOAD_PAGES))
             new.nodes[0].terminate()
             node.environment["PATRONUS_NODE_ADDR"] = new.nodes[0].address
             node.move(new.nodes[0].port, node.peer_port)
@@ -41,6 +45,10 @@ class Data(Case):
             go(page, "settings", "No shared settings yet")
             go(page, "nodes/n1", "Components")
             self.assertIn("cluster version 2", why_not(page, "Weight"))
+            # A page that the browser doesn't have yet comes with the whole dashboard of the node's release.
+            page.run("window.is_first_document = true; location.hash = '#/sites'")
+            page.call("waitForFunction", "!window.is_first_document")
+            page.wait_text("Log out", "Add site")
             self.assertEqual(page.faults(), [])
 
 

@@ -45,7 +45,9 @@ listen path
     http-response replace-header Set-Cookie (.*)[Pp]ath=/api/(.*) \\1path=/patronus/api/\\2
     server balancer 127.0.0.1:{target} ssl verify none
 """
-DOCUMENT_BYTES_MAX = 150_000  # of everything that the dashboard loads, compressed
+FIRST_PAGE_BYTES_MAX = 100_000  # of the files that the login and the Overview with its charts load, compressed
+FILES_LOADED = ("[...new Set(performance.getEntriesByType('resource').map(one => new URL(one.name).pathname))]"
+                ".filter(path => path.startsWith('/assets/'))")
 
 
 class Pages(PagesCase):
@@ -135,6 +137,8 @@ class Pages(PagesCase):
         self.go(page, "overview")
         page.call("reload")
         page.wait_text("Nobody can write.", leader.name, second.name, "systemctl start patronusd")
+        self.go(page, "history")  # A page that the browser doesn't have yet needs no leader.
+        self.go(page, "overview")
         self._start(leader)
         page.wait_text("No other node may fail.", "Transfer leadership")
         self._start(second)
@@ -158,15 +162,20 @@ class Pages(PagesCase):
         self._start(*(node for node in self.cluster.nodes if not node.alive()))
 
     def test_no_node_answers(self) -> None:
-        page = self.open()
+        page = self.open_own()  # Its browser has no other page in the cache.
         for node in self.cluster.nodes:
             node.pause()
         try:
             page.wait_text("No node answers.")
             self.assertNotIn("Writes work", page.text(), "old figures look like new ones")
+            page.run("window.is_same_document = true; location.hash = '#/nodes'")
+            page.wait_text("No node has sent this page.")
         finally:
             for node in self.cluster.nodes:
                 node.resume()
+        page.wait_text("Add node")
+        self.assertTrue(page.run("window.is_same_document"))
+        self.go(page, "overview")
         page.wait_text(WORKS)
         self.cluster.balancer.wait_all_up()
         self.assert_no_faults(page)
@@ -332,24 +341,51 @@ class Pages(PagesCase):
         self.assertEqual((head.status, head.body, head.headers["etag"]), (200, b"", page.headers["etag"]))
         names = [path.name for path in (ROOT / "io/services/web/pages").iterdir() if path.suffix in (".js", ".css")]
         version = re.findall(r"assets/([0-9a-f]+)/main.js", page.text())[0]
-        for name in names:
-            self.assertIn(f"assets/{version}/{name}", page.text(), "the document must load everything at once")
         self.assertNotRegex(page.text(), r'(src|href)="(/|http)', "addresses must be relative, for proxies that add a path")
         self.assertNotIn("chart.min.js", page.text(), "only pages with charts load the library")
         self.assertIn("Chart.js Contributors", client.ask("GET", f"/assets/{version}/chart.min.js").text(), "its licence notice")
         names += ["chart.min.js", "icon.svg"]
-        loaded = len(client.ask("GET", "/", headers={"Accept-Encoding": "gzip"}).body)
         for name in names:
             plain = self.assert_status(client.ask("GET", f"/assets/{version}/{name}"), 200)
             packed = client.ask("GET", f"/assets/{version}/{name}", headers={"Accept-Encoding": "br, gzip"})
             self.assertIn("immutable", plain.headers["cache-control"])
             self.assertEqual(packed.headers["content-encoding"], "gzip")
-            loaded += len(packed.body)
-        self.assertLess(loaded, DOCUMENT_BYTES_MAX)
         other = client.ask("GET", "/assets/0123/main.js")
         self.assertEqual((other.status, other.headers["location"]), (307, f"../{version}/main.js"))
         self.assert_problem(client.ask("GET", f"/assets/{version}/nothing.js"), 404)
-        self.saw(f"{len(names)} files, {loaded} bytes compressed")
+
+    def test_the_first_page_is_small_and_the_others_load_on_demand(self) -> None:
+        client = self.cluster.nodes[0]
+        page = self.open_own()
+        page.run("performance.setResourceTimingBufferSize(100_000)")
+        wait_for("the charts", lambda: page.run("document.querySelector('.plot canvas[width]') !== null"))
+        paths = page.run(FILES_LOADED)
+        document = client.ask("GET", "/").text()
+        unnamed = [Path(path).name for path in paths if path[1:] not in document]
+        self.assertEqual(unnamed, ["chart.min.js"], "the document must name the first page's files, so that they load at once")
+        loaded = sum(len(client.ask("GET", path, headers={"Accept-Encoding": "gzip"}).body) for path in ["/", *paths])
+        self.assertLessEqual(loaded, FIRST_PAGE_BYTES_MAX)
+        self.go(page, "settings")
+        self.assertIn("settings.js", [Path(path).name for path in page.run(FILES_LOADED) if path not in paths])
+        self.saw(f"{len(paths)} files, {loaded} bytes compressed")
+
+    def test_the_menu_leads_to_each_page(self) -> None:
+        groups = {"Cluster": ["Overview", "Nodes", "History"], "Applications": ["State", "Locks"],
+                  "Network": ["Map", "Sites", "Paths", "Policies"], "Administration": ["Backups", "Access", "Settings"]}
+        shown = "[...document.querySelectorAll('nav a')].filter(link => link.checkVisibility()).map(link => link.innerText)"
+        page = self.open()
+        for group, names in groups.items():
+            page.click(f"nav > div > a:text-is('{group}')")
+            page.wait_text(names[0], selector="nav [aria-current=page]")
+            self.assertCountEqual(page.run(shown), [*groups, *names])
+        page.call("setViewportSize", {"width": 390, "height": 800})
+        page.click("text=Menu")
+        page.wait_text("Policies", selector="nav")
+        self.assertEqual(page.run(shown), [name for group, names in groups.items() for name in [group, *names]])
+        page.click("nav a:text-is('Locks')")
+        page.wait_text("Locks", selector="h1")
+        self.assertEqual(page.run(shown), [])
+        self.assert_no_faults(page)
 
     def test_screenshots(self) -> None:
         page = self.open(1280, 640)

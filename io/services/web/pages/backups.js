@@ -7,6 +7,7 @@ import { invalid } from "./forms.js";
 import { file_command } from "./installation.js";
 import { expire } from "./poll.js";
 import { download, upload } from "./snapshot_files.js";
+import { places } from "./status.js";
 import {
   ago, button, bytes, card, command, duration, empty, facts, list, pending, quoted, state, table, time_of, title, under,
 } from "./ui.js";
@@ -22,10 +23,6 @@ const SNAPSHOT_MS = 75_000; // a node reads the whole snapshot before it answers
 const SILENCE_MS = 30_000;
 const CHANGE_PAGES = 10; // for one click; each page reads many objects at the target
 const wait = ms => new Promise(resolve => setTimeout(resolve, ms));
-
-// Nodes of earlier releases report no archives.
-/** @type {(backup: Values) => Values[]} */
-export const places = backup => [...(backup.archives ?? []), ...backup.targets];
 
 // Has each node that has a target do this, and shows what came of it.
 async function have_done(part, result) {

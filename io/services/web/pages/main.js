@@ -8,43 +8,8 @@ import { ask, dialog_view } from "./dialog.js";
 import { entry, is_entering } from "./entry.js";
 import { duration, icon } from "./ui.js";
 import { verdict } from "./status.js";
-import { overview } from "./overview.js";
-import { nodes } from "./nodes.js";
-import { history } from "./history.js";
-import { map } from "./map.js";
-import { sites } from "./sites.js";
-import { paths } from "./paths.js";
-import { policies } from "./policies.js";
-import { keys } from "./keys.js";
-import { locks } from "./locks.js";
-import { backups } from "./backups.js";
-import { access } from "./access.js";
-import { settings } from "./settings.js";
-import { is_held, is_member, member } from "./member.js";
-import { device } from "./login.js";
-import { application } from "./return.js";
+import { PAGES, current_page, is_member, menu } from "./menu.js";
 
-// By the letter that opens it after "g".
-const PAGES = [
-  ["o", "overview", "Overview", overview],
-  ["n", "nodes", "Nodes", nodes],
-  ["h", "history", "History", history],
-  ["m", "map", "Map", map],
-  ["s", "sites", "Sites", sites],
-  ["p", "paths", "Paths", paths],
-  ["l", "policies", "Policies", policies],
-  ["k", "state", "State", keys],
-  ["x", "locks", "Locks", locks],
-  ["b", "backups", "Backups", backups],
-  ["a", "access", "Access", access],
-  ["c", "settings", "Settings", settings],
-];
-function page_of(name) {
-  if (is_held()) return member;
-  if (name === "return") return application;
-  if (name === "device") return device;
-  return is_member() ? member : (PAGES.find(([, id]) => id === name) ?? PAGES[0])[3];
-}
 const STALE_MS = 3500;
 const OLD_MS = 10_000; // of a page's own data, which can fail while the status doesn't
 const STATUS_TIMEOUT_MS = 4000; // the balancer needs up to three seconds to notice a node that hangs
@@ -111,7 +76,7 @@ const may_read = () => Boolean(session.token || (may_have_session() && app.data.
 async function ask_for_page() {
   if (!may_read()) return;
   // What hangs, such as a request to a dead node, must not hold up the rest.
-  await Promise.race([Promise.all(page_of(app.page).needs().map(fetch_one)), pause(POLL_MS)]);
+  await Promise.race([Promise.all(current_page().needs().map(fetch_one)), pause(POLL_MS)]);
 }
 
 // Looks at the clock, not at the requests: one that hangs must not leave old figures looking like new ones.
@@ -225,13 +190,7 @@ const navigation = () => [
     },
     "Menu",
   ),
-  h(
-    "nav",
-    { id: "pages", class: app.menu ? "open" : "", "aria-label": "Pages" },
-    PAGES.map(([, id, name]) =>
-      h("a", { key: id, href: `#/${id}`, "aria-current": app.page === id ? "page" : null }, name),
-    ),
-  ),
+  menu(),
   h(
     "button",
     { type: "button", class: "plain wide", onclick: shortcuts, "aria-label": "Keyboard shortcuts" },
@@ -333,8 +292,8 @@ function content(page) {
 function draw() {
   if (!app.has_started) return; // The document has a first view of its own.
   const found = verdict(app.data.status?.value);
-  const page = page_of(app.page);
   const is_inside = may_read() && !is_entering();
+  const page = is_inside && current_page();
   const place = is_inside ? page.title() : "Log in";
   const age_ms = is_inside ? age_of_data(page) : 0;
   document.title = `${{ critical: "✗ ", warning: "! " }[found.kind] ?? ""}${visible(place)} – Patronus`;
@@ -373,7 +332,7 @@ const shortcuts = () =>
       { class: "facts" },
       [
         ["/", "search"],
-        ...PAGES.map(([letter, , name]) => [`g ${letter}`, name]),
+        ...PAGES.map(({ letter, name }) => [`g ${letter}`, name]),
         ["?", "this list"],
         ["Esc", "close"],
       ].map(([pressed, what]) => [h("kbd", { key: pressed }, pressed), h("span", {}, what)]),
@@ -387,9 +346,9 @@ function on_key(event) {
     if (event.key === "Escape") event.target.blur();
     return;
   }
-  const page = Date.now() - after_g < 1500 && PAGES.find(([letter]) => letter === event.key);
+  const page = Date.now() - after_g < 1500 && PAGES.find(({ letter }) => letter === event.key);
   after_g = event.key === "g" ? Date.now() : 0;
-  if (page) location.hash = `#/${page[1]}`;
+  if (page) location.hash = `#/${page.id}`;
   else if (event.key === "?") shortcuts();
   else if (event.key === "/") document.querySelector("input[type=search]")?.focus();
   else if (event.key === "Escape") {

@@ -1,16 +1,10 @@
 // The only page that a user with the role member sees, or one who must add a second factor first.
 import { h } from "./view.js";
-import { app } from "./state.js";
 import { read, session } from "./api.js";
 import { change_password } from "./access.js";
 import { factors_card, own_factors } from "./factors.js";
+import { is_held } from "./menu.js";
 import { button, card, facts, title } from "./ui.js";
-
-// Also while the first factor's recovery codes are shown.
-/** @returns {boolean} */
-export const is_held = () => Boolean(session.user?.lacks_factor || /** @type {any} */ (app).dialog?.holds_page);
-/** @returns {boolean} */
-export const is_member = () => session.user?.role === "member" || is_held();
 
 const held = () => [
   title("Add a second factor"),

@@ -1,4 +1,4 @@
-// The nodes, and the actions on nodes and leadership.
+// The nodes, and the actions on them.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { request, write } from "./api.js";
@@ -7,30 +7,10 @@ import { ask } from "./dialog.js";
 import { ask_live, needs_version_2 } from "./forms.js";
 import { installed, log_command, start_command } from "./installation.js";
 import { behind, condition, disks, node_table, outcome, verdict, why_no_transfer, zone_outlook } from "./status.js";
+import { tolerance, transfer } from "./transfer.js";
 import { button, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
 
-// Actions on nodes and leadership.
-
-const tolerance = status =>
-  `${status.failure_tolerance} of ${status.nodes.filter(node => node.voter).length} voting nodes`;
-
-export function transfer(target) {
-  const status = app.data.status.value;
-  ask({
-    title: target ? `Transfer leadership to ${target}` : "Transfer leadership",
-    text: "Writes wait for a moment until the new leader has taken over. No write is lost.",
-    effects: [
-      ["Leader", status.leader, target ?? "another ready node"],
-      ["Nodes that may fail", tolerance(status), "the same"],
-    ],
-    command: `patronusctl leader transfer${target ? ` --to ${target}` : ""}`,
-    label: "Transfer leadership",
-    run: async () => {
-      const done = await write("POST", "admin/force-election", target ? { target } : {}, { keyed: false });
-      return h("p", {}, `Leadership moved from ${done.old_leader} to ${done.new_leader} in ${done.took_ms} ms.`);
-    },
-  });
-}
+// Actions on nodes.
 
 const majority = voters => Math.floor(voters / 2) + 1;
 

@@ -1,16 +1,15 @@
 // The first page: whether the cluster works, and what to do.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { places } from "./backups.js";
 import { drill, last_drill } from "./drill.js";
-import { transfer } from "./nodes.js";
+import { transfer } from "./transfer.js";
 import { alarm_card, all_alarms, known_alarms } from "./alarms.js";
 import { all_policies, arrow, is_broken, named } from "./network.js";
 import { ask_nodes, read, who_answers } from "./api.js";
 import { chart_of, charts, past, range_buttons } from "./past.js";
 import { completed } from "./installation.js";
 import { latest } from "./live.js";
-import { answer, disks, node_table, verdict, why_no_transfer } from "./status.js";
+import { answer, disks, node_table, places, verdict, why_no_transfer } from "./status.js";
 import { timeline, window_of } from "./timeline.js";
 import { ago, button, card, command, count, duration, isolated, line, since, state } from "./ui.js";
 

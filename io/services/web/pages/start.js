@@ -11,7 +11,7 @@ if (way_back) history.replaceState(null, "", `/#/return/${way_back[1]}${encodeUR
 
 async function start() {
   await painted();
-  // All at once, not one after the other as they import each other.
+  // The modules of the first page arrive all at once, not one after the other as they import each other.
   for (const link of document.querySelectorAll("link[rel=later]")) link.rel = "modulepreload";
   await import("./main.js");
 }

@@ -229,3 +229,7 @@ const columns = status => [
   { name: "Version", class: "wide end", width: "9%", value: node => node.version || "–" },
 ];
 export const node_table = status => table("nodes", status.nodes, columns(status));
+
+// Where a node keeps backups. Nodes of earlier releases report no archives.
+/** @type {(backup: Record<string, any>) => Record<string, any>[]} */
+export const places = backup => [...(backup.archives ?? []), ...backup.targets];

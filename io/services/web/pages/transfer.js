@@ -1,0 +1,28 @@
+// The transfer of leadership, which the Overview and the Nodes page offer.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { write } from "./api.js";
+import { ask } from "./dialog.js";
+
+/** @param {{failure_tolerance: number, nodes: {voter: boolean}[]}} status */
+export const tolerance = status =>
+  `${status.failure_tolerance} of ${status.nodes.filter(node => node.voter).length} voting nodes`;
+
+/** @param {string} [target] */
+export function transfer(target) {
+  const status = app.data.status.value;
+  ask({
+    title: target ? `Transfer leadership to ${target}` : "Transfer leadership",
+    text: "Writes wait for a moment until the new leader has taken over. No write is lost.",
+    effects: [
+      ["Leader", status.leader, target ?? "another ready node"],
+      ["Nodes that may fail", tolerance(status), "the same"],
+    ],
+    command: `patronusctl leader transfer${target ? ` --to ${target}` : ""}`,
+    label: "Transfer leadership",
+    run: async () => {
+      const done = await write("POST", "admin/force-election", target ? { target } : {}, { keyed: false });
+      return h("p", {}, `Leadership moved from ${done.old_leader} to ${done.new_leader} in ${done.took_ms} ms.`);
+    },
+  });
+}
