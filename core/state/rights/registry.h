@@ -79,7 +79,7 @@ class Registry {
   [[nodiscard]] const ByName<Application>& applications() const { return applications_; }
   [[nodiscard]] const Application* application(std::string_view name) const;
   [[nodiscard]] std::string_view owner_of(std::string_view ns) const;
-  [[nodiscard]] const ByName<std::string>& owners() const { return owners_; }  // by namespace
+  [[nodiscard]] const ByName<std::string>& hosts() const { return hosts_; }  // with their applications
   [[nodiscard]] std::string_view application_at(std::string_view host) const;
   [[nodiscard]] const LoginHost* login_host(std::string_view host) const;
 
