@@ -40,13 +40,14 @@ inline constexpr Version kWideWindows = 3;        // many later writes of a node
 inline constexpr Version kPreparedRestores = 3;   // the last entry of a restore only switches to the keys
 inline constexpr Version kRestoredSettings = 3;  // a restore brings the settings of namespaces that have none
 inline constexpr Version kPartialRestores = 3;   // a restore may replace only some namespaces
-inline constexpr Version kTokenHosts = 3;        // a token names the hosts at which it passes the login
-inline constexpr Version kScriptSwitch = 3;      // a setting turns scripts off
-inline constexpr Version kEmailClaims = 3;       // a provider's address may be in another claim
-inline constexpr Version kEvictionByAge = 3;     // Eviction::kOldest
-inline constexpr Version kUnknownCosts = 3;      // a line's cost may be unknown
-inline constexpr Version kAuditedValues = 3;     // records of sites and policies have old and new values
-inline constexpr Version kUnscopedLeases = 3;    // any writer ends a lease of version 1 without private keys
-inline constexpr Version kApplications = 3;      // applications own namespaces, tokens and login rules
+inline constexpr Version kActivity = 3;        // nodes ask each other what applications do; scripts are timed
+inline constexpr Version kTokenHosts = 3;      // a token names the hosts at which it passes the login
+inline constexpr Version kScriptSwitch = 3;    // a setting turns scripts off
+inline constexpr Version kEmailClaims = 3;     // a provider's address may be in another claim
+inline constexpr Version kEvictionByAge = 3;   // Eviction::kOldest
+inline constexpr Version kUnknownCosts = 3;    // a line's cost may be unknown
+inline constexpr Version kAuditedValues = 3;   // records of sites and policies have old and new values
+inline constexpr Version kUnscopedLeases = 3;  // any writer ends a lease of version 1 without private keys
+inline constexpr Version kApplications = 3;    // applications own namespaces, tokens and login rules
 
 }  // namespace patronus::protocol

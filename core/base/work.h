@@ -16,6 +16,7 @@ namespace patronus {
 
 // Steps of about 25 ns.
 using Work = uint64_t;
+inline constexpr Work kWorkPerMicrosecond = 40;
 
 // To copy, hash or encode so many bytes.
 [[nodiscard]] constexpr Work work_of_bytes(size_t bytes) { return bytes / limits::kRedisBytesPerWork; }

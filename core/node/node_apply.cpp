@@ -68,7 +68,8 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
   const uint64_t elements = store().kv().elements().changed();
   const Work work_before = store().meter().done();
   Applied applied = context_.store.apply(entry);
-  context_.intake.applied(now.mono, entry.index, store().meter().done() - work_before);
+  applied.result.work.value = store().meter().done() - work_before;
+  context_.intake.applied(now.mono, entry.index, applied.result.work.value);
   if (cluster && store().members().configuration().cluster_id != cluster) {
     state_transfer_.cluster_began(entry.index);
     checkpointer_.hurry();

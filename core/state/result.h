@@ -154,6 +154,7 @@ struct WriteResult {
   std::vector<EditResult> edits;
   std::vector<redis::UnitResult> units;  // of a RedisOp, for those that were done; never encoded either
   bool maybe_applied = false;  // For a failure: the write may still be applied later. Never encoded.
+  MeasuredWork work = {};      // of its entry
 
   void serialize(auto& ar) {
     ar(outcome, static_cast<Outcome>(static_cast<uint8_t>(Outcome::kNoLeader) - 1));

@@ -8,6 +8,18 @@
 
 #include "core/base/bytes.h"
 
+namespace patronus {
+
+// What it took this node to compute a result, in the unit of core/base/work.h. It is only for statistics and
+// may differ between nodes, so it is never encoded, and results are equal whatever it is.
+struct MeasuredWork {
+  uint64_t value = 0;
+
+  friend bool operator==(const MeasuredWork&, const MeasuredWork&) { return true; }
+};
+
+}  // namespace patronus
+
 namespace patronus::redis {
 
 // A blocking command has found nothing.
@@ -24,6 +36,7 @@ struct UnitResult {
   std::optional<Wait> wait = {};
   bool is_held = false;       // the popped elements return unless the node confirms their delivery
   bool lacks_holder = false;  // the Waiter's has ended, so nothing was done
+  MeasuredWork work = {};     // with the time of its scripts
 
   friend bool operator==(const UnitResult&, const UnitResult&) = default;
 };

@@ -166,11 +166,19 @@ Job Lane::begin_job(Now now) {
       if (unit.database == database && !job.open_space.empty()) add_known_keys(unit, job, named);
     }
   }
-  begin_unit();
+  begin_unit(now);
   return job;
 }
 
-void Lane::begin_unit() {
+uint32_t Lane::time_taken(Now now) const {
+  const Duration took = std::min(now.mono - began_, limits::kScriptTimeMax);
+  // A shorter time is mostly that of passing messages to the process and back.
+  if (in_ms(took) == 0 || node_.store.version() < protocol::kActivity) return 0;
+  return static_cast<uint32_t>(took.count() / 1'000);
+}
+
+void Lane::begin_unit(Now now) {
+  began_ = now.mono;
   seed_ = redis::seed_of(node_.raft.log().last_index(), requests_.front().finished);
   mark_ = keys_.mark();
   calls_.clear();
@@ -233,6 +241,7 @@ bool Lane::finish(Now now, Done&& done, Effects& out) {
     if (std::max(unit.commands.size(), unit.ran->reply.size()) > limits::kRedisCommandBytesMax ||
         unit.bytes() > kUnitsBytesMax)
       unit = failed_unit(kScriptTooLarge);
+    unit.ran->took_us = time_taken(now);
     request.entry_bytes += unit.bytes();
     if (request.entry_bytes <= kUnitsBytesMax) {
       const redis::Ran ran = redis::run_unit(keys_, *context, unit);
@@ -245,14 +254,15 @@ bool Lane::finish(Now now, Done&& done, Effects& out) {
         !is_predicted || request.entry_bytes > kUnitsBytesMax || request.work >= limits::kRedisEntryWork;
   }
   if (++request.finished == request.in_job) propose_first(now, out);
-  if (is_running()) begin_unit();
+  if (is_running()) begin_unit(now);
   return is_predicted;
 }
 
 void Lane::abandon(Now now, std::string_view error, Effects& out) {
   Request& request = requests_.front();
   keys_.roll_back(mark_);
-  const redis::Unit unit = failed_unit(error);
+  redis::Unit unit = failed_unit(error);
+  unit.ran->took_us = time_taken(now);
   if (!error.empty() && !request.is_closed && request.entry_bytes + unit.bytes() <= kUnitsBytesMax)
     op_of(request.command).units.push_back(unit);
   if (!error.empty() || request.finished > 0) propose_first(now, out);

@@ -71,7 +71,9 @@ class Lane {
   void catch_up();
   void add_known_keys(const redis::Unit& unit, Job& job, std::set<std::string_view>& named);
   // Makes the current unit ready for its first question.
-  void begin_unit();
+  void begin_unit(Now now);
+  // ScriptRun::took_us of the current unit.
+  [[nodiscard]] uint32_t time_taken(Now now) const;
   // The current unit as it is in the log.
   [[nodiscard]] redis::Unit unit_with(std::string calls, uint64_t replies_hash, std::string reply) const;
   [[nodiscard]] redis::Unit failed_unit(std::string_view error) const;
@@ -95,6 +97,7 @@ class Lane {
 
   // The current unit.
   Stamp now_;
+  Instant began_;
   uint64_t seed_ = 0;
   redis::Overlay::Mark mark_;
   std::string calls_;

@@ -122,7 +122,9 @@ std::string Call::space(int64_t database, Action action) const {
 
 Value Call::find(std::string_view ns, std::string_view key) {
   spend(limits::kRedisFindWork, key.size());
-  return key.empty() ? Value() : keys.find(ns, key);
+  Value value = key.empty() ? Value() : keys.find(ns, key);
+  ++(value ? hits_ : misses_);
+  return value;
 }
 
 Item Call::find_string(std::string_view key) {

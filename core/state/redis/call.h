@@ -86,6 +86,9 @@ class Call {
   // has done nothing then.
   void execute(Words words);
   [[nodiscard]] uint64_t work() const { return work_; }
+  // How many keys the commands have looked up with and without success.
+  [[nodiscard]] uint32_t hits() const { return hits_; }
+  [[nodiscard]] uint32_t misses() const { return misses_; }
   // True if any command had the flag kAdds.
   [[nodiscard]] bool adds() const { return adds_; }
 
@@ -161,6 +164,8 @@ class Call {
   const CommandInfo* command_ = nullptr;
   std::string ns_;
   uint64_t work_ = 0;
+  uint32_t hits_ = 0;
+  uint32_t misses_ = 0;
   bool adds_ = false;
   std::optional<Random> random_;
 };

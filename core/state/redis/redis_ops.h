@@ -82,13 +82,15 @@ struct ScriptRun {
   Stamp now;
   uint64_t seed = 0;
   uint64_t replies_hash = 0;
-  Blob reply;  // for the client
+  Blob reply;            // for the client
+  uint32_t took_us = 0;  // on the leader, for the list of slow commands; 0: less than a millisecond
 
   void serialize(auto& ar) {
     ar(now);
     ar(seed);
     ar(replies_hash);
     ar(reply, limits::kRedisCommandBytesMax);
+    ar.added(protocol::kActivity, took_us);
   }
   friend bool operator==(const ScriptRun&, const ScriptRun&) = default;
 };

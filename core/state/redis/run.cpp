@@ -97,6 +97,7 @@ WriteResult EntryRun::run() {
   while (std::optional<Ran> next = units.run_next(changes_)) {
     const Unit& unit = op_.units[result_.units.size()];
     Ran& ran = *next;
+    const Work before_commit = keys_.keys().meter().done();
     bool has_keys = false;
     for (size_t n = 0; n < changes_.changes(); ++n) has_keys |= !is_system_namespace(changes_.change(n).ns);
     // A script that has changed keys is done, whether or not there is room to keep its text.
@@ -108,10 +109,11 @@ WriteResult EntryRun::run() {
     if (fits) {
       pass_news(changes_, keys_);
     } else {
-      ran.result = {};
+      ran.result = {.reply = {}, .work = ran.result.work};
       ReplyWriter(ran.result.reply, op_.protocol).error(kOutOfMemory);
     }
     changes_.roll_back({});
+    ran.result.work.value += keys_.keys().meter().done() - before_commit;
     result_.units.push_back(std::move(ran.result));
   }
   return std::move(result_);
@@ -224,6 +226,9 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
   ran.result.wait = std::move(call.wait);
   ran.scanned = std::move(call.scanned);
   ran.work = call.work();
+  ran.result.work.value = ran.work + (unit.ran ? unit.ran->took_us * kWorkPerMicrosecond : 0);
+  ran.hits = call.hits();
+  ran.misses = call.misses();
   ran.adds = call.adds();
   return ran;
 }

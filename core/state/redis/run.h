@@ -14,6 +14,8 @@ struct Ran {
   UnitResult result;
   std::optional<ScanPlace> scanned = {};
   uint64_t work = 0;
+  uint32_t hits = 0;
+  uint32_t misses = 0;
   bool adds = false;         // Call::adds()
   bool is_outdated = false;  // its scripts saw something else, so it did nothing
   bool is_too_much = false;  // it did nothing, and the reply says so
