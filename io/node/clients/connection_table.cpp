@@ -70,7 +70,21 @@ ClientServer* ConnectionTable::server_of(ConnId conn) const {
   return at == places_.end() ? nullptr : at->second.server;
 }
 
+bool ConnectionTable::is_at_own_limit(std::string_view application) {
+  const std::optional<uint64_t> limit = own_limit_ ? own_limit_(application) : std::nullopt;
+  if (!limit) return false;
+  const size_t load = pool_of(Protocol::kRedis).applications.load_of(application) +
+                      pool_of(Protocol::kGrpc).applications.load_of(application);
+  if (load / limits::kProxyWeight < *limit) return false;
+  note({"all " + std::to_string(*limit) +
+            " connections that the application may have are in use (patronusctl app set --connections-max)",
+        std::string(application)});
+  return true;
+}
+
 bool ConnectionTable::admit(Place& place, std::string_view application) {
+  // A load balancer sends the HTTP requests of all applications over the same connections.
+  if (place.protocol != Protocol::kHttp && is_at_own_limit(application)) return false;
   Pool& pool = pool_of(place.protocol);
   Pool* full = pool.applications.size() >= pool.limits.connections ? &pool : nullptr;
   if (place.application.empty() &&

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -63,6 +64,9 @@ class ConnectionTable {
 
   // For the clients that connect from then on.
   void trust(const auth::TrustedProxies& proxies) { proxies_ = proxies; }
+  // Says how many connections of Redis and gRPC an application may have; nullopt: it has no limit of its own.
+  using OwnLimit = std::function<std::optional<uint64_t>(std::string_view application)>;
+  void limit_applications(OwnLimit own_limit) { own_limit_ = std::move(own_limit); }
   // If there is no room, a stranger is disconnected. The place is valid until remove().
   [[nodiscard]] Place& add(ConnId conn, Protocol protocol, ClientServer& server, const Remote& remote);
   void remove(Place& place);
@@ -70,8 +74,8 @@ class ConnectionTable {
   [[nodiscard]] ClientServer* server_of(ConnId conn) const;
   // The connection was used.
   void touch(const Place& place) { room_of(place).touch(place.conn); }
-  // Its client has proved to belong to the application. False if that has its share and there is no more
-  // room; the server then tells the client and closes the connection.
+  // Its client has proved to belong to the application. False if that has reached its own limit, or has its
+  // share and there is no more room; the server then tells the client and closes the connection.
   [[nodiscard]] bool claim(Place& place, std::string_view application) {
     return place.application == application || place.is_lost || admit(place, application);
   }
@@ -124,6 +128,7 @@ class ConnectionTable {
                                      : pool_of(place.protocol).applications;
   }
   [[nodiscard]] bool admit(Place& place, std::string_view application);
+  [[nodiscard]] bool is_at_own_limit(std::string_view application);
   // In all pools.
   [[nodiscard]] size_t count_of(ClientRoom Pool::* room) const;
   // The room with the client that holds the most: in the pool that is full, or if none is, in any.
@@ -138,6 +143,7 @@ class ConnectionTable {
   Ports& ports_;
   Metrics& metrics_;
   auth::TrustedProxies proxies_;
+  OwnLimit own_limit_;
   std::array<Pool, 3> pools_;
   std::unordered_map<ConnId, Place> places_;
   std::vector<ConnId> lost_;

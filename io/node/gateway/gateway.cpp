@@ -29,7 +29,7 @@ Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto,
       crypto_(crypto),
       core_(core),
       identifier_(node, crypto),
-      writes_(options.write_bytes) {}
+      writes_(options.write_bytes, work_limits_) {}
 
 Identification Gateway::identify(const shown::Credentials& credentials, Now now, bool stale_will_do) {
   Identification who =
@@ -75,16 +75,61 @@ void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string
   claim.work = expected_work(write.op, bytes, store().version());
   claim.account = application_of(user);
   if (claim.work == 0) claim.account += " reserve";
-  if (writes_.grant(claim)) return ask(pending.id, std::move(write), now, request_timeout_);
+  if (writes_.grant(claim, now.mono)) return ask(pending.id, std::move(write), now, request_timeout_);
   write.request = pending.id;
   write.deadline = now.mono + request_timeout_;
-  const Instant until = now.mono + (request_timeout_ - request_timeout_ / limits::kCommitTimeShare);
-  if (!writes_.add({claim, std::move(write), until})) turn_away(pending, now);
+  if (!writes_.add({claim, std::move(write), end_of_patience(now)})) turn_away(pending, now);
+}
+
+Instant Gateway::end_of_patience(Now now) const {
+  return now.mono + (request_timeout_ - request_timeout_ / limits::kCommitTimeShare);
+}
+
+void Gateway::submit_read(Asker asker, ClientRead&& read, std::string_view application, Now now) {
+  if (work_limits_.ready_at(application) <= now.mono) return submit(asker, std::move(read), now);
+  read.request = take_place(asker).id;
+  held_reads_[std::string(application)].push_back({std::move(read), end_of_patience(now)});
+}
+
+void Gateway::charge(std::string_view application, Work work, Now now) {
+  const Application* stored = store().registry().application(application);
+  if (stored != nullptr && stored->work_percent) {
+    work_limits_.charge(application, work, *stored->work_percent, now.mono);
+  } else if (!work_limits_.empty()) {
+    work_limits_.forget(application);
+  }
+}
+
+void Gateway::serve_held_reads(Now now) {
+  // An answer that comes at once may add to them.
+  for (auto at = held_reads_.begin(); at != held_reads_.end();) {
+    std::deque<HeldRead>& queue = at->second;
+    const bool is_ready = work_limits_.ready_at(at->first) <= now.mono;
+    if (!is_ready && now.mono < queue.front().until) {
+      ++at;
+      continue;
+    }
+    HeldRead next = std::move(queue.front());
+    queue.pop_front();
+    if (queue.empty()) at = held_reads_.erase(at);
+    const RequestId id = next.read.request;
+    ReadResult refusal;
+    refusal.failure = ReadFailure::kBusy;
+    is_ready ? ask(id, std::move(next.read), now, request_timeout_) : answered(id, refusal, now);
+  }
+}
+
+Instant Gateway::deadline() const {
+  Instant next = writes_.deadline();
+  for (const auto& [application, queue] : held_reads_)
+    next = std::min({next, queue.front().until, work_limits_.ready_at(application)});
+  return next;
 }
 
 void Gateway::serve_waiting(Now now) {
   // An answer that comes at once leads here again.
-  if (writes_.empty() || std::exchange(serves_waiting_, true)) return;
+  if ((writes_.empty() && held_reads_.empty()) || std::exchange(serves_waiting_, true)) return;
+  serve_held_reads(now);
   while (std::optional<WriteQueue::Waiting> next = writes_.take_next(now.mono)) {
     Pending& pending = pending_[(next->write.request.value & kPlaceMask) - 1];
     pending.claim = std::move(next->claim);

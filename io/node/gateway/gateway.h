@@ -5,6 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +22,7 @@
 #include "io/node/gateway/identifier.h"
 #include "io/node/gateway/token_uses.h"
 #include "io/node/gateway/watches.h"
+#include "io/node/gateway/work_limits.h"
 #include "io/node/gateway/write_queue.h"
 #include "io/protocols/auth/crypto.h"
 
@@ -88,10 +92,15 @@ class Gateway {
   // The same for a write whose `bytes` and work count for the share of the user's application, in all
   // protocols together, until it is answered. It waits if the share has no room.
   void submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes, Now now);
-  // Passes on the waiting writes that have room, and turns away those whose time is over. Call it at
+  // The same for a read, which waits while its application is beyond its limit of work. If that lasts too
+  // long, it fails with ReadFailure::kBusy.
+  void submit_read(Asker asker, ClientRead&& read, std::string_view application, Now now);
+  // A request of the application has taken so much work. It counts if the application has a limit.
+  void charge(std::string_view application, Work work, Now now);
+  // Passes on the waiting requests that have room, and turns away those whose time is over. Call it at
   // deadline().
   void serve_waiting(Now now);
-  [[nodiscard]] Instant deadline() const { return writes_.deadline(); }
+  [[nodiscard]] Instant deadline() const;
   // The core's answer, once it may be seen.
   void answered(RequestId request, const Answer& answer, Now now);
   [[nodiscard]] size_t unanswered() const { return pending_.size() - unused_.size(); }
@@ -130,6 +139,14 @@ class Gateway {
     WriteQueue::Claim claim;  // of a counted write
   };
 
+  struct HeldRead {
+    ClientRead read;  // with its id
+    Instant until;
+  };
+
+  // When a request that waits for its application's share is given up.
+  [[nodiscard]] Instant end_of_patience(Now now) const;
+  void serve_held_reads(Now now);
   Pending& take_place(Asker asker);
   Asker free_place(Pending& pending);
   void turn_away(Pending& pending, Now now);
@@ -141,7 +158,9 @@ class Gateway {
   auth::Crypto& crypto_;
   Core& core_;
   Identifier identifier_;
+  WorkLimits work_limits_;
   WriteQueue writes_;
+  std::map<std::string, std::deque<HeldRead>, std::less<>> held_reads_;  // by application; none is empty
   bool serves_waiting_ = false;
   Watches watches_;
   TokenUses token_uses_;

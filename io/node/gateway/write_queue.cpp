@@ -8,10 +8,13 @@
 
 namespace patronus {
 
-WriteQueue::WriteQueue(size_t bytes_max)
-    : pending_(bytes_max), waiting_room_(limits::kWaitingWritesFactor * bytes_max) {}
+WriteQueue::WriteQueue(size_t bytes_max, const WorkLimits& work_limits)
+    : work_limits_(work_limits),
+      pending_(bytes_max),
+      waiting_room_(limits::kWaitingWritesFactor * bytes_max) {}
 
-bool WriteQueue::take(Claim& claim) {
+bool WriteQueue::take(Claim& claim, Instant now) {
+  if (now < work_limits_.ready_at(claim.account)) return false;
   const auto own = work_.find(claim.account);
   if (own != work_.end() && !fits_beside(own->second, claim.work)) return false;
   claim.taken = pending_.take(claim.account, claim.bytes);
@@ -40,19 +43,23 @@ bool WriteQueue::add(Waiting&& waiting) {
 std::optional<WriteQueue::Waiting> WriteQueue::take_next(Instant now) {
   for (auto at = waiting_.begin(); at != waiting_.end(); ++at) {
     std::deque<Waiting>& queue = at->second;
-    if (now < queue.front().until && !take(queue.front().claim)) continue;
+    if (now < queue.front().until && !take(queue.front().claim, now)) continue;
     Waiting next = std::move(queue.front());
     queue.pop_front();
     if (queue.empty()) waiting_.erase(at);
     waiting_room_.give_back(next.claim.account, next.room);
     return next;
   }
+  served_at_ = now;
   return std::nullopt;
 }
 
 Instant WriteQueue::deadline() const {
   Instant next = Instant::never();
-  for (const auto& [account, queue] : waiting_) next = std::min(next, queue.front().until);
+  for (const auto& [account, queue] : waiting_) {
+    const Instant ready_at = work_limits_.ready_at(account);
+    next = std::min({next, queue.front().until, ready_at > served_at_ ? ready_at : Instant::never()});
+  }
   return next;
 }
 

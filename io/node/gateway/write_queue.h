@@ -12,6 +12,7 @@
 #include "core/base/work.h"
 #include "core/node/requests/request.h"
 #include "io/base/shares.h"
+#include "io/node/gateway/work_limits.h"
 
 namespace patronus {
 
@@ -32,10 +33,12 @@ class WriteQueue {
   };
 
   // `bytes_max` is for all pending writes.
-  explicit WriteQueue(size_t bytes_max);
+  WriteQueue(size_t bytes_max, const WorkLimits& work_limits);
 
   // False if the share has no room, or other writes wait for it.
-  [[nodiscard]] bool grant(Claim& claim) { return !waiting_.contains(claim.account) && take(claim); }
+  [[nodiscard]] bool grant(Claim& claim, Instant now) {
+    return !waiting_.contains(claim.account) && take(claim, now);
+  }
   void give_back(Claim& claim);
   // False if too much waits already.
   [[nodiscard]] bool add(Waiting&& waiting);
@@ -45,8 +48,10 @@ class WriteQueue {
   [[nodiscard]] Instant deadline() const;
 
  private:
-  [[nodiscard]] bool take(Claim& claim);
+  [[nodiscard]] bool take(Claim& claim, Instant now);
 
+  const WorkLimits& work_limits_;
+  Instant served_at_;  // of the last take_next() that found nothing
   WriteShares pending_;
   WriteShares waiting_room_;
   // By account. None is 0 or empty, except that a lone account's work stays for its next write.

@@ -67,6 +67,17 @@ TEST_F(Connections, AnApplicationTakesWhatIsLeftAndGivesItBack) {
   EXPECT_TRUE(open.contains(subscriber) && open.contains(waiting));
 }
 
+TEST_F(Connections, AnApplicationsOwnLimitIsForRedisAndGrpcTogether) {
+  table.limit_applications(
+      [](std::string_view name) { return name == "leaky" ? std::optional<uint64_t>(3) : std::nullopt; });
+  EXPECT_NE(connect("leaky", kGrpc), 0U);
+  flood("leaky");
+  EXPECT_EQ(count("leaky"), 3);
+  EXPECT_TRUE(shortage().ends_with("--connections-max): leaky"));
+  EXPECT_NE(connect("leaky", kHttp), 0U);
+  EXPECT_NE(connect("other"), 0U);
+}
+
 TEST_F(Connections, StrangersAtTheSameAddressPushNoApplicationOut) {
   flood("shop");
   flood("");

@@ -82,6 +82,35 @@ TEST_F(GatewayTest, AClusterOfVersionOneGetsNoBinaryKeys) {
   EXPECT_EQ(http_.tickets.size(), 6U) << "the others are answered at once";
 }
 
+TEST_F(GatewayTest, AnApplicationWaitsUntilItsWorkIsWithinItsLimit) {
+  using std::chrono::milliseconds;
+  constexpr Work kMillisecond = 40'000;
+  const NamedToken token{"t", {"shop", UserRole::kOperator, {"shop"}, 0, 0, "u"}};
+  (void)node_.write(ApplicationOp{PutApplicationOp{"shop", {.work_percent = 10}, Index{}, token}});
+  const Now start = node_.now();
+  const auto asked_after = [&](Work work) {
+    core_.asked.clear();
+    for (const char* name : {"shop", "other"}) gateway_.charge(name, work, start);
+    for (const char* name : {"shop", "other"}) gateway_.submit_read({&redis_, RequestId{2}}, {}, name, start);
+    write(http_, "t", PutOp{"shop", "k", {}, "", {}}, 1);
+    return core_.asked.size();
+  };
+  EXPECT_EQ(asked_after(100 * kMillisecond), 3U) << "a tenth of the last second";
+  EXPECT_EQ(asked_after(50 * kMillisecond), 1U);
+  EXPECT_TRUE(write(http_, "t", LeaseOp{RenewLeaseOp{LeaseId{1}}}, 1)) << "leases must not end for it";
+  ASSERT_EQ(gateway_.deadline(), start.mono + milliseconds(500));
+  gateway_.serve_waiting({gateway_.deadline(), {}});
+  EXPECT_EQ(core_.asked.size(), 4U);
+
+  EXPECT_EQ(asked_after(1'000 * kMillisecond), 1U);
+  ASSERT_LT(gateway_.deadline(), start.mono + kTimeout);
+  gateway_.serve_waiting({gateway_.deadline(), {}});
+  EXPECT_EQ(core_.asked.size(), 1U);
+  EXPECT_EQ(http_.refusals, 1);
+  EXPECT_EQ(redis_.tickets, Tickets{2});
+  EXPECT_EQ(gateway_.deadline(), Instant::never());
+}
+
 TEST_F(GatewayTest, AnAnswerGoesToTheCodecThatAsked) {
   read(http_, 7);
   read(redis_, 7);
