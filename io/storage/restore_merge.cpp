@@ -31,36 +31,38 @@ bool is_settings_row(std::string_view key) {
   return is_access_row(key) && key_name(key).ns == kSettingsNamespace;
 }
 
-// The keys of an application that was removed after the snapshot return, and must be as private as they were.
-// This gives the snapshot settings for them, unless it has some or the database has an owner for them.
-void add_settings_of_removed(const StateRows& database, StateRows& snapshot) {
-  const auto is_application = [](std::string_view key) {
-    return is_access_row(key) && key_name(key).ns == kApplicationNamespace;
-  };
-  std::map<std::string, KeyView, std::less<>> removed;  // the application's key, by namespace
-  std::set<std::string, std::less<>> with_keys;
-  for (const auto& [key, value] : snapshot) {
-    if (is_key_row(key) && !with_keys.contains(key_name(key).ns)) with_keys.emplace(key_name(key).ns);
-    const std::optional<KeyView> row = is_application(key) ? decode_key_row(key, value) : std::nullopt;
+// For each namespace of the applications in these rows: the key of its settings' row, and the application's
+// key.
+std::map<std::string, KeyView> owned_namespaces(const StateRows& rows) {
+  std::map<std::string, KeyView> owned;
+  std::string settings_key;
+  for (const auto& [key, value] : rows) {
+    const bool is_application = is_access_row(key) && key_name(key).ns == kApplicationNamespace;
+    const std::optional<KeyView> row = is_application ? decode_key_row(key, value) : std::nullopt;
     if (!row) continue;
-    for (const std::string& ns : namespaces_of_application(row->key, row->value)) removed.emplace(ns, *row);
+    for (const std::string& ns : namespaces_of_application(row->key, row->value)) {
+      name_row(kSettingsNamespace, ns, settings_key);
+      owned.emplace(settings_key, *row);
+    }
   }
+  return owned;
+}
+
+// The snapshot's applications may have been removed since. So their namespaces that have keys but no settings
+// get some that make them private.
+void add_private_settings(StateRows& snapshot) {
+  std::map<std::string, KeyView> owned = owned_namespaces(snapshot);
+  std::set<std::string_view> with_keys;
   for (const auto& [key, value] : snapshot) {
-    if (is_settings_row(key)) removed.erase(std::string(key_name(key).key));
-  }
-  for (const auto& [key, value] : database) {
-    const std::optional<KeyView> row = is_application(key) ? decode_key_row(key, value) : std::nullopt;
-    if (!row) continue;
-    for (const std::string& ns : namespaces_of_application(row->key, row->value)) removed.erase(ns);
+    if (is_key_row(key)) with_keys.insert(key_name(key).ns);
+    if (is_settings_row(key)) owned.erase(key);
   }
   const std::string closed = serialized(NamespaceSettings{.is_private = true});
   StateRows added;
-  for (auto [ns, row] : removed) {
-    if (!with_keys.contains(ns)) continue;
-    row.key = ns;
+  for (auto& [key, row] : owned) {
+    row.key = key_name(key).key;
     row.value = closed;
-    name_row(kSettingsNamespace, ns, added.emplace_back().first);
-    added.back().second = encode_key_row(row).text();
+    if (with_keys.contains(row.key)) added.emplace_back(key, encode_key_row(row).text());
   }
   snapshot.insert(snapshot.end(), added.begin(), added.end());
 }
@@ -103,7 +105,8 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
     if (static_cast<RowKind>(key.front()) == RowKind::kPolicy) policies.insert(key.substr(1));
   }
   if (snapshot) {
-    add_settings_of_removed(merged.rows, snapshot->rows);
+    for (const auto& [key, application] : owned_namespaces(merged.rows)) configured.insert(key);
+    add_private_settings(snapshot->rows);
     for (auto& row : snapshot->rows) {
       const auto kind = static_cast<RowKind>(row.first.front());
       // Between snapshot and database, the cluster may have been upgraded, or a policy deleted.

@@ -154,6 +154,12 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
     all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {}, 0, 162});
     all.emplace_back("BeginRestoreOp",
                      RestoreOp{BeginRestoreOp{"id", Index{51}, 52, kCluster, 53, {{"from", "to"}}}});
+    const NamedToken token{"id", {"name", UserRole::kOperator, {}, 180, 181, "user", "ns"}};
+    const LoginHost host{"host", {"upstream"}, {{"/path", true, UserRole::kViewer, {"group"}}}};
+    const Application application{true, "etcd", 182, 183, Eviction::kOldest, 184, 85, {host}, 186, "user"};
+    all.emplace_back("PutApplicationOp", ApplicationOp{PutApplicationOp{"ns", application, Index{}, token}});
+    all.emplace_back("RotateApplicationOp", ApplicationOp{RotateApplicationOp{"ns", token, {"former"}, 187}});
+    all.emplace_back("RemoveApplicationOp", ApplicationOp{RemoveApplicationOp{"ns", Index{188}}});
   }
 #endif
   return all;

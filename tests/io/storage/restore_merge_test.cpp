@@ -228,5 +228,24 @@ TEST(RestoreMerge, KeysOfARemovedNamespaceReturnWithItsSettings) {
   EXPECT_TRUE(build(std::get<StateContent>(merged)).registry().settings("n").is_private);
 }
 
+TEST(RestoreMerge, KeysOfARemovedApplicationReturnPrivateAndWithoutIt) {
+  test::RestartedState state;
+  state.write(RaiseVersionOp{protocol::kApplications});
+  for (const std::string name : {"kept", "removed"}) {
+    state.write(ApplicationOp{PutApplicationOp{name, {true}, Index{}}});
+    state.write(PutOp{name + "-1", "k", Blob("v"), "", {}});
+  }
+  const BatchStep open{StepKind::kPut, "kept", Blob(serialized(NamespaceSettings{})), ""};
+  state.write(BatchOp{std::string(kSettingsNamespace), {}, {open}, {}});
+  StateContent snapshot = transfer_copy_of(state.store);
+  state.write(ClearOp{"kept", true});
+  state.write(ApplicationOp{RemoveApplicationOp{"removed"}});
+  const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
+  const Store store = build(std::get<StateContent>(merged));
+  EXPECT_EQ(store.registry().applications().size(), 1U);
+  EXPECT_EQ(store.registry().configured().size(), 1U);
+  EXPECT_TRUE(store.registry().settings("removed-1").is_private);
+}
+
 }  // namespace
 }  // namespace patronus::restore_merge_test
