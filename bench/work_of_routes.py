@@ -25,6 +25,8 @@ POST leases lease; GET leases/{id}; POST leases/{id}; DELETE leases/{id} new; GE
 GET locks/{namespace}?limit=1000; GET cluster/locks?limit=1000; POST locks/{namespace}/{name} lock
 DELETE locks/{namespace}/{name} unlock
 GET namespaces?limit=1000; PUT namespaces/{namespace} grants; GET namespaces/{namespace}
+GET applications?limit=1000; POST applications application; GET applications/{name}; PUT applications/{name} login_rules
+GET applications/{name}/keys; POST applications/{name}/rotate; POST applications/{name}/adopt; DELETE applications/{name} new
 GET sites?limit=1000; GET sites/export; GET sites/{id}; GET sites/{id}/probe-key; POST sites site; PUT sites/{id} site
 DELETE sites/{id} new; POST sites/import site_file
 GET policies?limit=1000; GET policies/export; GET policies/{id}; GET policies/{id}/switches; POST policies policy
@@ -88,15 +90,18 @@ class RouteCases:
             self.admin("PUT", f"/state/n{number}/k", b"v")
             self.admin("POST", f"/locks/app/l{number}", self.lease())
             self.admin("POST", "/tokens", self.token())
+            self.admin("POST", "/applications", {"name": f"a{number}", "redis": True})
+        self.admin("POST", "/applications/app/adopt")
         self.admin("POST", "/sites/import", self.site_file())
         self.admin("POST", "/policies/import", self.policy_file())
         self.sites = [site["id"] for site in self.admin("GET", "/sites?limit=1000")["items"]]
         self.ids = {kind: self.new(kind) for kind in ("sites", "policies", "users", "groups", "tokens", "leases", "snapshots")}
-        self.ids |= {"paths": self.admin("GET", "/paths")["items"][0]["id"], "cluster": "n1", "admin": "n1", "auth": "none"}
+        self.ids |= {"paths": self.admin("GET", "/paths")["items"][0]["id"], "cluster": "n1", "admin": "n1", "auth": "none",
+                     "applications": "app"}
 
     def new(self, kind: str) -> str:
         body = None if kind == "snapshots" else getattr(self, "policy" if kind == "policies" else kind[:-1])()
-        return str(self.admin("POST", "/" + kind, body)["name" if kind == "groups" else "id"])
+        return str(self.admin("POST", "/" + kind, body)["name" if kind in ("groups", "applications") else "id"])
 
     def name(self) -> str:
         return f"n{next(self.numbers):050}"
@@ -174,6 +179,13 @@ class RouteCases:
 
     def token(self) -> Any:
         return {"name": self.name(), "role": "viewer", "namespaces": [f"n{number}" for number in range(32)]}
+
+    def login_rules(self) -> Any:
+        rules = [{"path": f"/{number:0200}", "groups": ["staff"]} for number in range(64)]
+        return {"hosts": [{"host": self.name() + ".example.org", "rules": rules} for _ in range(4)]}
+
+    def application(self) -> Any:
+        return {"name": self.name(), "redis": True, "etcd": True} | dict(self.login_rules())
 
     def certificate(self) -> Any:
         return {"key": f"{next(self.numbers):064}"}

@@ -8,6 +8,7 @@ namespace patronus::api {
 std::span<const Operation> admin_operations();
 std::span<const Operation> alarm_operations();
 std::span<const Operation> application_login_operations();
+std::span<const Operation> application_operations();
 std::span<const Operation> archive_operations();
 std::span<const Operation> audit_operations();
 std::span<const Operation> backup_operations();
@@ -29,6 +30,7 @@ std::span<const Operation> import_operations();
 std::span<const Operation> invitation_operations();
 std::span<const Operation> join_operations();
 std::span<const Operation> key_operations();
+std::span<const Operation> key_survey_operations();
 std::span<const Operation> lease_operations();
 std::span<const Operation> lock_operations();
 std::span<const Operation> login_operations();
@@ -84,6 +86,8 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"users", user_operations},
                                    {"users", token_operations},
                                    {"applications", application_login_operations},
+                                   {"applications", application_operations},
+                                   {"applications", key_survey_operations},
                                    {"sites", site_operations},
                                    {"policies", policy_operations},
                                    {"paths", path_operations},

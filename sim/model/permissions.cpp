@@ -74,6 +74,11 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit"},
 
+    // Applications. A token that is limited to namespaces may also read its own.
+    {kViewer,   kAll,       "GET",    "/api/v1/applications"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/applications/{name} /api/v1/applications/{name}/keys"},
+    {kAdmin,    kUnlimited, "PUT DELETE", "/api/v1/applications/{name}"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/applications /api/v1/applications/{name}/rotate /api/v1/applications/{name}/adopt"},
     // Namespaces, groups and the cluster's settings.
     {kMember,   kAll,       "GET",    "/api/v1/namespaces"},
     {kViewer,   kOfSpace,   "GET",    "/api/v1/namespaces/{namespace}"},

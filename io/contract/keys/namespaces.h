@@ -53,6 +53,8 @@ struct Namespace {
   Index mod_revision = {};
   NamespaceUsage usage = {};
   std::optional<std::vector<Grant>> grants = {};  // instead of those in `settings`
+  std::string application = {};
+  bool shares_quota = false;
 
   Object table() {
     return {
@@ -69,6 +71,10 @@ struct Namespace {
          {"private", settings.is_private,
           "Only administrators, its grants and tokens that name it may use it."},
          {"grants", grants, optional(at_most(limits::kGrantsMax)), "Only for administrators."},
+         {"application", application, optional(kReadOnly),
+          "The application that owns it. The settings are then those in effect, and a field that a request "
+          "leaves out follows the application."},
+         {"shares_quota", shares_quota, optional(kReadOnly), "It counts in the quota of its application."},
          {"mod_revision", mod_revision, kReadOnly, "Of the settings, for If-Match; 0 if it has none."},
          {"usage", usage, kReadOnly}}};
   }

@@ -61,7 +61,8 @@ Problem write_problem(const WriteResult& result) {
                               "with patronusctl config set quota_bytes"
                             : "the namespace " + result.id + " would outgrow its quota of " +
                                   std::to_string(result.number) +
-                                  " bytes; delete keys first, or raise it with patronusctl namespace set");
+                                  " bytes; delete keys first, or raise it with patronusctl namespace set, or "
+                                  "with patronusctl app set if it is its application's");
     case Outcome::kKeyReused:
       return Problem::invalid("idempotency_key_reused", "this Idempotency-Key was used for another request");
     case Outcome::kKeyCapReached:

@@ -92,6 +92,7 @@ void add_commands(const Verb& top) {
   add_fork_command(top);
   add_setup_commands(top);
   add_balancer_commands(top);
+  add_app_commands(top);
   add_state_commands(top);
   add_state_file_commands(top);
   add_namespace_commands(top);

@@ -20,6 +20,7 @@ constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
     {"Operate it", "node leader config upgrade secret key"},
     {"Log in", "login logout session"},
     {"Manage access", "user group token sso audit"},
+    {"Add applications", "app"},
     {"Work with keys", "state namespace lock"},
     {"Back up, move data", "backup snapshot redis etcd export"},
     {"Run the SD-WAN", "site policy path alarm probe-responder"},

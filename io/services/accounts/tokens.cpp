@@ -13,6 +13,7 @@
 #include "io/node/operations/access.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/auth/api_token_text.h"
@@ -21,20 +22,6 @@
 
 namespace patronus::api {
 namespace {
-
-contract::Token token_body(const std::string& id, const ApiToken& token) {
-  return {.id = id,
-          .name = token.name,
-          .role = std::string(role_text(token.role)),
-          .namespaces = token.namespaces,
-          .redis_namespace = token.redis_namespace,
-          .etcd_namespace = token.etcd_namespace,
-          .hosts = token.hosts,
-          .certificates = token.keys.size(),
-          .created_at = {token.created_wall_ms},
-          .created_by = token.created_by,
-          .expires_at = {token.expires_wall_ms}};
-}
 
 Problem no_such_token() { return Problem::not_found("not_found", "there is no such token"); }
 
@@ -87,6 +74,18 @@ void check_new_token(json::Fields& in, contract::NewToken& token, int64_t now_ms
     in.error("expires_at", "is in the past");
 }
 
+// An application may have no token at the moment, and then overlapping_names() doesn't know it.
+std::optional<Problem> check_foreign_namespaces(const Registry& registry, const ApiToken& token) {
+  for (int64_t number = 0; !token.redis_namespace.empty() && number < limits::kRedisDatabases; ++number) {
+    const std::string ns = redis_database(token.redis_namespace, number);
+    const std::string owner(registry.owner_of(ns));
+    if (!owner.empty() && owner != token.redis_namespace)
+      return Problem::conflict("name_overlaps", ns + " belongs to the application " + owner +
+                                                    ", so the two would share keys; choose another name");
+  }
+  return std::nullopt;
+}
+
 Step create_token(AccountService& node, Call& call, Now now) {
   if (call.request.header("idempotency-key") != nullptr) {
     return Problem::bad_request("bad_header",
@@ -126,6 +125,7 @@ Step create_token(AccountService& node, Call& call, Now now) {
       return Problem::conflict("name_overlaps",
                                overlap + ", so the two would share keys; choose another name");
   }
+  if (auto problem = check_foreign_namespaces(node.state.registry(), token)) return *problem;
   const std::string secret = auth::new_api_token(node.crypto);
   const std::string id = auth::api_token_id(secret, node.crypto);
   return write_token(*call.caller, id, false, {StepKind::kPut, id, Blob(encode(token)), ""},
@@ -207,6 +207,20 @@ const Operation kTokenOperations[] = {
 };
 
 }  // namespace
+
+contract::Token token_body(const std::string& id, const ApiToken& token) {
+  return {.id = id,
+          .name = token.name,
+          .role = std::string(role_text(token.role)),
+          .namespaces = token.namespaces,
+          .redis_namespace = token.redis_namespace,
+          .etcd_namespace = token.etcd_namespace,
+          .hosts = token.hosts,
+          .certificates = token.keys.size(),
+          .created_at = {token.created_wall_ms},
+          .created_by = token.created_by,
+          .expires_at = {token.expires_wall_ms}};
+}
 
 Step own_token(const AccountService& node, const Caller& caller) {
   const ApiToken* token = node.state.api_token(caller.user);

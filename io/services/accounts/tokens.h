@@ -2,6 +2,10 @@
 // revoked, on every node.
 #pragma once
 
+#include <string>
+
+#include "core/state/accounts/api_token.h"
+#include "io/contract/accounts/tokens.h"
 #include "io/node/operations/call.h"
 #include "io/services/accounts/service.h"
 
@@ -9,5 +13,6 @@ namespace patronus::api {
 
 // GET /auth/me of a program.
 [[nodiscard]] Step own_token(const AccountService& node, const Caller& caller);
+[[nodiscard]] contract::Token token_body(const std::string& id, const ApiToken& token);
 
 }  // namespace patronus::api

@@ -38,7 +38,14 @@ contract::Namespace namespace_body(const StateView& store, const std::string& na
     grants.push_back({.access = grant.access == Action::kWrite ? "write" : "read"});
     grants.back().name_of(grant.kind) = grant.name;
   }
-  return {name, settings, revision, usage, std::move(grants)};
+  const Registry& registry = store.registry();
+  return {name,
+          settings,
+          revision,
+          usage,
+          std::move(grants),
+          std::string(registry.owner_of(name)),
+          registry.budget_of(name).is_shared()};
 }
 
 contract::Namespace present_namespace(const StateView& store, const std::string& name, const Caller& caller) {
@@ -129,22 +136,47 @@ void check_history_budget(json::Fields& in, const Registry& registry, uint64_t p
                format_size(registry.quota()) + ", and the others have " + format_size(others));
 }
 
+// Completes the settings that a request wants in effect, and returns those to store. What equals the
+// application's settings is not stored, so that it goes on following them.
+NamespaceSettings own_settings(const json::Fields& in, const Application& owner,
+                               const NamespaceSettings& stored, NamespaceSettings& wanted) {
+  if (!in.has("private")) wanted.is_private = true;
+  if (!in.has("eviction") && !wanted.quota_bytes) wanted.eviction = owner.eviction;
+  if (!wanted.history_bytes) wanted.history_bytes = owner.history_bytes;
+  NamespaceSettings own = wanted;
+  if (own.history_bytes == owner.history_bytes &&
+      (!in.has("history_bytes") || own.history_bytes != stored.history_bytes))
+    own.history_bytes.reset();
+  if (own.quota_bytes) return own;
+  const Eviction explicitly = own.eviction == Eviction::kNone ? Eviction::kNever : own.eviction;
+  const bool was_own = in.has("eviction") && !stored.quota_bytes && stored.eviction == explicitly;
+  own.eviction = own.eviction != owner.eviction || was_own ? explicitly : Eviction::kNone;
+  return own;
+}
+
 Step set_namespace(View& node, Call& call, Now) {
   const StateView& store = node.state;
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   const std::string& name = call.request.segments[3];
   contract::Replacement<contract::Namespace> body;
   NamespaceSettings& settings = body.wanted.settings;
+  const auto& configured = store.registry().configured();
+  NamespaceSettings own;
   const auto check = [&, &grants = body.wanted.grants](json::Fields& in) {
     const NamespaceSettings& present = store.registry().settings(name);
     check_history_budget(in, store.registry(), present.history_bytes.value_or(0),
                          settings.history_bytes.value_or(0));
     for (size_t i = 0; grants && i < grants->size(); ++i)
       add_grant(in, "grants[" + std::to_string(i) + "]", (*grants)[i], store, present, settings);
+    const Application* owner = store.registry().application(store.registry().owner_of(name));
+    const auto stored = configured.find(name);
+    own = owner == nullptr
+              ? settings
+              : own_settings(in, *owner, stored == configured.end() ? NamespaceSettings{} : stored->second,
+                             settings);
   };
   if (auto wrong = read_into(body, call, check, {limits::kHttpBodyBytesMax, 8 * limits::kGrantsMax}))
     return *wrong;
-  const auto& configured = store.registry().configured();
   if (!configured.contains(name) && configured.size() >= limits::kConfiguredNamespacesMax) {
     return Problem::conflict("too_many_namespaces",
                              std::to_string(limits::kConfiguredNamespacesMax) +
@@ -152,12 +184,11 @@ Step set_namespace(View& node, Call& call, Now) {
   }
   if (settings.eviction == Eviction::kOldest && store.version() < protocol::kEvictionByAge)
     return upgrade_pending();
-  return write_settings_key(store, call, kSettingsNamespace, name, serialized(settings),
-                            [&store, name, settings](const Record& stored) {
-                              return namespace_response(
-                                  stored.version == 1 ? 201 : 200,
+  return write_settings_key(
+      store, call, kSettingsNamespace, name, serialized(own), [&store, name, settings](const Record& stored) {
+        return namespace_response(stored.version == 1 ? 201 : 200,
                                   namespace_body(store, name, settings, stored.mod_revision));
-                            });
+      });
 }
 
 Step delete_namespace(View&, Call& call, Now) {

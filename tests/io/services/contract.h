@@ -67,6 +67,7 @@ class Contract : public ::testing::Test {
   void check_cluster();
   void check_copies();
   void check_keys();
+  void check_application_objects();
   void check_namespaces();
   void check_etcd();
   void check_tables();

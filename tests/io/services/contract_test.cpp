@@ -138,6 +138,24 @@ void Contract::check_keys() {
   check("endLease", "DELETE /api/v1/leases/" + lease, 204);
 }
 
+void Contract::check_application_objects() {
+  check("addApplication", "POST /api/v1/applications", 201,
+        R"({"name":"job","redis":true,"take_over":false})");
+  check(
+      "putApplication", "PUT /api/v1/applications/job", 200,
+      R"({"etcd":true,"quota_bytes":9000,"history_bytes":0,"eviction":"oldest","connections_max":5,"work_percent":50,)"
+      R"("hosts":[{"host":"job.example.org","upstreams":["192.0.2.1:80"],)"
+      R"("rules":[{"path":"/","public":false,"role":"viewer","groups":["staff"]}]}]})");
+  ASSERT_EQ(api_.ask("PUT /api/v1/state/job/k", "v").status, 201);
+  check("namespace", "GET /api/v1/namespaces/job", 200);
+  check("applications", "GET /api/v1/applications", 200);
+  check("application", "GET /api/v1/applications/job", 200);
+  check("applicationKeys", "GET /api/v1/applications/job/keys", 200);
+  check("adoptApplication", "POST /api/v1/applications/job/adopt", 200);
+  check("rotateApplication", "POST /api/v1/applications/job/rotate", 201, R"({"overlap_seconds":60})");
+  check("removeApplication", "DELETE /api/v1/applications/job", 200);
+}
+
 void Contract::check_namespaces() {
   check("createGroup", "POST /api/v1/groups", 201, R"({"name":"team","users":["u"]})");
   check("putGroup", "PUT /api/v1/groups/team", 200, R"({"users":["u","viewer"]})");
@@ -338,6 +356,7 @@ TEST_F(Contract, EachOperationDoesWhatIsDescribed) {
   check_copies();
   check_keys();
   check_namespaces();
+  check_application_objects();
   check_etcd();
   check_tables();
   check_factors();

@@ -63,6 +63,8 @@ inline std::map<std::string, Details> details_of_the_rest() {
   return {
       {"PUT /api/v1/backup/targets", {R"({"targets":[{"url":"file:///backups"}]})"}},
       {"POST /api/v1/backup/replay", {"{}"}},
+      {"POST /api/v1/applications", {R"({"name":"added"})"}},
+      {"PUT /api/v1/applications/{name}", {"{}"}},
       {"PUT /api/v1/namespaces/{namespace}", {"{}"}},
       {"POST /api/v1/groups", {R"({"name":"g"})"}},
       {"PUT /api/v1/groups/{name}", {R"({"users":[]})"}},

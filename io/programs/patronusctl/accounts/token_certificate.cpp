@@ -23,11 +23,6 @@ namespace {
 
 constexpr int64_t kNoEndOfValidity = 253'402'300'799;  // RFC 5280, section 4.1.2.5
 
-struct ClientFiles {
-  std::string certificate;
-  std::string key;
-};
-
 contract::Token find_token(Cluster& cluster, const std::string& id) {
   for (const contract::Token& token : items_of(cluster, to(contract::kListTokens))) {
     if (token.id == id) return token;
@@ -35,16 +30,7 @@ contract::Token find_token(Cluster& cluster, const std::string& id) {
   throw Stop{kError, "there is no such token; patronusctl token list shows them"};
 }
 
-ClientFiles files_named(const std::string& out, std::string name) {
-  std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; }, '_');
-  const std::string& path = out.empty() ? name : out;
-  return {path + ".crt", path + ".key"};
-}
-
 std::optional<std::string> write_client_files(const ClientFiles& files, const tls::KeyAndCertificate& made) {
-  if (is_there(files.key) || is_there(files.certificate))
-    return (is_there(files.key) ? files.key : files.certificate) +
-           " exists; remove it, or choose another name with --out";
   if (auto error = write_file(files.key, made.key, kPrivate, IfThere::kRefuse)) return error;
   std::optional<std::string> error =
       write_file(files.certificate, made.certificate, kPublic, IfThere::kRefuse);
@@ -60,22 +46,35 @@ HttpReply register_key(Cluster& cluster, const std::string& id, const std::strin
 
 }  // namespace
 
-int make_token_certificate(Cluster& cluster, const std::string& token, const std::string& out) {
-  const std::string id = token_id(cluster, token);
-  const contract::Token found = find_token(cluster, id);
-  const int64_t expires_ms = found.expires_at.unix_ms;
-  const int64_t now_ms = wall_now_ms();
-  if (expires_ms != 0 && expires_ms <= now_ms)
-    throw Stop{kError, "the token has expired; patronusctl token add makes another"};
-  const auto made = or_stop(tls::make_client_certificate(
-      id, {now_ms / 1000 - tls::kBackdatedSeconds, expires_ms != 0 ? expires_ms / 1000 : kNoEndOfValidity}));
-  const ClientFiles files = files_named(out, found.name);
+ClientFiles unused_files(const std::string& out, std::string name) {
+  std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; }, '_');
+  const std::string& path = out.empty() ? name : out;
+  for (const std::string& file : {path + ".key", path + ".crt"}) {
+    if (is_there(file)) throw Stop{kError, file + " exists; remove it, or choose another name with --out"};
+  }
+  return {path + ".crt", path + ".key"};
+}
+
+void certify(Cluster& cluster, const std::string& id, int64_t expires_ms, const ClientFiles& files) {
+  const auto made =
+      or_stop(tls::make_client_certificate(id, {wall_now_ms() / 1000 - tls::kBackdatedSeconds,
+                                                expires_ms != 0 ? expires_ms / 1000 : kNoEndOfValidity}));
   or_stop(write_client_files(files, made));
   if (const HttpReply reply = register_key(cluster, id, made.certificate); reply.status != 204) {
     (void)std::remove(files.key.c_str());
     (void)std::remove(files.certificate.c_str());
-    return explain(reply);
+    throw Stop{explain(reply)};
   }
+}
+
+int make_token_certificate(Cluster& cluster, const std::string& token, const std::string& out) {
+  const std::string id = token_id(cluster, token);
+  const contract::Token found = find_token(cluster, id);
+  const int64_t expires_ms = found.expires_at.unix_ms;
+  if (expires_ms != 0 && expires_ms <= wall_now_ms())
+    throw Stop{kError, "the token has expired; patronusctl token add makes another"};
+  const ClientFiles files = unused_files(out, found.name);
+  certify(cluster, id, expires_ms, files);
   HttpReply done;
   json::Writer(done.body)
       .begin_object()

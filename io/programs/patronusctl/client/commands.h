@@ -9,6 +9,7 @@
 namespace patronus::ctl {
 
 void add_api_command(const Verb& top);
+void add_app_commands(const Verb& top);
 void add_backup_commands(const Verb& top);
 void add_balancer_commands(const Verb& top);
 void add_bench_commands(const Verb& top);

@@ -14,7 +14,8 @@ namespace {
 void add_loss_of_keys(const contract::Namespace& space, std::optional<uint64_t> cluster_quota, Steps& steps) {
   const bool evicts = space.settings.eviction != Eviction::kNone;
   std::optional<uint64_t> quota = space.settings.quota_bytes;
-  if (!quota && evicts && cluster_quota) quota = *cluster_quota / limits::kEvictingShare;
+  if (!quota && evicts && cluster_quota && !space.shares_quota)
+    quota = *cluster_quota / limits::kEvictingShare;
   if (!quota || space.usage.bytes <= quota) return;
   const std::string keys = "the " + shown(space.usage.keys) + " keys of the namespace " + space.name + " (" +
                            rounded_size(space.usage.bytes) + ")";

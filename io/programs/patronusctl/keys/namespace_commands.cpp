@@ -12,13 +12,10 @@
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/field_options.h"
 #include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/keys/presets.h"
 
 namespace patronus::ctl {
 namespace {
-
-// The API server compacts every five minutes, to the revision of five minutes ago. Until then, the budget
-// must not be used up.
-constexpr uint64_t kKubernetesHistoryBytes = uint64_t{256} * 1024 * 1024;
 
 struct NamespaceGiven {
   std::string name;
@@ -30,9 +27,10 @@ struct NamespaceGiven {
   bool dry_run = false;
 };
 
-std::string quota_text(const NamespaceSettings& settings) {
-  return shown_size(settings.quota_bytes,
-                    settings.eviction == Eviction::kNone ? "none" : "half of the cluster's");
+std::string quota_text(const contract::Namespace& space) {
+  if (space.shares_quota) return "that of the application " + space.application;
+  return shown_size(space.settings.quota_bytes,
+                    space.settings.eviction == Eviction::kNone ? "none" : "half of the cluster's");
 }
 
 std::string keys_text(uint64_t number) { return shown(number) + (number == 1 ? " key" : " keys"); }
@@ -42,7 +40,7 @@ int list_namespaces(Cluster& cluster) {
     return Rows{{"NAMESPACE", space.name},
                 {"KEYS", shown(space.usage.keys)},
                 {"SIZE", shown_size(space.usage.bytes)},
-                {"QUOTA", quota_text(space.settings)},
+                {"QUOTA", quota_text(space)},
                 {"EVICTION", std::string(eviction_text(space.settings.eviction))},
                 {"HISTORY", shown_size(space.usage.history_bytes)},
                 {"PRIVATE", shown(space.settings.is_private)}};
@@ -77,11 +75,12 @@ int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
             {"private", shown(space->settings.is_private)},
             {"keys", shown(space->usage.keys)},
             {"size", shown_size(space->usage.bytes)},
-            {"quota", quota_text(space->settings)},
+            {"quota", quota_text(*space)},
             {"eviction", std::string(eviction_text(space->settings.eviction))},
             {"history", shown_size(space->usage.history_bytes) + " of " +
                             shown_size(space->settings.history_bytes, "a shared budget")},
             {"oldest revision", shown(space->usage.oldest_revision)}};
+  if (!space->application.empty()) rows.emplace_back("application", space->application);
   add_field_rows(rows, contract::table_of<contract::Namespace>(), json_of(space));
   if (space->grants) add_grant_rows(cluster, *space->grants, rows);
   for (const contract::Token& token : tokens_that_name(cluster, given.name))
@@ -109,7 +108,7 @@ int set_namespaces(Cluster& cluster, const NamespaceGiven& given) {
     const NamespaceSettings& set = space->settings;
     tell(cluster, space,
          "namespace " + name + ": " + (set.is_private ? "private" : "not private") + ", quota " +
-             quota_text(set) + ", eviction " + std::string(eviction_text(set.eviction)) + ", history " +
+             quota_text(*space) + ", eviction " + std::string(eviction_text(set.eviction)) + ", history " +
              shown_size(set.history_bytes, "shared"));
   }
   return kOk;
@@ -168,7 +167,7 @@ void confirm_deletion(Cluster& cluster, const NamespaceGiven& given, bool with_s
   std::string step = "delete " + keys_text(space->usage.keys) +
                      (with_settings ? " and all settings and grants" : "") + " of the namespace " +
                      given.name;
-  if (with_settings && space->settings.is_private)
+  if (with_settings && space->settings.is_private && space->application.empty())
     step += ", so that all viewers can read what is written there afterwards";
   if (given.dry_run) throw Stop{print_plan(cluster, step)};
   if (!may_go_on(cluster, step)) throw Stop{kUsage};

@@ -60,7 +60,7 @@ template <typename Op>
 std::optional<uint64_t> expected_revision(const Op& op) {
   if constexpr (requires { op.index(); }) {
     return std::visit([](const auto& one) { return expected_revision(one); }, op);
-  } else if constexpr (requires { op.expected; }) {
+  } else if constexpr (requires { op.expected->value; }) {
     return op.expected ? std::optional(op.expected->value) : std::nullopt;
   } else {
     return std::nullopt;

@@ -1,0 +1,294 @@
+// patronusctl app: adds, changes and removes applications.
+#include "io/programs/patronusctl/applications/app_commands.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/base/limits.h"
+#include "io/base/text.h"
+#include "io/base/values/address.h"
+#include "io/base/values/duration.h"
+#include "io/contract/accounts/users.h"
+#include "io/programs/patronusctl/applications/credentials.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/consequences.h"
+#include "io/programs/patronusctl/client/field_options.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/keys/presets.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct AppGiven {
+  std::string name;
+  FieldOptions fields;
+  bool is_cache = false;
+  std::string preset;
+  std::vector<std::string> hosts;
+  std::vector<std::string> groups;
+  std::vector<std::string> upstreams;
+  bool takes_over = false;
+  std::string out;
+  std::string overlap = "24h";
+  bool dry_run = false;
+};
+
+std::vector<std::string> unless_none(const std::vector<std::string>& given) {
+  return given.size() == 1 && ascii_lower(trimmed(given.front())) == "none" ? std::vector<std::string>()
+                                                                            : given;
+}
+
+// A new host gets the upstreams and rules of the first present one, so that it is no more open than that.
+void take_hosts(const std::vector<std::string>& names, std::vector<contract::LoginHost>& hosts) {
+  std::vector<contract::LoginHost> wanted;
+  for (const std::string& typed : unless_none(names)) {
+    const std::string name = host_in_url(trimmed(typed)).value_or(typed);
+    const auto present = std::ranges::find(hosts, name, &contract::LoginHost::host);
+    wanted.push_back(present != hosts.end() ? *present
+                     : hosts.empty()        ? contract::LoginHost()
+                                            : hosts.front());
+    wanted.back().host = name;
+  }
+  hosts = std::move(wanted);
+}
+
+void take_groups(const std::vector<std::string>& groups, std::vector<contract::LoginRule>& rules) {
+  auto root = std::ranges::find(rules, "/", &contract::LoginRule::path);
+  if (root == rules.end()) root = rules.insert(rules.begin(), {"/"});
+  root->groups = unless_none(groups);
+  if (!root->groups.empty()) root->is_public = false;
+}
+
+// Other options override --cache and --preset.
+void take_options(const AppGiven& given, contract::ApplicationSettings& settings) {
+  if (given.is_cache) {
+    settings.eviction = Eviction::kOldest;
+    settings.history_bytes = 0;
+  }
+  if (!given.preset.empty()) {
+    settings.etcd = true;
+    settings.eviction = Eviction::kNone;
+    settings.history_bytes = kKubernetesHistoryBytes;
+  }
+  take_fields(picojson::value(given.fields.given()), contract::table_of<contract::ApplicationSettings>(),
+              &settings);
+  if (!given.hosts.empty()) take_hosts(given.hosts, settings.hosts);
+  if (settings.hosts.empty() && (!given.groups.empty() || !given.upstreams.empty()))
+    throw Stop{kUsage, "--group and --upstream are for the hosts of a web application; add --host"};
+  for (contract::LoginHost& one : settings.hosts) {
+    if (!given.upstreams.empty()) one.upstreams = unless_none(given.upstreams);
+    if (!given.groups.empty()) take_groups(given.groups, one.rules);
+  }
+}
+
+void warn_of_missing_groups(Cluster& cluster, const AppGiven& given) {
+  for (const std::string& group : unless_none(given.groups)) {
+    if (cluster.ask(to(contract::kGetGroup, group)).status == 404)
+      print_warning("there is no group " + group + " yet; patronusctl group add " + group +
+                    " USER creates it");
+  }
+}
+
+void warn_of_large_quota(Cluster& cluster, std::optional<uint64_t> quota) {
+  const std::optional<uint64_t> of_cluster = quota ? status_of(cluster)->state_quota_bytes : std::nullopt;
+  if (!of_cluster || *quota <= *of_cluster) return;
+  print_warning("the whole cluster has a quota of only " + shown_size(of_cluster) +
+                ", so this application can fill it; raise it with patronusctl config set quota_bytes SIZE");
+}
+
+int add_application(Cluster& cluster, const AppGiven& given) {
+  contract::NewApplication wanted;
+  wanted.name = trimmed(given.name);
+  wanted.take_over = given.takes_over;
+  take_options(given, wanted);
+  if (!given.out.empty() && !wanted.etcd)
+    throw Stop{kUsage, "--out names a certificate for etcd's API; add --etcd"};
+  std::optional<ClientFiles> files;
+  if (!given.preset.empty() || !given.out.empty()) files = unused_files(given.out, wanted.name);
+  const auto token = call(cluster, to(contract::kAddApplication).with(wanted));
+  const int code = print_credentials(cluster, wanted, *token, files);
+  warn_of_missing_groups(cluster, given);
+  warn_of_large_quota(cluster, wanted.quota_bytes);
+  return code;
+}
+
+Steps losses_of_application(Cluster& cluster, const contract::Application& before,
+                            const contract::Application& after) {
+  Steps steps;
+  const bool evicts = after.eviction != Eviction::kNone;
+  std::optional<uint64_t> quota = after.quota_bytes;
+  if (!quota && evicts) quota = status_of(cluster)->state_quota_bytes.value_or(0) / limits::kEvictingShare;
+  const bool has_changed = before.quota_bytes != after.quota_bytes || before.eviction != after.eviction;
+  if (has_changed && quota && before.usage.counted_bytes > *quota) {
+    steps.push_back((evicts ? "delete keys until the " : "refuse new keys until the ") +
+                    shown_size(before.usage.counted_bytes) + " of " + before.name + " fit into " +
+                    shown_size(quota));
+  }
+  if (before.history_bytes != after.history_bytes && before.usage.keys > 0 &&
+      after.history_bytes.value_or(limits::kChangeLogBytesMax) <
+          before.history_bytes.value_or(limits::kChangeLogBytesMax))
+    steps.push_back("shorten the histories of " + before.name + ", which ends watches that lag");
+  for (const contract::LoginHost& one : before.hosts) {
+    if (std::ranges::count(after.hosts, one.host, &contract::LoginHost::host) == 0)
+      steps.push_back("stop serving " + one.host + ", and delete its login rules");
+  }
+  return steps;
+}
+
+int set_application(Cluster& cluster, const AppGiven& given) {
+  if (given.fields.given().empty() && !given.is_cache && given.preset.empty() && given.hosts.empty() &&
+      given.groups.empty() && given.upstreams.empty())
+    throw Stop{kUsage, "say what to set, such as --quota 1GiB; patronusctl app set --help lists the options"};
+  bool needs_token = false;
+  const auto application =
+      update(cluster, to(contract::kPutApplication, given.name), [&](contract::Application& one) {
+        const contract::Application before = one;
+        take_options(given, one);
+        needs_token = one.redis != before.redis || one.etcd != before.etcd;
+        if (one.adopted && !may_take_steps(cluster, losses_of_application(cluster, before, one)))
+          throw Stop{kUsage};
+      });
+  tell(cluster, application,
+       "application " + given.name + ": quota " + application_quota_text(*application) + ", eviction " +
+           std::string(eviction_text(application->eviction)) + "; patronusctl app show " + given.name +
+           " has the rest");
+  flush_output();
+  if (needs_token)
+    print_warning("its token doesn't permit the new protocol; patronusctl app rotate " + given.name +
+                  " makes one that does");
+  warn_of_missing_groups(cluster, given);
+  if (given.fields.given().contains("quota_bytes")) warn_of_large_quota(cluster, application->quota_bytes);
+  return kOk;
+}
+
+int rotate_application(Cluster& cluster, const AppGiven& given) {
+  const std::optional<Duration> overlap = parse_duration(given.overlap);
+  if (!overlap)
+    throw Stop{kUsage, "--overlap '" + given.overlap + "' is no duration; use for example 10m, 7d or 0"};
+  const auto application = call(cluster, to(contract::kGetApplication, given.name));
+  const auto tokens = application->tokens.value_or(std::vector<contract::ListedToken>());
+  std::optional<ClientFiles> files;
+  if (!given.out.empty() || std::ranges::any_of(tokens, [](const auto& one) { return one.certificates > 0; }))
+    files = unused_files(given.out, given.name);
+  if (*overlap == Duration() && !may_go_on(cluster, "end the token of " + given.name + " at once"))
+    return kUsage;
+  const int64_t seconds = (in_ms(*overlap) + 999) / 1000;
+  const auto token = call(cluster, to(contract::kRotateApplication, given.name).with({seconds}));
+  contract::ApplicationSettings settings = *application;
+  settings.etcd = settings.etcd || files;
+  return print_credentials(cluster, settings, *token, files);
+}
+
+int adopt_application(Cluster& cluster, const AppGiven& given) {
+  const auto before = call(cluster, to(contract::kGetApplication, given.name));
+  Steps steps;
+  for (const contract::OwnedNamespace& one : before->usage.namespaces) {
+    if (!one.has_settings && !one.is_private)
+      steps.push_back("make the namespace " + one.name +
+                      " private, so that viewers and operators can't use it");
+  }
+  if (!may_take_steps(cluster, steps)) return kUsage;
+  const auto application = call(cluster, to(contract::kAdoptApplication, given.name).repeatable());
+  tell(cluster, application,
+       given.name + " is an application, with " + counted(application->usage.keys, "key") +
+           "; its tokens and the settings of its namespaces are unchanged");
+  flush_output();
+  for (const contract::OwnedNamespace& one : application->usage.namespaces) {
+    if (!one.is_private)
+      print_warning(one.name + " has settings of its own and is not private; patronusctl namespace set " +
+                    one.name + " --private changes that");
+  }
+  return kOk;
+}
+
+int remove_application(Cluster& cluster, const AppGiven& given) {
+  const auto application = call(cluster, to(contract::kGetApplication, given.name));
+  std::vector<std::string> namespaces;
+  for (const contract::OwnedNamespace& one : application->usage.namespaces) namespaces.push_back(one.name);
+  std::vector<std::string> tokens;
+  for (const auto& one : application->tokens.value_or(std::vector<contract::ListedToken>()))
+    tokens.push_back(one.name);
+  std::vector<std::string> hosts;
+  for (const contract::LoginHost& one : application->hosts) hosts.push_back(one.host);
+  const auto besides = [&](const std::string& keys) {
+    return "the application " + given.name + " with " + keys +
+           (namespaces.empty() ? "" : " (in " + shown(namespaces) + ")") +
+           (hosts.empty() ? "" : ", the login rules of " + shown(hosts)) + " and " +
+           counted(tokens.size(), "token") + (tokens.empty() ? "" : " (" + shown(tokens) + ")");
+  };
+  // The node refuses an application that is not adopted, and says why.
+  if (application->adopted) {
+    const std::string step = "delete " + besides(counted(application->usage.keys, "key"));
+    if (given.dry_run) return print_plan(cluster, step);
+    if (!may_go_on(cluster, step)) return kUsage;
+  } else if (given.dry_run) {
+    throw Stop{kError, given.name + " consists only of tokens; adopt it first with patronusctl app adopt " +
+                           given.name};
+  }
+  auto request = to(contract::kRemoveApplication, given.name).once();
+  request.headers.push_back("If-Match: \"" + shown(application->mod_revision) + "\"");
+  const auto removed = call(cluster, request);
+  return tell(cluster, removed, "deleted " + besides(counted(removed->deleted_keys, "key")));
+}
+
+void add_setting_options(const Verb& verb, AppGiven& given) {
+  given.fields.add_to(verb, contract::table_of<contract::ApplicationSettings>());
+  verb.with(
+      {{"--cache", given.is_cache, "for a cache: the same as --eviction oldest --history 0"},
+       Option("--preset", given.preset,
+              "kubernetes: etcd's API without eviction, and a history of 256MiB for the five minutes that "
+              "the API server keeps")
+           .one_of("kubernetes")
+           .excludes("--cache"),
+       Option("--host", given.hosts,
+              "users log in to it at this host; may be repeated, and replaces the list")
+           .repeated()
+           .with_commas(),
+       Option("--group", given.groups,
+              "only users of this group may open it; may be repeated [everybody with an account]")
+           .repeated()
+           .with_commas(),
+       Option("--upstream", given.upstreams,
+              "the host:port of one of its servers, for the shipped HAProxy; may be repeated")
+           .repeated()
+           .with_commas()});
+}
+
+}  // namespace
+
+void add_app_commands(const Verb& top) {
+  const Verb app = top.group("app", "Applications: add one, limit it, and see what it does.");
+  auto& added = top.keep<AppGiven>();
+  const Verb add =
+      app.add("add", "Adds an application, and prints what it needs to connect.", {add_application, added},
+              {{"NAME", added.name, "also its user name in Redis and etcd"}});
+  add_setting_options(add, added);
+  add.with(
+      {Option("--out", added.out,
+              "writes a client certificate to PATH.crt and PATH.key [with --preset: NAME]")
+           .type_name("PATH"),
+       {"--take-over", added.takes_over, "its namespaces may have keys already, such as from a restore"}});
+  add_app_view_commands(app);
+  auto& given = top.keep<AppGiven>();
+  const Option name("NAME", given.name);
+  add_setting_options(
+      app.add("set", "Changes the settings that are given, and keeps the others. none removes one.",
+              {set_application, given}, {name}),
+      given);
+  app.add("rotate", "Makes a new token. The former one stays valid during the overlap.",
+          {rotate_application, given},
+          {name,
+           Option("--overlap", given.overlap, "such as 10m or 7d; 0 ends the former token at once")
+               .with_default(),
+           Option("--out", given.out,
+                  "writes a client certificate to PATH.crt and PATH.key [if the former token has one: NAME]")
+               .type_name("PATH")});
+  app.add("adopt", "Makes the tokens with this Redis name or etcd namespace an application. No key moves.",
+          {adopt_application, given}, {name});
+  app.add("remove", "Deletes an application with its keys, tokens and login rules.",
+          {remove_application, given}, {name, {"--dry-run", given.dry_run, "says what would be deleted"}});
+}
+
+}  // namespace patronus::ctl

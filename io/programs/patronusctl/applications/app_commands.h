@@ -1,0 +1,19 @@
+// The parts of patronusctl app. Each adds its verbs to the group.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "io/contract/applications/applications.h"
+#include "io/programs/patronusctl/client/verb.h"
+
+namespace patronus::ctl {
+
+// list, show
+void add_app_view_commands(const Verb& app);
+
+// "1 key", "2 keys"
+[[nodiscard]] std::string counted(uint64_t number, const std::string& noun);
+[[nodiscard]] std::string application_quota_text(const contract::Application& application);
+
+}  // namespace patronus::ctl

@@ -1,0 +1,433 @@
+// Applications as objects. Segment 3 of a path is the application's name.
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/state/applications/application_ops.h"
+#include "io/base/values/size.h"
+#include "io/contract/applications/applications.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/node/operations/tables.h"
+#include "io/protocols/auth/api_token_text.h"
+#include "io/services/accounts/tokens.h"
+#include "io/services/applications/catalogue.h"
+#include "io/services/applications/claims.h"
+#include "io/services/applications/hosts.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr BodyLimits kApplicationBody{4 * limits::kApplicationBytesMax, 16'384};
+// A page of the list ends once the stored applications in it take so much.
+constexpr size_t kApplicationPageBytes = 16 * limits::kApplicationBytesMax;
+
+Index revision_of_application(const StateView& store, std::string_view name) {
+  return revision_of_key(store, kApplicationNamespace, name);
+}
+
+http::Response application_response(View& node, const Caller& caller, const std::string& name,
+                                    const Application& application, Index revision) {
+  const StateView& store = node.state;
+  contract::Application body = application_body(store, name, application, revision);
+  if (caller.role == UserRole::kAdmin && !caller.is_confined) {
+    store.meter().add(store.registry().tokens().size() * limits::kRedisFindWork);
+    body.tokens.emplace();
+    for (const std::string& id : store.registry().tokens_of(name))
+      body.tokens->push_back(
+          {token_body(id, *store.api_token(id)), {node.gateway.token_uses().last(store, id)}});
+  }
+  return object_response(200, contract::to_json(body), revision);
+}
+
+http::Response application_page(const StateView& store, const Caller& caller, const PageWanted& wanted,
+                                const ReadResult& read) {
+  const Registry::ByName<Application>& stored = store.registry().applications();
+  const Registry::ByName<Application> of_tokens = applications_of_tokens(store);
+  auto first = stored.upper_bound(wanted.after);
+  auto second = of_tokens.upper_bound(wanted.after);
+  contract::Page<contract::Application> page{.revision = read.revision};
+  for (size_t bytes = 0; first != stored.end() || second != of_tokens.end();) {
+    const bool is_stored =
+        first != stored.end() && (second == of_tokens.end() || first->first < second->first);
+    const auto& [name, application] = is_stored ? *first++ : *second++;
+    store.meter().add(limits::kRedisFindWork);
+    if (!may_see_application(store, caller, name)) continue;
+    if (page.items.size() == wanted.limit || bytes >= kApplicationPageBytes) {
+      page.cursor = page.items.back().name;
+      break;
+    }
+    const KeyView key = store.get(kApplicationNamespace, name).value_or(KeyView{});
+    bytes += key.value.size();
+    page.items.push_back(application_body(store, name, application, key.mod_revision));
+  }
+  return respond_with(page);
+}
+
+Step list_applications(View& node, Call& call, Now) {
+  Problem problem;
+  const std::optional<PageWanted> wanted = page_wanted(call.request, problem);
+  if (!wanted) return problem;
+  return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
+                  [&node, caller = *call.caller, page = *wanted](const ReadResult& read, Now) {
+                    return application_page(node.state, caller, page, read);
+                  });
+}
+
+Step get_application(View& node, Call& call, Now) {
+  return read_for(
+      call.request, ReachedQuery{}, Consistency::kLinearizable,
+      [&node, caller = *call.caller, name = call.request.segments[3]](const ReadResult&, Now) -> Step {
+        if (auto problem = check_visible(node.state, caller, name)) return *problem;
+        return application_response(node, caller, name, *find_application(node.state, name),
+                                    revision_of_application(node.state, name));
+      });
+}
+
+Problem application_problem(const std::string& name, const WriteResult& result) {
+  switch (result.outcome) {
+    case Outcome::kNotFound:
+      return no_such_application(name);
+    case Outcome::kPreconditionFailed:
+      return settings_changed(result.record.mod_revision);
+    case Outcome::kNameTaken:
+      return Problem::conflict("name_overlaps",
+                               "another application has just taken one of its namespaces or hosts");
+    case Outcome::kTooLarge:
+      return Problem::invalid("too_many_rules", "the hosts and rules of an application may take " +
+                                                    format_size(limits::kApplicationBytesMax) +
+                                                    "; remove some");
+    case Outcome::kLimitReached:
+      return Problem::conflict("limit_reached",
+                               "a cluster has at most " + std::to_string(limits::kApplicationsMax) +
+                                   " applications and " + std::to_string(limits::kApiTokensMax) +
+                                   " tokens; remove those that nobody uses");
+    default:
+      return write_problem(result);
+  }
+}
+
+Problem application_exists(const std::string& name, bool is_stored) {
+  return Problem::conflict("exists",
+                           is_stored ? "the application " + name +
+                                           " exists; patronusctl app set changes it, and "
+                                           "patronusctl app rotate makes a new token"
+                                     : "tokens already use the name " + name +
+                                           "; make them an application with patronusctl app adopt " + name);
+}
+
+// nullopt if it is stored.
+std::optional<Problem> check_stored(const StateView& store, const std::string& name) {
+  if (store.registry().application(name) != nullptr) return std::nullopt;
+  if (!find_application(store, name)) return no_such_application(name);
+  return Problem::conflict(
+      "not_adopted", name + " consists only of tokens; adopt it first with patronusctl app adopt " + name);
+}
+
+std::optional<Problem> refuse_idempotency_key(const http::Request& request) {
+  if (request.header("idempotency-key") == nullptr) return std::nullopt;
+  return Problem::bad_request(
+      "bad_header",
+      "Idempotency-Key is not supported here, since a secret is shown only once; if the "
+      "response was lost, rotate the application's token");
+}
+
+void check_history_budgets(json::Fields& in, const Registry& registry, const std::string& name,
+                           const Application& wanted) {
+  uint64_t before = 0;
+  uint64_t after = 0;
+  for (const std::string& ns : wanted.namespaces(name)) {
+    const auto own = registry.configured().find(ns);
+    if (own != registry.configured().end() && own->second.history_bytes) continue;
+    before += registry.settings(ns).history_bytes.value_or(0);
+    after += wanted.history_bytes.value_or(0);
+  }
+  if (after <= before) return;
+  const uint64_t others = history_budgets(registry) - before;
+  if (others + after <= registry.quota()) return;
+  in.error("history_bytes", "is too much: its namespaces would have " + format_size(after) +
+                                " and the others have " + format_size(others) +
+                                ", but all together may have as much as the cluster's quota of " +
+                                format_size(registry.quota()));
+}
+
+// Changes `application`, which is new or the present one.
+void take_settings(json::Fields& in, const View& node, const std::string& name,
+                   const contract::ApplicationSettings& given, Application& application) {
+  constexpr const char* kStays = "can't be turned off, since the keys would lose their application";
+  if (application.has_redis && !given.redis) in.error("redis", kStays);
+  if (!application.etcd_namespace.empty() && !given.etcd) in.error("etcd", kStays);
+  if (given.redis && !application.has_redis && application.etcd_namespace == name)
+    in.error("redis",
+             "can't be added, since database 0 would have its keys of etcd; add another application");
+  application.has_redis = given.redis;
+  if (given.etcd && application.etcd_namespace.empty())
+    application.etcd_namespace = given.redis ? name + ".etcd" : name;
+  application.quota_bytes = given.quota_bytes;
+  application.history_bytes = given.history_bytes;
+  application.eviction = given.eviction;
+  application.connections_max = given.connections_max;
+  application.work_percent = given.work_percent;
+  application.hosts = check_hosts(in, node, name, given.hosts);
+  check_history_budgets(in, node.state.registry(), name, application);
+}
+
+// Gives `token` the application's namespaces, and puts the secret into `shown`.
+NamedToken issue_token(View& node, const Caller& caller, const Application& application, ApiToken token,
+                       contract::ApplicationToken& shown, Now now) {
+  token.created_wall_ms = node.cluster_stamp(now).wall_ms;
+  token.created_by = caller.user;
+  token.expires_wall_ms = 0;
+  token.keys.clear();
+  if (application.has_redis) token.redis_namespace = shown.name;
+  if (token.etcd_namespace.empty()) token.etcd_namespace = application.etcd_namespace;
+  if (!token.is_limited()) token.namespaces.push_back(shown.name);
+  shown.user = token.name;
+  shown.token = auth::new_api_token(node.crypto);
+  shown.token_id = auth::api_token_id(shown.token, node.crypto);
+  return {shown.token_id, std::move(token)};
+}
+
+ApiToken first_token(const std::string& name) { return {name, UserRole::kOperator, {}, 0, 0, ""}; }
+
+Step add_application(View& node, Call& call, Now now) {
+  if (auto problem = refuse_idempotency_key(call.request)) return *problem;
+  contract::NewApplication given;
+  Application application{.created_wall_ms = node.cluster_stamp(now).wall_ms,
+                          .created_by = call.caller->user};
+  const auto check = [&](json::Fields& in) {
+    if (const auto error = in.is_wrong("name") ? std::nullopt : application_name_error(given.name))
+      in.error("name", "is '" + given.name + "', but " + *error);
+    take_settings(in, node, given.name, given, application);
+  };
+  if (auto problem = read_into(given, call, check, kApplicationBody)) return *problem;
+  const std::string& name = given.name;
+  if (find_application(node.state, name))
+    return application_exists(name, node.state.registry().application(name) != nullptr);
+  if (auto problem =
+          check_namespaces(node.state, name, application, given.take_over ? Claim::kInUse : Claim::kUnused))
+    return *problem;
+  contract::ApplicationToken shown{name};
+  NamedToken token = issue_token(node, *call.caller, application, first_token(name), shown, now);
+  ApplicationOp op = PutApplicationOp{name, std::move(application), Index{}, std::move(token)};
+  return Write{write_by(*call.caller, std::move(op)), [shown](const WriteResult& result, Now) -> Step {
+                 if (result.outcome == Outcome::kOk) return respond_with(shown, 201);
+                 return result.outcome == Outcome::kPreconditionFailed
+                            ? application_exists(shown.name, true)
+                            : application_problem(shown.name, result);
+               }};
+}
+
+Step write_application(View& node, const Call& call, const Application& application, Index expected) {
+  const std::string& name = call.request.segments[3];
+  return write_for(call, ApplicationOp{PutApplicationOp{name, application, expected}},
+                   [&node, caller = *call.caller, name, application](const WriteResult& result, Now) -> Step {
+                     if (result.outcome != Outcome::kOk) return application_problem(name, result);
+                     return application_response(node, caller, name, application, result.record.mod_revision);
+                   });
+}
+
+Step set_application(View& node, Call& call, Now) {
+  const std::string& name = call.request.segments[3];
+  if (auto problem = check_stored(node.state, name)) return *problem;
+  const Index present = revision_of_application(node.state, name);
+  Expected expected;
+  if (Problem problem; !settings_conditions(call.request, expected, problem)) return problem;
+  if (expected == Index{}) return settings_changed(present);
+  Application application = *node.state.registry().application(name);
+  contract::Replacement<contract::Application> body;
+  contract::Application& given = body.wanted;
+  const auto check = [&](json::Fields& in) {
+    if (!in.has("redis")) given.redis = application.has_redis;
+    if (!in.has("etcd")) given.etcd = !application.etcd_namespace.empty();
+    take_settings(in, node, name, given, application);
+  };
+  if (auto problem = read_into(body, call, check, kApplicationBody)) return *problem;
+  if (auto problem = check_namespaces(node.state, name, application, Claim::kUnused)) return *problem;
+  return write_application(node, call, application, expected.value_or(present));
+}
+
+Step adopt_application(View& node, Call& call, Now now) {
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  const std::string& name = call.request.segments[3];
+  std::optional<Application> application = find_application(node.state, name);
+  if (!application) return no_such_application(name);
+  if (const Index revision = revision_of_application(node.state, name))
+    return application_response(node, *call.caller, name, *application, revision);
+  if (auto problem = check_namespaces(node.state, name, *application, Claim::kInUse)) return *problem;
+  application->created_wall_ms = node.cluster_stamp(now).wall_ms;
+  application->created_by = call.caller->user;
+  return write_application(node, call, *application, Index{});
+}
+
+// The token that the application's servers are taken to use. Of those that may write, it is one with the
+// application's name, or else one for all its namespaces; and of several the newest.
+const ApiToken* main_token(const StateView& store, const std::string& name,
+                           const std::vector<std::string>& ids) {
+  const auto rank_of = [&](const ApiToken& one) {
+    return std::tuple(one.name == name, !one.redis_namespace.empty(), !one.etcd_namespace.empty(),
+                      one.created_wall_ms);
+  };
+  const ApiToken* best = nullptr;
+  for (const std::string& id : ids) {
+    const ApiToken* token = store.api_token(id);
+    if (includes(token->role, UserRole::kOperator) && (best == nullptr || rank_of(*token) > rank_of(*best)))
+      best = token;
+  }
+  return best;
+}
+
+std::vector<std::string> namespaces_with_grants(const StateView& store, const std::vector<std::string>& ids) {
+  std::vector<std::string> names;
+  for (const auto& [ns, settings] : store.registry().configured()) {
+    store.meter().add((1 + settings.grants.size()) * limits::kLookedKeyWork);
+    if (std::ranges::any_of(settings.grants, [&](const Grant& grant) {
+          return grant.kind == Grantee::kToken && std::ranges::binary_search(ids, grant.name);
+        }))
+      names.push_back(ns);
+  }
+  return names;
+}
+
+Step rotate_application(View& node, Call& call, Now now) {
+  const StateView& store = node.state;
+  const std::string& name = call.request.segments[3];
+  if (auto problem = refuse_idempotency_key(call.request)) return *problem;
+  contract::Rotation given;
+  if (auto problem = call.body().empty() ? std::nullopt : read_into(given, call)) return *problem;
+  if (auto problem = check_stored(store, name)) return *problem;
+  store.meter().add(store.registry().tokens().size() * limits::kRedisFindWork);
+  std::vector<std::string> replaced = store.registry().tokens_of(name);
+  const ApiToken* main = main_token(store, name, replaced);
+  const ApiToken model = main != nullptr ? *main : first_token(name);
+  std::erase_if(replaced, [&](const std::string& id) {
+    const ApiToken& one = *store.api_token(id);
+    return one.name != model.name || one.role != model.role || one.namespaces != model.namespaces;
+  });
+  contract::ApplicationToken shown{.name = name, .lost_grants = namespaces_with_grants(store, replaced)};
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
+  const int64_t overlap_ms = given.overlap_seconds * 1000;
+  for (const std::string& id : replaced) {
+    ApiToken one = *store.api_token(id);
+    if (has_expired(one, node.cluster_stamp(now))) continue;
+    if (one.expires_wall_ms == 0 || one.expires_wall_ms > now_ms + overlap_ms)
+      one.expires_wall_ms = now_ms + overlap_ms;
+    shown.replaced.push_back(token_body(id, one));
+  }
+  NamedToken token = issue_token(node, *call.caller, *store.registry().application(name), model, shown, now);
+  ApplicationOp op = RotateApplicationOp{name, std::move(token), std::move(replaced), overlap_ms};
+  return Write{write_by(*call.caller, std::move(op)), [shown](const WriteResult& result, Now) -> Step {
+                 if (result.outcome != Outcome::kOk) return application_problem(shown.name, result);
+                 return respond_with(shown, 201);
+               }};
+}
+
+Step remove_application(View& node, Call& call, Now) {
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  const std::string& name = call.request.segments[3];
+  Expected expected;
+  if (Problem problem; !settings_conditions(call.request, expected, problem)) return problem;
+  if (namespace_fault(name)) return no_such_application(name);
+  return write_for(call, ApplicationOp{RemoveApplicationOp{name, expected}},
+                   [&node, name](const WriteResult& result, Now) -> Step {
+                     if (result.outcome == Outcome::kNotFound)
+                       return check_stored(node.state, name).value_or(no_such_application(name));
+                     if (result.outcome != Outcome::kOk) return application_problem(name, result);
+                     return respond_with(contract::RemovedApplication{result.number, result.revision});
+                   });
+}
+
+const Operation kApplicationObjectOperations[] = {
+    {.route = contract::kListApplications,
+     .id = "applications",
+     .summary = "The applications, in order; a token that is limited to namespaces sees only its own",
+     .need = Need::kViewer,
+     .programs = Programs::kAll,
+     .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
+     .results = {{200, "A page.", {kStaleness}}},
+     .handler = list_applications},
+    {.route = contract::kAddApplication,
+     .id = "addApplication",
+     .summary = "Creates an application with its token",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kApplications,
+     .writes = true,
+     .body = {.schema = object<contract::NewApplication>(), .is_large = true},
+     .results = {{201, "Its token. The secret is shown only now."}},
+     .errors = {409},
+     .handler = add_application},
+    {.route = contract::kGetApplication,
+     .id = "application",
+     .summary = "The settings and usage of an application",
+     .need = Need::kViewer,
+     .programs = Programs::kAll,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The application.", {kEtag, kStaleness}}},
+     .errors = {403, 404},
+     .handler = get_application},
+    {.route = contract::kPutApplication,
+     .id = "putApplication",
+     .summary =
+         "Replaces the settings of an application; a missing field gets its default, but redis and etcd stay",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kApplications,
+     .writes = true,
+     .headers = {kIfMatch, kIdempotencyKey},
+     .body = {.schema = object<contract::Replacement<contract::Application>>(), .is_large = true},
+     .results = {{200, "Replaced.", {kEtag}}},
+     .errors = {404, 409},
+     .handler = set_application},
+    {.route = contract::kRemoveApplication,
+     .id = "removeApplication",
+     .summary = "Deletes an application with its tokens and login rules, and the keys and settings of its "
+                "namespaces",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kApplications,
+     .writes = true,
+     .headers = {kIfMatch, kIdempotencyKey},
+     .results = {{200, "Deleted."}},
+     .errors = {404, 409},
+     .handler = remove_application},
+    {.route = contract::kRotateApplication,
+     .id = "rotateApplication",
+     .summary = "Replaces an application's token",
+     .description = "That is the one with the application's name, or else its newest that may write, and "
+                    "those with the same name, role and namespaces. They stay valid during the overlap. "
+                    "Tokens of the application that have expired are deleted.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kApplications,
+     .writes = true,
+     .body = {.schema = object<contract::Rotation>(), .is_optional = true},
+     .results = {{201, "The new token. Its secret is shown only now."}},
+     .errors = {404, 409},
+     .handler = rotate_application},
+    {.route = contract::kAdoptApplication,
+     .id = "adoptApplication",
+     .summary = "Makes the tokens with this Redis name or etcd namespace an application",
+     .description =
+         "Tokens, keys and the settings of namespaces stay. Namespaces without settings become private.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kApplications,
+     .writes = true,
+     .results = {{200, "The application, also if it was adopted before.", {kEtag}}},
+     .errors = {404, 409, 412, 422},
+     .handler = adopt_application},
+};
+
+}  // namespace
+
+std::span<const Operation> application_operations() { return kApplicationObjectOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,32 @@
+// All applications as clients see them: those that are stored, and those that consist of tokens alone.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/rights/registry.h"
+#include "core/state/state_view.h"
+#include "io/contract/applications/applications.h"
+#include "io/node/gateway/caller.h"
+#include "io/node/operations/problem.h"
+
+namespace patronus::api {
+
+// Those that nobody has adopted, as they would be stored. It looks at all tokens.
+[[nodiscard]] Registry::ByName<Application> applications_of_tokens(const StateView& store);
+// Of either kind.
+[[nodiscard]] std::optional<Application> find_application(const StateView& store, std::string_view name);
+
+// A token that is limited to namespaces sees only its own application.
+[[nodiscard]] bool may_see_application(const StateView& store, const Caller& caller, std::string_view name);
+[[nodiscard]] Problem no_such_application(const std::string& name);
+// nullopt if the application exists and the caller may see it.
+[[nodiscard]] std::optional<Problem> check_visible(const StateView& store, const Caller& caller,
+                                                   const std::string& name);
+
+// With its present usage, and without its tokens.
+[[nodiscard]] contract::Application application_body(const StateView& store, const std::string& name,
+                                                     const Application& application, Index revision);
+
+}  // namespace patronus::api

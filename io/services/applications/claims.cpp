@@ -1,0 +1,81 @@
+#include "io/services/applications/claims.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "core/base/limits.h"
+#include "core/state/kv/key_ops.h"
+#include "io/services/applications/catalogue.h"
+
+namespace patronus::api {
+namespace {
+
+// ".etcd" or "-15" may follow.
+constexpr size_t kApplicationNameBytesMax = limits::kNamespaceBytesMax - 5;
+// Tokens without a Redis name of their own use its databases.
+constexpr std::string_view kSharedRedisName = "redis";
+
+// The name of another application that has this namespace; empty if there is none.
+std::string other_owner(const Registry& registry, const Registry::ByName<Application>& of_tokens,
+                        const std::string& name, const std::string& ns) {
+  if (const std::string_view owner = registry.owner_of(ns); !owner.empty()) return std::string(owner);
+  for (const auto& [other, one] : of_tokens) {
+    if (other == name || (!ns.starts_with(other) && one.etcd_namespace != ns)) continue;
+    if (std::ranges::binary_search(one.namespaces(other), ns)) return other;
+  }
+  return {};
+}
+
+// What uses the namespace; empty if nothing does.
+std::string use_of(const StateView& store, const std::string& name, const std::string& ns) {
+  const Registry& registry = store.registry();
+  if (store.kv().count(ns) > 0) return "has keys";
+  if (registry.configured().contains(ns)) return "has settings";
+  for (const auto& [id, token] : registry.tokens()) {
+    if (token.names(ns) && registry.application_of(token) != name)
+      return "is named by the token " + token.name;
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<std::string> application_name_error(const std::string& name) {
+  if (name.size() > kApplicationNameBytesMax)
+    return "a name has at most " + std::to_string(kApplicationNameBytesMax) + " characters";
+  if (namespace_fault(name) || name.starts_with('.') || name.starts_with('-'))
+    return "a name is made of letters, digits, '-', '_' and '.', and begins with a letter or digit";
+  const ApiToken shared{.name = {},
+                        .namespaces = {},
+                        .created_by = {},
+                        .redis_namespace = std::string(kSharedRedisName),
+                        .etcd_namespace = std::string(kSharedEtcdNamespace)};
+  if (shared.names(name)) return "tokens without an application share the namespace of this name";
+  return std::nullopt;
+}
+
+std::optional<Problem> check_namespaces(const StateView& store, const std::string& name,
+                                        const Application& wanted, Claim claim) {
+  const Registry& registry = store.registry();
+  const Registry::ByName<Application> of_tokens = applications_of_tokens(store);
+  for (const std::string& ns : wanted.namespaces(name)) {
+    if (registry.owner_of(ns) == name) continue;
+    store.meter().add(2 * registry.tokens().size() * limits::kLookedKeyWork);
+    if (const auto fault = namespace_fault(ns))
+      return Problem::invalid("bad_namespace", name + " would need the namespace " + ns + ", but " + *fault);
+    if (const std::string owner = other_owner(registry, of_tokens, name, ns); !owner.empty()) {
+      return Problem::conflict("name_overlaps", "the namespace " + ns + " belongs to the application " +
+                                                    owner + ", so the two would share keys");
+    }
+    if (const std::string use = claim == Claim::kUnused ? use_of(store, name, ns) : ""; !use.empty()) {
+      const bool is_new = registry.application(name) == nullptr;
+      return Problem::conflict("namespace_in_use",
+                               "the namespace " + ns + " " + use + ", and would become this application's; " +
+                                   (is_new ? "choose another name, or add --take-over (take_over)"
+                                           : "add another application instead"));
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace patronus::api

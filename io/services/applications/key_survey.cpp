@@ -1,0 +1,124 @@
+// Finds an application's largest keys and longest queues. Each step is a read of its own, so that other
+// clients are served in between.
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/state/kv/key_rows.h"
+#include "io/base/json/printable_key.h"
+#include "io/contract/applications/applications.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/services/applications/catalogue.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr size_t kSurveyedKeysMax = 2'000'000;  // of one request, in equal parts for its namespaces
+constexpr size_t kSurveyStepKeys = 10'000;
+constexpr size_t kSurveyItems = 20;
+
+struct Survey {
+  Caller caller;
+  std::vector<std::string> namespaces = {};  // that are left; the last one is next
+  std::string next_key = {};
+  size_t examined_here = 0;
+  size_t examined_max = 0;  // in one namespace
+  contract::KeySurvey found = {};
+};
+
+// Keeps the keys with the highest rank, the highest first.
+void rank_key(std::vector<contract::SizedKey>& top, auto rank_of, const std::string& ns, const KeyView& one,
+              contract::SizedKey key) {
+  if (top.size() == kSurveyItems && rank_of(key) <= rank_of(top.back())) return;
+  key.ns = ns;
+  key.key = printable_key(one.key);
+  key.type = type_name(one.type);
+  const auto place = std::ranges::upper_bound(top, rank_of(key), std::greater(), rank_of);
+  top.insert(place, std::move(key));
+  if (top.size() > kSurveyItems) top.pop_back();
+}
+
+void examine(const std::string& ns, const KeyView& one, contract::KeySurvey& found) {
+  ++found.examined;
+  contract::SizedKey key{.bytes = cost_of(one)};
+  if (one.is_collection()) key.length = CollectionHead::of(one.head).size;
+  rank_key(found.largest, [](const contract::SizedKey& k) { return k.bytes; }, ns, one, key);
+  if (one.type == ValueType::kList || one.type == ValueType::kSortedSet || one.type == ValueType::kStream)
+    rank_key(found.queues, [](const contract::SizedKey& k) { return k.length; }, ns, one, key);
+}
+
+void survey_some(const Keys& keys, Survey& survey) {
+  const std::string& ns = survey.namespaces.back();
+  const Space& space = keys.space(ns);
+  auto at = space.items.lower_bound(survey.next_key);
+  const size_t until = std::min(survey.examined_here + kSurveyStepKeys, survey.examined_max);
+  for (; at != space.items.end() && survey.examined_here < until; ++at, ++survey.examined_here) {
+    keys.meter().add(limits::kLookedKeyWork);
+    if (const KeyView one = at->view(); keys.is_visible(space, one)) examine(ns, one, survey.found);
+  }
+  if (at != space.items.end() && survey.examined_here < survey.examined_max) {
+    survey.next_key = at->key();
+    return;
+  }
+  survey.namespaces.pop_back();
+  survey.next_key.clear();
+  survey.examined_here = 0;
+}
+
+Step continue_survey(View& node, const std::shared_ptr<Survey>& survey) {
+  if (!survey->namespaces.empty()) survey_some(node.state.kv(), *survey);
+  if (!survey->namespaces.empty()) {
+    return Read{ClientRead{{}, ReachedQuery{}, Consistency::kStale, {}, {}},
+                [&node, survey](const ReadResult&, Now) { return continue_survey(node, survey); }};
+  }
+  for (auto* list : {&survey->found.largest, &survey->found.queues}) {
+    for (contract::SizedKey& one : *list) {
+      if (node.gateway.authorize(survey->caller, Action::kRead, one.ns) != Permission::kGiven)
+        one.key.clear();
+    }
+  }
+  return respond_with(survey->found);
+}
+
+Step survey_application(View& node, Call& call, Now) {
+  return read_for(
+      call.request, ReachedQuery{}, Consistency::kLinearizable,
+      [&node, caller = *call.caller, name = call.request.segments[3]](const ReadResult&, Now) -> Step {
+        if (auto problem = check_visible(node.state, caller, name)) return *problem;
+        const auto survey = std::make_shared<Survey>(Survey{caller});
+        for (std::string& ns : find_application(node.state, name)->namespaces(name)) {
+          const size_t count = node.state.kv().count(ns);
+          survey->found.keys += count;
+          if (count > 0) survey->namespaces.push_back(std::move(ns));
+        }
+        survey->examined_max = kSurveyedKeysMax / std::max<size_t>(survey->namespaces.size(), 1);
+        return continue_survey(node, survey);
+      });
+}
+
+const Operation kKeySurveyOperations[] = {
+    {.route = contract::kSurveyApplication,
+     .id = "applicationKeys",
+     .summary = "The 20 largest keys and the 20 longest queues of an application",
+     .description =
+         "It examines two million keys at most. Names are shown only to those who may read the keys.",
+     .need = Need::kViewer,
+     .programs = Programs::kAll,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The keys.", {kStaleness}}},
+     .errors = {403, 404},
+     .handler = survey_application},
+};
+
+}  // namespace
+
+std::span<const Operation> key_survey_operations() { return kKeySurveyOperations; }
+
+}  // namespace patronus::api
