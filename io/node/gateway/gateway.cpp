@@ -20,6 +20,15 @@ namespace {
 constexpr int kPlaceBits = 32;
 constexpr uint64_t kPlaceMask = (uint64_t{1} << kPlaceBits) - 1;
 
+std::optional<uint64_t> work_percent_of(const StateView& store, std::string_view application) {
+  const Application* stored = store.registry().application(application);
+  return stored != nullptr ? stored->work_percent : std::nullopt;
+}
+
+void forget_removed_limit(WorkLimits& work_limits, const StateView& store, std::string_view application) {
+  if (!work_limits.empty() && !work_percent_of(store, application)) work_limits.forget(application);
+}
+
 }  // namespace
 
 Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto, Core& core)
@@ -75,6 +84,7 @@ void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string
   claim.work = expected_work(write.op, bytes, store().version());
   claim.account = application_of(user);
   if (claim.work == 0) claim.account += " reserve";
+  forget_removed_limit(work_limits_, store(), claim.account);
   if (writes_.grant(claim, now.mono)) return ask(pending.id, std::move(write), now, request_timeout_);
   write.request = pending.id;
   write.deadline = now.mono + request_timeout_;
@@ -86,18 +96,15 @@ Instant Gateway::end_of_patience(Now now) const {
 }
 
 void Gateway::submit_read(Asker asker, ClientRead&& read, std::string_view application, Now now) {
+  forget_removed_limit(work_limits_, store(), application);
   if (work_limits_.ready_at(application) <= now.mono) return submit(asker, std::move(read), now);
   read.request = take_place(asker).id;
   held_reads_[std::string(application)].push_back({std::move(read), end_of_patience(now)});
 }
 
 void Gateway::charge(std::string_view application, Work work, Now now) {
-  const Application* stored = store().registry().application(application);
-  if (stored != nullptr && stored->work_percent) {
-    work_limits_.charge(application, work, *stored->work_percent, now.mono);
-  } else if (!work_limits_.empty()) {
-    work_limits_.forget(application);
-  }
+  if (const std::optional<uint64_t> percent = work_percent_of(store(), application))
+    work_limits_.charge(application, work, *percent, now.mono);
 }
 
 void Gateway::serve_held_reads(Now now) {

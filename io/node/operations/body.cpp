@@ -1,5 +1,6 @@
 #include "io/node/operations/body.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "io/base/json/json.h"
@@ -7,13 +8,31 @@
 #include "io/node/operations/responses.h"
 
 namespace patronus::api {
+namespace {
+
+// What any body may have, so that a value of the wrong type gets an error that names its field.
+constexpr size_t kBodyDepthMin = 4;
+
+// How many objects and lists can be open at once in a body with this table.
+size_t depth_of(const Object& table) {
+  size_t depth = table.base != nullptr ? depth_of(*table.base) : 1;
+  for (const contract::Field& field : table.fields) {
+    const Schema& schema = field.schema;
+    const size_t inner = schema.object != nullptr ? depth_of(*schema.object) : 0;
+    depth = std::max(depth, inner + (schema.is_list ? 2 : 1));
+  }
+  return depth;
+}
+
+}  // namespace
 
 std::optional<Problem> read_by_table(const Call& call, const Object& table, void* body,
                                      const CheckBody& check, BodyLimits most) {
   if (!is_sent_as_json(call.request)) return not_json();
-  const std::variant<picojson::value, json::Error> parsed =
-      json::parse(json::without_mark(call.request.body),
-                  {.bytes_max = most.bytes_max, .depth_max = 4, .members_max = most.members_max});
+  const std::variant<picojson::value, json::Error> parsed = json::parse(
+      json::without_mark(call.request.body), {.bytes_max = most.bytes_max,
+                                              .depth_max = std::max(kBodyDepthMin, depth_of(table)),
+                                              .members_max = most.members_max});
   if (const auto* error = std::get_if<json::Error>(&parsed))
     return Problem::bad_request("malformed_json",
                                 error->reason + " at byte " + std::to_string(error->offset));
