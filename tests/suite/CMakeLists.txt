@@ -92,7 +92,7 @@ set_tests_properties(sim/unknown_trial PROPERTIES WILL_FAIL ON)
 set(FEATURES
   local dev failover login_survives
   state_api batch idempotency watch
-  namespaces
+  app_commands namespaces
   locks lock_run
   sessions tokens
   company_login applications
