@@ -182,11 +182,16 @@ int run(int argc, char** argv) {
   std::string config_file;
   CLI::Option* config = app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
   bool is_dev = false;
-  app.add_flag(
-         "--dev", is_dev,
-         "one node for this machine alone, with an administrator and a token; needs no setting and is not "
-         "for production. Its data is temporary unless --data-dir is given")
-      ->excludes(config);
+  CLI::Option* dev_flag = app.add_flag("--dev", is_dev,
+                                       "one node for this machine alone, with an administrator and a token; "
+                                       "needs no setting and is not "
+                                       "for production. Its data is temporary unless --data-dir is given")
+                              ->excludes(config);
+  bool no_password = false;
+  app.add_flag("--no-password", no_password,
+               "with --dev: Redis and etcd clients on this machine need no token for the namespaces redis, "
+               "redis-1 to redis-15, and etcd")
+      ->needs(dev_flag);
   std::map<std::string, std::string> flags;
   add_flags(app, flags);
   try {
@@ -207,13 +212,14 @@ int run(int argc, char** argv) {
     const std::string name(setting.name);
     if (app.count(setting.flag()) > 0) sources.flags.emplace(name, flags[name]);
   }
-  if (is_dev) return dev::run_dev_node(std::move(sources.flags));
+  if (is_dev) return dev::run_dev_node(std::move(sources.flags), no_password);
   sources.environment = environ;
   sources.file = config_file;
   uv::NodeSettings loaded = uv::read_node_settings(sources);
   for (const std::string& error : loaded.errors) std::fprintf(stderr, "patronusd: %s\n", error.c_str());
   // systemd starts the node again unless it has wrong settings.
   if (!loaded.errors.empty()) return loaded.settings_are_valid ? kExitError : kExitUsage;
+  loaded.config.needs_no_password = dev::needs_no_password(loaded.config);
   return serve(std::move(loaded), std::move(sources), argv);
 }
 

@@ -5,6 +5,7 @@
 namespace patronus::api {
 
 // Each is in the file of its resource.
+std::span<const Operation> access_point_operations();
 std::span<const Operation> admin_operations();
 std::span<const Operation> alarm_operations();
 std::span<const Operation> application_login_operations();
@@ -98,6 +99,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"cluster", config_operations},
                                    {"cluster", secret_operations},
                                    {"cluster", weight_operations},
+                                   {"applications", access_point_operations},
                                    {"sites", import_operations},
                                    {"sites", alarm_operations},
                                    {"state", holder_operations},

@@ -7,10 +7,12 @@
 namespace patronus::sim::model {
 namespace {
 
-constexpr const char* kSharedSettings[] = {
-    "app_hosts",      "election_timeout", "heartbeat_interval", "leader_zone",   "log_level",
-    "probe_interval", "public_url",       "quota_bytes",        "redis_scripts", "second_factor_roles",
-    "session_idle",   "session_life",     "trusted_proxies"};
+constexpr const char* kSharedSettings[] = {"app_hosts",    "election_timeout",    "etcd_listener",
+                                           "etcd_url",     "heartbeat_interval",  "leader_zone",
+                                           "log_level",    "probe_interval",      "public_url",
+                                           "quota_bytes",  "redis_listener",      "redis_scripts",
+                                           "redis_url",    "second_factor_roles", "session_idle",
+                                           "session_life", "trusted_proxies"};
 
 Response cluster_settings_of(const State& state) {
   Json body = object({{"defaults", anything()},

@@ -86,6 +86,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kSettings,  "PUT DELETE", "/api/v1/namespaces/{namespace}"},
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/groups"},
     {kAdmin,    kUnlimited, "GET PUT DELETE", "/api/v1/groups/{name}"},
+    {kViewer,   kAll,       "GET",    "/api/v1/access-points"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/config"},
     {kAdmin,    kUnlimited, "PATCH",  "/api/v1/cluster/config"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/config/history /api/v1/cluster/secret"},

@@ -20,6 +20,7 @@ struct JoinRequest {
   std::string certificate = {};
   std::vector<std::string> names = {};
   std::string certificate_request = {};
+  std::optional<uint64_t> served_redis_port = {};
 
   Object table() {
     return {
@@ -30,7 +31,10 @@ struct JoinRequest {
          "Instead of id, to renew: the load balancer's present certificate, in PEM."},
         {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
          "Host names and addresses under which clients reach it."},
-        {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax), "PKCS #10, in PEM."}};
+        {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax), "PKCS #10, in PEM."},
+        {"served_redis_port", served_redis_port,
+         since(protocol::kApplications, optional(integer(0, UINT16_MAX))),
+         "With certificate: where the load balancer serves Redis clients with TLS; 0: nowhere."}};
   }
 };
 
@@ -38,8 +42,16 @@ struct Machine {
   std::string id = {};
   std::string address = {};
   std::string zone = {};
+  std::string redis_address = {};
+  std::string etcd_address = {};
 
-  Object table() { return {{"id", id}, {"address", address}, {"zone", zone, kOptional}}; }
+  Object table() {
+    return {{"id", id},
+            {"address", address},
+            {"zone", zone, kOptional},
+            {"redis_address", redis_address, kOptional},
+            {"etcd_address", etcd_address, kOptional}};
+  }
 };
 
 struct JoinAnswer {
@@ -53,6 +65,9 @@ struct JoinAnswer {
   std::string trusted_proxies = {};
   std::optional<std::vector<Machine>> peers = {};
   std::vector<Machine> nodes = {};
+  std::optional<uint64_t> redis_port = {};
+  std::optional<uint64_t> etcd_port = {};
+  std::optional<uint64_t> served_redis_port = {};
 
   Object table() {
     return {{"node", node, kOptional},
@@ -64,7 +79,10 @@ struct JoinAnswer {
             {"cluster_secret", cluster_secret, kOptional, "Only for a node that has nothing yet."},
             {"trusted_proxies", trusted_proxies, kOptional},
             {"peers", peers, kOptional, "For a node."},
-            {"nodes", nodes, kOptional, "For a load balancer: where clients reach them."}};
+            {"nodes", nodes, kOptional, "For a load balancer: where clients reach them."},
+            {"redis_port", redis_port, kOptional, "For a load balancer, if the cluster has turned it on."},
+            {"etcd_port", etcd_port, kOptional, "The same for etcd's gRPC API."},
+            {"served_redis_port", served_redis_port, kOptional, "What a load balancer has last reported."}};
   }
 };
 

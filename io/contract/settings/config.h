@@ -53,6 +53,10 @@ struct Config {
   bool redis_reads_stale = false;
   // Uses https_tls if there is one. On a loopback address clients may also do without.
   std::optional<Address> listen_etcd;
+  // The node's settings name an address or say off, so `live` doesn't switch that listener.
+  bool has_own_redis_address = false;
+  bool has_own_etcd_address = false;
+  bool needs_no_password = false;  // no setting: only patronusd --dev --no-password sets it
   size_t http_connections = limits::kHttpConnectionsDefault;
   size_t redis_connections = limits::kRedisConnectionsDefault;
   size_t etcd_connections = limits::kGrpcConnectionsDefault;
@@ -94,9 +98,9 @@ struct Config {
 
   // In the order of the help.
   SettingTable table() {
-    return setting::joined({identity_rows(), client_rows(), peer_rows(), storage_rows(),
-                            live.values.election_rows(), request_rows(), live.values.service_rows(),
-                            dashboard_rows()});
+    return setting::joined({identity_rows(), client_rows(), live.values.listener_rows(), peer_rows(),
+                            storage_rows(), live.values.election_rows(), request_rows(),
+                            live.values.service_rows(), dashboard_rows()});
   }
 
  private:

@@ -192,6 +192,8 @@ void read_listen_ports(Reading& in, Config& config) {
   read_plain(in, config);
   config.listen_redis = read_client_port(in, "REDIS_ADDR", "6379");
   config.listen_etcd = read_client_port(in, "ETCD_ADDR", "2379");
+  config.has_own_redis_address = is_given(in, "REDIS_ADDR");
+  config.has_own_etcd_address = is_given(in, "ETCD_ADDR");
   read_peer_listen_port(in, config);
   config.revocations = read_signed(in, "TLS_CRL", "can't be checked without the authority that signed it");
   config.node_authority = read_signed(in, "NODE_CA", "is of no use without the root that signed it");

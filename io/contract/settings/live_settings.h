@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -17,6 +18,9 @@
 
 namespace patronus {
 
+inline constexpr uint16_t kUsualRedisPort = 6379;
+inline constexpr uint16_t kUsualEtcdPort = 2379;
+
 struct LiveSettings {
   Duration election_timeout = std::chrono::seconds(5);
   Duration heartbeat_interval = std::chrono::seconds(1);
@@ -29,8 +33,29 @@ struct LiveSettings {
   std::string public_url;  // where browsers find the dashboard: https://host, without a slash at the end
   // Other applications that users log in to, as in a URL: in lower case, with the port unless it is 443.
   std::vector<std::string> application_hosts;
+  // Of the listeners that a node opens unless it has an address of its own for them. 0: off.
+  uint16_t redis_port = 0;
+  uint16_t etcd_port = 0;
+  // Where applications reach these, with the port. Empty: at the load balancer that says so, or at the nodes.
+  std::string redis_url;
+  std::string etcd_url;
 
-  SettingTable table() { return setting::joined({election_rows(), service_rows()}); }
+  SettingTable table() { return setting::joined({election_rows(), service_rows(), listener_rows()}); }
+
+  SettingTable listener_rows() {
+    SettingTable rows{
+        {"REDIS_LISTENER", listener(redis_port, kUsualRedisPort),
+         "on serves the Redis protocol on port 6379 of the address of HTTPS; PATRONUS_REDIS_ADDR wins"},
+        {"ETCD_LISTENER", listener(etcd_port, kUsualEtcdPort),
+         "on serves etcd's gRPC API on port 2379 of the address of HTTPS; PATRONUS_ETCD_ADDR wins"},
+        {"REDIS_URL", url_of_redis(),
+         "where applications are told to find the Redis port, such as rediss://dashboard.example.org:6379"},
+        {"ETCD_URL", url_of_etcd(),
+         "where applications are told to find the etcd port, such as https://dashboard.example.org:2379"},
+    };
+    for (Setting& row : rows) row.since = protocol::kApplications;
+    return rows;
+  }
 
   SettingTable election_rows() {
     return {
@@ -74,6 +99,9 @@ struct LiveSettings {
   SettingMember url();
   SettingMember hosts();
   SettingMember level();
+  static SettingMember listener(uint16_t& port, uint16_t usual_port);
+  SettingMember url_of_redis();
+  SettingMember url_of_etcd();
 };
 
 // Settings of the cluster that no node can override, besides kQuotaSetting. cluster_config.cpp has their

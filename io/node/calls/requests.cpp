@@ -8,6 +8,7 @@
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/node/calls/dispatcher.h"
+#include "io/node/operations/no_password.h"
 #include "io/node/operations/relay.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/grpc/connection.h"
@@ -137,6 +138,8 @@ api::Who Dispatcher::identify(const api::Operation& operation, const api::Call& 
     return Nobody{};
   }
   if (call.rpc) return api::identify_rpc(gateway_, call.rpc->token, call.remote, now, stale_will_do);
+  if (auto who = api::identify_without_password(gateway_, call.request, call.remote, now, stale_will_do))
+    return *std::move(who);
   if (operation.is_diagnostic) {
     if (auto who = api::identify_in_outage(gateway_, call.request, now)) return *std::move(who);
   }

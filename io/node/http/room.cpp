@@ -7,6 +7,7 @@
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/node/http/http_server.h"
+#include "io/node/operations/no_password.h"
 #include "io/node/operations/problem.h"
 #include "io/protocols/http/syntax.h"
 
@@ -60,7 +61,13 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
   const api::Operation& operation = *target.operation;
   // Requests without a body, or with a small one, are checked when they have arrived.
   if (api::is_read(head.method) || operation.need < api::Need::kMember) return std::nullopt;
-  api::Who who = api::identify(gateway_, node_.crypto, head, one.from.secure, now, false);
+  const auto identify = [&](bool stale_will_do) {
+    std::optional<api::Who> open =
+        api::identify_without_password(gateway_, head, one.from, now, stale_will_do);
+    return open ? std::move(*open)
+                : api::identify(gateway_, node_.crypto, head, one.from.secure, now, stale_will_do);
+  };
+  api::Who who = identify(false);
   const std::string* length = head.header("content-length");
   const bool is_small =
       length == nullptr ? head.header("transfer-encoding") == nullptr
@@ -71,7 +78,7 @@ std::optional<http::Response> HttpServer::refuse_before_body(const Conn& one, co
     const bool is_verified = not_yet->revision != Index{};
     if (is_verified || is_small) return std::nullopt;
     if (!gateway_.vouches(now)) return api::problem_response(api::cannot_vouch(), origin);
-    who = api::identify(gateway_, node_.crypto, head, one.from.secure, now, true);
+    who = identify(true);
   }
   if (const auto* problem = std::get_if<api::Problem>(&who)) return api::problem_response(*problem, origin);
   const auto* caller = std::get_if<Caller>(&who);

@@ -7,6 +7,7 @@
 #include "io/contract/accounts/sessions.h"
 #include "io/contract/accounts/tokens.h"
 #include "io/contract/accounts/users.h"
+#include "io/contract/applications/access_points.h"
 #include "io/contract/cluster/cluster_status.h"
 #include "io/contract/codec.h"
 #include "io/contract/problem.h"
@@ -78,6 +79,12 @@ std::variant<Credentials, std::string> set_up_administrator(const Address& node,
   // If this fails, the session expires by itself.
   (void)send_request(node, contract::kLogOut.path, bearer, "");
   return credentials;
+}
+
+void revoke_no_password_token(const Address& node, const std::string& token) {
+  (void)send_request(node,
+                     std::string(contract::kListTokens.path) + "/" + std::string(contract::kNoPasswordToken),
+                     "Bearer " + token, std::nullopt, "DELETE");
 }
 
 }  // namespace patronus::dev

@@ -23,4 +23,7 @@ struct Credentials {
                                                                           const std::string& cluster_secret,
                                                                           const std::string& stored_token);
 
+// An earlier start with --no-password may have left its token, which lets nobody in, but would be listed.
+void revoke_no_password_token(const Address& node, const std::string& token);
+
 }  // namespace patronus::dev

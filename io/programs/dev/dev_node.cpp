@@ -40,6 +40,9 @@ struct DefaultPort {
 constexpr DefaultPort kDefaultPorts[] = {
     {"LISTEN_PLAIN", 8080}, {"REDIS_ADDR", 6379}, {"ETCD_ADDR", 2379}, {"PEER_ADDR", 17443}};
 
+// Has the id of the parent, so that a node that only inherits or copies the environment ignores it.
+constexpr const char* kNoPasswordParent = "_PATRONUS_NO_PASSWORD_PARENT";
+
 int report(const std::string& text, int exit_code = kExitError) {
   std::fprintf(stderr, "patronusd: %s\n", text.c_str());
   return exit_code;
@@ -57,7 +60,7 @@ std::optional<std::string> refused_flag(const Flags& flags) {
 }
 
 // The environment may describe a node in production, with its data. The child gets nothing of that.
-void replace_environment(const Directory& directory) {
+void replace_environment(const Directory& directory, bool no_password) {
   // NOLINTBEGIN(concurrency-mt-unsafe): the process has one thread
   for (const Setting& setting : settings()) {
     for (const std::string& variable : {setting.variable(), setting.variable() + "_FILE"}) {
@@ -67,6 +70,7 @@ void replace_environment(const Directory& directory) {
     }
   }
   ::setenv("PATRONUS_CLUSTER_SECRET_FILE", directory.secret_file().c_str(), 1);
+  ::setenv(kNoPasswordParent, no_password ? std::to_string(::getpid()).c_str() : "", 1);
   // NOLINTEND(concurrency-mt-unsafe)
 }
 
@@ -120,14 +124,17 @@ void print_welcome(const Config& config, const Directory& directory, const Crede
   text += "  password     " +
           (credentials.password.empty() ? "(you have changed it)" : credentials.password) + "\n";
   text += "  token        " + (credentials.token.empty() ? "(you have revoked it)" : token) + "\n";
+  const std::string login = config.needs_no_password ? "" : kTokenUser + (":" + token);
   if (config.listen_redis)
-    text += std::string("  Redis        redis://") + kTokenUser + ":" + token + "@" +
-            config.listen_redis->text() + "\n";
+    text +=
+        "  Redis        redis://" + (login.empty() ? "" : login + "@") + config.listen_redis->text() + "\n";
   if (config.listen_etcd)
-    text += "  etcd         etcdctl --endpoints " + config.listen_etcd->text() + " --user " + kTokenUser +
-            ":" + token + "\n";
+    text += "  etcd         etcdctl --endpoints " + config.listen_etcd->text() +
+            (login.empty() ? "" : " --user " + login) + "\n";
   text += "  data         " + directory.path() +
           (directory.is_temporary() ? ", deleted at the end; --data-dir DIR keeps it" : "") + "\n\n";
+  if (config.needs_no_password)
+    text += "Every program and user of this machine can use the Redis databases and etcd's keys.\n";
   text += "Try it: patronusctl " +
           (is_registered ? "" : "--endpoint " + endpoint + " --token " + token + " ") +
           "state put demo greeting hello\nCtrl-C stops the node.\n";
@@ -156,6 +163,7 @@ int supervise(backup::Child& node, const Signals& signals, const Config& config,
   const auto& credentials = std::get<Credentials>(set_up);
   if (const std::optional<std::string> failed = directory.store_token(credentials.token))
     return report(*failed);
+  if (!config.needs_no_password) revoke_no_password_token(address, credentials.token);
   const auto registration = Registration::add(address.port, "http://" + address.text(), credentials.token);
   const auto* unregistered = std::get_if<std::string>(&registration);
   if (unregistered != nullptr) report("patronusctl won't find this node without options: " + *unregistered);
@@ -168,7 +176,14 @@ int supervise(backup::Child& node, const Signals& signals, const Config& config,
 
 }  // namespace
 
-int run_dev_node(Flags flags) {
+bool needs_no_password(const Config& config) {
+  const char* parent = std::getenv(kNoPasswordParent);  // NOLINT(concurrency-mt-unsafe): nothing sets it here
+  // Without a certificate, a node listens only on loopback addresses.
+  return parent != nullptr && parent == std::to_string(::getppid()) && !config.https_tls &&
+         !config.peer_tls && config.peers.empty() && !config.peers_name;
+}
+
+int run_dev_node(Flags flags, bool no_password) {
   if (const std::optional<std::string> flag = refused_flag(flags)) {
     return report(*flag +
                       " can't be used with --dev, which runs one node for this machine only; for a cluster "
@@ -180,11 +195,12 @@ int run_dev_node(Flags flags) {
   const auto opened = Directory::open(wanted == flags.end() ? std::nullopt : std::optional(wanted->second));
   if (const auto* failed = std::get_if<std::string>(&opened)) return report(*failed);
   const auto& directory = std::get<Directory>(opened);
-  replace_environment(directory);
+  replace_environment(directory, no_password);
   PortClaims ports;
   if (const std::optional<std::string> failed = add_defaults(flags, directory, ports)) return report(*failed);
 
-  const uv::NodeSettings read = uv::read_node_settings({flags, environ, ""});
+  uv::NodeSettings read = uv::read_node_settings({flags, environ, ""});
+  read.config.needs_no_password = no_password;
   for (const std::string& error : read.errors) report(error);
   if (!read.errors.empty()) return kExitUsage;
   // The administrator's password must not go to another program that listens there.

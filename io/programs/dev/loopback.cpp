@@ -59,8 +59,9 @@ std::optional<Address> PortClaims::claim(uint16_t first) {
 }
 
 curl::Reply send_request(const Address& node, std::string_view path, const std::string& authorization,
-                         std::optional<std::string_view> json) {
-  curl::Request request{.url = "http://" + node.text() + std::string(path),
+                         std::optional<std::string_view> json, const std::string& method) {
+  curl::Request request{.method = method,
+                        .url = "http://" + node.text() + std::string(path),
                         .user_agent = "patronusd --dev",
                         .body = json,
                         .timeout = kResponseTimeMax,

@@ -26,9 +26,10 @@ class PortClaims {
 
 [[nodiscard]] bool is_free(const Address& address);
 
-// A GET, or with a body a POST. `authorization` is the header's value.
+// A GET, or with a body a POST, unless there is a `method`. `authorization` is the header's value.
 [[nodiscard]] curl::Reply send_request(const Address& node, std::string_view path,
                                        const std::string& authorization = {},
-                                       std::optional<std::string_view> json = {});
+                                       std::optional<std::string_view> json = {},
+                                       const std::string& method = {});
 
 }  // namespace patronus::dev

@@ -1,11 +1,12 @@
-// How the driver reacts to clients that take too much: it reports a shortage in the node's health. And what
-// it tells the other nodes for their clients: failed logins, and this node's own health.
+// How the driver accepts clients, and reacts to those that take too much: it reports a shortage in the node's
+// health. And what it tells the other nodes for their clients: failed logins, and this node's own health.
 #include <utility>
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
 #include "io/contract/codec.h"
 #include "io/contract/limits.h"
+#include "io/node/operations/no_password.h"
 #include "io/programs/driver/driver.h"
 #include "io/services/cluster/cluster.h"
 
@@ -20,6 +21,27 @@ std::string holder_of(const ConnectionTable::Shortage& shortage, const StateView
 }
 
 }  // namespace
+
+ConnId Driver::accepted(ListenPort listen_port, const Remote& remote) {
+  now_ = ports_.now();
+  if (listen_port == ListenPort::kPeer && !boot_is_durable_) return 0;
+  const ConnId conn = next_conn_++;
+  if (listen_port == ListenPort::kPeer) return links_.accept(conn, now_.mono, remote.ip) ? conn : 0;
+  if (listen_port == ListenPort::kRedis) {
+    redis_.accept(conn, needs_no_password_ ? api::without_password(remote) : remote, now_);
+  } else if (listen_port == ListenPort::kEtcd) {
+    etcd_.accept(conn, needs_no_password_ ? api::without_password(remote) : remote, now_);
+  } else {
+    http_.accept(conn, remote, now_);
+  }
+  return conn;
+}
+
+void Driver::serve_at(ListenPort listen_port, const Address& address) {
+  if (listen_port == ListenPort::kRedis) redis_.set_address(address);
+  if (listen_port == ListenPort::kEtcd) etcd_address_ = address.port == 0 ? "" : address.text();
+  next_key_check_ = now_.mono;
+}
 
 // Shown in /health/ready?verbose; the node stays ready.
 void Driver::follow_shortage() {

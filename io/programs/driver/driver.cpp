@@ -53,6 +53,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       redis_(std::move(options.redis), gateway_, ports, clients_, metrics_),
       etcd_(gateway_, ports, clients_, dispatcher_, http_),
       etcd_address_(std::move(options.etcd_address)),
+      needs_no_password_(options.needs_no_password),
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
                node_.raft().hard_state()),
       segments_(options.log_segments),
@@ -83,21 +84,6 @@ void Driver::start() {
 }
 
 ConnId Driver::new_conn(ListenPort) { return next_conn_++; }
-
-ConnId Driver::accepted(ListenPort listen_port, const Remote& remote) {
-  now_ = ports_.now();
-  if (listen_port == ListenPort::kPeer && !boot_is_durable_) return 0;
-  const ConnId conn = next_conn_++;
-  if (listen_port == ListenPort::kPeer) return links_.accept(conn, now_.mono, remote.ip) ? conn : 0;
-  if (listen_port == ListenPort::kRedis) {
-    redis_.accept(conn, remote, now_);
-  } else if (listen_port == ListenPort::kEtcd) {
-    etcd_.accept(conn, remote, now_);
-  } else {
-    http_.accept(conn, remote, now_);
-  }
-  return conn;
-}
 
 void Driver::dialled(ConnId conn) {
   now_ = ports_.now();

@@ -49,7 +49,8 @@ struct DriverOptions {
   std::string ctl_command;    // Config::ctl_command
   api::ArchiveOptions archive;
   redis::Options redis;
-  std::string etcd_address;  // at which gRPC clients reach this node; empty if it serves none
+  std::string etcd_address;        // at which gRPC clients reach this node; empty if it serves none
+  bool needs_no_password = false;  // Config::needs_no_password
 };
 
 class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, private Gateway::Core {
@@ -63,6 +64,8 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
 
   // A stream was accepted. Returns 0 if it is refused.
   ConnId accepted(ListenPort listen_port, const Remote& remote);
+  // The listener for Redis or etcd clients was opened, or with port 0 closed. Clients reach it at `address`.
+  void serve_at(ListenPort listen_port, const Address& address);
   void dialled(ConnId conn);
   // How far a dial is, for the log if it fails: for example "10.0.0.1:7443: connection refused".
   void dial_progress(ConnId conn, const std::string& text) { links_.dial_progress(conn, text); }
@@ -279,6 +282,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   redis::Server redis_;
   etcd::Server etcd_;
   std::string etcd_address_;
+  const bool needs_no_password_;
   Gate gate_;
   wal::Encoder encoder_;
   wal::SegmentIndex segments_;

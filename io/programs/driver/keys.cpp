@@ -5,6 +5,7 @@
 #include "core/base/limits.h"
 #include "core/state/kv/access_keys.h"
 #include "io/base/limits.h"
+#include "io/node/operations/no_password.h"
 #include "io/programs/driver/driver.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/backups/archive_targets.h"
@@ -33,6 +34,10 @@ void Driver::keep_signing_key() {
   keep_node_authority();
   keep_node_key();
   keep_placement();
+  if (needs_no_password_) {
+    if (auto token = api::missing_no_password_token(node_.store(), node_.cluster_stamp(now_).wall_ms))
+      write_own(std::move(*token));
+  }
   if (std::optional<BatchOp> uses =
           gateway_.token_uses().take_write(node_.store(), node_.cluster_stamp(now_).wall_ms))
     write_own(std::move(*uses));

@@ -20,13 +20,6 @@
 namespace patronus::uv {
 namespace {
 
-// Certificates name the advertised host.
-Address for_clients(const Config& config, Address listener) {
-  if (const auto api = parse_address(config.advertised_api); api && !listener.is_loopback())
-    listener.host = api->host;
-  return listener;
-}
-
 // One thread, so that a core stays free for the event loop.
 constexpr size_t kPasswordThreads = 1;
 
@@ -91,6 +84,7 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.redis.reads_are_stale = config.redis_reads_stale;
   options.redis.address = for_clients(config, config.listen_redis.value_or(Address{}));
   if (config.listen_etcd) options.etcd_address = for_clients(config, *config.listen_etcd).text();
+  options.needs_no_password = config.needs_no_password;
   options.secrets = cluster_secrets_of(config);
   return options;
 }
@@ -140,9 +134,10 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
       loop_.get(), addresses.read(),
       [addresses](std::string text) mutable { addresses.write(std::move(text)); });
   streams_ = std::make_unique<TlsStreams>(loop_.get(), listener, *names_);
-  const size_t connections = config_.http_connections +
-                             (config_.listen_redis ? config_.redis_connections : 0) +
-                             (config_.listen_etcd ? config_.etcd_connections : 0);
+  const size_t connections =
+      config_.http_connections +
+      (config_.listen_redis || !config_.has_own_redis_address ? config_.redis_connections : 0) +
+      (config_.listen_etcd || !config_.has_own_etcd_address ? config_.etcd_connections : 0);
   const DescriptorBudget descriptors =
       descriptor_budget(raise_descriptor_limit(descriptors_for(connections)), connections);
   streams_->limit_clients(descriptors.client_sockets, descriptors.handshakes);
@@ -257,6 +252,7 @@ void Server::start_handles() {
   uv_timer_init(loop_.get(), second_->get());
   second_->on([this] {
     watchdog_.pat();
+    switch_listeners();
     refresh_figures();
     record_history();
     refresh_service();

@@ -33,6 +33,8 @@
 namespace patronus::uv {
 
 [[nodiscard]] std::vector<auth::ClusterSecret> cluster_secrets_of(const Config& config);
+// The address at which clients reach a listener.
+[[nodiscard]] Address for_clients(const Config& config, Address listener);
 
 class Server final : private Ports, private TlsStreams::Listener {
  public:
@@ -65,7 +67,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   void close(ConnId conn) override { streams_->close(conn); }
   void reset(ConnId conn) override { streams_->reset(conn); }
   void pause_reading(ConnId conn, bool pause) override { streams_->pause_reading(conn, pause); }
-  void stop_listening(ListenPort listen_port) override { streams_->stop_listening(listen_port); }
+  void stop_listening(ListenPort listen_port) override;
   bool has_arrivals(ListenPort listen_port) const override { return streams_->has_arrivals(listen_port); }
   std::optional<NodeId> proven_identity(ConnId conn) const override {
     return streams_->proven_identity(conn);
@@ -119,7 +121,19 @@ class Server final : private Ports, private TlsStreams::Listener {
   void take_revocations(const TlsStreams::Revocations& lists);
   void warn_of_own_revocation();
   void add_tls_figures(ProcessFigures& figures) const;
+  // In server_listeners.cpp.
+  // A listener for Redis or etcd clients that follows the live settings.
+  struct SwitchedListener {
+    bool is_switched = false;  // not if the node has an address of its own for it, or drains
+    uint16_t wanted_port = 0;
+    uint16_t open_port = 0;
+    std::string error;  // that was logged last
+  };
   bool listen();
+  void take_listener_settings(const LiveSettings& settings);
+  // It may end connections, so the driver must not be running.
+  void switch_listeners();
+  void switch_listener(ListenPort listen_port, SwitchedListener& listener, const std::string& setting);
   void start_handles();
   void refresh_figures();
   void start_signals();
@@ -174,6 +188,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   ServiceNotifier service_;
   std::optional<std::string> readiness_;  // the failed components when readiness was last logged
   std::unique_ptr<TlsStreams> streams_;
+  SwitchedListener redis_listener_;
+  SwitchedListener etcd_listener_;
   std::unique_ptr<AddressBook> names_;
   std::unique_ptr<CertificateReloader> reloader_;
   std::shared_ptr<BackupMailbox> backup_;  // null without a database

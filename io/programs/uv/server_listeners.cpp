@@ -1,11 +1,19 @@
 // The server's part that opens its ports.
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/server.h"
 
 namespace patronus::uv {
+
+// Certificates name the advertised host.
+Address for_clients(const Config& config, Address listener) {
+  if (const auto api = parse_address(config.advertised_api); api && !listener.is_loopback())
+    listener.host = api->host;
+  return listener;
+}
 
 // Opens every listener and logs errors.
 bool Server::listen() {
@@ -37,7 +45,57 @@ bool Server::listen() {
   if (all) {
     log_line(LogLevel::kInfo, "start", "serves " + listen_ports + ", keeps its log in " + directory_.path);
   }
+  redis_listener_.is_switched = !config_.has_own_redis_address;
+  etcd_listener_.is_switched = !config_.has_own_etcd_address;
+  take_listener_settings(config_.live.values);
+  if (all) switch_listeners();
   return all;
+}
+
+void Server::take_listener_settings(const LiveSettings& settings) {
+  streams_->trust(settings.trusted_proxies);
+  redis_listener_.wanted_port = settings.redis_port;
+  etcd_listener_.wanted_port = settings.etcd_port;
+}
+
+// A node that drains must not open the port again.
+void Server::stop_listening(ListenPort listen_port) {
+  if (listen_port == ListenPort::kRedis) redis_listener_.is_switched = false;
+  if (listen_port == ListenPort::kEtcd) etcd_listener_.is_switched = false;
+  streams_->stop_listening(listen_port);
+}
+
+void Server::switch_listeners() {
+  switch_listener(ListenPort::kRedis, redis_listener_, "redis_listener");
+  switch_listener(ListenPort::kEtcd, etcd_listener_, "etcd_listener");
+}
+
+// A setting of the cluster must not stop all nodes, so a port that is in use is only tried again.
+void Server::switch_listener(ListenPort listen_port, SwitchedListener& listener, const std::string& setting) {
+  if (!listener.is_switched || listener.wanted_port == listener.open_port) return;
+  needs_flush_ = true;
+  if (listener.open_port != 0) {
+    log_line(LogLevel::kInfo, "listen",
+             setting + ": closes port " + std::to_string(std::exchange(listener.open_port, 0)));
+    streams_->stop_listening(listen_port);
+    streams_->disconnect_all(listen_port);
+    driver_->serve_at(listen_port, {});
+  }
+  if (listener.wanted_port == 0) return;
+  const Address address{(config_.listen_https ? config_.listen_https : config_.listen_plain)->host,
+                        listener.wanted_port};
+  const bool secure =
+      listen_port == ListenPort::kRedis ? !address.is_loopback() : config_.https_tls.has_value();
+  if (const std::optional<std::string> error = streams_->listen(listen_port, address, secure)) {
+    streams_->stop_listening(listen_port);
+    if (std::exchange(listener.error, *error) != *error)
+      log_line(LogLevel::kError, "listen", setting + ": " + *error + "; the node tries again every second");
+    return;
+  }
+  listener.error.clear();
+  listener.open_port = listener.wanted_port;
+  log_line(LogLevel::kInfo, "listen", setting + ": serves " + address.text());
+  driver_->serve_at(listen_port, for_clients(config_, address));
 }
 
 }  // namespace patronus::uv

@@ -93,6 +93,7 @@ void Server::take_settings(const NodeSettings& read) {
 void Server::settings_changed(const LiveSettings& settings) {
   set_log_level(settings.log_level);
   prober_->set_interval(settings.probe_interval);
+  take_listener_settings(settings);
 }
 
 }  // namespace patronus::uv

@@ -112,6 +112,8 @@ void TcpStreams::start_reading(Stream* stream) {
           // Discard the input. Closing a socket with unread data would reset the connection, and the client
           // could lose the response.
           if (n < 0) from->owner->release(from);
+        } else if (n > 0 && from->beginning) {
+          from->owner->read_first_bytes(from, {buffer->base, static_cast<size_t>(n)});
         } else if (n > 0) {
           from->owner->listener_.on_bytes(from->conn, {buffer->base, static_cast<size_t>(n)});
         } else if (n == UV_EOF) {

@@ -15,6 +15,7 @@
 #include "io/base/values/address.h"
 #include "io/node/ports.h"
 #include "io/programs/uv/address_book.h"
+#include "io/protocols/auth/remote.h"
 
 namespace patronus::uv {
 
@@ -26,6 +27,8 @@ class TcpStreams {
     virtual ~Listener() = default;
     // Returns an id for the accepted stream, or 0 to refuse it.
     virtual ConnId on_accepted(ListenPort listen_port, const Remote& remote) = 0;
+    // A trusted proxy has named the client of an accepted stream, before any of its bytes were reported.
+    virtual void on_proxied(ConnId, ListenPort, const Remote&) {}
     virtual void on_dialled(ConnId conn) = 0;
     // Progress of dialling, as text: the addresses of a name and why they couldn't be reached.
     virtual void on_dial_progress(ConnId, const std::string&) {}
@@ -44,6 +47,8 @@ class TcpStreams {
   // Limits the number of client streams. Above it, a stream that is closing is cut off; if there is none, the
   // new one is refused.
   void limit_clients(size_t streams_max) { clients_max_ = streams_max; }
+  // These may name the clients of Redis and etcd, by the PROXY protocol.
+  void trust(const auth::TrustedProxies& proxies) { proxies_ = proxies; }
 
   // Returns the error, or nullopt. Accepted streams get `secure` in their Remote; the listener must add TLS.
   [[nodiscard]] std::optional<std::string> listen(ListenPort listen_port, const Address& address,
@@ -60,6 +65,8 @@ class TcpStreams {
   void pause_reading(ConnId conn, bool pause);
   // Stops accepting connections on this listener.
   void stop_listening(ListenPort listen_port);
+  // Ends the streams that were accepted there, and reports that.
+  void disconnect_all(ListenPort listen_port);
   // Changes a stream's id; `to` must be unused.
   void rename(ConnId conn, ConnId to);
   // The other end of a stream that was dialled has proved to be a node. Its address is remembered.
@@ -83,6 +90,7 @@ class TcpStreams {
   void connect_next(Stream* stream);
   void connect_failed(Stream* stream, int code, bool from_loop);
   void start_reading(Stream* stream);
+  void read_first_bytes(Stream* stream, std::string_view bytes);
   void queue(Stream* stream, std::string&& bytes);
   void fail_later(Stream* stream, LinkEnd how);
   void finish(Stream* stream);
@@ -99,6 +107,7 @@ class TcpStreams {
   size_t clients_ = 0;  // accepted streams of clients
   size_t clients_max_ = SIZE_MAX;
   std::vector<Listening*> listening_;
+  auth::TrustedProxies proxies_;
   std::vector<char> buffer_;  // for reads; its content is passed on before the next read
 };
 

@@ -1,6 +1,8 @@
 // Accepts connections, with limits for their number and rate.
 #include <algorithm>
+#include <memory>
 #include <utility>
+#include <vector>
 
 #include "io/base/limits.h"
 #include "io/programs/uv/loop.h"
@@ -34,6 +36,17 @@ void TcpStreams::stop_listening(ListenPort listen_port) {
     uv_close(reinterpret_cast<uv_handle_t*>(&listening->resume), closed);
     return true;
   });
+}
+
+void TcpStreams::disconnect_all(ListenPort listen_port) {
+  std::vector<ConnId> all;
+  for (const auto& [conn, stream] : streams_) {
+    if (stream->listen_port == listen_port) all.push_back(conn);
+  }
+  // The listener may close other streams when it hears of one.
+  for (const ConnId conn : all) {
+    if (Stream* stream = find(conn)) ended(stream, LinkEnd::kReset);
+  }
 }
 
 std::optional<std::string> TcpStreams::listen(ListenPort listen_port, const Address& address, bool secure) {
@@ -87,8 +100,11 @@ void TcpStreams::accept(Listening* at) {
       uv_accept(reinterpret_cast<uv_stream_t*>(&at->tcp), reinterpret_cast<uv_stream_t*>(&stream->tcp));
   if (code != 0 || (at->listen_port != ListenPort::kPeer && !has_room_for_clients())) return release(stream);
   tune(&stream->tcp, at->listen_port);
-  stream->conn = listener_.on_accepted(at->listen_port, remote_of(&stream->tcp, at->secure));
+  const Remote remote = remote_of(&stream->tcp, at->secure);
+  stream->conn = listener_.on_accepted(at->listen_port, remote);
   if (stream->conn == 0) return release(stream);
+  if (at->listen_port == ListenPort::kRedis || at->listen_port == ListenPort::kEtcd)
+    stream->beginning = std::make_unique<Stream::Beginning>(Stream::Beginning{remote});
   streams_[stream->conn] = stream;
   start_reading(stream);
 }

@@ -1,9 +1,10 @@
-// The data of a TCP stream. Private to tcp.cpp, tcp_accept.cpp and tcp_dial.cpp.
+// The data of a TCP stream. Private to tcp.cpp and the files tcp_*.cpp.
 #pragma once
 
 #include <sys/socket.h>
 #include <uv.h>
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,6 +37,12 @@ struct TcpStreams::Stream {
   bool closing = false;
   LinkEnd failure = LinkEnd::kReset;
   int handles = 2;
+  // Of a Redis or etcd client, for as long as its bytes may be a header of the PROXY protocol.
+  struct Beginning {
+    Remote remote;
+    std::string bytes = {};
+  };
+  std::unique_ptr<Beginning> beginning;
   // Only for streams that this node dials.
   std::vector<Address> places;  // addresses to try, the next one last
   Address place;                // the one that is tried, or connected

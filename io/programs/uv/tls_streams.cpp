@@ -91,6 +91,14 @@ ConnId TlsStreams::on_accepted(ListenPort listen_port, const Remote& remote) {
   return arrival;
 }
 
+// Nothing was read from the stream yet, so it can begin again as the stream of that client.
+void TlsStreams::on_proxied(ConnId conn, ListenPort listen_port, const Remote& remote) {
+  on_ended(conn, LinkEnd::kEndOfFile);
+  const ConnId given = on_accepted(listen_port, remote);
+  if (given == 0) return tcp_.close(conn);
+  tcp_.rename(conn, given);
+}
+
 bool TlsStreams::has_arrivals(ListenPort listen_port) const {
   const Instant recent = mono_now() - limits::kDrainFirstRequest;
   return std::any_of(arrivals_.begin(), arrivals_.end(), [&](const auto& one) {
@@ -152,7 +160,9 @@ ConnId TlsStreams::report(ConnId conn) {
 // so.
 void TlsStreams::pass_on_plain(ConnId conn, std::string_view bytes) {
   const ListenPort listen_port = find(conn)->listen_port;
-  const Remote remote{find(conn)->remote.ip, false, listen_port == ListenPort::kHttp || etcd_needs_tls_};
+  const Remote remote{.ip = find(conn)->remote.ip,
+                      .lacks_tls = listen_port == ListenPort::kHttp || etcd_needs_tls_,
+                      .port = find(conn)->remote.port};
   forget(conn);
   const ConnId given = listener_.on_accepted(listen_port, remote);
   if (given == 0) return tcp_.close(conn);

@@ -64,6 +64,8 @@ class TlsStreams final : private TcpStreams::Listener {
   void reset(ConnId conn);
   void pause_reading(ConnId conn, bool pause) { tcp_.pause_reading(conn, pause); }
   void stop_listening(ListenPort listen_port) { tcp_.stop_listening(listen_port); }
+  void disconnect_all(ListenPort listen_port) { tcp_.disconnect_all(listen_port); }
+  void trust(const auth::TrustedProxies& proxies) { tcp_.trust(proxies); }
   // Implements Ports::has_arrivals().
   bool has_arrivals(ListenPort listen_port) const;
   [[nodiscard]] std::optional<NodeId> proven_identity(ConnId conn) const;
@@ -98,6 +100,7 @@ class TlsStreams final : private TcpStreams::Listener {
 
   // Implementation of TcpStreams::Listener.
   ConnId on_accepted(ListenPort listen_port, const Remote& remote) override;
+  void on_proxied(ConnId conn, ListenPort listen_port, const Remote& remote) override;
   void on_dialled(ConnId conn) override;
   void on_dial_progress(ConnId conn, const std::string& text) override {
     listener_.on_dial_progress(conn, text);

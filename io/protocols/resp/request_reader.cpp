@@ -19,6 +19,14 @@ constexpr int64_t kUntrustedWordBytesMax = 16'384;
 
 constexpr uint64_t kLineEndBytes = resp::kLineEnd.size();
 
+// A line of an HTTP request, or of a binary protocol such as TLS or TURN, in which a page can hide commands.
+// Redis looks only for POST and Host:, but after DNS rebinding a page may use the method SET.
+bool is_of_browser(std::string_view line) {
+  return line.substr(line.rfind(' ') + 1).starts_with("HTTP/") || line.starts_with("POST ") ||
+         line.starts_with("Host:") ||
+         std::ranges::any_of(line, [](char c) { return static_cast<unsigned char>(c) < ' ' && c != '\t'; });
+}
+
 }  // namespace
 
 void RequestReader::feed(std::string_view bytes) {
@@ -50,6 +58,7 @@ std::optional<std::string_view> RequestReader::take_line(std::string_view what) 
 bool RequestReader::read_line_command() {
   const std::optional<std::string_view> line = take_line("inline request");
   if (!line) return false;
+  if (refuses_browsers_ && is_of_browser(*line)) return fail("this port is for Redis clients without TLS");
   std::optional<std::vector<std::string>> words = split_words(*line);
   if (!words) return fail("unbalanced quotes in request");
   request_.words = std::move(*words);

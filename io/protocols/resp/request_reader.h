@@ -33,6 +33,8 @@ class RequestReader {
   [[nodiscard]] const std::string& fault() const { return fault_; }
   // Until this is called, only short commands are accepted, which is enough to authenticate.
   void trust() { is_trusted_ = true; }
+  // For a client that needs no password: what a web page can make a browser send is a fault.
+  void refuse_browsers() { refuses_browsers_ = true; }
 
   // Memory held for commands that next() hasn't returned.
   [[nodiscard]] size_t buffered_bytes() const {
@@ -58,6 +60,7 @@ class RequestReader {
   size_t at_ = 0;  // what comes before was read
   std::string fault_;
   bool is_trusted_ = false;
+  bool refuses_browsers_ = false;
   // The command that is being read.
   Request request_;
   size_t held_ = 0;  // bytes of its words

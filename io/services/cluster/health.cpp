@@ -51,7 +51,11 @@ Step get_ready(ClusterService& node, Call& call, Now) {
   }
   // 404 means draining. HAProxy's option disable-on-404 then sends no new clients, but lets those that stick
   // to this node finish.
-  return respond_with(readiness, status.draining ? 404 : is_ready ? 200 : 503);
+  http::Response response = respond_with(readiness, status.draining ? 404 : is_ready ? 200 : 503);
+  // Every node of this version understands it, so HAProxy may send it to all (deploy/haproxy/README.md).
+  if (node.state.version() >= protocol::kApplications)
+    response.headers.push_back({"X-Patronus-Proxy-Protocol", "2"});
+  return response;
 }
 
 Step get_leader(ClusterService& node, Call&, Now) {

@@ -17,6 +17,7 @@
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/renewal_token.h"
 #include "io/protocols/auth/secret.h"
+#include "io/services/cluster/access_points.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/placement.h"
 #include "io/services/cluster/service.h"
@@ -59,7 +60,9 @@ std::optional<Problem> read_join(contract::JoinRequest& wanted, const Call& call
     if (in.optional_value(name) == nullptr) in.error(name, "is required", json::FieldFault::kMissing);
     if (in.has("id") && (is_balancer || !is_node_id(wanted.id) || wanted.id == "." || wanted.id == ".."))
       in.error("id", "is not a node's id, such as node-4");
-    if (in.has("certificate")) in.error("certificate", "is not a known field", json::FieldFault::kUnknown);
+    for (const char* field : {"certificate", "served_redis_port"}) {
+      if (in.has(field)) in.error(field, "is not a known field", json::FieldFault::kUnknown);
+    }
     if (is_balancer && in.has("id")) in.error("id", "is not a known field", json::FieldFault::kUnknown);
     if (is_balancer) wanted.names.insert(wanted.names.begin(), wanted.balancer);
   });
@@ -154,6 +157,7 @@ Step issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked, bool joi
     const std::string& address = is_node ? member.peer_address : member.api_address;
     machines.push_back({member.id, address, zone_of(node.state, member.id)});
   }
+  if (!is_node) add_client_ports(node.state, body);
   return respond_with(body);
 }
 
@@ -202,9 +206,19 @@ Step renew_balancer(const ClusterService& node, const Call& call, Now now) {
         "invalid_renewal",
         *why + "; set the load balancer up again with a token from patronusctl node invite");
   }
-  return issue(
-      node, {{}, {}, given.certificate_request, {}, std::get<std::vector<std::string>>(std::move(names)), 0},
-      false, now);
+  const auto& hosts = std::get<std::vector<std::string>>(names);
+  Step issued = issue(node, {{}, {}, given.certificate_request, {}, hosts, 0}, false, now);
+  if (!given.served_redis_port || std::holds_alternative<Problem>(issued)) return issued;
+  std::optional<BatchOp> record =
+      missing_balancer_port(node.state, hosts.front(), static_cast<uint16_t>(*given.served_redis_port));
+  if (!record) return issued;
+  ClientWrite write;
+  write.op = std::move(*record);
+  return Write{
+      std::move(write),
+      [response = std::get<http::Response>(std::move(issued))](const WriteResult& result, Now) -> Step {
+        return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
+      }};
 }
 
 // A repeated request gets another certificate for the same key.

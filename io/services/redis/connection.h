@@ -55,6 +55,7 @@ struct Connection {
   Instant accepted_at;
   Instant heard_at;
   std::string_view last_command = "NULL";
+  bool needs_no_password = false;
   bool was_served = false;  // the cluster has answered one of its commands
   std::string output;
   Transaction transaction;

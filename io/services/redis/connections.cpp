@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "io/base/limits.h"
+#include "io/node/operations/no_password.h"
 #include "io/services/redis/server.h"
 
 namespace patronus::redis {
@@ -26,6 +27,11 @@ void Server::accept(ConnId conn, const Remote& remote, Now now) {
                                     kRequestLimits);
   one->session.id = conn;
   one->from = {remote.ip, remote.port};
+  one->needs_no_password = api::needs_no_password(remote);
+  if (one->needs_no_password) {
+    one->reader.trust();
+    one->reader.refuse_browsers();
+  }
   one->accepted_at = one->heard_at = now.mono;
   if (is_draining_) touch(conn, *one);  // it came before the listener was closed
   conns_.emplace(conn, std::move(one));

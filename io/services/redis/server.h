@@ -62,6 +62,7 @@ class Server final : public ClientServer, private Gateway::Codec {
 
   // At which clients reach this node; empty if it serves none.
   std::string address() const { return options_.address.port == 0 ? "" : options_.address.text(); }
+  void set_address(Address address) { options_.address = std::move(address); }
   // Unanswered requests to the core.
   size_t unanswered() const { return unanswered_; }
   Instant deadline() const;
@@ -118,7 +119,9 @@ class Server final : public ClientServer, private Gateway::Codec {
   // `caught_up`: this node knows all tokens that existed when the client sent the command.
   void run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now);
   // AUTH and HELLO. Returns false if this node must catch up first.
-  [[nodiscard]] bool greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now now);
+  [[nodiscard]] bool greet(Conn& one, const Task& task, bool caught_up, Now now);
+  // Makes the connection the caller's. Returns the error, or an empty text.
+  [[nodiscard]] std::string_view log_in(Conn& one, Identification&& who, Now now);
   // Counts the command. Its reply begins at this position of the output.
   void count(const Conn& one, const CommandInfo* info, size_t reply_at);
 
@@ -184,7 +187,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   bool has_pops() const;
   void flush_one(ConnId conn, Now now);
 
-  const Options options_;
+  Options options_;
   Gateway& gateway_;
   Ports& ports_;
   ConnectionTable& table_;

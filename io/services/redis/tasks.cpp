@@ -4,6 +4,7 @@
 
 #include "core/state/redis/run.h"
 #include "io/base/text.h"
+#include "io/node/operations/no_password.h"
 #include "io/node/version_one/refusals.h"
 #include "io/services/redis/sentinel.h"
 #include "io/services/redis/server.h"
@@ -45,6 +46,11 @@ Task Server::understand(Request&& request, Conn& one, Now now) {
   if (request.is_too_large) return Task::failed(task.info, too_large());
   if (task.info == nullptr) return Task::failed(nullptr, unknown_command(words));
   if (!task.info->takes(words.size())) return Task::failed(task.info, wrong_word_count(task.info->name));
+  // A client whose token was revoked keeps its user, and must not go on in the shared databases.
+  if (one.needs_no_password && session.user.empty() && !task.is(Handling::kGreet)) {
+    const std::string_view error = log_in(one, api::identify_without_password(gateway_, now), now);
+    if (!error.empty()) return Task::failed(task.info, error);
+  }
   if (session.is_known() && !gateway_.confirm(session.caller, now)) session.caller = {};
   const bool is_for_all = task.is(Handling::kGreet) || task.is(Handling::kQuit) ||
                           task.is(Handling::kReset) ||
@@ -203,7 +209,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
   } else if (!task.reply.empty()) {
     out.simple(task.reply);
   } else if (task.is(Handling::kGreet)) {
-    if (!greet(conn, one, task, caught_up, now)) {
+    if (!greet(one, task, caught_up, now)) {
       one.group.push_back(std::move(task));
       return begin_reads(conn, false, now);
     }
@@ -232,7 +238,30 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
   count(one, task.info, reply_at);
 }
 
-bool Server::greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now now) {
+std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
+  Session& session = one.session;
+  auto* caller = std::get_if<Caller>(&who);
+  if (std::holds_alternative<CannotVouch>(who)) return one.no_leader();
+  if (caller == nullptr) return kWrongPassword;
+  if (!table_.claim(one.place, gateway_.application_of(caller->user))) {
+    one.closes = true;
+    return "ERR max number of clients reached";
+  }
+  const ApiToken& token = gateway_.token_of(*caller);
+  const std::string_view application =
+      token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
+  if (application != session.first_namespace) {
+    unwatch(one.place.conn, one);
+    end_subscriptions(one.place.conn, one, now);
+  }
+  session.caller = std::move(*caller);
+  session.user = token.name;
+  session.first_namespace = application;
+  one.reader.trust();
+  return {};
+}
+
+bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
   Session& session = one.session;
   const auto refuse = [&](std::string_view error) {
     one.out().error(error);
@@ -249,24 +278,7 @@ bool Server::greet(ConnId conn, Conn& one, const Task& task, bool caught_up, Now
     if (name != "default") password.name = name;
     Identification who = gateway_.identify(password, now, caught_up);
     if (std::holds_alternative<NotYet>(who)) return false;
-    auto* caller = std::get_if<Caller>(&who);
-    if (std::holds_alternative<CannotVouch>(who)) return refuse(one.no_leader());
-    if (caller == nullptr) return refuse(kWrongPassword);
-    if (!table_.claim(one.place, gateway_.application_of(caller->user))) {
-      one.closes = true;
-      return refuse("ERR max number of clients reached");
-    }
-    const ApiToken& token = gateway_.token_of(*caller);
-    const std::string_view application =
-        token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
-    if (application != session.first_namespace) {
-      unwatch(conn, one);
-      end_subscriptions(conn, one, now);
-    }
-    session.caller = std::move(*caller);
-    session.user = token.name;
-    session.first_namespace = application;
-    one.reader.trust();
+    if (const std::string_view error = log_in(one, std::move(who), now); !error.empty()) return refuse(error);
   }
   if (is_auth) {
     one.out().ok();

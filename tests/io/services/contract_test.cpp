@@ -179,6 +179,7 @@ void Contract::check_namespaces() {
   check("rollBackClusterConfig", "POST /api/v1/cluster/config/rollback", 200, R"({"version":0})");
   check("setNodeWeight", "PUT /api/v1/cluster/nodes/a/weight", 200, R"({"weight":5})");
   check("weight", "GET /health/weight", 200);
+  check("accessPoints", "GET /api/v1/access-points", 200);
   check("secretStatus", "GET /api/v1/cluster/secret", 200);
   check("switchSecret", "POST /api/v1/cluster/secret/switch", 409, R"({"to":"0123456789ab"})");
   check("retireSecret", "POST /api/v1/cluster/secret/retire", 200);

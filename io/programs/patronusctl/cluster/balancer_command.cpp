@@ -14,12 +14,14 @@
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
 #include "io/contract/cluster/joins.h"
+#include "io/programs/dev/loopback.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/validity.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/cluster/balancer_ports.h"
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/surroundings.h"
 #include "io/protocols/auth/join_token.h"
@@ -82,16 +84,27 @@ std::string newest_revocations(const contract::JoinAnswer& answer) {
   return is_older ? present : answer.revocations;
 }
 
+BalancerPorts ports_of(const contract::JoinAnswer& answer) {
+  const auto content = [](const char* path) {
+    return is_there(path) ? content_of(read_small_file(path)) : "";
+  };
+  BalancerPorts ports = balancer_ports(answer, content(kDefaults), content(kNodes), dev::is_free);
+  for (const std::string& warning : ports.warnings) print_warning(warning);
+  return ports;
+}
+
 // What the cluster sent. The certificate comes last, so that an interrupted renewal is repeated.
-std::vector<Content> contents_of(const contract::JoinAnswer& answer, const std::string& key,
-                                 bool with_certificate) {
+std::vector<Content> contents_of(const contract::JoinAnswer& answer, const BalancerPorts& ports,
+                                 const std::string& key, bool with_certificate) {
   NodeAddresses nodes;
   for (const contract::Machine& node : answer.nodes)
     nodes.push_back({node.id, node.address, is_node_id(node.zone) ? node.zone : ""});
   std::vector<Content> all{
       {kAuthorities, answer.authorities, kPublic, "authority of the nodes' certificates"},
       {kRevocations, newest_revocations(answer), kPublic, "revoked certificates"},
-      {kNodes, haproxy_nodes(nodes), kPublic, std::to_string(nodes.size()) + " nodes"}};
+      {kNodes, haproxy_nodes(nodes) + ports.text, kPublic,
+       std::to_string(nodes.size()) + " nodes" +
+           (ports.redis_port == 0 ? "" : ", Redis clients on port " + std::to_string(ports.redis_port))}};
   if (with_certificate) {
     all.push_back({kCertificate, answer.certificate + key, kPrivate,
                    "certificate for clients, until " + shown(answer.not_after)});
@@ -119,6 +132,29 @@ void systemctl(const backup::Command& arguments, const std::string& failure) {
   if (done.code != 0) throw Stop{kError, failure + done.output};
 }
 
+// Asks the nodes that HAProxy knows, one after the other.
+HttpReply ask_nodes(const contract::JoinRequest& body, Duration timeout) {
+  HttpReply last;
+  last.error = std::string(kNodes) + " names no node; run patronusctl balancer setup";
+  HttpClient client(kAuthorities, timeout);
+  for (const std::string& address : addresses_in(read_small_file(kNodes).content)) {
+    last = client.ask("https://" + address, to(contract::kJoinCluster).with(body));
+    if (last.status == 0) last.error = address + " does not answer: " + last.error;
+    if (last.status != 0 && last.status < 500) return last;
+  }
+  return last;
+}
+
+// patronusctl app add gives applications this address. Nodes of release 0.2.0 name no port, so they get no
+// such request.
+int report_redis_port(const Connection& connection, const contract::JoinAnswer& answer, uint16_t port,
+                      contract::JoinRequest renewal) {
+  if (answer.served_redis_port.value_or(0) == port) return kOk;
+  renewal.served_redis_port = port;
+  const Answer<contract::JoinAnswer> reply(ask_nodes(renewal, connection.request_timeout()));
+  return reply.status == 200 ? kOk : explain(reply);
+}
+
 int set_up(const Connection& connection, const BalancerGiven& given) {
   check_names("--name", given.names);
   check_names("--host", {given.host});
@@ -134,7 +170,8 @@ int set_up(const Connection& connection, const BalancerGiven& given) {
         "the nodes have no list of revoked certificates, which HAProxy needs; make one with patronusctl "
         "tls crl and name it in PATRONUS_TLS_CRL"};
   }
-  std::vector<Content> all = contents_of(answer, own.key, true);
+  const BalancerPorts ports = ports_of(answer);
+  std::vector<Content> all = contents_of(answer, ports, own.key, true);
   const std::string defaults = is_there(kDefaults) ? content_of(read_small_file(kDefaults)) : "";
   all.push_back({kDefaults, with_our_configuration(defaults), kPublic, "settings of HAProxy's service"});
   or_stop(make_directory(kDirectory));
@@ -147,28 +184,15 @@ int set_up(const Connection& connection, const BalancerGiven& given) {
   if (has_systemd) systemctl({"daemon-reload"}, "systemd doesn't read '" + std::string(kUnit) + "': ");
   report(written, connection.format);
   if (connection.format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
-  return kOk;
-}
-
-// Asks the nodes that HAProxy knows, one after the other.
-HttpReply ask_nodes(const contract::JoinRequest& body, Duration timeout) {
-  HttpReply last;
-  last.error = std::string(kNodes) + " names no node; run patronusctl balancer setup";
-  HttpClient client(kAuthorities, timeout);
-  for (const std::string& address : addresses_in(read_small_file(kNodes).content)) {
-    last = client.ask("https://" + address, to(contract::kJoinCluster).with(body));
-    if (last.status == 0) last.error = address + " does not answer: " + last.error;
-    if (last.status != 0 && last.status < 500) return last;
-  }
-  return last;
+  return report_redis_port(connection, answer, ports.redis_port,
+                           {.certificate = answer.certificate, .certificate_request = own.request});
 }
 
 // HAProxy reads its files again, without losing a request. If that fails, the next renewal tries it again.
-int reload_haproxy() {
+void reload_haproxy() {
   flush_output();
   systemctl({"reload", "haproxy"}, "HAProxy isn't reloaded: ");
   ::unlink(kReloadDue);
-  return kOk;
 }
 
 int renew(const Connection& connection, const bool& always) {
@@ -183,15 +207,17 @@ int renew(const Connection& connection, const bool& always) {
   if (reply.status == 401) throw Stop{kNotAllowed, shown(problem_of(reply).detail)};
   if (reply.status != 200) return explain(reply);
   const bool is_due = always || tls::not_after(present) - ctl::now() <= kBalancerRenewDays * kDay;
-  const Rows written = write_changed(contents_of(*reply, own.key, is_due));
+  const BalancerPorts ports = ports_of(*reply);
+  const Rows written = write_changed(contents_of(*reply, ports, own.key, is_due));
   if (written.empty() && !is_there(kReloadDue)) {
     report(
         {{kCertificate, "lasts until " + rfc3339_seconds(tls::not_after(present)) + "; nothing has changed"}},
         connection.format);
-    return kOk;
+  } else {
+    report(written, connection.format);
+    reload_haproxy();
   }
-  report(written, connection.format);
-  return reload_haproxy();
+  return report_redis_port(connection, *reply, ports.redis_port, body);
 }
 
 }  // namespace
@@ -225,14 +251,14 @@ void add_balancer_commands(const Verb& top) {
            .repeated()});
 
   auto& always = top.keep<bool>();
-  balancer.add("renew",
-               "Gets the present nodes and the list of revoked certificates from the "
-               "cluster, and another certificate if "
-               "this one ends within 120 days. Reloads HAProxy if something has changed. "
-               "A timer of the package does it "
-               "every day.",
-               {renew, always},
-               {{"--now", always, "another certificate however long the present one lasts"}});
+  balancer.add(
+      "renew",
+      "Gets the present nodes, their ports for Redis and etcd, and the list of revoked certificates from the "
+      "cluster, and another certificate if "
+      "this one ends within 120 days. Reloads HAProxy if something has changed. "
+      "A timer of the package does it "
+      "every day.",
+      {renew, always}, {{"--now", always, "another certificate however long the present one lasts"}});
 }
 
 }  // namespace patronus::ctl

@@ -67,6 +67,8 @@ TEST_F(TokenScopes, WhatEarlierNodesWouldIgnoreWaitsForTheUpgrade) {
   EXPECT_EQ(old.ask("PUT /api/v1/namespaces/a", R"({"eviction":"oldest"})").outcome(), "409 upgrade_pending");
   EXPECT_EQ(old.ask("PATCH /api/v1/cluster/config", R"({"redis_scripts":"off"})").outcome(),
             "409 upgrade_pending");
+  EXPECT_EQ(old.ask("PATCH /api/v1/cluster/config", R"({"redis_listener":"on"})").outcome(),
+            "409 upgrade_pending");
 }
 
 }  // namespace

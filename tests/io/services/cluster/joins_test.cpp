@@ -204,6 +204,26 @@ TEST_F(JoinsTest, ALoadBalancerRenewsItsCertificateWithIt) {
   EXPECT_EQ(join(request).status, 401) << "a node needs a token";
 }
 
+TEST_F(JoinsTest, OnlyALoadBalancerWithItsCertificateReportsItsRedisPort) {
+  install();
+  const auto renew = [&](const std::string& fields) {
+    api_.token.clear();
+    return join({R"({"certificate_request":"key 1",)" + fields + "}", ""});
+  };
+  const std::string present = R"("certificate":"present")";
+  EXPECT_EQ(renew(present).body.find("redis_"), std::string::npos) << "an upgrade opens no port";
+  api_.token = api_.token_of("u", "s", "admin");
+  ASSERT_EQ(api_.ask("PATCH /api/v1/cluster/config", R"({"redis_listener":"Yes"})").status, 200);
+  EXPECT_EQ(renew(R"("certificate":"another","served_redis_port":6379)").status, 401);
+  const picojson::value before = renew(present).json();
+  EXPECT_EQ(before.get("redis_port").to_str(), "6379");
+  EXPECT_FALSE(before.contains("served_redis_port") || before.contains("etcd_port"));
+  EXPECT_EQ(renew(present + R"(,"served_redis_port":6379)").status, 200);
+  EXPECT_EQ(renew(present).json().get("served_redis_port").to_str(), "6379");
+  EXPECT_EQ(renew(present + R"(,"served_redis_port":0)").status, 200);
+  EXPECT_FALSE(renew(present).json().contains("served_redis_port"));
+}
+
 TEST_F(JoinsTest, AnAuthorityThatLastsLongerReplacesTheOneBefore) {
   install();
   JoinSettings shorter{authority(4'000'000'000), nullptr};

@@ -1,0 +1,67 @@
+// Reads the settings that turn the ports for Redis and etcd clients on, and say where applications find them.
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/number_text.h"
+#include "io/base/text.h"
+#include "io/base/values/address.h"
+#include "io/base/values/switch.h"
+#include "io/contract/settings/live_settings.h"
+
+namespace patronus {
+namespace {
+
+// Such as rediss://dashboard.example.org:6379, always with the port. `scheme` is the one without TLS.
+std::optional<std::string> checked_server_url(const std::string& typed, const std::string& scheme,
+                                              uint16_t usual_port) {
+  const std::string text = ascii_lower(typed);
+  if (!text.starts_with(scheme + "://") && !text.starts_with(scheme + "s://")) return std::nullopt;
+  const size_t host_at = text.find("://") + 3;
+  const std::string rest = text.substr(host_at, text.size() - host_at - (text.ends_with('/') ? 1 : 0));
+  std::optional<Address> address = parse_address(rest);
+  if (!address) address = parse_address(rest + ":" + std::to_string(usual_port));
+  if (!address || !host_in_url(address->text())) return std::nullopt;
+  return text.substr(0, host_at) + address->text();
+}
+
+}  // namespace
+
+SettingMember LiveSettings::listener(uint16_t& port, uint16_t usual_port) {
+  const auto read = [&port, usual_port](const std::string& text) -> std::string {
+    const std::optional<bool> is_on = parse_switch(text);
+    const int64_t number = is_on ? (*is_on ? usual_port : 0) : exact_number(text).value_or(-1);
+    if (number < 0 || number > UINT16_MAX)
+      return "is not on, off or a port; on means port " + std::to_string(usual_port);
+    port = static_cast<uint16_t>(number);
+    return "";
+  };
+  return {port == 0 ? "off" : port == usual_port ? "on" : std::to_string(port), "on, off or a port", read};
+}
+
+SettingMember LiveSettings::url_of_redis() {
+  const auto read = [this](const std::string& text) {
+    const std::optional<std::string> checked = checked_server_url(text, "redis", kUsualRedisPort);
+    redis_url = checked.value_or("");
+    return text.empty() || checked
+               ? ""
+               : "is not the URL of a Redis server; use for example "
+                 "rediss://dashboard.example.org:6379, without user, password or database";
+  };
+  return {.value = redis_url, .read = read};
+}
+
+SettingMember LiveSettings::url_of_etcd() {
+  const auto read = [this](const std::string& text) {
+    const std::optional<std::string> checked = checked_server_url(text, "http", kUsualEtcdPort);
+    etcd_url = checked.value_or("");
+    return text.empty() || checked
+               ? ""
+               : "is not the URL of an etcd server; use for example https://dashboard.example.org:2379";
+  };
+  return {.value = etcd_url, .read = read};
+}
+
+}  // namespace patronus

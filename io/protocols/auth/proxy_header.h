@@ -1,0 +1,36 @@
+// The header of the PROXY protocol, version 2, with which a load balancer names the client of a TCP
+// connection: https://www.haproxy.org/download/2.6/doc/proxy-protocol.txt, section 2.2.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "io/protocols/auth/remote.h"
+
+namespace patronus::auth {
+
+// HAProxy sends 28 or 52 bytes. Load balancers of clouds add fields of about a hundred.
+inline constexpr size_t kProxyHeaderBytesMax = 1024;
+
+struct ProxyHeader {
+  enum class Status : uint8_t {
+    kIncomplete,  // more bytes decide
+    kAbsent,  // the bytes are the client's; no Redis command, HTTP request or TLS record begins like a header
+    kInvalid,
+    kComplete,
+  };
+  Status status = Status::kIncomplete;
+  size_t bytes = 0;  // of a complete header; the client's follow
+  // Not set for the balancer's own health checks, and for clients without TCP.
+  std::optional<IpAddress> client = {};
+  uint16_t port = 0;
+
+  friend bool operator==(const ProxyHeader&, const ProxyHeader&) = default;
+};
+
+// `first_bytes` is all that a connection has sent so far.
+[[nodiscard]] ProxyHeader read_proxy_header(std::string_view first_bytes);
+
+}  // namespace patronus::auth
