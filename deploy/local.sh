@@ -147,6 +147,7 @@ launch_node() {
     PATRONUS_TLS_CERT=".run/tls/$node.crt" PATRONUS_TLS_KEY=".run/tls/$node.key" \
     PATRONUS_PEER_ADDR="127.0.0.1:$((7442 + number))" PATRONUS_PEERS="$peers" PATRONUS_PEER_CA=.run/tls/ca.crt PATRONUS_TLS_CRL=.run/tls/ca.crl \
     PATRONUS_CLUSTER_SECRET_FILE=.run/tls/cluster-secret PATRONUS_DATA_DIR=".run/$node/raft" PATRONUS_DB_PATH=".run/$node/dashboard.db" \
+    PATRONUS_REDIS_URL=redis://127.0.0.1:6380 PATRONUS_ETCD_URL=https://127.0.0.1:2379 \
     PATRONUS_ETCD_ADDR="$etcd" PATRONUS_CTL_COMMAND="$ctl_command" build/patronusd
 }
 

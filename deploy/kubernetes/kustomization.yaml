@@ -17,6 +17,8 @@ replicas: # 3 at first, then 5 or 7, on as many machines. Before it goes down, r
 #   - components/restore
 #   - components/replicas # before ingress, which changes its pods too
 #   - components/ingress
+#   - components/redis # the port for Redis clients; after replicas too
+#   - components/etcd # the same for gRPC clients of etcd
 
 resources:
   - statefulset.yaml

@@ -64,6 +64,19 @@ class ComposeFiles(Case):
                     self.assertIn("backup:/backup:rw", one["volumes"])
                 self.assertNotIn("certificates", " ".join(copies["volumes"]), "Litestream must not get the cluster secret")
 
+    def test_one_file_turns_each_port_for_applications_on(self) -> None:
+        services = self.services("-f", "compose.yml", "-f", "redis.yml", "-f", "etcd.yml", PATRONUS_HOST="www.example.org",
+                                 PATRONUS_REDIS_PORT="7000")
+        wanted = {"PATRONUS_REDIS_LISTENER": "on", "PATRONUS_REDIS_URL": "rediss://www.example.org:7000",
+                  "PATRONUS_ETCD_LISTENER": "on", "PATRONUS_ETCD_URL": "https://127.0.0.1:2379"}
+        before = self.services()
+        for name in ("dashboard1", "dashboard2", "dashboard3"):
+            self.assertEqual(services[name]["environment"], {**before[name]["environment"], **wanted})
+        front = services["haproxy"]["environment"]
+        self.assertEqual((front["FRONT_REDIS"], front["FRONT_ETCD"]), (f":6379 ssl crt {front['FRONT_CERT']}", ":2379"))
+        self.assertCountEqual([port for port in services["haproxy"]["ports"] if port not in before["haproxy"]["ports"]],
+                              [{"published": 7000, "target": 6379}, "127.0.0.1:2379:2379/tcp"])
+
     def test_settings(self) -> None:
         services = self.services("--profile", "postgres", PATRONUS_HOST="www.example.org", PATRONUS_HTTPS="8443")
         self.assertIn("--host=www.example.org", services["certificates"]["command"])

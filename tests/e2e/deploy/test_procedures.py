@@ -3,9 +3,11 @@ that cause each failure are here."""
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import unittest
+from typing import Any
 
 from case import Case, main
 from machines import Machines
@@ -34,9 +36,9 @@ class Procedures(Case):
             self.manual = Manual(self.machines)
             for machine in self.machines.all.values():
                 shutil.copy(package(), machine.directory / "root")
-            for step in (self.deploy, self.add_and_remove_a_node, self.replace_a_machine, self.upgrade, self.renew_and_revoke,
-                         self.back_up_and_restore, self.quota_is_full, self.program_is_refused, self.leader_dies,
-                         self.database_is_damaged, self.network_is_cut, self.two_nodes_lead, self.rebuild_a_node,
+            for step in (self.deploy, self.open_ports, self.add_and_remove_a_node, self.replace_a_machine, self.upgrade,
+                         self.renew_and_revoke, self.back_up_and_restore, self.quota_is_full, self.program_is_refused,
+                         self.leader_dies, self.database_is_damaged, self.network_is_cut, self.two_nodes_lead, self.rebuild_a_node,
                          self.majority_is_down, self.majority_is_lost, self.all_machines_are_lost, self.password_is_lost):
                 step()
                 print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
@@ -66,6 +68,30 @@ class Procedures(Case):
         self.manual.follow("deploy.md", "The load balancer")
         self.assertIn(f"take {self.manual.commands_run} commands", (PAGES / "deploy.md").read_text())
         self.manual.follow("deploy.md", "Keep the authority safe")
+
+    def open_ports(self) -> None:
+        def access_points() -> Any:
+            return json.loads(self.manual.sh("dashboard1", "patronusctl api GET /api/v1/access-points"))
+
+        listeners = "ss -Hltn 'sport = 6379 or sport = 2379'"
+        self.assertEqual(self.manual.sh("balancer", listeners), "")
+        turn_on, renew = self.manual.section("ports.md", "With the package")
+        self.manual.run(turn_on)
+        self.assertIn("balancer renew", access_points()["redis"]["advice"])
+        self.manual.run(renew)
+        redis, etcd = access_points()["redis"], access_points()["etcd"]
+        self.assertEqual((redis["url"], redis["advice"], len(etcd["endpoints"])), ("rediss://dashboard.example.org:6379", None, 3))
+        token = self.manual.sh("dashboard1", "patronusctl token add visitor --role operator --redis visitor --etcd visitor").strip()
+        authority = "--cacert /etc/patronus/tls/ca.crt"
+        self.manual.wait("dashboard2", f"redis-cli -u rediss://visitor:{token}@balancer:6379 {authority} client info | grep ' addr=10.77.0.2:'")
+        self.manual.sh("dashboard2", f"etcdctl --endpoints {','.join(etcd['endpoints'])} {authority} --user visitor:{token} put a 1")
+        self.assertIn("nothing has changed", self.manual.run(renew))
+
+        self.manual.sh("dashboard1", "patronusctl config unset redis_listener etcd_listener && patronusctl namespace set visitor --private")
+        self.manual.run(renew)
+        for name in ("balancer", "dashboard1"):
+            self.manual.wait(name, f'test -z "$({listeners})"')
+        self.wait_until_healthy()
 
     def add_and_remove_a_node(self) -> None:
         self.join("dashboard4")

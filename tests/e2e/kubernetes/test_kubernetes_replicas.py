@@ -67,6 +67,16 @@ class Replicas(Case):
             self.assertEqual(rendered.selected(labels), {"voter"})
         self.saw(f"{len(manifests)} objects")
 
+    def test_they_serve_redis_and_etcd_clients_like_voters(self) -> None:
+        rendered = self.render("ingress", "redis", "etcd")
+        for name, number in (("redis", 6379), ("etcd", 2379)):
+            self.assertIn({"name": name, "port": number, "targetPort": name}, find(rendered.manifests, "Service")["spec"]["ports"])
+            for kind, pod in (("voter", rendered.voter), ("replica", rendered.replica)):
+                (container,) = pod["spec"]["containers"]
+                self.assertIn({"name": name, "containerPort": number}, container["ports"])
+                self.assertIn({"name": f"PATRONUS_{name.upper()}_LISTENER", "value": "on"}, container["env"])
+                self.assertEqual(rendered.may_reach(kind, name), {"voter", "replica", "other"})
+
     def test_they_are_confined_like_voters_and_get_no_key_of_one(self) -> None:
         rendered = self.render()
         voter, replica = rendered.voter["spec"], rendered.replica["spec"]

@@ -1,0 +1,21 @@
+# Serves etcd's gRPC clients through HAProxy (../docs/ports.md):
+# docker compose -f compose.yml -f etcd.yml up -d
+#
+#   PATRONUS_ETCD_PORT   2379   the port of this machine for them
+#
+# It is for clients on this machine: their TLS ends at the nodes, whose certificates have no public name. Containers of the project
+# connect to dashboard1:2379, dashboard2:2379 and dashboard3:2379.
+x-node: &node
+  environment:
+    PATRONUS_ETCD_LISTENER: "on"
+    PATRONUS_ETCD_URL: https://127.0.0.1:${PATRONUS_ETCD_PORT:-2379}
+
+services:
+  dashboard1: *node
+  dashboard2: *node
+  dashboard3: *node
+
+  haproxy:
+    ports: ["127.0.0.1:${PATRONUS_ETCD_PORT:-2379}:2379"]
+    environment:
+      FRONT_ETCD: ":2379"

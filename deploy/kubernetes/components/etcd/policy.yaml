@@ -1,0 +1,14 @@
+# Like the port for HTTPS, this one is open to all, and every client needs a token.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: dashboard-etcd
+  labels: &labels
+    app.kubernetes.io/name: patronus
+spec:
+  podSelector:
+    matchLabels: *labels
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - port: etcd
