@@ -60,6 +60,7 @@ class Story {
 #endif
 #ifdef HAS_VERSION_3
     if (version >= 3) overtake_with_allowance();
+    if (version >= 3) use_applications();
 #endif
     apply(EntryKind::kCommand, "\x01 malformed");
   }
@@ -197,6 +198,19 @@ class Story {
     apply(EntryKind::kCommand, encode_command({{Incarnation{11}, sequence_ + 4'105, sequence_},
                                                {},
                                                RedisOp{"app", false, 2, {unit, unit}, 0, 100}}));
+  }
+  // The second key evicts the first, in another database.
+  void use_applications() {
+    const Application cache{
+        true, "", 300, 0, Eviction::kOldest, 5, 50, {{"host", {"upstream"}, {{"/", true}}}}};
+    for (const std::string name : {"kept", "gone"}) {
+      const ApiToken token{name, UserRole::kOperator, {}, 0, 0, "", name};
+      write(ApplicationOp{PutApplicationOp{name, cache, Index{}, NamedToken{name + "1", token}}});
+      write(ApplicationOp{RotateApplicationOp{name, {name + "2", token}, {name + "1"}, 1'000}});
+      write(PutOp{name + "-1", "key", Blob("first"), "", {}});
+      write(PutOp{name, "key", Blob("second"), "", {}});
+    }
+    write(ApplicationOp{RemoveApplicationOp{"gone"}});
   }
 #endif
   void restore(const std::string& id, bool finishes) {

@@ -86,6 +86,17 @@ def store_namespaces(node: Node, content: dict[str, Any]) -> list[str]:
     return ["/api/v1/state/shop", "/api/v1/namespaces/shop", "/api/v1/groups", "/api/v1/cluster/config", *collections]
 
 
+def store_applications(node: Node) -> list[str]:
+    """What protocol version 2 doesn't have."""
+    host = {"host": "wiki.example.org", "upstreams": ["192.0.2.7:3000"],
+            "rules": [{"path": "/", "groups": ["team"]}, {"path": "/static", "public": True}, {"path": "/admin", "role": "admin"}]}
+    made(node.post("/api/v1/applications", {"name": "wiki", "redis": True, "etcd": True, "quota_bytes": 1 << 20, "eviction": "oldest",
+                                            "history_bytes": 0, "connections_max": 100, "work_percent": 50, "hosts": [host]}))
+    made(node.ask("PUT", "/api/v1/namespaces/wiki-1", b'{"eviction": "none"}', {"Content-Type": "application/json"}))
+    made(node.put("wiki-1", "session", b"never evicted"))
+    return ["/api/v1/applications", "/api/v1/state/wiki-1"]
+
+
 def now_text() -> str:
     return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
@@ -107,6 +118,8 @@ def store_files(home: Path, release: str) -> dict[str, Any]:
         paths = store_basics(node, content) + ([] if is_first else store_more(node, content))
         if release not in RELEASES[:2]:
             paths += store_namespaces(node, content)
+        if release not in RELEASES[:3]:
+            paths += store_applications(node)
         content["everywhere"] = {path: items_of(node, path) for path in paths}
         content["sessions"] = {"/api/v1/auth/sessions": items_of(node, "/api/v1/auth/sessions")}
         ctl("snapshot", "save", str(home / "snapshot"))
