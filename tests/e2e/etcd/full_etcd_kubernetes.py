@@ -5,6 +5,8 @@ from __future__ import annotations
 import base64
 import itertools
 import json
+import re
+import shlex
 import tempfile
 import threading
 import time
@@ -135,10 +137,11 @@ class Kubernetes(Case):
     def test_on_patronus(self) -> None:
         with GrpcCluster().start() as cluster:
             assert isinstance(cluster, GrpcCluster)
-            token = cluster.add_token("kubernetes")
-            self.assertEqual(cluster.ctl("namespace", "set", "kubernetes", "--preset", "kubernetes").returncode, 0)
-            plane = self._plane("--etcd-servers=" + ",".join(f"https://127.0.0.1:{port}" for port in cluster.node_ports),
-                                f"--etcd-cafile={cluster.ca}", f"--etcd-certfile={token['certificate']}", f"--etcd-keyfile={token['key']}")
+            added = cluster.ctl("app", "add", "kubernetes", "--etcd", "--preset", "kubernetes", "--out", str(cluster.directory / "k8s"))
+            self.assertEqual(added.returncode, 0, added.stderr)
+            [flags] = re.findall(r"^kube-apiserver +(.*)", added.stdout, re.MULTILINE)
+            plane = self._plane(*shlex.split(flags))
+            token = {"certificate": str(cluster.directory / "k8s.crt"), "key": str(cluster.directory / "k8s.key")}
             self._large_things(plane)
             etcdctl = cluster.etcdctl(token)
             etcdctl("compact", str(etcdctl.revision()))

@@ -3,6 +3,7 @@ make test-full."""
 
 from __future__ import annotations
 
+import re
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -10,6 +11,7 @@ from pathlib import Path
 
 from case import Case, main
 from offsite import Program, from_conda
+from operators import Operator
 from ports import Ports
 from redis_cluster import RedisCluster
 from test_redis import App
@@ -25,7 +27,40 @@ class Django(App):
         wait_for("the application in Django to listen", self._listens)
 
 
+class SiteWithJobs(App):
+    def __init__(self, url: str, port: int, directory: Path) -> None:
+        python = from_conda("kombu", "celery", "django", "redis-py") / "python"
+        command = [str(python), "-I", str(Path(__file__).with_name("django_celery_site.py")), url]
+        self.port = port
+        self.worker = Program([*command, "work"], {}, directory / "worker.log")
+        self.program = Program([*command, str(port)], {}, directory / "site.log")
+        wait_for("the site to listen", self._listens)
+
+
 class DjangoSessions(Case):
+    def test_one_command_prints_what_a_site_with_celery_needs(self) -> None:
+        ports = Ports()
+        self.addCleanup(ports.release)
+        cluster = RedisCluster(ports)
+        cluster.balancer.environment["FRONT_REDIS"] += " ssl crt " + cluster.balancer.environment["FRONT_CERT"]
+        with cluster.start():
+            operator = Operator(cluster, cluster.directory)
+
+            def ctl(*arguments: str) -> str:
+                done = operator.run(*operator.flags(), *arguments, PATRONUS_TOKEN=str(cluster.nodes[0].token))
+                self.assertEqual(done.returncode, 0, done.stderr)
+                return done.stdout
+
+            ctl("config", "set", "redis_url", f"rediss://localhost:{cluster.redis_port}")
+            [url] = re.findall(r"for Django, Celery +(rediss:\S+)", ctl("app", "add", "shop", "--redis", "--quota", "64MiB"))
+            site = SiteWithJobs(url, ports.take(), cluster.directory)
+            self.addCleanup(site.program.kill)
+            self.addCleanup(site.worker.kill)
+            status, text, cookie = site.ask("GET", "/order/tea")
+            self.assertEqual((status, text), (200, "TEA"), site.program.tail() + site.worker.tail())
+            self.assertEqual(site.ask("GET", "/order/milk", cookie)[:2], (200, "TEA MILK"))
+            self.assertIn("celery-task-meta", ctl("app", "show", "shop"))
+
     def test_nobody_is_logged_out(self) -> None:
         ports = Ports()
         self.addCleanup(ports.release)

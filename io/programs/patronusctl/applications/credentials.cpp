@@ -60,13 +60,15 @@ std::string usual_url(const Cluster& cluster, const std::string& scheme, const s
   return scheme + "://" + host + ":" + port;
 }
 
-void note_state(const contract::AccessPoint& point, Credentials& out) {
-  if (!point.on && !point.how_to_turn_on.empty()) out.warnings.push_back(point.how_to_turn_on);
+void note_state(const std::string& protocol, const contract::AccessPoint& point, Credentials& out) {
+  if (!point.on && !point.how_to_turn_on.empty())
+    out.warnings.push_back("the port for " + protocol + " is off, so its clients can't connect yet. " +
+                           point.how_to_turn_on);
   if (!point.advice.empty()) out.warnings.push_back(point.advice);
 }
 
 void add_redis(const Cluster& cluster, const contract::AccessPoint& point, Credentials& out) {
-  note_state(point, out);
+  note_state("Redis", point, out);
   out.redis_url = point.url.empty() ? usual_url(cluster, "rediss", "6379") : point.url;
   out.redis_url.insert(out.redis_url.find("://") + 3, percent_encoded(out.user, "") + ":" + out.token + "@");
   if (!out.redis_url.starts_with("rediss:")) return;
@@ -76,7 +78,7 @@ void add_redis(const Cluster& cluster, const contract::AccessPoint& point, Crede
 }
 
 void add_etcd(const Cluster& cluster, const contract::AccessPoint& point, Credentials& out) {
-  note_state(point, out);
+  note_state("etcd", point, out);
   out.etcd_endpoints = point.endpoints;
   if (out.etcd_endpoints.empty()) out.etcd_endpoints.push_back(usual_url(cluster, "https", "2379"));
 }
@@ -92,10 +94,8 @@ int add_certificate(Cluster& cluster, const ClientFiles& files, Credentials& out
   }
   out.certificate = absolute_path(files.certificate);
   out.key = absolute_path(files.key);
-  // A port on a loopback address also serves without TLS, but only TLS shows a certificate.
-  for (std::string& endpoint : out.etcd_endpoints) {
-    if (endpoint.starts_with("http://")) endpoint.insert(4, "s");
-  }
+  if (out.etcd_endpoints.front().starts_with("http://"))
+    out.warnings.emplace_back("this cluster has no TLS, so a client can't show it a certificate");
   out.kube_apiserver_flags = {"--etcd-servers=" + with_commas(out.etcd_endpoints),
                               "--etcd-certfile=" + out.certificate, "--etcd-keyfile=" + out.key};
   if (!out.ca.empty()) out.kube_apiserver_flags.push_back("--etcd-cafile=" + out.ca);
