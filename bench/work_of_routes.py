@@ -26,6 +26,7 @@ GET locks/{namespace}?limit=1000; GET cluster/locks?limit=1000; POST locks/{name
 DELETE locks/{namespace}/{name} unlock
 GET namespaces?limit=1000; PUT namespaces/{namespace} grants; GET namespaces/{namespace}
 GET applications?limit=1000; POST applications application; GET applications/{name}; PUT applications/{name} login_rules
+GET activity; GET applications/{name}/activity; GET applications/{name}/clients?limit=1000; GET applications/{name}/slow
 GET applications/{name}/keys; POST applications/{name}/rotate; POST applications/{name}/adopt; DELETE applications/{name} new
 GET sites?limit=1000; GET sites/export; GET sites/{id}; GET sites/{id}/probe-key; POST sites site; PUT sites/{id} site
 DELETE sites/{id} new; POST sites/import site_file

@@ -6,6 +6,7 @@ namespace patronus::api {
 
 // Each is in the file of its resource.
 std::span<const Operation> access_point_operations();
+std::span<const Operation> activity_operations();
 std::span<const Operation> admin_operations();
 std::span<const Operation> alarm_operations();
 std::span<const Operation> application_login_operations();
@@ -89,6 +90,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"applications", application_login_operations},
                                    {"applications", application_operations},
                                    {"applications", key_survey_operations},
+                                   {"applications", activity_operations},
                                    {"sites", site_operations},
                                    {"policies", policy_operations},
                                    {"paths", path_operations},

@@ -75,7 +75,10 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit"},
 
     // Applications. A token that is limited to namespaces may also read its own.
-    {kViewer,   kAll,       "GET",    "/api/v1/applications"},
+    {kViewer,   kAll,       "GET",    "/api/v1/applications /api/v1/activity"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/applications/{name}/activity"},
+    // These are also for users who may read its namespace, and a token must be able to.
+    {kViewer,   kUnlimited, "GET",    "/api/v1/applications/{name}/clients /api/v1/applications/{name}/slow"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/applications/{name} /api/v1/applications/{name}/keys"},
     {kAdmin,    kUnlimited, "PUT DELETE", "/api/v1/applications/{name}"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/applications /api/v1/applications/{name}/rotate /api/v1/applications/{name}/adopt"},
@@ -157,7 +160,7 @@ constexpr Row kRows[] = {
     {kMember,   kAll,       "redis",  "PING ECHO SELECT COMMAND INFO TIME MULTI EXEC DISCARD"},
     {kMember,   kAll,       "redis",  "UNWATCH UNSUBSCRIBE PUNSUBSCRIBE SUNSUBSCRIBE SCRIPT|KILL CONFIG|GET"},
     {kMember,   kAll,       "redis",  "MEMORY|HELP OBJECT|HELP PUBSUB|HELP SCRIPT|HELP XINFO|HELP"},
-    {kMember,   kAll,       "redis",  "ROLE WAIT"},
+    {kMember,   kAll,       "redis",  "ROLE WAIT SLOWLOG"},
     {kViewer,   kOfSpace,   "redis",  "WATCH"},
     {kViewer,   kOfSpace,   "redis",  "GET GETRANGE LCS MGET STRLEN SUBSTR"},
     {kOperator, kOfSpace,   "redis",  "APPEND DECR DECRBY GETDEL GETEX GETSET INCR INCRBY INCRBYFLOAT MSET"},
@@ -188,7 +191,7 @@ constexpr Row kRows[] = {
     {kOperator, kOfSpace,   "redis",  "SCRIPT|FLUSH SCRIPT|LOAD"},
     // These count in the namespace of database 0, whichever is selected.
     {kOperator, kOfSpace,   "redis",  "CONFIG|SET"},
-    {kViewer,   kOfSpace,   "redis",  "SUBSCRIBE PSUBSCRIBE SSUBSCRIBE"},
+    {kViewer,   kOfSpace,   "redis",  "SUBSCRIBE PSUBSCRIBE SSUBSCRIBE MONITOR"},
     {kViewer,   kOfSpace,   "redis",  "PUBSUB|CHANNELS PUBSUB|NUMPAT PUBSUB|NUMSUB PUBSUB|SHARDCHANNELS"},
     {kViewer,   kOfSpace,   "redis",  "PUBSUB|SHARDNUMSUB"},
     {kOperator, kOfSpace,   "redis",  "PUBLISH SPUBLISH"},

@@ -39,7 +39,7 @@ struct ActivityFigures {
          {"latency_p99_ms", latency_p99_ms},
          {"latency_max_ms", latency_max_ms},
          {"work_percent", work_percent, "Its part of the work of all applications, from 0 to 100."},
-         {"hits", hits, "Reads that found their key."},
+         {"hits", hits, "Reads by Redis or HTTP that found their key."},
          {"misses", misses},
          {"evictions", evictions, "Keys that were removed to stay within a quota."},
          {"slow", slow, "Requests that entered the list of slow commands."},
@@ -117,7 +117,8 @@ struct BusyKey {
   Object table() {
     return {"BusyKey",
             {{"namespace", ns},
-             {"key", key, "Its first 128 bytes. A byte that is not printable UTF-8 is written as \\xHH."},
+             {"key", key,
+              "Its first 128 bytes. A backslash or a byte that is not printable UTF-8 is written as \\xHH."},
              {"requests", requests, "In the last one or two minutes, estimated from a sample."}}};
   }
 };

@@ -98,6 +98,7 @@ struct ClusterStatus : PublicStatus {
   std::string keyed_writes_refused_to = {};
   std::optional<uint64_t> memory_needed_bytes = {};
   std::vector<NearQuota> namespaces_near_quota = {};
+  std::vector<NearQuota> applications_near_quota = {};
   std::vector<std::string> exposed_namespaces = {};
   std::vector<std::string> overlapping_names = {};
   std::vector<std::string> tokens_without_hosts = {};
@@ -142,6 +143,8 @@ struct ClusterStatus : PublicStatus {
          {"namespaces_near_quota", namespaces_near_quota, kSome,
           "Namespaces that don't evict and have less than a tenth of their quota left. Missing if there are "
           "none."},
+         {"applications_near_quota", applications_near_quota, kSome,
+          "The same for applications, and the quota that their namespaces share."},
          {"exposed_namespaces", exposed_namespaces, kSome,
           "Namespaces of Redis or etcd clients that accounts below administrator can read. Missing if there "
           "are none."},

@@ -24,7 +24,9 @@ std::string component_remedy(const std::string& component, const std::string& no
       {"keys", "give it the PATRONUS_CLUSTER_SECRET of the other nodes, and reload or restart it"},
       {"admission",
        "check that the voters reach its peer address, and that the cluster's upgrade is finished"},
-      {"clients", "find out why that client needs so much, or raise the limit if one is named"}};
+      {"clients",
+       "find out why that client needs so much (for an application, `patronusctl app clients NAME` lists its "
+       "connections), or raise the limit if one is named"}};
   const auto at = kRemedies.find(component);
   return at != kRemedies.end() ? at->second : "restart node " + node + "; its log says more";
 }

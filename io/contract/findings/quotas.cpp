@@ -11,9 +11,9 @@ namespace patronus::findings {
 namespace {
 
 // The command line would take a name that begins with '-' for an option.
-std::string namespace_set_command(const std::string& names, const std::string& options) {
+std::string set_command(const std::string& group, const std::string& names, const std::string& options) {
   const bool has_dash = names.starts_with('-') || names.find(" -") != std::string::npos;
-  return "patronusctl namespace set " + (has_dash ? options + " -- " + names : names + " " + options);
+  return "patronusctl " + group + " set " + (has_dash ? options + " -- " + names : names + " " + options);
 }
 
 void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Finding>& findings) {
@@ -30,20 +30,22 @@ void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Findin
           std::string(exposed.size() == 1 ? " " : "s ") + listed,
       {"check with `patronusctl token list` that each of these clients has a token that names its namespace, "
        "since other tokens lose access. Then keep everybody else out",
-       namespace_set_command(words, "--private")}));
+       set_command("namespace", words, "--private")}));
 }
 
-void look_at_near_quota(const contract::NearQuota& space, std::vector<Finding>& findings) {
+void look_at_near_quota(const contract::NearQuota& space, bool is_application,
+                        std::vector<Finding>& findings) {
   const auto& [name, bytes, quota] = space;
   if (quota == 0) return;
   const uint64_t doubled_mib = (2 * std::max(bytes, quota) + limits::kMiB - 1) / limits::kMiB;
   const uint64_t higher = std::min<uint64_t>(doubled_mib * limits::kMiB, limits::kQuotaBytesMax);
+  const std::string option = "--quota " + format_size(higher);
   findings.push_back(finding_of(
-      Severity::kWarning, "namespace_fills", "",
-      "the namespace " + name + " takes " + rounded_size(bytes) + " of its quota of " + rounded_size(quota) +
-          "; writes beyond it are refused",
+      Severity::kWarning, is_application ? "application_fills" : "namespace_fills", "",
+      (is_application ? "the application " : "the namespace ") + name + " takes " + rounded_size(bytes) +
+          " of its quota of " + rounded_size(quota) + "; writes beyond it are refused",
       {"delete keys that aren't needed, let a cache evict with --eviction oldest, or raise its quota",
-       namespace_set_command(name, "--quota " + format_size(higher))}));
+       set_command(is_application ? "app" : "namespace", name, option)}));
 }
 
 }  // namespace
@@ -97,7 +99,10 @@ void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Findi
                    {"replace it by one from `patronusctl token add NAME --role member`, with --host for each "
                     "application that it needs"}));
   }
-  for (const contract::NearQuota& space : status.namespaces_near_quota) look_at_near_quota(space, findings);
+  for (const contract::NearQuota& space : status.namespaces_near_quota)
+    look_at_near_quota(space, false, findings);
+  for (const contract::NearQuota& space : status.applications_near_quota)
+    look_at_near_quota(space, true, findings);
 }
 
 }  // namespace patronus::findings

@@ -1,4 +1,4 @@
-// Findings about namespaces, and about the memory that the cluster's quota needs.
+// Findings about namespaces and applications, and about the memory that the cluster's quota needs.
 #pragma once
 
 #include <cstdint>

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "io/node/activity/ledger.h"
 #include "io/node/ports.h"
 #include "io/protocols/http/message.h"
 #include "io/protocols/http/outlet.h"
@@ -16,6 +17,8 @@ class CallingClient {
   [[nodiscard]] virtual const Remote& remote() const = 0;
   // ConnectionTable::claim() for its connection.
   [[nodiscard]] virtual bool claim(std::string_view application, Now now) = 0;
+  // Of its connection.
+  [[nodiscard]] virtual activity::Client& figures() = 0;
   // Once for each Dispatcher::begin(), perhaps at once. It must not detach the client.
   virtual void answer(http::Response&& response, const std::string& request_id, Now now) = 0;
   // For the rest of a response that goes on; null if the client takes none.

@@ -2,12 +2,14 @@
 
 namespace patronus {
 
-Dispatcher::Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable& table, Listener& listener)
+Dispatcher::Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable& table,
+                       activity::Activity& activity, Listener& listener)
     : node_(node),
       subjects_(subjects),
       gateway_(node.gateway),
       ports_(node.ports),
       table_(table),
+      activity_(activity),
       listener_(listener),
       streams_(gateway_.meter(), [this](ConnId conn) { client_of(conn)->touch(); }) {}
 

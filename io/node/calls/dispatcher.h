@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 
 #include "io/base/limits.h"
 #include "io/base/shares.h"
+#include "io/node/activity/activity.h"
 #include "io/node/calls/client.h"
 #include "io/node/calls/relays.h"
 #include "io/node/clients/connection_table.h"
@@ -44,7 +46,8 @@ class Dispatcher final : private Gateway::Codec {
   };
 
   // All must outlive it.
-  Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable& table, Listener& listener);
+  Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable& table, activity::Activity& activity,
+             Listener& listener);
 
   // The client must live until detach().
   void attach(ConnId conn, CallingClient& client) { clients_.emplace(conn, Attached{&client}); }
@@ -89,10 +92,19 @@ class Dispatcher final : private Gateway::Codec {
   // Of requests that wait until this node has caught up.
   [[nodiscard]] size_t held_bytes() const { return replay_bytes_; }
   // True if reads wait for nothing but the next serve().
-  [[nodiscard]] bool needs_turn() const { return !postponed_.empty(); }
+  [[nodiscard]] bool needs_turn() const { return !postponed_.empty() || !gathered_.empty(); }
   [[nodiscard]] Instant deadline() const;
 
  private:
+  // What a request adds to its application's ledger.
+  struct Counted {
+    std::shared_ptr<activity::Ledger> ledger = nullptr;  // null: it doesn't count
+    std::string ns = {};
+    std::string key = {};
+    size_t bytes_in = 0;
+    Work work = 0;
+    bool has_paused = false;
+  };
   // A request that is not answered yet.
   struct Waiting {
     ConnId conn = {};
@@ -112,6 +124,7 @@ class Dispatcher final : private Gateway::Codec {
     size_t body_bytes = 0;
     bool has_written = false;  // before its latest write
     Instant write_began = Instant::never();
+    Counted counted = {};
     // What follows, once the result is there.
     std::variant<std::monostate, std::function<api::Step(const WriteResult&, Now)>,
                  std::function<api::Step(const ReadResult&, Now)>,
@@ -119,6 +132,7 @@ class Dispatcher final : private Gateway::Codec {
                  std::function<api::Step(auth::PasswordDone&&, Now)>,
                  std::function<api::Step(SnapshotAnswer&&, Now)>,
                  std::function<api::Step(const history::Answer&, Now)>,
+                 std::function<api::Step(const activity::Gathered&, Now)>,
                  std::function<api::Step(const WebAnswer&, Now)>>
         then = {};
   };
@@ -145,6 +159,13 @@ class Dispatcher final : private Gateway::Codec {
   void tell_failure(const Waiting& waiting, const http::Response& response, Now now);
   api::Origin origin_of(const Waiting& waiting) const { return {waiting.request_id, listener_.leader_id()}; }
 
+  // counting.cpp
+  // `call` has a caller.
+  void begin_counting(Waiting& waiting, const api::Call& call, std::string_view application, Now now);
+  static void note_place(Waiting& waiting, const api::Call& call, std::string_view ns);
+  // `work`: of the response.
+  void end_counting(const Waiting& waiting, const http::Response& response, Work work, Now now);
+
   // steps.cpp
   // Does what a handler has returned.
   void take_step(RequestId id, Waiting&& waiting, api::Step&& step, Now now);
@@ -157,6 +178,7 @@ class Dispatcher final : private Gateway::Codec {
   void perform(RequestId id, Waiting&& waiting, api::Fetch&& step, Now now);
   void perform(RequestId id, Waiting&& waiting, api::AskSnapshots&& step, Now now);
   void perform(RequestId id, Waiting&& waiting, api::AskHistory&& step, Now now);
+  void perform(RequestId id, Waiting&& waiting, api::AskNodes&& step, Now now);
   void perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now now);
   void perform(RequestId id, Waiting&& waiting, api::Reply&& step, Now now);
   void perform(RequestId id, Waiting&& waiting, api::BeginStream&& step, Now now);
@@ -168,7 +190,7 @@ class Dispatcher final : private Gateway::Codec {
   void turned_away(RequestId request, Now now) override;
   bool is_abandoned(RequestId request) const override;
   void finish(RequestId request, const Answer& answer, Now now);
-  // Answers postponed reads, as many as fit into this turn.
+  // Answers postponed reads and questions to all nodes, as many as fit into this turn.
   void serve_postponed(Now now);
   // Removes the request with this id; nullopt if there is none.
   std::optional<Waiting> take_waiting(uint64_t id);
@@ -191,6 +213,7 @@ class Dispatcher final : private Gateway::Codec {
   Gateway& gateway_;
   Ports& ports_;
   ConnectionTable& table_;
+  activity::Activity& activity_;
   Listener& listener_;
   std::unordered_map<ConnId, Attached> clients_;
   ConnId next_client_ = ConnId{1} << 61;  // the driver never gets there
@@ -199,6 +222,7 @@ class Dispatcher final : private Gateway::Codec {
   TurnBudget for_reads_{gateway_.meter()};
   PostponedReads postponed_;                       // they stay in waiting_
   std::unordered_map<uint64_t, Waiting> waiting_;  // by request id
+  std::deque<std::pair<uint64_t, std::shared_ptr<const activity::Gathered>>> gathered_;  // the same
   uint64_t next_request_ = 1;
   struct {
     Instant until;  // end of the second in which so many were logged

@@ -86,7 +86,8 @@ void Dispatcher::begin(ConnId conn, const api::Target& target, api::Rpc&& rpc, c
 void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   const api::Operation& operation = *waiting.target.operation;
   const RequestId id = call.id = RequestId{next_request_++};
-  gateway_.meter().add(limits::kRequestWork + work_of_body(operation, call));
+  waiting.counted.work = limits::kRequestWork + work_of_body(operation, call);
+  gateway_.meter().add(waiting.counted.work);
   if (call.body().size() > api::body_bytes_max(operation)) {
     const std::string most = std::to_string(api::body_bytes_max(operation));
     return answer(waiting,
@@ -109,10 +110,10 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   if (std::optional<api::Step> elsewhere = redirect(operation, call.request))
     return take_step(id, std::move(waiting), std::move(*elsewhere), now);
   if (call.caller) waiting.user = call.caller->user;
-  if (const std::string_view ns =
-          call.caller ? api::namespace_in(gateway_, *call.caller, operation, call.request) : "";
-      !ns.empty() && !operation.writes)
-    waiting.reader = {*call.caller, std::string(ns)};
+  const std::string_view ns =
+      call.caller ? api::namespace_in(gateway_, *call.caller, operation, call.request) : "";
+  if (!ns.empty() && !operation.writes) waiting.reader = {*call.caller, std::string(ns)};
+  if (waiting.counted.ledger) note_place(waiting, call, ns);
   if (operation.writes) {
     waiting.body_bytes = call.body().size();
     if (!call.caller) waiting.user = node_.client_of(call.request, call.remote).limit_key;
@@ -122,7 +123,10 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
     return take_step(id, std::move(waiting), api::upgrade_pending(), now);
   if (MUTANT(kFailKeyRequests) && operation.path.starts_with("/api/v1/state/"))
     return answer(waiting, http::Response{.status = 500, .headers = {}, .body = {}}, now);
+  const Work work_before = gateway_.meter().done();
   api::Step step = subjects_.handle(operation, call, now);
+  waiting.counted.work += gateway_.meter().done() - work_before;
+  if (!call.key.empty()) waiting.counted.key = std::move(call.key);
   // The handler checks further namespaces, such as that of a lock, and their grants may be new as well.
   if (const auto* problem = std::get_if<api::Problem>(&step); problem && problem->status == 403 &&
                                                               !waiting.caught_up &&
@@ -184,6 +188,8 @@ bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
     return false;
   }
   if (auto* caller = std::get_if<Caller>(&who)) call.caller = std::move(*caller);
+  const std::string_view application = call.caller ? gateway_.application_of(call.caller->user) : "";
+  if (call.caller && !waiting.counted.ledger) begin_counting(waiting, call, application, now);
   if (obstacle) {
     answer(waiting, *obstacle, now);
     return false;
@@ -191,7 +197,8 @@ bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
   if (!call.caller) return true;
   gateway_.keep_alive(*call.caller);
   CallingClient* client = client_of(call.conn);
-  if (client == nullptr || client->claim(gateway_.application_of(call.caller->user), now)) return true;
+  if (client == nullptr || client->claim(application, now)) return true;
+  if (waiting.counted.ledger) ++waiting.counted.ledger->refused;
   http::Response refusal = api::problem_response(
       api::Problem::too_many_requests(
           "too_many_connections", "this node has no more connections for your application; close some", 1),
@@ -267,7 +274,9 @@ void Dispatcher::answer(const Waiting& waiting, http::Response&& response, Now n
   if (waiting.validators && !response.streams)
     api::apply_validators(*waiting.validators, origin_of(waiting), response);
   waiting.target.translate(response);
-  gateway_.meter().add(work_of_response(response));
+  const Work work = work_of_response(response);
+  gateway_.meter().add(work);
+  if (waiting.counted.ledger) end_counting(waiting, response, work, now);
   count_request(waiting.target.path(), waiting.method, response.status, now.mono - waiting.began);
   tell_failure(waiting, response, now);
   if (relays_.asker(waiting.conn) != nullptr) return answer_relay(waiting, std::move(response));

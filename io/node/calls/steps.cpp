@@ -1,5 +1,6 @@
 // What handlers return (io/node/operations/call.h): sends responses, and gives the others what they wait for.
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "core/base/buggify.h"
@@ -81,7 +82,10 @@ void Dispatcher::turned_away(RequestId request, Now now) {
 
 void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Read&& step, Now now) {
   waiting.then = std::move(step.then);
+  // The response may come at once, and end the request.
+  const std::shared_ptr<const activity::Ledger> ledger = waiting.counted.ledger;
   await_core(id, std::move(waiting), &step.read);
+  if (ledger) return gateway_.submit_read({this, id}, std::move(step.read), ledger->name, now);
   gateway_.submit({this, id}, std::move(step.read), now);
 }
 
@@ -124,6 +128,17 @@ void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskHistory&& step
   waiting_.emplace(id.value, std::move(waiting));
 }
 
+void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskNodes&& step, Now now) {
+  const auto done = [this, id](const std::shared_ptr<const activity::Gathered>& all) {
+    gathered_.emplace_back(id.value, all);
+  };
+  if (!activity_.gatherer().ask(std::move(step.query), done, now))
+    return answer(waiting, api::Problem::unavailable("busy", "too many requests wait for the other nodes"),
+                  now);
+  waiting.then = std::move(step.then);
+  await_core(id, std::move(waiting)).only_reads = true;
+}
+
 void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Fetch&& step, Now now) {
   step.request.ticket = id.value;
   if (!ports_.fetch(std::move(step.request))) {
@@ -141,6 +156,7 @@ bool Dispatcher::is_gone(ConnId conn) const {
 }
 
 void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now now) {
+  waiting.counted.has_paused = true;
   const bool has_left = is_gone(waiting.conn);
   if (has_left || pauses_.shares.take(waiting.user, 1) == 0) {
     api::Step end = step.then(has_left ? api::Pause::Reason::kClientLeft : api::Pause::Reason::kEnding, now);
@@ -243,6 +259,17 @@ void Dispatcher::answered(RequestId request, const Answer& core_answer, Now now)
 
 void Dispatcher::serve_postponed(Now now) {
   for_reads_.renew();
+  // One in each turn at least, so that a flood of reads can't hide itself.
+  for (bool is_first = true; !gathered_.empty() && (is_first || !for_reads_.is_spent()); is_first = false) {
+    const auto [id, all] = std::move(gathered_.front());
+    gathered_.pop_front();
+    std::optional<Waiting> waiting = take_waiting(id);
+    if (!waiting) continue;
+    const TurnBudget::Piece piece(for_reads_);
+    api::Step step =
+        std::get<std::function<api::Step(const activity::Gathered&, Now)>>(waiting->then)(*all, now);
+    take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
+  }
   while (!for_reads_.is_spent()) {
     std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
     if (!read) return;
@@ -276,12 +303,15 @@ void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
       return answer(*waiting, has_ended ? api::unauthorized("the session or token has ended") : *lost, now);
     }
   }
+  const Work work_before = gateway_.meter().done();
   api::Step step = std::visit(
       [&](const auto& result) {
         using Result = std::decay_t<decltype(result)>;
         return std::get<std::function<api::Step(const Result&, Now)>>(waiting->then)(result, now);
       },
       core_answer);
+  waiting->counted.work += gateway_.meter().done() - work_before;
+  if (const auto* write = std::get_if<WriteResult>(&core_answer)) waiting->counted.work += write->work.value;
   if (read != nullptr) {
     if (const auto* problem = std::get_if<api::Problem>(&step))
       step = api::problem_response(*problem, origin_of(*waiting));

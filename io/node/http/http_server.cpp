@@ -27,6 +27,7 @@ HttpServer::Conn::Conn(HttpServer& own_server, ConnectionTable::Place& own_place
       place(own_place),
       http(http_limits(), now.mono, now.wall),
       from(std::move(other_end)),
+      client(activity::Protocol::kHttp, own_place.conn, {from.ip, from.port}, now.mono),
       began(now.mono) {}
 
 void HttpServer::Conn::answer(http::Response&& response, const std::string& request_id, Now now) {

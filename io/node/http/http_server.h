@@ -56,6 +56,7 @@ class HttpServer final : public ClientServer {
     Conn(HttpServer& own_server, ConnectionTable::Place& own_place, Remote other_end, Now now);
     const Remote& remote() const override { return from; }
     bool claim(std::string_view application, Now) override { return server.table_.claim(place, application); }
+    activity::Client& figures() override { return client; }
     void answer(http::Response&& response, const std::string& request_id, Now now) override;
     http::Outlet* outlet() override { return http.is_streaming() ? &http : nullptr; }
     void touch() override;
@@ -65,6 +66,7 @@ class HttpServer final : public ClientServer {
     ConnectionTable::Place& place;  // its output is what the port has not sent yet
     http::Connection http;
     Remote from;
+    activity::Client client;
     Instant began;
     http::StreamId stream = {};  // of the latest request
     bool asked = false;          // has sent a request

@@ -11,6 +11,7 @@
 
 #include "core/node/requests/request.h"
 #include "io/base/web_request.h"
+#include "io/node/activity/query.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/operation.h"
 #include "io/node/operations/problem.h"
@@ -41,6 +42,7 @@ struct Call {
   RequestId id = {};            // for Later
   std::optional<Rpc> rpc = {};  // instead of the request
   protocol::Version cluster_version = protocol::kNewest;
+  std::string key = {};  // the handler may name the key in the body, for the application's busiest keys
 
   [[nodiscard]] const std::string& body() const { return rpc ? rpc->message : request.body; }
 };
@@ -83,6 +85,12 @@ struct AskHistory {
   std::function<Step(const history::Answer&, Now)> then;
 };
 
+// A question to all nodes about what applications do.
+struct AskNodes {
+  activity::Query query;
+  std::function<Step(const activity::Gathered&, Now)> then;
+};
+
 // A request to another server. The server fills in its ticket.
 struct Fetch {
   WebRequest request;
@@ -118,7 +126,7 @@ struct BeginStream {
 struct Later {};
 
 using AnyStep = std::variant<http::Response, Problem, Write, Read, ChangeLeader, HashPassword, AskSnapshots,
-                             AskHistory, Fetch, Pause, Reply, BeginStream, Later>;
+                             AskHistory, AskNodes, Fetch, Pause, Reply, BeginStream, Later>;
 struct Step : AnyStep {
   using AnyStep::AnyStep;
 };

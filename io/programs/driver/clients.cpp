@@ -96,7 +96,9 @@ void Driver::on_peer_message(const PeerIdentity& from, Message&& message) {
 }
 
 void Driver::on_relayed(const PeerIdentity& from, std::string_view bytes) {
-  if (takes_part(from)) dispatcher_.relayed(from.id, bytes, now_);
+  if (!takes_part(from)) return;
+  if (activity::Gatherer::is_own(bytes)) return activity_.gatherer().received(from.id, bytes, now_);
+  dispatcher_.relayed(from.id, bytes, now_);
 }
 
 // Without a deadline of its own: a node that has peers wakes for heartbeats anyway.

@@ -42,15 +42,17 @@ Driver::Driver(DriverOptions options, Ports& ports)
       node_(with_flushes(std::move(options.boot)), options.version, now_),
       links_(std::move(options.peers), ports, *this, std::move(options.peers_name)),
       gateway_({options.request_timeout, options.clients.write_bytes}, node_, secrets_, *this),
+      activity_(gateway_, now_,
+                [this](const NodeId& to, std::string_view bytes) { return relay(to, bytes); }),
       services_({node_.identity().id, options.version,
                  with_timing(std::move(options.settings), node_.context().boot), std::move(options.joins),
                  std::move(options.web_directory), std::move(options.zone), std::move(options.ctl_command),
                  std::move(options.archive)},
                 node_, gateway_, secrets_, ports, *this, metrics_),
       clients_(options.clients, ports, metrics_),
-      dispatcher_(services_.view, services_, clients_, *this),
+      dispatcher_(services_.view, services_, clients_, activity_, *this),
       http_(services_.view, clients_, dispatcher_),
-      redis_(std::move(options.redis), gateway_, ports, clients_, metrics_),
+      redis_(std::move(options.redis), gateway_, ports, clients_, activity_, metrics_),
       etcd_(gateway_, ports, clients_, dispatcher_, http_),
       etcd_address_(std::move(options.etcd_address)),
       needs_no_password_(options.needs_no_password),
@@ -65,6 +67,11 @@ Driver::Driver(DriverOptions options, Ports& ports)
   const Boot& boot = node_.context().boot;
   tuned_ = {boot.election_timeout, boot.heartbeat_interval, boot.leader_priority, false};
   clients_.trust(services_.settings.own().values.trusted_proxies);
+  clients_.limit_applications([this](std::string_view name) {
+    const Application* stored = node_.store().registry().application(name);
+    return stored != nullptr ? stored->connections_max : std::nullopt;
+  });
+  services_.cluster.activity = &activity_;
   if (options.advertises_https) services_.redirect_scheme = "https://";
 }
 
@@ -394,6 +401,7 @@ void Driver::flush() {
   // way to their disks is longer.
   links_.flush(now_.mono);
   write_log();
+  activity_.serve(now_);
   etcd_.prepare(now_);
   http_.prepare(now_);
   dispatcher_.serve(now_);
@@ -417,7 +425,7 @@ void Driver::flush() {
     return;
   }
   Instant next = std::min({node_.deadline(), gateway_.deadline(), dispatcher_.deadline(), http_.deadline(),
-                           redis_.deadline(), etcd_.deadline(), archive_deadline()});
+                           redis_.deadline(), etcd_.deadline(), activity_.deadline(), archive_deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);

@@ -15,6 +15,7 @@
 #include "core/node/node.h"
 #include "core/wal/format.h"
 #include "core/wal/segment_index.h"
+#include "io/node/activity/activity.h"
 #include "io/node/gateway/gateway.h"
 #include "io/node/http/http_server.h"
 #include "io/node/metrics/metrics.h"
@@ -188,6 +189,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   void on_link_lost(const NodeId& peer, LinkEnd how) override {
     report_search();
     dispatcher_.lost_link(peer, now_);
+    activity_.gatherer().lost_link(peer, now_);
     step(LinkLost{peer, how});
   }
   void on_peer_gone(const NodeId& peer, bool on_purpose) override { step(PeerGone{peer, on_purpose}); }
@@ -275,6 +277,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   Metrics metrics_;
   PeerLinks links_;
   Gateway gateway_;
+  activity::Activity activity_;
   api::Services services_;
   ConnectionTable clients_;
   Dispatcher dispatcher_;

@@ -9,6 +9,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/services/applications/application_metrics.h"
 #include "io/services/cluster/service.h"
 #include "io/services/endpoints.h"
 #include "io/services/keys/namespace_survey.h"
@@ -73,6 +74,7 @@ Step get_metrics(ClusterService& node, Call&, Now now) {
       render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(), node.version,
                      backup_figures(node.backup, now.wall.unix_ms), measured_namespaces(node.state)) +
       network_metrics(node.network, now);
+  if (node.activity != nullptr) response.body += application_metrics(node.state, node.activity->ledgers());
   return response;
 }
 

@@ -8,6 +8,10 @@
 #include "io/services/cluster/join_settings.h"
 #include "io/services/cluster/node_reports.h"
 
+namespace patronus::activity {
+class Activity;
+}  // namespace patronus::activity
+
 namespace patronus::api {
 
 struct SdwanService;
@@ -21,9 +25,10 @@ struct ClusterService : View {
   std::string zone;         // this node's; empty if it has none
   std::string ctl_command;  // Config::ctl_command
   NodeReports reports = {};
-  std::string revocations = {};      // the list of revoked certificates in DER form; empty: none
-  std::string revocations_pem = {};  // all lists in PEM form
-  std::string openapi = {};          // openapi_document(), once somebody has asked for it
+  std::string revocations = {};                  // the list of revoked certificates in DER form; empty: none
+  std::string revocations_pem = {};              // all lists in PEM form
+  std::string openapi = {};                      // openapi_document(), once somebody has asked for it
+  const activity::Activity* activity = nullptr;  // null only in tests
 };
 
 }  // namespace patronus::api

@@ -1,6 +1,7 @@
 // Keys of etcd's clients. They are the keys of the namespace `etcd`, or of the one that their token names.
 #include <algorithm>
 #include <memory>
+#include <string_view>
 #include <utility>
 
 #include "io/node/operations/operations.h"
@@ -13,10 +14,15 @@
 namespace patronus::etcd {
 namespace {
 
+std::string_view first_key(const BatchOp& batch) {
+  return batch.then.empty() ? std::string_view() : batch.then.front().key;
+}
+
 api::Step range(api::View& node, api::Call& call, Now) {
   std::variant<RangeRequest, Error> read = understand<RangeRequest>(call, read_range);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& request = std::get<RangeRequest>(read);
+  call.key = request.key;
   const Consistency consistency = request.is_stale ? Consistency::kStale : Consistency::kLinearizable;
   return read_then(
       consistency, [client = Client(node, call), request = std::move(request)](Now) -> api::Step {
@@ -31,6 +37,7 @@ api::Step range(api::View& node, api::Call& call, Now) {
 api::Step put(api::View& node, api::Call& call, Now) {
   std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_put);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
+  call.key = first_key(std::get<BatchOp>(batch));
   return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
     put_put(out, result.steps.front());
   });
@@ -39,6 +46,7 @@ api::Step put(api::View& node, api::Call& call, Now) {
 api::Step delete_range(api::View& node, api::Call& call, Now) {
   std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_deletion);
   if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
+  call.key = first_key(std::get<BatchOp>(batch));
   return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
     put_deletion(out, result.steps.front());
   });
@@ -67,6 +75,7 @@ api::Step txn(api::View& node, api::Call& call, Now) {
   auto& request = std::get<TxnRequest>(read);
   const Client client(node, call);
   request.batch.ns = client.ns;
+  call.key = first_key(request.batch);
   if (request.past_reads.empty()) return run_txn(client, std::move(request));
   return read_past_and_run(client, std::move(request));
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
@@ -19,15 +20,34 @@ namespace {
 constexpr std::string_view kOfRedisClients = "redis";
 
 NamespaceFigures figures_of_namespace(const StateView& store, const std::string& name) {
-  const NamespaceSettings& settings = store.registry().settings(name);
+  const Budget budget = store.registry().budget_of(name);
   const Space& space = store.kv().space(name);
   return {.name = name,
           .keys = space.count(),
           .bytes = space.used_bytes(),
-          .quota_bytes = store.registry().quota_of(settings),
+          .quota_bytes = budget.is_shared() ? std::nullopt : budget.quota,
           .history_bytes = store.change_log().bytes(name),
-          .evicts = settings.eviction != Eviction::kNone,
+          .evicts = budget.eviction != Eviction::kNone,
           .evicted = store.kv().evicted(name)};
+}
+
+ApplicationSize size_of_application(const StateView& store, const std::string& name,
+                                    const Application& application) {
+  const Registry& registry = store.registry();
+  ApplicationSize size{
+      name, 0, registry.quota_of({.quota_bytes = application.quota_bytes, .eviction = application.eviction}),
+      application.eviction != Eviction::kNone};
+  store.meter().add(3 * limits::kRedisFindWork);
+  if (const Budget budget = registry.budget_of(name); budget.is_shared()) {
+    size.bytes = store.kv().used_bytes(budget);
+    return size;
+  }
+  for (const std::string& ns : application.namespaces(name)) {
+    store.meter().add(limits::kRedisFindWork);
+    const size_t bytes = store.kv().space(ns).used_bytes();
+    if (bytes > 0 && (!size.quota_bytes || registry.budget_of(ns).is_shared())) size.bytes += bytes;
+  }
+  return size;
 }
 
 bool has_readers_below_admin(const StateView& store) {
@@ -75,9 +95,27 @@ std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store) {
   store.meter().add(store.registry().configured().size() * limits::kLookedKeyWork);
   for (const auto& [name, settings] : store.registry().configured()) {
     if (found.size() == limits::kNamespacesInStatusMax) break;
-    if (settings.quota_bytes && settings.eviction == Eviction::kNone &&
+    if (settings.quota_bytes && store.registry().settings(name).eviction == Eviction::kNone &&
         findings::is_quota_near(store.kv().space(name).used_bytes(), *settings.quota_bytes))
       found.push_back(figures_of_namespace(store, name));
+  }
+  return found;
+}
+
+std::vector<ApplicationSize> application_sizes(const StateView& store) {
+  std::vector<ApplicationSize> all;
+  for (const auto& [name, application] : store.registry().applications())
+    all.push_back(size_of_application(store, name, application));
+  return all;
+}
+
+std::vector<ApplicationSize> applications_near_quota(const StateView& store) {
+  std::vector<ApplicationSize> found;
+  for (const auto& [name, application] : store.registry().applications()) {
+    if (found.size() == limits::kNamespacesInStatusMax) break;
+    if (!application.quota_bytes || application.eviction != Eviction::kNone) continue;
+    ApplicationSize size = size_of_application(store, name, application);
+    if (findings::is_quota_near(size.bytes, *application.quota_bytes)) found.push_back(std::move(size));
   }
   return found;
 }

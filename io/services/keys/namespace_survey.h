@@ -1,7 +1,9 @@
-// What metrics and findings say about namespaces. Clients can create any number of namespaces, so each list
-// here is limited, and so is the work for it.
+// What metrics and findings say about namespaces and applications. Clients can create any number of
+// namespaces, so each list here is limited, and so is the work for it.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,8 +16,20 @@ namespace patronus::api {
 // All namespaces that have settings, and the limits::kMeasuredNamespaces largest others.
 [[nodiscard]] std::vector<NamespaceFigures> measured_namespaces(const StateView& store);
 
-// The namespaces that don't evict and have nearly used up their quota.
+// The namespaces that don't evict and have nearly used up their own quota.
 [[nodiscard]] std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store);
+
+// Of the namespaces that share an application's quota; of all its namespaces if it has none.
+struct ApplicationSize {
+  std::string name;
+  uint64_t bytes = 0;
+  std::optional<uint64_t> quota_bytes = {};  // nullopt: only the cluster's
+  bool evicts = false;
+};
+// Of the stored applications, by name.
+[[nodiscard]] std::vector<ApplicationSize> application_sizes(const StateView& store);
+// Those that don't evict and have nearly used up their quota.
+[[nodiscard]] std::vector<ApplicationSize> applications_near_quota(const StateView& store);
 
 // The namespaces of Redis and etcd clients that have keys and aren't private, if some user or unlimited token
 // below administrator can read them.

@@ -112,7 +112,7 @@ void Server::confirm_subscriptions(ConnId conn, Conn& one) {
     if (kind == ChannelKind::kShard) one.shard_channels += one.subscriptions.size() - before;
     reply(&name);
   }
-  count(one, change.info, reply_at);
+  count(one, {.info = change.info}, reply_at);
 }
 
 void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {

@@ -33,6 +33,7 @@ enum class Handling : uint8_t {
   kUnwatch,
   kSubscribe,
   kUnsubscribe,
+  kMonitor,
 };
 
 struct NodeCommand {
@@ -46,6 +47,8 @@ struct NodeCommand {
 
 // session.cpp
 void answer_client(const Asked& asked);
+// slow_log.cpp
+void answer_slowlog(const Asked& asked);
 // node_info.cpp
 void answer_info(const Asked& asked);
 void answer_config(const Asked& asked);

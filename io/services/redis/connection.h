@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/node/activity/ledger.h"
 #include "io/node/clients/connection_table.h"
 #include "io/protocols/resp/request_reader.h"
 #include "io/services/redis/key_listing.h"
@@ -38,12 +40,31 @@ struct Subscribing {
   uint64_t last_note = 0;
 };
 
+// KEYS, which may take several turns.
+struct Listing {
+  KeyListing keys;
+  Task task;
+  Work work = 0;
+};
+
+// A command that waits for the reports of all nodes.
+struct Gathering {
+  Task task = {};
+  std::shared_ptr<const activity::Gathered> result = nullptr;
+};
+
 struct Connection {
-  Connection(ConnectionTable::Place& own_place, const RequestLimits& limits)
-      : place(own_place), reader(limits) {}
+  Connection(ConnectionTable::Place& own_place, const RequestLimits& limits, Address from, Instant now)
+      : place(own_place),
+        reader(limits),
+        client(activity::Protocol::kRedis, own_place.conn, std::move(from), now) {
+    client.name = &session.name;
+    client.library = &session.library;
+  }
 
   // Its next command must wait for another one.
-  [[nodiscard]] bool is_occupied() const { return is_busy || blocked || subscribing || listing; }
+  [[nodiscard]] bool is_occupied() const { return is_busy || blocked || subscribing || listing || gathering; }
+  [[nodiscard]] bool has_gathered() const { return gathering && gathering->result; }
   [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
   [[nodiscard]] std::string_view no_leader() const { return was_served ? kNoLeader : kLoading; }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
@@ -51,10 +72,7 @@ struct Connection {
   ConnectionTable::Place& place;  // its output is what the port has not sent yet
   RequestReader reader;
   Session session;
-  Address from;
-  Instant accepted_at;
-  Instant heard_at;
-  std::string_view last_command = "NULL";
+  activity::Client client;  // it has a ledger while the session is known
   bool needs_no_password = false;
   bool was_served = false;  // the cluster has answered one of its commands
   std::string output;
@@ -63,6 +81,7 @@ struct Connection {
   std::vector<Task> group;                   // the core works on them
   Instant repeats_since = Instant::never();  // its group, without any effect
   int short_entries = 0;                     // in a row, that have stopped before the last command
+  Work uncharged = 0;                        // of its answered commands, for one Gateway::charge()
 
   std::vector<Watched> watched;
   size_t watched_bytes = 0;
@@ -75,7 +94,9 @@ struct Connection {
   bool has_published = false;
   bool has_waited = false;  // for the messages before its next command
   bool is_overrun = false;  // it has missed a message, since it reads too slowly
-  std::optional<KeyListing> listing;
+  std::unique_ptr<Listing> listing;
+  std::unique_ptr<Gathering> gathering;
+  bool is_monitor = false;
 
   // Clients repeat a whole pipeline if one command is refused with such an error. So everything that was
   // sent with it is refused too, or it would be done twice. Empty: nothing is refused.
@@ -85,7 +106,8 @@ struct Connection {
   bool is_paused = false;
   bool is_touched = false;
   bool input_ended = false;
-  bool closes = false;  // once the output is written
+  bool is_killed = false;  // it is closed without the rest of its output
+  bool closes = false;     // once the output is written
 };
 
 }  // namespace patronus::redis

@@ -13,26 +13,28 @@ constexpr RequestLimits kRequestLimits{limits::kRedisCommandBytesMax, limits::kR
 
 }  // namespace
 
-Server::Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable& table, Metrics& metrics)
+Server::Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable& table,
+               activity::Activity& activity, Metrics& metrics)
     : options_(std::move(options)),
       gateway_(gateway),
       ports_(ports),
       table_(table),
+      activity_(activity),
       metrics_(metrics),
       started_(ports.now().mono),
-      holder_(gateway) {}
+      holder_(gateway) {
+  activity.set_redis_part([this](auto&&... all) { report_part(all...); });
+}
 
 void Server::accept(ConnId conn, const Remote& remote, Now now) {
   auto one = std::make_unique<Conn>(table_.add(conn, ConnectionTable::Protocol::kRedis, *this, remote),
-                                    kRequestLimits);
-  one->session.id = conn;
-  one->from = {remote.ip, remote.port};
+                                    kRequestLimits, Address{remote.ip, remote.port}, now.mono);
+  one->session.id = activity_.client_id(conn);
   one->needs_no_password = api::needs_no_password(remote);
   if (one->needs_no_password) {
     one->reader.trust();
     one->reader.refuse_browsers();
   }
-  one->accepted_at = one->heard_at = now.mono;
   if (is_draining_) touch(conn, *one);  // it came before the listener was closed
   conns_.emplace(conn, std::move(one));
 }
@@ -42,7 +44,8 @@ void Server::received(ConnId conn, std::string_view bytes, Now now) {
   if (at == conns_.end()) return;
   Conn& one = *at->second;
   table_.touch(one.place);
-  one.heard_at = now.mono;
+  now_ = now;
+  one.client.heard_at = now.mono;
   one.reader.feed(bytes);
   work(conn, one, now);
   touch(conn, one);
@@ -69,6 +72,7 @@ void Server::ended(ConnId conn) {
   unblock(conn, one);
   unwatch(conn, one);
   end_subscriptions(conn, one, ports_.now());
+  end_monitor(conn, one);
   table_.remove(one.place);
   conns_.erase(at);
 }
@@ -87,19 +91,22 @@ void Server::touch(ConnId conn, Conn& one) {
 void Server::recount(Conn& one) {
   size_t bytes = one.reader.buffered_bytes() + one.transaction.bytes() + one.watched_bytes;
   if (one.blocked) bytes += one.blocked->task.bytes;
-  if (one.listing) bytes += one.listing->bytes();
+  if (one.listing) bytes += one.listing->keys.bytes() + one.listing->task.bytes;
+  if (one.gathering) bytes += one.gathering->task.bytes;
   for (const Task& task : one.tasks) bytes += task.bytes;
   for (const Task& task : one.group) bytes += task.bytes;
   table_.set_input(one.place, bytes);
 }
 
 void Server::flush(Now now) {
+  now_ = now;
   for_reads_.renew();
   announced_.clear();
   follow_holder(now);
   if (!failovers_.listeners.empty() && now.mono >= failovers_.next_look) announce_failover(now);
   serve_messages(now);
   wake_blocked(now);
+  if (has_monitoring() && now.mono >= next_monitor_look_) serve_monitors(now);
   while (!for_reads_.is_spent()) {
     std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
     if (!read) break;
@@ -117,6 +124,7 @@ Instant Server::deadline() const {
     return Instant{};
   Instant next = holder_.deadline();
   if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);
+  if (has_monitoring()) next = std::min(next, next_monitor_look_);
   const auto idle =
       std::ranges::find_if(blocked_, [&](const auto& one) { return !conns_.at(one.second)->is_busy; });
   if (idle != blocked_.end()) next = std::min(next, idle->first);
@@ -136,6 +144,10 @@ void Server::flush_one(ConnId conn, Now now) {
   if (at == conns_.end()) return;
   Conn& one = *at->second;
   one.is_touched = false;
+  if (one.is_killed) {
+    one.place.output == 0 ? ports_.close(conn) : ports_.reset(conn);
+    return ended(conn);
+  }
   if (one.is_overrun)
     return table_.disconnect(one.place,
                              "messages for subscribers are more than they read or the node can pass on");
@@ -150,9 +162,10 @@ void Server::flush_one(ConnId conn, Now now) {
   if (one.place.output == 0) {
     for (const Waiter& waiter : std::exchange(one.undelivered, {})) holder_.end_wait(waiter, true);
   }
-  const bool is_idle =
-      !one.is_busy && !one.is_held && !one.subscribing && !one.is_touched && one.place.output == 0;
-  if ((one.closes && one.place.output == 0) || (is_idle && (one.input_ended || is_draining_))) {
+  const bool is_idle = !one.is_busy && !one.is_held && !one.subscribing && !one.gathering &&
+                       !one.is_touched && one.place.output == 0;
+  if ((one.closes && one.place.output == 0 && !one.gathering) ||
+      (is_idle && (one.input_ended || is_draining_))) {
     ports_.close(conn);
     return ended(conn);
   }
@@ -174,7 +187,7 @@ void Server::close_listener() {
 
 bool Server::is_busy(ConnId conn) const {
   const Conn& one = *conns_.at(conn);
-  return one.is_occupied() || one.is_held || !one.subscriptions.empty();
+  return one.is_occupied() || one.is_held || !one.subscriptions.empty() || one.is_monitor;
 }
 
 }  // namespace patronus::redis

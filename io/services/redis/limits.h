@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/node/activity/limits.h"
 
 namespace patronus::limits {
 
@@ -35,6 +36,19 @@ inline constexpr Duration kRedisHolderRetry = 100ms;
 // A waiting client takes an element that those before it have left for so long: their node may be dead.
 inline constexpr Duration kRedisOvertaking = 250ms;
 
+inline constexpr size_t kRedisLibraryBytesMax = 64;                // of each text of CLIENT SETINFO
+inline constexpr size_t kRedisListBytesMax = 2 * kMiB + kMiB / 2;  // of CLIENT LIST, from one node
+inline constexpr size_t kRedisMonitorsMax = 8;                     // of one application at a node
+inline constexpr size_t kRedisMonitorBytesMax = 8 * kMiB;          // unread; then it is disconnected
+inline constexpr Duration kRedisMonitorInterval = 50ms;  // between questions for the commands of all nodes
+// What a node keeps between two such questions, and for all of them. With more, the monitors are
+// disconnected.
+inline constexpr size_t kRedisTapBytesMax = kMiB;
+inline constexpr size_t kRedisTapsBytesMax = 32 * kMiB;
+inline constexpr Duration kRedisTapLease = 5s;  // after the last question
+
+static_assert(kRedisListBytesMax + 4 * kRedisNameBytesMax < kActivityReportBytesMax);
+static_assert(kRedisTapBytesMax < kActivityReportBytesMax && kRedisTapLease > 2 * kGatherPatience);
 static_assert(kRedisCommandBytesMax >= kWideValueBytesMax + kWideKeyBytesMax + kKiB);
 static_assert(kRedisKeysBytesMax < kRedisUnwrittenBytesMax);
 static_assert(3 * in_ms(kRedisHolderRenewal) < kRedisHolderMs);

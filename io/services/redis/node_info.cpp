@@ -8,6 +8,7 @@
 #include "core/base/hash.h"
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
+#include "io/node/activity/report.h"
 #include "io/services/redis/command_table.h"
 #include "io/services/redis/limits.h"
 #include "io/services/redis/sentinel.h"
@@ -40,7 +41,7 @@ std::string run_id(const Asked& asked) {
   return (to_hex(hash64(gateway.self())) + gateway.cluster_id().hex()).substr(0, 40);
 }
 
-// Of the selected database, if it has a quota.
+// Of the quota in which the selected database counts: its own, its application's, or the cluster's.
 struct Memory {
   size_t used = 0;
   size_t most = 0;
@@ -49,16 +50,24 @@ struct Memory {
   explicit Memory(const Asked& asked) {
     const StateView& store = asked.server.gateway.store();
     const std::string ns = asked.session.ns();
-    const NamespaceSettings& settings = store.registry().settings(ns);
-    const std::optional<size_t> quota =
-        may_read(asked, ns) ? store.registry().quota_of(settings) : std::nullopt;
-    used = quota ? store.kv().space(ns).used_bytes() : store.bytes();
+    const Budget budget = store.registry().budget_of(ns);
+    const std::optional<size_t> quota = may_read(asked, ns) ? budget.quota : std::nullopt;
+    used = quota ? store.kv().used_bytes(budget) : store.bytes();
     most = quota.value_or(Room::of(0, store.quota(), protocol::kNewest).edits);
-    policy = !quota || settings.eviction == Eviction::kNone ? "noeviction"
-             : settings.eviction == Eviction::kExpiring     ? "volatile-ttl"
-                                                            : "allkeys-lru";
+    policy = !quota || budget.eviction == Eviction::kNone ? "noeviction"
+             : budget.eviction == Eviction::kExpiring     ? "volatile-ttl"
+                                                          : "allkeys-lru";
   }
 };
+
+// At one node.
+size_t clients_max(const Asked& asked) {
+  const Gateway& gateway = asked.server.gateway;
+  const Application* own =
+      gateway.store().registry().application(gateway.application_of(asked.session.caller.user));
+  return std::min(asked.server.clients_max,
+                  own == nullptr ? SIZE_MAX : own->connections_max.value_or(SIZE_MAX));
+}
 
 std::string in_mebibytes(size_t bytes) {
   const std::string hundredths = std::to_string(100 + bytes * 100 / limits::kMiB % 100);
@@ -89,6 +98,59 @@ Fields keyspace_fields(const Asked& asked) {
   return fields;
 }
 
+uint64_t evicted_keys(const Asked& asked) {
+  uint64_t all = 0;
+  for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
+    const std::string ns = redis_database(asked.session.first_namespace, database);
+    const uint64_t evicted = asked.server.gateway.store().kv().evicted(ns);
+    if (evicted > 0 && may_read(asked, ns)) all += evicted;
+  }
+  return all;
+}
+
+Fields stats_fields(const Asked& asked, const activity::Gathered& all,
+                    const std::vector<activity::CommandCount>& commands) {
+  activity::CommandCount sum;
+  for (const activity::CommandCount& command : commands) sum.add(command);
+  return {{"total_connections_received", std::to_string(all.sum(&activity::RedisReport::accepted))},
+          {"total_commands_processed", std::to_string(sum.calls)},
+          {"instantaneous_ops_per_sec", std::to_string(all.sum(&activity::RedisReport::per_second))},
+          {"total_net_input_bytes", std::to_string(sum.bytes_in)},
+          {"total_net_output_bytes", std::to_string(sum.bytes_out)},
+          {"rejected_connections", std::to_string(all.sum(&activity::RedisReport::refused))},
+          {"evicted_keys", std::to_string(evicted_keys(asked))},
+          {"keyspace_hits", std::to_string(sum.hits)},
+          {"keyspace_misses", std::to_string(sum.misses)},
+          {"total_error_replies", std::to_string(sum.errors)},
+          {"patronus_missing_nodes", std::to_string(all.missing.size())}};
+}
+
+// Nodes don't tell commands that they refuse from those that fail.
+Fields command_fields(const std::vector<activity::CommandCount>& commands) {
+  Fields fields;
+  for (const activity::CommandCount& one : commands) {
+    if (one.command == "unknown") continue;
+    const uint64_t hundredths = one.latency_ns / 10 / std::max<uint64_t>(one.calls, 1);
+    fields.emplace_back("cmdstat_" + one.command,
+                        "calls=" + std::to_string(one.calls) +
+                            ",usec=" + std::to_string(one.latency_ns / 1'000) +
+                            ",usec_per_call=" + std::to_string(hundredths / 100) + "." +
+                            std::to_string(100 + hundredths % 100).substr(1) +
+                            ",rejected_calls=0,failed_calls=" + std::to_string(one.errors));
+  }
+  return fields;
+}
+
+// `section` is in lower case.
+bool wants_section(Words words, std::string_view section) {
+  const bool is_default = section != "commandstats";
+  if (words.size() == 1) return is_default;
+  return std::ranges::any_of(words.subspan(1), [&](std::string_view word) {
+    return is_word(word, section) || is_word(word, "all") || is_word(word, "everything") ||
+           (is_default && is_word(word, "default"));
+  });
+}
+
 Fields master_fields(const Asked& asked, std::string_view name) {
   const size_t voters = voters_of(asked.server.gateway.store());
   return {{"name", std::string(name)},
@@ -106,6 +168,13 @@ Fields master_fields(const Asked& asked, std::string_view name) {
 
 void answer_info(const Asked& asked) {
   const ServerView& server = asked.server;
+  const activity::Gathered none;
+  const bool needs_nodes = wants_section(asked.words, "clients") || wants_section(asked.words, "stats") ||
+                           wants_section(asked.words, "commandstats");
+  const activity::Gathered* all = needs_nodes ? server.ask_nodes({activity::Topic::kRedisInfo}) : &none;
+  if (all == nullptr) return;
+  const std::vector<activity::CommandCount> commands = all->commands();
+  server.gateway.meter().add((1 + all->reports.size()) * commands.size() * limits::kRedisChangeWork);
   const Memory memory(asked);
   const int64_t uptime_s = in_ms(server.uptime) / 1'000;
   const std::pair<std::string_view, Fields> sections[] = {
@@ -121,27 +190,30 @@ void answer_info(const Asked& asked) {
         {"patronus_node", server.gateway.self()},
         {"patronus_leader", server.gateway.leader()}}},
       {"Clients",
-       {{"connected_clients", std::to_string(server.clients)},
-        {"blocked_clients", std::to_string(server.blocked)}}},
+       {{"connected_clients", std::to_string(all->sum(&activity::RedisReport::connected))},
+        {"maxclients", std::to_string(clients_max(asked))},
+        {"blocked_clients", std::to_string(all->sum(&activity::RedisReport::blocked))}}},
       {"Memory",
        {{"used_memory", std::to_string(memory.used)},
         {"used_memory_human", in_mebibytes(memory.used)},
         {"maxmemory", std::to_string(memory.most)},
         {"maxmemory_human", in_mebibytes(memory.most)},
         {"maxmemory_policy", memory.policy}}},
-      {"Persistence", {{"loading", server.gateway.vouches(server.now) ? "0" : "1"}}},
+      // Nodes have none of Redis's files. redis-cli --stat needs these fields to tell that nothing is saved.
+      {"Persistence",
+       {{"rdb_bgsave_in_progress", "0"},
+        {"aof_rewrite_in_progress", "0"},
+        {"loading", server.gateway.vouches(server.now) ? "0" : "1"}}},
+      {"Stats", stats_fields(asked, *all, commands)},
       // Any node accepts any command.
       {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
+      {"Commandstats", command_fields(commands)},
       {"Cluster", {{"cluster_enabled", "0"}}},
       {"Keyspace", keyspace_fields(asked)},
   };
   std::string text;
   for (const auto& [section, fields] : sections) {
-    const auto names_it = [own = lower_case(section)](std::string_view word) {
-      return is_word(word, own) || is_word(word, "all") || is_word(word, "default") ||
-             is_word(word, "everything");
-    };
-    if (asked.words.size() > 1 && std::ranges::none_of(asked.words.subspan(1), names_it)) continue;
+    if (!wants_section(asked.words, lower_case(section))) continue;
     text.append(text.empty() ? "# " : "\r\n# ").append(section).append("\r\n");
     for (const auto& [name, value] : fields) text.append(name).append(":").append(value).append("\r\n");
   }
@@ -156,10 +228,10 @@ void answer_config(const Asked& asked) {
   if (words.size() < (gets ? 3U : 4U))
     return asked.out.error(wrong_word_count(gets ? "config|get" : "config|set"));
   if (!gets) {
-    return asked.out.error(
-        "ERR Unknown option or number of arguments for CONFIG SET - '" +
-        std::string(words[2].substr(0, 128)) +
-        "'; it sets only notify-keyspace-events. For memory and eviction, use patronusctl namespace set");
+    return asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
+                           std::string(words[2].substr(0, 128)) +
+                           "'; it sets only notify-keyspace-events. For memory and eviction, use patronusctl "
+                           "app set or namespace set");
   }
   const Memory memory(asked);
   const std::optional<KeyView> events =
@@ -169,13 +241,15 @@ void answer_config(const Asked& asked) {
                 {"cluster-enabled", "no"},
                 {"databases", std::to_string(limits::kRedisDatabases)},
                 {"lua-time-limit", std::to_string(in_ms(limits::kScriptTimeMax))},
-                {"maxclients", std::to_string(asked.server.clients_max)},
+                {"maxclients", std::to_string(clients_max(asked))},
                 {"maxmemory", std::to_string(memory.most)},
                 {"maxmemory-policy", memory.policy},
                 {"notify-keyspace-events", std::string(events ? events->value : "")},
                 {"port", std::to_string(asked.server.address.port)},
                 {"proto-max-bulk-len", std::to_string(limits::kWideValueBytesMax)},
                 {"save", ""},
+                {"slowlog-log-slower-than", std::to_string(limits::kSlowTime.count())},
+                {"slowlog-max-len", std::to_string(limits::kSlowShown)},
                 {"timeout", "0"}};
   std::erase_if(fields, [&](const auto& field) {
     return std::ranges::none_of(words.subspan(2),

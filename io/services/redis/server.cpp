@@ -63,22 +63,28 @@ void put_back(Connection& one, std::vector<Task>& group, size_t first) {
 
 void Server::work(ConnId conn, Conn& one, Now now) {
   const auto may_begin = [&] {
-    return !one.is_occupied() && !one.closes && one.place.output == 0 &&
+    return !one.is_occupied() && !one.closes && !one.is_killed && one.place.output == 0 &&
            one.output.size() < limits::kRedisOutputEnough;
   };
+  if (one.uncharged > 0) gateway_.charge(one.place.application, std::exchange(one.uncharged, 0), now);
   const TurnBudget::Piece piece(for_commands_);
-  while (!one.is_held && (one.listing || may_begin())) {
+  while (!one.is_held && (one.listing || one.has_gathered() || may_begin())) {
     if (!backlog_.empty() && is_behind_messages(one)) {
       one.is_held = true;
       queue({.channel = {one.session.first_namespace, ChannelKind::kChannel, ""}, .resumes = conn});
-    } else if (for_commands_.is_spent() && (one.listing || one.has_commands())) {
+    } else if (for_commands_.is_spent() && (one.listing || one.gathering || one.has_commands())) {
       one.is_held = true;
       held_.add(one.place.application, conn);
     } else if (one.listing) {
       const size_t reply_at = one.output.size();
-      if (!one.listing->step(gateway_.store(), one.out())) continue;
+      const Work work_before = gateway_.meter().done();
+      const bool is_done = one.listing->keys.step(gateway_.store(), one.out());
+      one.listing->work += gateway_.meter().done() - work_before;
+      if (!is_done) continue;
+      count(one, one.listing->task, reply_at, {one.listing->work, 0, 0});
       one.listing.reset();
-      ++metrics_.redis_commands[{"keys", one.output[reply_at] == '-'}];
+    } else if (one.gathering) {
+      finish_gathering(one, now);
     } else if (std::optional<Task> task = next_task(conn, one, now)) {
       begin(conn, one, std::move(*task), now);
     } else {
@@ -134,9 +140,11 @@ void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
   const bool is_stale =
       may_be_stale && ((options_.reads_are_stale && gateway_.vouches(now)) || MUTANT(kReadOwnState));
   const Consistency consistency = is_stale ? Consistency::kStale : Consistency::kLinearizable;
-  conns_.at(conn)->is_busy = true;
+  Conn& one = *conns_.at(conn);
+  one.is_busy = true;
   ++unanswered_;
-  gateway_.submit({this, RequestId{conn}}, ClientRead{{}, ReachedQuery{}, consistency, {}, {}}, now);
+  gateway_.submit_read({this, RequestId{conn}}, ClientRead{{}, ReachedQuery{}, consistency, {}, {}},
+                       one.place.application, now);
 }
 
 void Server::begin_writes(ConnId conn, Conn& one, Now now) {
@@ -169,6 +177,7 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
 }
 
 void Server::answered(RequestId request, const Answer& answer, Now now) {
+  now_ = now;
   const auto* read = std::get_if<ReadResult>(&answer);
   const auto at = conns_.find(request.value);
   if (read == nullptr || read->failure || at == conns_.end() || !for_reads_.is_spent())
@@ -206,7 +215,7 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
     for (const Task& task : group) {
       const size_t reply_at = one.output.size();
       answer_edits(task.edits, task.unit.is_transaction, results, one.out());
-      count(one, task.info, reply_at);
+      count(one, task, reply_at, {result.work.value / group.size(), 0, 0});
     }
     return;
   }
@@ -221,11 +230,13 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
     return begin_writes(conn, one, now);
   }
   for (size_t i = 0; i < result.units.size(); ++i)
-    finish_unit(conn, one, std::move(group[i]), result.units[i], now);
+    finish_unit(conn, one, std::move(group[i]), result.units[i],
+                {result.units[i].work.value + limits::kRequestWork / result.units.size(), 0, 0}, now);
   put_back(one, group, result.units.size());
 }
 
-void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now) {
+void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, const Cost& cost,
+                         Now now) {
   if (result.wait) return block(conn, one, std::move(task), result, now);
   if (result.lacks_holder) {
     holder_.lose(task.unit.waiter->holder);
@@ -241,7 +252,7 @@ void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& 
   one.out().raw(result.reply);
   if (task.selects && result.reply.starts_with('*') && !result.reply.starts_with("*-"))
     one.session.database = *task.selects;
-  count(one, task.info, reply_at);
+  count(one, task, reply_at, cost);
 }
 
 void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read,
@@ -270,13 +281,15 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
       Ran ran = run_unit(keys, context, task.unit);
       work += ran.work;
       if (ran.scanned) cursors_.remember(std::move(*ran.scanned));
-      finish_unit(conn, one, std::move(task), ran.result, now);
+      finish_unit(conn, one, std::move(task), ran.result,
+                  {ran.work + (done == 0 ? limits::kRequestWork : 0), ran.hits, ran.misses}, now);
     } else if (const auto refusal = obstacle(gateway_, one.session, *task.info, one.session.database, now)) {
       run(conn, one, Task::failed(task.info, *refusal), true, now);
     } else if (task.is(Handling::kWatch)) {
       watch(conn, one, task);
     } else {
-      one.listing.emplace(store, one.session.ns(), std::move(task.words[1]));
+      one.listing =
+          std::make_unique<Listing>(Listing{{store, one.session.ns(), task.words[1]}, std::move(task)});
     }
   }
   put_back(one, group, done);
@@ -300,7 +313,7 @@ void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, 
     if (one.closes) continue;
     const size_t reply_at = one.output.size();
     one.out().error(error == kNoLeader ? one.no_leader() : error);
-    count(one, task.info, reply_at);
+    count(one, task, reply_at);
   }
 }
 

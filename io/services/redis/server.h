@@ -21,6 +21,7 @@
 #include "core/state/news.h"
 #include "core/state/redis/scans.h"
 #include "core/state/unit_result.h"
+#include "io/node/activity/activity.h"
 #include "io/node/clients/connection_table.h"
 #include "io/node/clients/turn.h"
 #include "io/node/gateway/gateway.h"
@@ -40,7 +41,8 @@ struct Options {
 
 class Server final : public ClientServer, private Gateway::Codec {
  public:
-  Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable& table, Metrics& metrics);
+  Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable& table,
+         activity::Activity& activity, Metrics& metrics);
 
   void accept(ConnId conn, const Remote& remote, Now now) override;
   void received(ConnId conn, std::string_view bytes, Now now) override;
@@ -108,6 +110,25 @@ class Server final : public ClientServer, private Gateway::Codec {
 
     [[nodiscard]] size_t bytes() const { return sizeof(Message) + std::get<2>(channel).size() + text.size(); }
   };
+  // What a command has taken, besides being read.
+  struct Cost {
+    Work work;
+    uint32_t hits;
+    uint32_t misses;
+  };
+  // Those of one application.
+  struct Monitors {
+    std::map<ConnId, uint64_t> all;  // and the number of the first poll that began after each
+    uint64_t polls = 0;
+    bool is_polling = false;
+  };
+  // An application's commands since a node with monitors has last asked for them.
+  struct Tap {
+    std::vector<activity::MonitorLine> lines = {};
+    size_t bytes = 0;
+    bool has_lost_lines = false;
+    Instant until = {};
+  };
 
   // tasks.cpp: from words to tasks, and those that need no other node.
   Task understand(Request&& request, Conn& one, Now now);
@@ -115,15 +136,43 @@ class Server final : public ClientServer, private Gateway::Codec {
   void make_unit(Conn& one, Task& task, Now now);
   void make_transaction(Conn& one, Task& task, Now now);
   Context context_of(const Conn& one, Now now) const;
-  void answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, Now now);
+  // Unless it `may_wait`, a command about all nodes covers only this one.
+  void answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, bool may_wait,
+                  Now now);
   // `caught_up`: this node knows all tokens that existed when the client sent the command.
   void run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now);
   // AUTH and HELLO. Returns false if this node must catch up first.
   [[nodiscard]] bool greet(Conn& one, const Task& task, bool caught_up, Now now);
   // Makes the connection the caller's. Returns the error, or an empty text.
   [[nodiscard]] std::string_view log_in(Conn& one, Identification&& who, Now now);
+  // Its token has ended, or it has sent RESET.
+  void log_out(Conn& one);
+
+  // counting.cpp
+  // That of the session's caller.
+  void join_application(Conn& one);
+  // A known client's command will run in this database.
+  void observe(Conn& one, const Task& task, Words words, int64_t database, Now now);
   // Counts the command. Its reply begins at this position of the output.
-  void count(const Conn& one, const CommandInfo* info, size_t reply_at);
+  void count(Conn& one, const Task& task, size_t reply_at, const Cost& cost = {});
+  void note_slow(const Conn& one, const Task& task, const activity::Served& served);
+
+  // gathering.cpp
+  // ServerView::ask_nodes.
+  const activity::Gathered* ask_nodes(Conn& one, activity::Query&& query, bool may_wait, Now now);
+  void finish_gathering(Conn& one, Now now);
+  // activity::Activity::RedisPart.
+  void report_part(const activity::Query& query, const NodeId& asker, const activity::Ledger* ledger,
+                   activity::RedisReport& report, Now now);
+
+  // monitor.cpp
+  void begin_monitor(ConnId conn, Conn& one, const Task& task);
+  void end_monitor(ConnId conn, Conn& one);
+  bool has_monitoring() const { return !monitors_.empty() || !taps_.empty(); }
+  void serve_monitors(Now now);
+  void show_lines(const Monitors& monitors, const activity::Gathered& all, Now now);
+  void tap(const Conn& one, const Task& task, Words words, int64_t database, Now now);
+  void drain_tap(const std::string& application, const NodeId& asker, activity::RedisReport& report, Now now);
 
   // server.cpp: groups.
   // Begins the client's next commands, as far as possible.
@@ -140,7 +189,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   void finish(RequestId request, const Answer& answer, Now now);
   void finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read, Now now);
   void finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result, Now now);
-  void finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now);
+  void finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, const Cost& cost, Now now);
   void refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error);
 
   // waits.cpp: WATCH, and blocking commands.
@@ -191,8 +240,16 @@ class Server final : public ClientServer, private Gateway::Codec {
   Gateway& gateway_;
   Ports& ports_;
   ConnectionTable& table_;
+  activity::Activity& activity_;
   Metrics& metrics_;
   const Instant started_;
+  Now now_;  // of the call that is being served
+  // Its place in Metrics::redis_commands, since pipelines repeat a command.
+  struct {
+    const char* name = nullptr;
+    bool has_failed = false;
+    uint64_t* count = nullptr;
+  } last_counted_;
   ScanCursors cursors_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
   size_t unanswered_ = 0;  // groups, also of clients that have left
@@ -221,6 +278,12 @@ class Server final : public ClientServer, private Gateway::Codec {
   RoundRobin<Message> messages_;           // that wait for a later turn
   std::map<std::string, size_t> backlog_;  // their bytes, by application
   size_t backlog_bytes_ = 0;
+
+  activity::Gathered own_part_;                        // the last result of ask_nodes() that didn't wait
+  std::map<std::string, Monitors> monitors_;           // by application
+  std::map<std::string, std::map<NodeId, Tap>> taps_;  // by application, and by the node that asks
+  size_t tapped_bytes_ = 0;
+  Instant next_monitor_look_;
 };
 
 }  // namespace patronus::redis

@@ -1,11 +1,11 @@
 #include "io/services/redis/session.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
+#include "io/services/redis/client_list.h"
 #include "io/services/redis/connection.h"
 #include "io/services/redis/limits.h"
 
@@ -19,43 +19,13 @@ bool is_client_name(std::string_view name) {
 constexpr std::string_view kBadClientName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-// The fields of Redis 7.0, since some clients need them all. Buffers that nodes don't have are empty.
-std::string describe(const Connection& one, const ServerView& server) {
-  const Session& session = one.session;
-  const auto count_of = [&](ChannelKind kind) {
-    return std::ranges::count_if(one.subscriptions, [&](const auto& each) { return each.first == kind; });
-  };
-  server.gateway.meter().add(limits::kRedisParsingWork + one.subscriptions.size() * limits::kLookedKeyWork);
-  const auto field = [](const char* name, auto number) {
-    return std::string(" ") + name + "=" + std::to_string(number);
-  };
-  const char* const flags = one.blocked ? "b" : one.subscriptions.empty() ? "N" : "P";
-  return "id=" + std::to_string(session.id) + " addr=" + one.from.text() + " laddr=" + server.address.text() +
-         " fd=-1 name=" + session.name + field("age", in_ms(server.now.mono - one.accepted_at) / 1'000) +
-         field("idle", in_ms(server.now.mono - one.heard_at) / 1'000) + " flags=" + flags +
-         field("db", session.database) + field("sub", count_of(ChannelKind::kChannel)) +
-         field("psub", count_of(ChannelKind::kPattern)) + field("ssub", one.shard_channels) +
-         field("multi", one.transaction.queued()) + field("qbuf", one.reader.buffered_bytes()) +
-         " qbuf-free=0 argv-mem=0" + field("multi-mem", one.transaction.bytes()) + " rbs=0 rbp=0" +
-         field("obl", one.output.size()) + " oll=0" + field("omem", one.place.output) +
-         field("tot-mem", one.place.input + one.place.output) +
-         " events=r cmd=" + std::string(one.last_command) + " user=" + session.user + " redir=-1" +
-         field("resp", session.protocol) + "\n";
-}
-
-void list_clients(const Asked& asked) {
-  const Words filter = asked.words.subspan(2);
-  const bool by_type = filter.size() == 2 && is_word(filter[0], "type");
-  const bool by_id = filter.size() >= 2 && is_word(filter[0], "id");
-  if (!filter.empty() && !by_type && !by_id) return asked.out.error(kSyntaxError);
-  const std::set<std::string_view> ids(filter.begin(), filter.end());
-  std::string all;
-  for (const Connection* other : asked.server.connections()) {
-    if (by_type && !is_word(filter[1], other->subscriptions.empty() ? "normal" : "pubsub")) continue;
-    if (by_id && !ids.contains(std::to_string(other->session.id))) continue;
-    if (other->session.caller.user == asked.session.caller.user) all += describe(*other, asked.server);
-  }
-  asked.out.prose(all);
+// Redis 7.2 refuses what it can't use. It is left out here, since libraries expect no error.
+void set_library(Session& session, std::string_view attribute, std::string_view text) {
+  if (!is_client_name(text)) return;
+  const std::string given(text.substr(0, limits::kRedisLibraryBytesMax));
+  const size_t blank = std::min(session.library.find(' '), session.library.size());
+  if (is_word(attribute, "lib-name")) session.library.replace(0, blank, given);
+  if (is_word(attribute, "lib-ver")) session.library.replace(blank, std::string::npos, " " + given);
 }
 
 std::optional<std::string> read_hello_options(const std::vector<std::string>& words, Greeting& greeting) {
@@ -83,8 +53,11 @@ void answer_client(const Asked& asked) {
   const std::string_view what = words[1];
   const size_t count = words.size();
   if (is_word(what, "id") && count == 2) return out.number(static_cast<int64_t>(session.id));
-  if (is_word(what, "info") && count == 2) return out.prose(describe(asked.server.own, asked.server));
+  if (is_word(what, "info") && count == 2)
+    return out.prose(describe_client(asked.server.own, asked.server.address, asked.server.now.mono,
+                                     asked.server.gateway.meter()));
   if (is_word(what, "list")) return list_clients(asked);
+  if (is_word(what, "kill")) return kill_clients(asked);
   if (is_word(what, "getname") && count == 2)
     return session.name.empty() ? out.null() : out.text(session.name);
   if (is_word(what, "setname") && count == 3) {
@@ -92,9 +65,12 @@ void answer_client(const Asked& asked) {
     session.name = words[2];
     return out.ok();
   }
+  if (is_word(what, "setinfo") && count == 4) {
+    set_library(session, words[2], words[3]);
+    return out.ok();
+  }
   // Libraries send these. Nothing here depends on them.
-  const bool is_ignored = (is_word(what, "setinfo") && count == 4) ||
-                          ((is_word(what, "no-evict") || is_word(what, "no-touch")) && count == 3);
+  const bool is_ignored = (is_word(what, "no-evict") || is_word(what, "no-touch")) && count == 3;
   return is_ignored ? out.ok() : out.error(unknown_subcommand(words));
 }
 
@@ -114,6 +90,14 @@ std::optional<std::string> obstacle(const Gateway& gateway, const Session& sessi
     return "NOPERM User " + session.user + " has no permissions to run the '" + std::string(info.name) +
            "' command";
   return std::string(info.has(kShared) ? "NOPERM No permissions to access a channel" : kNoRightToKey);
+}
+
+bool refuse_unless_writer(const Asked& asked, std::string_view command) {
+  const CommandInfo as_write{command, nullptr, 0, kWrites, kNoKeys, {}};
+  const std::optional<std::string> refusal =
+      obstacle(asked.server.gateway, asked.session, as_write, 0, asked.server.now);
+  if (refusal) asked.out.error(*refusal);
+  return refusal.has_value();
 }
 
 std::variant<Greeting, std::string> read_greeting(bool is_auth, const std::vector<std::string>& words) {

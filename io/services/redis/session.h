@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "io/base/values/address.h"
+#include "io/node/activity/query.h"
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/gateway.h"
 #include "io/services/redis/command_table.h"
@@ -26,8 +27,9 @@ struct Session {
   std::string first_namespace{kSharedNamespace};
   int protocol = 2;
   int64_t database = 0;
-  std::string name = {};    // CLIENT SETNAME
-  std::string master = {};  // that it has asked a Sentinel for
+  std::string name = {};     // CLIENT SETNAME
+  std::string library = {};  // CLIENT SETINFO: its name, a blank, and its version
+  std::string master = {};   // that it has asked a Sentinel for
 
   bool is_known() const { return !caller.user.empty(); }
   // The namespace of the keys that it uses.
@@ -74,15 +76,18 @@ struct ServerView {
   const Gateway& gateway;
   std::string_view version;
   const Address& address;
-  size_t clients = 0;
   size_t clients_max = 0;
-  size_t blocked = 0;
   Duration uptime{};
   bool serves = false;  // clients should use this node
   Now now;
   const Connection& own;
-  std::function<std::vector<const Connection*>()> connections;
+  // The reports of all nodes about the caller's application. If it returns null, the command must return
+  // without a reply: it has got an error, or is called again when the reports are there.
+  std::function<const activity::Gathered*(activity::Query&&)> ask_nodes;
 };
+
+// Replies with an error and returns true if the caller may not write its database 0.
+[[nodiscard]] bool refuse_unless_writer(const Asked& asked, std::string_view command);
 
 void answer_hello(const Greeting& greeting, Session& session, ReplyWriter& out);
 

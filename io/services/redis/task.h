@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/time.h"
 #include "core/state/redis/redis_ops.h"
 #include "io/node/version_one/redis_writes.h"
 #include "io/services/redis/command_table.h"
@@ -34,6 +35,8 @@ struct Task {
   std::optional<int64_t> selects = {};  // the database after a transaction
   size_t bytes = 0;
   size_t word_count = 0;  // of the unit
+  size_t sent_bytes = 0;  // of its own words
+  Instant began = {};     // when it was read
 
   [[nodiscard]] static Task failed(const CommandInfo* info, std::string_view error) {
     return {.info = info, .error = std::string(error)};

@@ -21,7 +21,8 @@ bool suits_subscriber(const Task& task) {
 // Clients of a Sentinel introduce themselves, ask, and listen for a failover, often without a login.
 bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
   if (task.is(Handling::kSubscribe)) return std::ranges::all_of(words.subspan(1), is_sentinel_channel);
-  if (task.info->name == "client") return !is_word(words[1], "list") && !is_word(words[1], "info");
+  if (task.info->name == "client")
+    return !is_word(words[1], "list") && !is_word(words[1], "info") && !is_word(words[1], "kill");
   return task.is(Handling::kAnswerAll) || (!one.subscriptions.empty() && suits_subscriber(task));
 }
 
@@ -51,7 +52,10 @@ Task Server::understand(Request&& request, Conn& one, Now now) {
     const std::string_view error = log_in(one, api::identify_without_password(gateway_, now), now);
     if (!error.empty()) return Task::failed(task.info, error);
   }
-  if (session.is_known() && !gateway_.confirm(session.caller, now)) session.caller = {};
+  if (session.is_known() && !gateway_.confirm(session.caller, now)) {
+    one.closes = one.is_monitor;
+    log_out(one);
+  }
   const bool is_for_all = task.is(Handling::kGreet) || task.is(Handling::kQuit) ||
                           task.is(Handling::kReset) ||
                           (!session.is_known() && is_for_sentinel(task, one, words));
@@ -66,8 +70,13 @@ Task Server::understand(Request&& request, Conn& one, Now now) {
   }
   if (!one.was_served && task.info->name == "ping" && one.subscriptions.empty() && !gateway_.vouches(now))
     return Task::failed(task.info, kNoLeader);
-  one.last_command = task.info->name;
-  task.kind = task.is(Handling::kSubscribe) ? TaskKind::kLocal : kind_of(task.info->flags);
+  if (one.is_monitor && kind_of(task.info->flags) != TaskKind::kLocal && !task.is(Handling::kMonitor))
+    return Task::failed(task.info,
+                        "ERR a connection that monitors can't use keys or channels; send RESET first");
+  one.client.last_command = task.info->name;
+  if (one.client.ledger()) observe(one, task, words, database, now);
+  task.kind = task.is(Handling::kSubscribe) || task.is(Handling::kMonitor) ? TaskKind::kLocal
+                                                                           : kind_of(task.info->flags);
   if (task.info->name.ends_with("publish")) one.has_published = true;
   task.words = std::move(own);
   return task;
@@ -82,11 +91,15 @@ std::optional<Task> Server::next_task(ConnId conn, Conn& one, Now now) {
   std::optional<Request> request = one.reader.next();
   if (!request) return std::nullopt;
   const size_t words = request->words.size();
+  size_t sent_bytes = 0;
+  for (const std::string& word : request->words) sent_bytes += word.size();
   Task task = one.transaction.take(understand(std::move(*request), one, now));
   if (task.unit.is_transaction) make_transaction(one, task, now);
   if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
   if (task.kind != TaskKind::kLocal) make_unit(one, task, now);
-  for (const std::string& word : task.words) task.bytes += word.size();
+  if (!task.words.empty()) task.bytes += sent_bytes;
+  task.sent_bytes = sent_bytes;
+  task.began = now.mono;
   gateway_.meter().add(limits::kRedisParsingWork + words * limits::kLookedKeyWork +
                        work_of_bytes(task.bytes));
   return task;
@@ -103,7 +116,7 @@ void Server::make_transaction(Conn& one, Task& task, Now now) {
     task.word_count += words.size();
     if (const NodeCommand* own = find_node_command(words[0])) {
       std::string reply;
-      answer_own(one, *own, words, {reply, one.session.protocol}, now);
+      answer_own(one, *own, words, {reply, one.session.protocol}, false, now);
       pack(packed, {"@reply", reply});
     } else if (task.kind == TaskKind::kScript) {
       pack(packed, words);  // the leader finds the places of scans
@@ -175,27 +188,23 @@ Context Server::context_of(const Conn& one, Now now) const {
           .version = version_of_reads(gateway_.store().version())};
 }
 
-void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, Now now) {
+void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, bool may_wait,
+                        Now now) {
   if (command.answer == nullptr) return out.ok();
-  const auto connections = [this] {
-    std::vector<const Conn*> all;
-    all.reserve(conns_.size());
-    gateway_.meter().add(conns_.size() * limits::kRedisFindWork);
-    for (const auto& [conn, other] : conns_) all.push_back(other.get());
-    std::ranges::sort(all, {}, [](const Conn* other) { return other->session.id; });
-    return all;
+  const auto ask = [&](activity::Query&& query) -> const activity::Gathered* {
+    if (may_wait || !query.changes_nodes()) return ask_nodes(one, std::move(query), may_wait, now);
+    out.error("ERR Command not allowed inside a transaction");
+    return nullptr;
   };
   const ServerView view{gateway_,
                         options_.version,
                         options_.address,
-                        conns_.size(),
                         table_.limits().redis.connections,
-                        blocked_.size(),
                         now.mono - started_,
                         gateway_.vouches(now) && !gateway_.is_draining(),
                         now,
                         one,
-                        connections};
+                        ask};
   command.answer({words, one.session, view, out});
 }
 
@@ -215,16 +224,23 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
     }
   } else if (task.is(Handling::kSubscribe) || task.is(Handling::kUnsubscribe)) {
     return change_subscriptions(conn, one, std::move(task), now);
+  } else if (task.is(Handling::kMonitor)) {
+    return begin_monitor(conn, one, task);
   } else if (task.is(Handling::kReset)) {
     unwatch(conn, one);
     end_subscriptions(conn, one, now);
     one.transaction = {};
-    one.session = {.id = conn};
+    log_out(one);
+    one.session = {.id = one.session.id};
     out.simple("RESET");
   } else if (task.own != nullptr) {
     if (task.is(Handling::kUnwatch)) unwatch(conn, one);
     one.closes = task.is(Handling::kQuit);
-    answer_own(one, *task.own, words, out, now);
+    answer_own(one, *task.own, words, out, true, now);
+    if (one.gathering) {
+      one.gathering->task = std::move(task);
+      return;
+    }
   } else if (one.session.protocol == 2 && !one.subscriptions.empty() && words.size() <= 2) {
     out.array(2);
     out.text("pong");
@@ -235,7 +251,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
     call.execute(words);
     one.session.database = call.context.database;
   }
-  count(one, task.info, reply_at);
+  count(one, task, reply_at);
 }
 
 std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
@@ -245,6 +261,7 @@ std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
   if (caller == nullptr) return kWrongPassword;
   if (!table_.claim(one.place, gateway_.application_of(caller->user))) {
     one.closes = true;
+    ++activity_.ledger_of(*caller)->refused;
     return "ERR max number of clients reached";
   }
   const ApiToken& token = gateway_.token_of(*caller);
@@ -255,6 +272,7 @@ std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
     end_subscriptions(one.place.conn, one, now);
   }
   session.caller = std::move(*caller);
+  join_application(one);
   session.user = token.name;
   session.first_namespace = application;
   one.reader.trust();
@@ -290,9 +308,10 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
   return true;
 }
 
-void Server::count(const Conn& one, const CommandInfo* info, size_t reply_at) {
-  const std::string_view name = info == nullptr ? "unknown" : info->is_internal() ? "config" : info->name;
-  ++metrics_.redis_commands[{name, one.output[reply_at] == '-'}];
+void Server::log_out(Conn& one) {
+  end_monitor(one.place.conn, one);
+  one.client.join(nullptr);
+  one.session.caller = {};
 }
 
 }  // namespace patronus::redis

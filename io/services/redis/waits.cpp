@@ -17,7 +17,7 @@ void Server::watch(ConnId conn, Conn& one, const Task& task) {
   const std::string ns = one.session.ns();
   if (one.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
     one.out().error("ERR a connection watches at most " + std::to_string(limits::kRedisWatchedMax) + " keys");
-    return count(one, task.info, reply_at);
+    return count(one, task, reply_at);
   }
   for (const std::string& key : std::span(task.words).subspan(1)) {
     if (key_fault(key) || !interests_[{ns, key}].watchers.emplace(conn, store.applied()).second) continue;
@@ -26,7 +26,7 @@ void Server::watch(ConnId conn, Conn& one, const Task& task) {
     one.watched_bytes += key.size();
   }
   one.out().ok();
-  count(one, task.info, reply_at);
+  count(one, task, reply_at);
 }
 
 void Server::unwatch(ConnId conn, Conn& one) {
@@ -86,7 +86,7 @@ void Server::unblock(ConnId conn, Conn& one) {
 void Server::give_up(ConnId conn, Conn& one) {
   const size_t reply_at = one.output.size();
   one.output += one.blocked->reply;
-  count(one, one.blocked->task.info, reply_at);
+  count(one, one.blocked->task, reply_at);
   if (const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter) holder_.end_wait(*waiter, false);
   unblock(conn, one);
   touch(conn, one);

@@ -152,6 +152,8 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
 #ifdef HAS_VERSION_3
   if (version >= 3) {
     all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {}, 0, 162});
+    const redis::Unit timed{.ran = redis::ScriptRun{{153, 154}, 155, 156, Blob("reply"), 189}};
+    all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {timed}});
     all.emplace_back("BeginRestoreOp",
                      RestoreOp{BeginRestoreOp{"id", Index{51}, 52, kCluster, 53, {{"from", "to"}}}});
     const NamedToken token{"id", {"name", UserRole::kOperator, {}, 180, 181, "user", "ns"}};

@@ -197,7 +197,7 @@ class UsesCase(Case):
             producer.send_signal(signal.SIGSTOP)
             use.check()
         # RQ ends if its server goes away while it records a result, also with Redis.
-        wait_for("idle workers", lambda: sum(self._blocked(cluster, port, uses[0]) for port in cluster.node_ports) == len(uses))
+        wait_for("idle workers", lambda: self._blocked(cluster, uses[0]) == len(uses))
         for other in cluster.others(node):
             other.kill()
         wait_for("the node to notice", lambda: not node.is_ready())
@@ -211,9 +211,8 @@ class UsesCase(Case):
         self._expect_steps(uses)
 
     @staticmethod
-    def _blocked(cluster: RedisCluster, port: int, use: Use) -> int:
-        assert cluster.authority is not None
-        with closing(Wire(port, cluster.authority.client_context() if port == cluster.node_ports[-1] else None)) as wire:
+    def _blocked(cluster: RedisCluster, use: Use) -> int:
+        with closing(Wire(cluster.redis_port)) as wire:
             wire.ask(b"auth", b"app", use.environment["REDIS_PASSWORD"].encode())
             return int(wire.ask(b"client", b"list").value.count(b" flags=b "))
 

@@ -69,6 +69,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
         services_(named(std::move(options)), *node, gateway_, crypto, ports_, *this, metrics_),
         table_(clients, ports_, metrics_) {
     table_.trust(services_.settings.values().trusted_proxies);
+    services_.cluster.activity = &activity_;
     ports_.ask_history = [this](history::Query&& query) {
       tasks_.emplace_back([this, answer = history::Answer{std::move(query), past}] {
         dispatcher_.history_answered(answer, node.now());
@@ -316,6 +317,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   }
 
   void flush() {
+    activity_.serve(node.now());
     server_.prepare(node.now());
     dispatcher_.serve(node.now());
     server_.flush(node.now());
@@ -329,7 +331,8 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   Gateway gateway_{{std::chrono::seconds(1)}, *node, crypto, *this};
   api::Services services_;
   ConnectionTable table_;
-  Dispatcher dispatcher_{services_.view, services_, table_, *this};
+  activity::Activity activity_{gateway_, node.now()};
+  Dispatcher dispatcher_{services_.view, services_, table_, activity_, *this};
   HttpServer server_{services_.view, table_, dispatcher_};
 };
 

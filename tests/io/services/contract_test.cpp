@@ -139,8 +139,14 @@ void Contract::check_keys() {
 }
 
 void Contract::check_application_objects() {
-  check("addApplication", "POST /api/v1/applications", 201,
-        R"({"name":"job","redis":true,"take_over":false})");
+  const std::string token = check("addApplication", "POST /api/v1/applications", 201,
+                                  R"({"name":"job","redis":true,"take_over":false})")
+                                .text("token");
+  ASSERT_EQ(api_.ask("PUT /api/v1/state/job/k", std::string(limits::kSlowBytes, 'v'),
+                     "Authorization: Bearer " + token + "\r\n")
+                .status,
+            201);
+  ASSERT_EQ(api_.ask("DELETE /api/v1/state/job/k").status, 204);
   check(
       "putApplication", "PUT /api/v1/applications/job", 200,
       R"({"etcd":true,"quota_bytes":9000,"history_bytes":0,"eviction":"oldest","connections_max":5,"work_percent":50,)"
@@ -151,6 +157,10 @@ void Contract::check_application_objects() {
   check("applications", "GET /api/v1/applications", 200);
   check("application", "GET /api/v1/applications/job", 200);
   check("applicationKeys", "GET /api/v1/applications/job/keys", 200);
+  check("activity", "GET /api/v1/activity", 200);
+  check("applicationActivity", "GET /api/v1/applications/job/activity", 200);
+  check("applicationClients", "GET /api/v1/applications/job/clients", 200);
+  check("slowCommands", "GET /api/v1/applications/job/slow", 200);
   check("adoptApplication", "POST /api/v1/applications/job/adopt", 200);
   check("rotateApplication", "POST /api/v1/applications/job/rotate", 201, R"({"overlap_seconds":60})");
   check("removeApplication", "DELETE /api/v1/applications/job", 200);

@@ -22,6 +22,7 @@ class ServedCall final : public CallingClient, public http::Outlet {
     [[nodiscard]] virtual grpc::Connection& grpc() = 0;
     [[nodiscard]] virtual const Remote& remote() const = 0;
     [[nodiscard]] virtual bool claim(std::string_view application, Now now) = 0;
+    [[nodiscard]] virtual activity::Client& figures() = 0;
     // There is output or an event.
     virtual void touch() = 0;
     // advance() is to follow.
@@ -49,6 +50,7 @@ class ServedCall final : public CallingClient, public http::Outlet {
   [[nodiscard]] bool claim(std::string_view application, Now now) override {
     return owner_.claim(application, now);
   }
+  [[nodiscard]] activity::Client& figures() override { return owner_.figures(); }
   void answer(http::Response&& response, const std::string& request_id, Now now) override;
   [[nodiscard]] http::Outlet* outlet() override { return this; }
   void append(Instant, std::string_view part) override { send(std::string(part)); }

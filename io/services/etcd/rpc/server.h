@@ -54,11 +54,13 @@ class Server final : public ClientServer {
           place(own_place),
           id(own_place.conn),
           from(std::move(other_end)),
+          client(activity::Protocol::kEtcd, id, {from.ip, from.port}, now),
           progress(now) {}
 
     grpc::Connection& grpc() override { return connection; }
     [[nodiscard]] const Remote& remote() const override { return from; }
     [[nodiscard]] bool claim(std::string_view application, Now now) override;
+    [[nodiscard]] activity::Client& figures() override { return client; }
     void touch() override;
     void schedule(grpc::CallId call) override;
 
@@ -66,6 +68,7 @@ class Server final : public ClientServer {
     ConnectionTable::Place& place;
     ConnId id;
     Remote from;
+    activity::Client client;
     grpc::Connection connection;
     std::string first_bytes;  // up to two, which tell the protocol. Nothing is sent before
     std::map<grpc::CallId, ServedCall> calls;

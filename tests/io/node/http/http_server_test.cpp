@@ -115,7 +115,8 @@ class HttpServerTest : public ::testing::Test, private Dispatcher::Listener, pri
   Gateway gateway_{{std::chrono::seconds(1)}, *node_, crypto_, *this};
   api::Services services_{{"a", "1"}, *node_, gateway_, crypto_, wire_, *this, metrics_};
   ConnectionTable table_{{}, wire_, metrics_};
-  Dispatcher dispatcher_{services_.view, services_, table_, *this};
+  activity::Activity activity_{gateway_, node_.now()};
+  Dispatcher dispatcher_{services_.view, services_, table_, activity_, *this};
   HttpServer server_{services_.view, table_, dispatcher_};
   std::string token_;
   std::optional<RequestId> asked_;

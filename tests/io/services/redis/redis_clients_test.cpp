@@ -24,6 +24,7 @@ class RedisClients : public RedisFixture {
 };
 
 TEST_F(RedisClients, SetUpTheirConnection) {
+  const std::string id = std::to_string(activity_.client_id(kConn));
   connect(2);
   EXPECT_TRUE(say("HELLO 3", 2).starts_with("%7\r\n"));
   EXPECT_EQ(say("CLIENT SETINFO lib-name x", 2), kOk);
@@ -34,11 +35,12 @@ TEST_F(RedisClients, SetUpTheirConnection) {
        {"CLIENT SETNAME 'a b'", "-ERR Client names cannot contain spaces"},
        {"CLIENT SETNAME cart", kOk},
        {"CLIENT SETINFO lib-name x", kOk},
-       {"CLIENT ID", number(1)},
+       {"CLIENT ID", ":" + id + "\r\n"},
        {"SELECT 15", kOk},
        {"ping x", text("x")},
        {R"(ECHO "a\x41\n")", text("aA\n")}});
-  for (const char* field : {"\nid=1 addr=192.0.2.7:0 ", " name=cart ", " db=15 ", " user=app ", " resp=2"})
+  EXPECT_NE(say("CLIENT INFO").find("\nid=" + id + " addr=192.0.2.7:0 "), std::string::npos);
+  for (const char* field : {" name=cart ", " db=15 ", " user=app ", " resp=2"})
     EXPECT_NE(say("CLIENT INFO").find(field), std::string::npos) << field;
 }
 
@@ -48,7 +50,8 @@ TEST_F(RedisClients, AskAboutTheServer) {
   const std::string count = list.substr(1, list.find('\n'));  // with its line end
   expect_replies(
       {{"TIME", "*2\r\n" + text(std::to_string(ms / 1'000)) + text(std::to_string(ms % 1'000 * 1'000))},
-       {"INFO persistence", text("# Persistence\r\nloading:0\r\n")},
+       {"INFO persistence",
+        text("# Persistence\r\nrdb_bgsave_in_progress:0\r\naof_rewrite_in_progress:0\r\nloading:0\r\n")},
        {"COMMAND COUNT", ":" + count},
        {"COMMAND LIST", "*" + count + text("append")},
        {"COMMAND", "*" + count + "*10\r\n" + text("append") + number(3)},
@@ -58,7 +61,7 @@ TEST_F(RedisClients, AskAboutTheServer) {
 
 TEST_F(RedisClients, GetTheTypesOfResp3AfterHello) {
   expect_replies({{"HELLO 3", "%7\r\n"},
-                  {"INFO persistence", "=30\r\ntxt:# Persistence\r\n"},
+                  {"INFO persistence", "=83\r\ntxt:# Persistence\r\n"},
                   {"SET k 1 XX", "_\r\n"},
                   {"GETDEL k", "_\r\n"},
                   {"GETSET k 1", "_\r\n"},

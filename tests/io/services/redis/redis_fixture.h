@@ -89,6 +89,7 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
     do {
       for (CoreRequest& request : std::exchange(asked_, {})) answer(std::move(request));
       for (; !effects_.empty(); effects_.pop_front()) perform(effects_.front());
+      activity_.serve(node_.now());
       server_.flush(node_.now());
     } while (!asked_.empty() || server_.deadline() <= node_.now().mono);
   }
@@ -123,6 +124,7 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
       node_.send(ScriptSaid{tell->process, std::move(said)});
   }
   size_t write(ConnId conn, std::string&& bytes) override {
+    if (conn == stalled_) return 0;
     output_[conn] += bytes;
     return bytes.size();
   }
@@ -139,10 +141,12 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
   Metrics metrics_;
   Gateway gateway_{{std::chrono::seconds(10)}, *node_, crypto_, *this};
   ConnectionTable table_{{}, *this, metrics_};
-  Server server_{{"1"}, gateway_, *this, table_, metrics_};
+  activity::Activity activity_{gateway_, node_.now()};
+  Server server_{{"1"}, gateway_, *this, table_, activity_, metrics_};
   std::string secret_;
   std::map<ConnId, std::string> output_;
   std::vector<ConnId> closed_;
+  ConnId stalled_ = 0;  // its client reads nothing
   std::vector<CoreRequest> asked_;
   std::optional<WriteResult> failure_;
   size_t core_requests_ = 0;

@@ -85,14 +85,15 @@ class RedisPermissions : public ::testing::Test, private Gateway::Core, private 
         std::visit([&](auto& one) { gateway_.answered(one.request, api_.node.ask(one).value(), now()); },
                    request);
       }
+      activity_.serve(now());
       server_.flush(now());
     } while (!asked_.empty() || server_.deadline() <= now().mono);
     return std::exchange(output_, {});
   }
   // Sends the command. Returns true if the model permits it.
   bool check(const Rights& rights, const std::string& command, const std::string& space) {
-    const bool is_shared =
-        command.find("PUB") != std::string::npos || command.ends_with("SUBSCRIBE") || command == "CONFIG|SET";
+    const bool is_shared = command.find("PUB") != std::string::npos || command.ends_with("SUBSCRIBE") ||
+                           command == "CONFIG|SET" || command == "MONITOR";
     const bool is_permitted = permits(rights, "redis " + command, is_shared ? "redis" : space);
     const size_t before = core_requests_;
     const std::string reply = say(command == "AUTH" ? "AUTH " + spare_.secret : line_of(command));
@@ -123,7 +124,8 @@ class RedisPermissions : public ::testing::Test, private Gateway::Core, private 
   Metrics metrics_;
   Gateway gateway_{{std::chrono::seconds(1)}, *api_.node, api_.crypto, *this};
   ConnectionTable table_{{}, *this, metrics_};
-  Server server_{{"1"}, gateway_, *this, table_, metrics_};
+  activity::Activity activity_{gateway_, api_.node.now()};
+  Server server_{{"1"}, gateway_, *this, table_, activity_, metrics_};
   ConnId conn_ = 0;
   std::string output_;
   std::vector<CoreRequest> asked_;

@@ -121,7 +121,8 @@ TEST_F(RedisServer, ATransactionIsDoneCompletelyOrNotAtAll) {
 TEST_F(RedisServer, ATransactionHasAnyCommands) {
   EXPECT_TRUE(
       say("MULTI\r\nSET k 1\r\nSET k v ODD\r\nSELECT 1\r\nRPUSH k a\r\nCLIENT ID\r\nKEYS *\r\nEXEC")
-          .ends_with(array({kOk, error("ERR syntax error"), kOk, number(1), number(1), array({text("k")})})));
+          .ends_with(array({kOk, error("ERR syntax error"), kOk, number(1),
+                            number(static_cast<int64_t>(activity_.client_id(kConn))), array({text("k")})})));
   EXPECT_EQ(say("TYPE k\r\nSELECT 0\r\nTYPE k"), "+list\r\n" + kOk + "+string\r\n");
 }
 
@@ -335,7 +336,7 @@ TEST_F(RedisServer, WhatIsUnknownIsNamed) {
   EXPECT_EQ(say("GEOPOS a"),
             error("ERR unknown command 'GEOPOS': Patronus doesn't support geospatial commands"));
   EXPECT_EQ(say("GET"), error("ERR wrong number of arguments for 'get' command"));
-  EXPECT_EQ(say("CLIENT KILL x"), error("ERR unknown subcommand 'KILL'. Try CLIENT HELP."));
+  EXPECT_EQ(say("CLIENT PAUSE x"), error("ERR unknown subcommand 'PAUSE'. Try CLIENT HELP."));
   EXPECT_TRUE(say("SET \"\" a").starts_with("-ERR this key can't be stored: "));
   EXPECT_TRUE(say("INFO").find("loading:0\r\n") != std::string::npos);
   EXPECT_TRUE(say("COMMAND INFO get none").starts_with("*2\r\n*10\r\n$3\r\nget\r\n:2\r\n"));

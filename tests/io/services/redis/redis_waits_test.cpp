@@ -229,10 +229,11 @@ TEST_F(RedisWaits, TheListOfClientsHasTheFieldsOfRedis) {
   log_in(4);
   EXPECT_EQ(say("CLIENT SETNAME worker\r\nBLPOP jobs 0", 4), kOk);
   pass(std::chrono::seconds(2));
-  const std::string line = say("CLIENT LIST ID 4");
+  const std::string id = std::to_string(activity_.client_id(4));
+  const std::string line = say("CLIENT LIST ID " + id);
+  EXPECT_NE(line.find("\nid=" + id + " addr=192.0.2.7:"), std::string::npos) << line;
   for (const char* part :
-       {"id=4 addr=192.0.2.7:", " name=worker age=2 idle=2 flags=b db=0 sub=0 psub=0 ssub=0 multi=-1 ",
-        " cmd=blpop user=app "})
+       {" name=worker age=2 idle=2 flags=b db=0 sub=0 psub=0 ssub=0 multi=-1 ", " cmd=blpop user=app "})
     EXPECT_NE(line.find(part), std::string::npos) << line;
   EXPECT_EQ(say("CLIENT LIST TYPE pubsub"), text(""));
 }

@@ -1,0 +1,148 @@
+#include "io/node/activity/ledger.h"
+
+#include <algorithm>
+#include <array>
+#include <tuple>
+
+namespace patronus::activity {
+namespace {
+
+// With one more, at which every search ends.
+constexpr auto kBoundsNs = [] {
+  std::array<uint64_t, limits::kLatencyBounds.size() + 1> bounds{};
+  for (size_t i = 0; i < limits::kLatencyBounds.size(); ++i)
+    bounds[i] = static_cast<uint64_t>(limits::kLatencyBounds[i] * 1e9);
+  bounds.back() = UINT64_MAX;
+  return bounds;
+}();
+
+}  // namespace
+
+void Ledger::count(const Served& request) {
+  if (request.command.data() != last_command_) {
+    last_command_ = request.command.data();
+    last_count_ = &commands_[last_command_];
+    if (last_count_->calls == 0) *last_count_ = {request.protocol, std::string(request.command)};
+  }
+  CommandCount& command = *last_count_;
+  ++command.calls;
+  command.bytes_in += request.bytes_in;
+  command.bytes_out += request.bytes_out;
+  command.hits += request.hits;
+  command.misses += request.misses;
+  ++present_.requests;
+  present_.work += request.work;
+  present_.hits += request.hits;
+  present_.misses += request.misses;
+  present_.largest_bytes = std::max(present_.largest_bytes, std::max(request.bytes_in, request.bytes_out));
+  if (request.has_failed) {
+    ++command.errors;
+    ++present_.errors;
+  }
+  if (!request.latency) return;
+  const auto ns = static_cast<uint64_t>(request.latency->count());
+  size_t bucket = 0;
+  while (ns > kBoundsNs[bucket]) ++bucket;
+  ++present_.latencies[bucket];
+  present_.longest_ns = std::max(present_.longest_ns, ns);
+  command.latency_ns += ns;
+}
+
+void Ledger::note_slow(const Served& request, SlowEntry&& entry, const Client* client) {
+  ++present_.slow;
+  entry.protocol = request.protocol;
+  entry.command = request.command;
+  entry.latency_ns = static_cast<uint64_t>(request.latency.value_or(Duration{0}).count());
+  entry.work = request.work;
+  entry.bytes = std::max(request.bytes_in, request.bytes_out);
+  if (client != nullptr) entry.address = client->address_text();
+  if (client != nullptr && client->name != nullptr)
+    entry.client_name = client->name->substr(0, limits::kShownKeyBytes);
+  if (slow_.size() == limits::kSlowKept) slow_.pop_front();
+  slow_.push_back(std::move(entry));
+}
+
+void Ledger::forget_slow(Protocol protocol) {
+  std::erase_if(slow_, [&](const SlowEntry& entry) { return entry.protocol == protocol; });
+}
+
+// The state's count begins anew when the settings of a namespace change.
+void Ledger::note_evictions(uint64_t all) {
+  present_.evictions += all - std::min(all, evicted_.value_or(all));
+  evicted_ = all;
+}
+
+void Ledger::end_period() {
+  keys.end_period();
+  const Period ended = present();
+  present_ = {};
+  ended_.append(ended);
+  past_.push_front(ended);
+  const auto is_empty = [](const Period& one) { return one.requests + one.connections + one.evictions == 0; };
+  while (!past_.empty() && (past_.size() >= limits::kActivityPeriods || is_empty(past_.back())))
+    past_.pop_back();
+}
+
+void Ledger::forget_keys() {
+  keys = {};
+  slow_.clear();
+}
+
+void Ledger::forget_all() {
+  forget_keys();
+  present_ = ended_ = {};
+  past_.clear();
+  commands_.clear();
+  last_command_ = nullptr;
+  accepted_redis = refused = 0;
+}
+
+Period Ledger::present() const {
+  Period period = present_;
+  period.connections = clients_.size();
+  return period;
+}
+
+std::vector<Period> Ledger::periods() const {
+  std::vector<Period> all{present()};
+  all.insert(all.end(), past_.begin(), past_.end());
+  return all;
+}
+
+Period Ledger::last(size_t periods) const {
+  Period sum;
+  for (size_t i = 0; i + 1 < periods && i < past_.size(); ++i) sum.append(past_[i]);
+  sum.append(present());
+  return sum;
+}
+
+Period Ledger::since_start() const {
+  Period sum = ended_;
+  sum.append(present());
+  return sum;
+}
+
+std::vector<CommandCount> Ledger::commands() const {
+  std::vector<CommandCount> all;
+  all.reserve(commands_.size());
+  for (const auto& [address, count] : commands_) all.push_back(count);
+  // The order of a hash table must not influence what is sent: simulations are repeatable.
+  std::ranges::sort(all, {}, [](const CommandCount& one) { return std::tie(one.command, one.calls); });
+  return all;
+}
+
+uint64_t Ledger::latency_ns() const {
+  uint64_t all = 0;
+  for (const auto& [address, count] : commands_) all += count.latency_ns;
+  return all;
+}
+
+void Client::join(std::shared_ptr<Ledger> ledger) {
+  if (ledger == ledger_) return;
+  if (ledger_) ledger_->clients_.erase(place_);
+  ledger_ = std::move(ledger);
+  requests = 0;
+  if (ledger_) place_ = ledger_->clients_.insert(ledger_->clients_.end(), this);
+}
+
+}  // namespace patronus::activity

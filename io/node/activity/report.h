@@ -1,0 +1,237 @@
+// What a node responds to a Query. It travels between nodes, so a change needs a new cluster version.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/types.h"
+#include "io/contract/limits.h"
+#include "io/node/activity/limits.h"
+
+namespace patronus::activity {
+
+enum class Protocol : uint8_t { kHttp, kRedis, kEtcd };
+[[nodiscard]] std::string_view protocol_name(Protocol protocol);
+
+// A report's size limits all of its texts and lists.
+inline constexpr size_t kAny = limits::kActivityReportBytesMax;
+
+// Requests by their latency: up to each of limits::kLatencyBounds, and above the last.
+using Latencies = std::array<uint64_t, limits::kLatencyBounds.size() + 1>;
+
+// What an application did during some time.
+struct Period {
+  uint64_t requests = 0;
+  uint64_t errors = 0;
+  uint64_t work = 0;
+  uint64_t hits = 0;
+  uint64_t misses = 0;
+  uint64_t evictions = 0;
+  uint64_t slow = 0;
+  uint64_t largest_bytes = 0;
+  uint64_t longest_ns = 0;
+  uint64_t connections = 0;  // at its end
+  Latencies latencies = {};
+
+  // The time that follows this one, at the same node.
+  void append(const Period& later);
+  // The same time at another node.
+  void join(const Period& other);
+  // The latency that this part of the requests, from 0 to 1, did not exceed. nullopt if there were none.
+  [[nodiscard]] std::optional<double> quantile_ms(double part) const;
+
+  void serialize(auto& ar) {
+    for (uint64_t* number : {&requests, &errors, &work, &hits, &misses, &evictions, &slow, &largest_bytes,
+                             &longest_ns, &connections})
+      ar.short_number(*number);
+    for (uint64_t& count : latencies) ar.short_number(count);
+  }
+};
+
+struct SummaryRow {
+  std::string name;  // Ledger::label
+  Period recent;
+
+  void serialize(auto& ar) {
+    ar(name, kAny);
+    ar(recent);
+  }
+};
+
+// Since the node started.
+struct CommandCount {
+  Protocol protocol = Protocol::kHttp;
+  std::string command = {};
+  uint64_t calls = 0;
+  uint64_t errors = 0;
+  uint64_t latency_ns = 0;
+  uint64_t hits = 0;
+  uint64_t misses = 0;
+  uint64_t bytes_in = 0;
+  uint64_t bytes_out = 0;
+
+  void add(const CommandCount& other);
+  void serialize(auto& ar) {
+    ar(protocol, Protocol::kEtcd);
+    ar(command, kAny);
+    for (uint64_t* number : {&calls, &errors, &latency_ns, &hits, &misses, &bytes_in, &bytes_out})
+      ar.short_number(*number);
+  }
+};
+
+struct KeyCount {
+  std::string ns;
+  std::string key;  // its first limits::kShownKeyBytes
+  uint64_t requests = 0;
+
+  void serialize(auto& ar) {
+    ar(ns, kAny);
+    ar(key, kAny);
+    ar(requests);
+  }
+};
+
+struct ClientRow {
+  uint64_t id = 0;
+  Protocol protocol = Protocol::kHttp;
+  std::string address;
+  std::string name;
+  std::string library;
+  std::string last_command;
+  uint64_t age_ms = 0;
+  uint64_t idle_ms = 0;
+  uint64_t requests = 0;
+
+  void serialize(auto& ar) {
+    ar(id);
+    ar(protocol, Protocol::kEtcd);
+    for (std::string* text : {&address, &name, &library, &last_command}) ar(*text, kAny);
+    for (uint64_t* number : {&age_ms, &idle_ms, &requests}) ar.short_number(*number);
+  }
+};
+
+struct SourceCount {
+  std::string host;
+  uint64_t connections = 0;
+
+  void serialize(auto& ar) {
+    ar(host, kAny);
+    ar(connections);
+  }
+};
+
+struct SlowEntry {
+  uint64_t id = 0;  // rises with the time
+  int64_t wall_ms = 0;
+  Protocol protocol = Protocol::kHttp;
+  std::string command = {};
+  std::string ns = {};                      // who may read it may see the arguments
+  std::vector<std::string> arguments = {};  // shortened
+  std::string address = {};
+  std::string client_name = {};
+  uint64_t latency_ns = 0;
+  uint64_t work = 0;
+  uint64_t bytes = 0;
+
+  void serialize(auto& ar) {
+    ar(id);
+    ar(wall_ms);
+    ar(protocol, Protocol::kEtcd);
+    for (std::string* text : {&command, &ns, &address, &client_name}) ar(*text, kAny);
+    ar(arguments, kAny, 4, kAny);
+    for (uint64_t* number : {&latency_ns, &work, &bytes}) ar.short_number(*number);
+  }
+};
+
+struct MonitorLine {
+  int64_t wall_ms = 0;
+  std::string ns;  // who may read it may see the line
+  std::string text;
+
+  void serialize(auto& ar) {
+    ar(wall_ms);
+    ar(ns, kAny);
+    ar(text, kAny);
+  }
+};
+
+// What Redis's own commands need.
+struct RedisReport {
+  uint64_t connected = 0;
+  uint64_t blocked = 0;
+  uint64_t accepted = 0;  // since the node started
+  uint64_t refused = 0;
+  uint64_t per_second = 0;  // commands
+  uint64_t killed = 0;
+  std::string list = {};  // of CLIENT LIST
+  std::vector<MonitorLine> lines = {};
+  bool has_lost_lines = false;
+
+  void serialize(auto& ar) {
+    for (uint64_t* number : {&connected, &blocked, &accepted, &refused, &per_second, &killed})
+      ar.short_number(*number);
+    ar(list, kAny);
+    ar(lines, kAny, 16);
+    ar(has_lost_lines);
+  }
+};
+
+// Each topic fills only its own members.
+struct Report {
+  std::vector<SummaryRow> summary = {};
+  std::vector<Period> periods = {};     // the present one first, without gaps
+  std::vector<uint64_t> all_work = {};  // of all applications, in the same order
+  std::vector<CommandCount> commands = {};
+  std::vector<KeyCount> keys = {};
+  uint64_t connections = 0;
+  std::vector<SourceCount> sources = {};
+  std::vector<ClientRow> clients = {};
+  std::vector<SlowEntry> slow = {};
+  RedisReport redis = {};
+
+  void serialize(auto& ar) {
+    ar(summary, kAny, 16);
+    ar(periods, limits::kActivityPeriods, 16);
+    ar(all_work, limits::kActivityPeriods, 8);
+    ar(commands, kAny, 8);
+    ar(keys, kAny, 16);
+    ar(connections);
+    ar(sources, limits::kReportedSources, 8);
+    ar(clients, limits::kShownClientsMax, 16);
+    ar(slow, limits::kSlowKept, 16);
+    ar(redis);
+  }
+};
+
+struct Gathered {
+  std::vector<std::pair<NodeId, Report>> reports = {};  // by the node's id
+  std::vector<NodeId> missing = {};
+  Duration in_period{};  // how much of the present period had passed
+
+  // These merge the reports.
+  // By protocol and name.
+  [[nodiscard]] std::vector<CommandCount> commands() const;
+  // The latest first, each with its node; at most limits::kSlowShown.
+  [[nodiscard]] std::vector<std::pair<const NodeId*, const SlowEntry*>> slow() const;
+  [[nodiscard]] uint64_t sum(uint64_t RedisReport::* count) const;
+};
+
+struct ArgumentLimits {
+  size_t count = 0;
+  size_t bytes_each = 0;
+  size_t bytes = 0;
+};
+// Shortens them as Redis does for its slow log. The result says what is left out, such as "... (7 more
+// bytes)".
+[[nodiscard]] std::vector<std::string> shortened(std::span<const std::string_view> arguments,
+                                                 const ArgumentLimits& most);
+inline constexpr ArgumentLimits kSlowArguments{31, limits::kShownKeyBytes, limits::kKiB};
+
+}  // namespace patronus::activity

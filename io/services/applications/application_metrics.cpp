@@ -1,0 +1,120 @@
+#include "io/services/applications/application_metrics.h"
+
+#include <prometheus/client_metric.h>
+#include <prometheus/metric_family.h>
+#include <prometheus/metric_type.h>
+#include <prometheus/text_serializer.h>
+
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <map>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/services/keys/namespace_survey.h"
+
+namespace patronus::api {
+namespace {
+
+using prometheus::MetricType;
+
+class ApplicationFamilies {
+ public:
+  // `name` follows "patronus_application_". One that ends with "_total" is a counter.
+  void add(std::string_view name, const char* help, const std::string& application, auto value) {
+    prometheus::ClientMetric& metric = add_series(
+        name, help, name.ends_with("_total") ? MetricType::Counter : MetricType::Gauge, application);
+    metric.gauge.value = metric.counter.value = static_cast<double>(value);
+  }
+
+  void add_latencies(const std::string& application, const activity::Latencies& counts, uint64_t sum_ns) {
+    auto& histogram = add_series("request_duration_seconds", "Latency of requests that don't wait by design",
+                                 MetricType::Histogram, application)
+                          .histogram;
+    histogram.sample_sum = static_cast<double>(sum_ns) / 1e9;
+    for (size_t i = 0; i < counts.size(); ++i) {
+      histogram.sample_count += counts[i];
+      const bool has_bound = i < limits::kLatencyBounds.size();
+      histogram.bucket.push_back({histogram.sample_count, has_bound
+                                                              ? limits::kLatencyBounds[i]
+                                                              : std::numeric_limits<double>::infinity()});
+    }
+  }
+
+  [[nodiscard]] std::string text() const { return prometheus::TextSerializer().Serialize(all_); }
+
+ private:
+  prometheus::ClientMetric& add_series(std::string_view name, const char* help, MetricType type,
+                                       const std::string& application) {
+    const auto [at, is_new] = places_.try_emplace(name, all_.size());
+    if (is_new) all_.push_back({"patronus_application_" + std::string(name), help, type, {}});
+    prometheus::ClientMetric& metric = all_[at->second].metric.emplace_back();
+    metric.label = {{"application", application}};
+    return metric;
+  }
+
+  std::vector<prometheus::MetricFamily> all_;
+  std::map<std::string_view, size_t> places_;
+};
+
+void add_requests(ApplicationFamilies& out, const activity::Ledger& ledger) {
+  const activity::Period all = ledger.since_start();
+  const std::string& name = ledger.name;
+  out.add("requests_total", "Requests of an application that this node has answered", name, all.requests);
+  out.add("errors_total", "Those that were refused or have failed", name, all.errors);
+  out.add("slow_requests_total", "Those that took 10 ms of work or 256 KiB", name, all.slow);
+  out.add("work_seconds_total", "Their work, as an estimate of processor time", name,
+          static_cast<double>(all.work) / kWorkPerMicrosecond / 1e6);
+  out.add("hits_total", "Reads that found their key", name, all.hits);
+  out.add("misses_total", "Reads that didn't", name, all.misses);
+  out.add("evicted_keys_total", "Keys evicted from an application; every node counts the same ones", name,
+          all.evictions);
+  out.add("connections", "Open connections of an application", name, all.connections);
+  out.add("refused_connections_total", "Connections that were refused for a limit", name, ledger.refused);
+  out.add_latencies(name, all.latencies, ledger.latency_ns());
+}
+
+void add_busiest(ApplicationFamilies& out, const StateView& store,
+                 const activity::Activity::Ledgers& ledgers) {
+  std::vector<std::pair<uint64_t, const activity::Ledger*>> ranked;
+  for (const auto& [name, ledger] : ledgers) {
+    // Anybody may read the metrics, so they don't name tokens.
+    if (ledger->label != name) continue;
+    const activity::Period recent = ledger->last(limits::kRecentPeriods);
+    ranked.emplace_back(recent.work + recent.connections * limits::kRequestWork, ledger.get());
+  }
+  store.meter().add(ledgers.size() * limits::kRedisChangeWork);
+  // Equal ones stay in the order of their names, so that scrapes agree.
+  std::ranges::stable_sort(ranked, std::greater<>(), [](const auto& one) { return one.first; });
+  ranked.resize(std::min(ranked.size(), limits::kMeasuredApplications));
+  for (const auto& [rank, ledger] : ranked) add_requests(out, *ledger);
+}
+
+void add_fullest(ApplicationFamilies& out, const StateView& store) {
+  std::vector<ApplicationSize> sizes = application_sizes(store);
+  // A cache is always full, and must not push out an application whose writes will be refused.
+  std::ranges::stable_sort(sizes, std::greater<>(), [](const ApplicationSize& one) {
+    const bool is_bounded = one.quota_bytes.value_or(0) > 0 && !one.evicts;
+    return std::pair(is_bounded ? one.bytes * 10 / *one.quota_bytes : 0, one.bytes);
+  });
+  sizes.resize(std::min(sizes.size(), limits::kMeasuredApplications));
+  for (const ApplicationSize& one : sizes) {
+    out.add("bytes", "What an application takes of its quota", one.name, one.bytes);
+    if (one.quota_bytes)
+      out.add("quota_bytes", "Quota of an application that has one", one.name, *one.quota_bytes);
+    out.add("evicts", "1 if it evicts keys to stay within its quota", one.name, one.evicts ? 1 : 0);
+  }
+}
+
+}  // namespace
+
+std::string application_metrics(const StateView& store, const activity::Activity::Ledgers& ledgers) {
+  ApplicationFamilies out;
+  add_busiest(out, store, ledgers);
+  add_fullest(out, store);
+  return out.text();
+}
+
+}  // namespace patronus::api

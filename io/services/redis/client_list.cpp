@@ -1,0 +1,147 @@
+#include "io/services/redis/client_list.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "core/base/number_text.h"
+#include "core/state/redis/text.h"
+#include "io/node/activity/query.h"
+#include "io/node/activity/report.h"
+#include "io/services/redis/limits.h"
+
+namespace patronus::redis {
+namespace {
+
+// Returns an error if Redis has no such type.
+std::optional<std::string> read_client_type(std::string_view word, ClientFilter& filter) {
+  filter.type = lower_case(word);
+  for (const std::string_view known : {"normal", "pubsub", "master", "replica", "slave"}) {
+    if (filter.type == known) return std::nullopt;
+  }
+  return "ERR Unknown client type '" + std::string(word.substr(0, 128)) + "'";
+}
+
+std::optional<std::string> read_kill_option(std::string_view name, std::string_view value,
+                                            ClientFilter& filter) {
+  if (is_word(name, "type")) return read_client_type(value, filter);
+  if (is_word(name, "id")) {
+    const int64_t id = exact_number(value).value_or(0);
+    if (id <= 0) return "ERR client-id should be greater than 0";
+    filter.ids = {static_cast<uint64_t>(id)};
+  } else if (is_word(name, "addr")) {
+    filter.address = value;
+  } else if (is_word(name, "laddr")) {
+    filter.local_address = value;
+  } else if (is_word(name, "user")) {
+    filter.user = value;
+  } else if (is_word(name, "skipme") && (is_word(value, "yes") || is_word(value, "no"))) {
+    filter.skips_caller = is_word(value, "yes");
+  } else {
+    return std::string(kSyntaxError);
+  }
+  return std::nullopt;
+}
+
+// Null if the command has its reply, or must wait.
+const activity::Gathered* ask_with_filter(const Asked& asked, activity::Topic topic,
+                                          const std::variant<ClientFilter, std::string>& filter) {
+  const Words words = asked.words.subspan(2);
+  const auto is_long = [](std::string_view word) { return word.size() > activity::Query::kArgumentBytesMax; };
+  if (const auto* error = std::get_if<std::string>(&filter)) {
+    asked.out.error(*error);
+  } else if (words.size() > activity::Query::kArgumentsMax || std::ranges::any_of(words, is_long)) {
+    asked.out.error("ERR a filter has at most " + std::to_string(activity::Query::kArgumentsMax) +
+                    " words of " + std::to_string(activity::Query::kArgumentBytesMax) + " bytes");
+  } else {
+    return asked.server.ask_nodes({.topic = topic,
+                                   .arguments = {words.begin(), words.end()},
+                                   .client = topic == activity::Topic::kRedisKill ? asked.session.id : 0});
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+bool ClientFilter::selects(const Connection& one, const Address& own, uint64_t caller_id) const {
+  return (ids.empty() || ids.contains(one.session.id)) &&
+         (!type || type == (one.subscriptions.empty() ? "normal" : "pubsub")) &&
+         (!address || address == one.client.address.text()) &&
+         (!local_address || local_address == own.text()) && (!user || user == one.session.user) &&
+         !(skips_caller && one.session.id == caller_id);
+}
+
+std::variant<ClientFilter, std::string> read_list_filter(Words words) {
+  ClientFilter filter;
+  if (words.size() == 2 && is_word(words[0], "type")) {
+    if (auto error = read_client_type(words[1], filter)) return *std::move(error);
+  } else if (words.size() >= 2 && is_word(words[0], "id")) {
+    for (const std::string_view word : words.subspan(1)) {
+      const std::optional<int64_t> id = exact_number(word);
+      if (!id) return "ERR Invalid client ID";
+      filter.ids.insert(static_cast<uint64_t>(*id));
+    }
+  } else if (!words.empty()) {
+    return std::string(kSyntaxError);
+  }
+  return filter;
+}
+
+std::variant<ClientFilter, std::string> read_kill_filter(Words words) {
+  if (words.empty()) return wrong_word_count("client|kill");
+  if (words.size() == 1) return ClientFilter{.address = std::string(words[0])};
+  if (words.size() % 2 != 0) return std::string(kSyntaxError);
+  ClientFilter filter{.skips_caller = true};
+  for (size_t i = 0; i < words.size(); i += 2) {
+    if (auto error = read_kill_option(words[i], words[i + 1], filter)) return *std::move(error);
+  }
+  return filter;
+}
+
+// The fields of Redis 7.0, since some clients need them all. Buffers that nodes don't have are empty.
+std::string describe_client(const Connection& one, const Address& own, Instant now, WorkMeter& meter) {
+  const Session& session = one.session;
+  const activity::Client& client = one.client;
+  const auto count_of = [&](ChannelKind kind) {
+    return std::ranges::count_if(one.subscriptions, [&](const auto& each) { return each.first == kind; });
+  };
+  meter.add(limits::kRedisParsingWork + one.subscriptions.size() * limits::kLookedKeyWork);
+  const auto field = [](const char* name, auto number) {
+    return std::string(" ") + name + "=" + std::to_string(number);
+  };
+  const char* const flags = one.is_monitor ? "O" : one.blocked ? "b" : one.subscriptions.empty() ? "N" : "P";
+  return "id=" + std::to_string(session.id) + " addr=" + client.address.text() + " laddr=" + own.text() +
+         " fd=-1 name=" + session.name + field("age", in_ms(now - client.accepted_at) / 1'000) +
+         field("idle", in_ms(now - client.heard_at) / 1'000) + " flags=" + flags +
+         field("db", session.database) + field("sub", count_of(ChannelKind::kChannel)) +
+         field("psub", count_of(ChannelKind::kPattern)) + field("ssub", one.shard_channels) +
+         field("multi", one.transaction.queued()) + field("qbuf", one.reader.buffered_bytes()) +
+         " qbuf-free=0 argv-mem=0" + field("multi-mem", one.transaction.bytes()) + " rbs=0 rbp=0" +
+         field("obl", one.output.size()) + " oll=0" + field("omem", one.place.output) +
+         field("tot-mem", one.place.input + one.place.output) +
+         " events=r cmd=" + std::string(client.last_command) + " user=" + session.user + " redir=-1" +
+         field("resp", session.protocol) + "\n";
+}
+
+void list_clients(const Asked& asked) {
+  const activity::Gathered* all =
+      ask_with_filter(asked, activity::Topic::kRedisList, read_list_filter(asked.words.subspan(2)));
+  if (all == nullptr) return;
+  std::string lines;
+  for (const auto& [node, report] : all->reports) lines += report.redis.list;
+  asked.server.gateway.meter().add(work_of_bytes(lines.size()));
+  asked.out.prose(lines);
+}
+
+void kill_clients(const Asked& asked) {
+  if (refuse_unless_writer(asked, "client|kill")) return;
+  const activity::Gathered* all =
+      ask_with_filter(asked, activity::Topic::kRedisKill, read_kill_filter(asked.words.subspan(2)));
+  if (all == nullptr) return;
+  const uint64_t killed = all->sum(&activity::RedisReport::killed);
+  // The old form has only an address.
+  if (asked.words.size() > 3) return asked.out.number(static_cast<int64_t>(killed));
+  killed > 0 ? asked.out.ok() : asked.out.error("ERR No such client");
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,40 @@
+// CLIENT LIST and CLIENT KILL. The node that gets the command asks all nodes, and each selects among its own
+// connections of the caller's application.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+
+#include "io/services/redis/command_table.h"
+#include "io/services/redis/connection.h"
+
+namespace patronus::redis {
+
+// A connection must fit all conditions that are given.
+struct ClientFilter {
+  std::set<uint64_t> ids = {};
+  std::optional<std::string> type = {};  // in lower case
+  std::optional<std::string> address = {};
+  std::optional<std::string> local_address = {};
+  std::optional<std::string> user = {};
+  bool skips_caller = false;
+
+  // `own`: the address of the connection's node.
+  [[nodiscard]] bool selects(const Connection& one, const Address& own, uint64_t caller_id) const;
+};
+
+// These read what follows CLIENT LIST or CLIENT KILL, or return an error for the client.
+[[nodiscard]] std::variant<ClientFilter, std::string> read_list_filter(Words words);
+[[nodiscard]] std::variant<ClientFilter, std::string> read_kill_filter(Words words);
+
+// A line of CLIENT LIST.
+[[nodiscard]] std::string describe_client(const Connection& one, const Address& own, Instant now,
+                                          WorkMeter& meter);
+
+void list_clients(const Asked& asked);
+void kill_clients(const Asked& asked);
+
+}  // namespace patronus::redis

@@ -1,0 +1,91 @@
+// Counts commands: for the node's metrics, and in their application's ledger.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr std::string_view kUnknownName = "unknown";
+constexpr std::string_view kConfigName = "config";
+
+// What follows the command's name. A transaction has the words of all its commands.
+std::vector<std::string> slow_arguments(const Task& task) {
+  // The words of a command that the node answers itself may have a password. After a SELECT, those of a
+  // transaction are for readers of another database.
+  if (task.info == nullptr || task.selects || (task.own != nullptr && !task.unit.is_transaction)) return {};
+  std::vector<std::string_view> all = views_of(task.words);
+  Unpacker commands(task.unit.commands.view());
+  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
+    if (!words[0].starts_with('@')) all.insert(all.end(), words.begin(), words.end());
+  }
+  // A subcommand is part of the name.
+  const size_t of_name = task.unit.is_transaction                              ? 0
+                         : task.info->name.find('|') == std::string_view::npos ? 1
+                                                                               : 2;
+  return activity::shortened(Words(all).subspan(std::min(of_name, all.size())), activity::kSlowArguments);
+}
+
+}  // namespace
+
+void Server::join_application(Conn& one) {
+  const std::shared_ptr<activity::Ledger> ledger = activity_.ledger_of(one.session.caller);
+  if (ledger == one.client.ledger()) return;
+  end_monitor(one.place.conn, one);
+  ++ledger->accepted_redis;
+  one.client.join(ledger);
+}
+
+void Server::observe(Conn& one, const Task& task, Words words, int64_t database, Now now) {
+  activity::Ledger& ledger = *one.client.ledger();
+  // EVAL and its kin have the number of their keys before the first one.
+  const bool is_script = task.info->has(kRunsScripts) && words.size() > 3 && words[2] != "0";
+  const size_t key_at = is_script ? 3 : static_cast<size_t>(task.info->keys.first);
+  if (key_at > 0 && key_at < words.size() && ledger.keys.wants_sample())
+    ledger.keys.add(redis_database(one.session.first_namespace, database), words[key_at]);
+  if (!taps_.empty()) tap(one, task, words, database, now);
+}
+
+void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cost) {
+  const CommandInfo* info = task.info;
+  const std::string_view name = info == nullptr       ? kUnknownName
+                                : info->is_internal() ? kConfigName
+                                                      : info->name;
+  const bool has_failed = one.output[reply_at] == '-';
+  if (name.data() != last_counted_.name || has_failed != last_counted_.has_failed)
+    last_counted_ = {name.data(), has_failed, &metrics_.redis_commands[{name, has_failed}]};
+  ++*last_counted_.count;
+  activity::Ledger* ledger = one.client.ledger().get();
+  if (ledger == nullptr) return;
+  ++one.client.requests;
+  const bool is_timed = task.kind != TaskKind::kLocal && !task.blocks();
+  const activity::Served served{
+      .protocol = activity::Protocol::kRedis,
+      .command = name,
+      .has_failed = has_failed,
+      .latency = is_timed ? std::optional(now_.mono - task.began) : std::nullopt,
+      .work = cost.work + limits::kRedisParsingWork + work_of_bytes(task.sent_bytes),
+      .bytes_in = task.sent_bytes,
+      .bytes_out = one.output.size() - reply_at,
+      .hits = cost.hits,
+      .misses = cost.misses};
+  ledger->count(served);
+  one.uncharged += served.work;
+  if (served.is_slow()) note_slow(one, task, served);
+}
+
+void Server::note_slow(const Conn& one, const Task& task, const activity::Served& served) {
+  activity::SlowEntry entry = activity_.new_slow_entry(now_);
+  const bool is_shared = task.info != nullptr && task.info->has(kShared);
+  entry.ns = is_shared ? one.session.first_namespace : one.session.ns();
+  entry.arguments = slow_arguments(task);
+  one.client.ledger()->note_slow(served, std::move(entry), &one.client);
+}
+
+}  // namespace patronus::redis

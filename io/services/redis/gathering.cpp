@@ -1,0 +1,66 @@
+// Commands that concern all nodes: how a connection waits for their reports, and this node's part of them.
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "io/services/redis/client_list.h"
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+
+const activity::Gathered* Server::ask_nodes(Conn& one, activity::Query&& query, bool may_wait, Now now) {
+  if (one.gathering) return one.gathering->result.get();
+  query.application = gateway_.application_of(one.session.caller.user);
+  if (!may_wait) {
+    own_part_ = activity_.own_part(query, now);
+    return &own_part_;
+  }
+  one.gathering = std::make_unique<Gathering>();
+  const auto done = [this, conn = one.place.conn](const std::shared_ptr<const activity::Gathered>& all) {
+    const auto at = conns_.find(conn);
+    if (at == conns_.end()) return;
+    at->second->gathering->result = all;
+    touch(conn, *at->second);
+  };
+  if (!activity_.gatherer().ask(std::move(query), done, now)) {
+    one.gathering.reset();
+    one.out().error("TRYAGAIN too many commands of this application wait for other nodes; nothing was done");
+  }
+  return nullptr;
+}
+
+void Server::finish_gathering(Conn& one, Now now) {
+  const size_t reply_at = one.output.size();
+  const Task& task = one.gathering->task;
+  answer_own(one, *task.own, views_of(task.words), one.out(), true, now);
+  count(one, task, reply_at);
+  one.gathering.reset();
+}
+
+void Server::report_part(const activity::Query& query, const NodeId& asker, const activity::Ledger* ledger,
+                         activity::RedisReport& report, Now now) {
+  using activity::Topic;
+  if (query.topic == Topic::kRedisMonitor) return drain_tap(query.application, asker, report, now);
+  const std::vector<std::string_view> words = views_of(query.arguments);
+  const auto read = query.topic == Topic::kRedisKill ? read_kill_filter(words) : read_list_filter(words);
+  const auto* filter = std::get_if<ClientFilter>(&read);
+  if (ledger == nullptr || filter == nullptr) return;
+  gateway_.meter().add(ledger->clients().size() * limits::kLookedKeyWork);
+  for (const activity::Client* client : ledger->clients()) {
+    if (client->protocol != activity::Protocol::kRedis) continue;
+    Conn& one = *conns_.at(client->conn);
+    if (one.is_killed || !filter->selects(one, options_.address, query.client)) continue;
+    ++report.connected;
+    if (one.blocked) ++report.blocked;
+    if (query.topic == Topic::kRedisList && report.list.size() < limits::kRedisListBytesMax)
+      report.list += describe_client(one, options_.address, now.mono, gateway_.meter());
+    if (query.topic != Topic::kRedisKill) continue;
+    ++report.killed;
+    // The client that has sent the command gets its reply first.
+    (one.session.id == query.client ? one.closes : one.is_killed) = true;
+    touch(client->conn, one);
+  }
+}
+
+}  // namespace patronus::redis

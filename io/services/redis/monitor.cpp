@@ -1,0 +1,156 @@
+// MONITOR. A node with monitors asks all nodes again and again for the commands that the application has sent
+// them meanwhile. A node keeps these for each node that asks, in a tap, until the questions end.
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+constexpr activity::ArgumentLimits kMonitorArguments{128, limits::kKiB, 8 * limits::kKiB};
+
+// As Redis quotes it.
+void append_quoted(std::string& line, std::string_view word) {
+  constexpr std::string_view kEscaped = "\\\"\n\r\t\a\b";
+  constexpr std::string_view kLetters = "\\\"nrtab";
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  line += " \"";
+  for (const char c : word) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (const size_t at = kEscaped.find(c); at != std::string_view::npos) {
+      line += {'\\', kLetters[at]};
+    } else if (byte < ' ' || byte > '~') {
+      line += {'\\', 'x', kDigits[byte / 16], kDigits[byte % 16]};
+    } else {
+      line += c;
+    }
+  }
+  line += '"';
+}
+
+std::string monitor_line(const Connection& one, Words words, bool is_secret, int64_t database,
+                         int64_t wall_ms) {
+  // Redis has microseconds.
+  std::string line = std::to_string(wall_ms / 1'000) + "." +
+                     std::to_string(1'000 + wall_ms % 1'000).substr(1) + "000 [" + std::to_string(database) +
+                     " " + one.client.address.text() + "]";
+  for (const std::string& word : activity::shortened(is_secret ? words.first(1) : words, kMonitorArguments))
+    append_quoted(line, word);
+  if (is_secret && words.size() > 1) append_quoted(line, "(redacted)");
+  return line;
+}
+
+}  // namespace
+
+void Server::tap(const Conn& one, const Task& task, Words words, int64_t database, Now now) {
+  const auto taps = taps_.find(one.client.ledger()->name);
+  const std::string_view name = task.info->name;
+  // Redis doesn't show these either.
+  if (taps == taps_.end() || task.info->is_internal() || name == "config" || name == "slowlog" ||
+      name == "monitor")
+    return;
+  const activity::MonitorLine line{
+      now.wall.unix_ms, redis_database(one.session.first_namespace, task.info->has(kShared) ? 0 : database),
+      monitor_line(one, words, task.is(Handling::kGreet), database, now.wall.unix_ms)};
+  const size_t bytes = sizeof(line) + line.ns.size() + line.text.size();
+  gateway_.meter().add(taps->second.size() * limits::kRedisChangeWork + line.text.size() / 2);
+  for (auto& [node, tap] : taps->second) {
+    // An application may have as much as is left for the others.
+    tap.has_lost_lines = tap.has_lost_lines || tap.bytes + bytes > limits::kRedisTapBytesMax ||
+                         tap.bytes + tapped_bytes_ > limits::kRedisTapsBytesMax;
+    if (tap.has_lost_lines) continue;
+    tap.lines.push_back(line);
+    tap.bytes += bytes;
+    tapped_bytes_ += bytes;
+  }
+}
+
+void Server::drain_tap(const std::string& application, const NodeId& asker, activity::RedisReport& report,
+                       Now now) {
+  Tap drained = std::exchange(taps_[application][asker], {.until = now.mono + limits::kRedisTapLease});
+  tapped_bytes_ -= drained.bytes;
+  report.lines = std::move(drained.lines);
+  report.has_lost_lines = drained.has_lost_lines;
+}
+
+void Server::begin_monitor(ConnId conn, Conn& one, const Task& task) {
+  const size_t reply_at = one.output.size();
+  // Redis ignores a second one too.
+  if (one.is_monitor) return;
+  Monitors& monitors = monitors_[one.client.ledger()->name];
+  if (monitors.all.size() == limits::kRedisMonitorsMax) {
+    one.out().error("ERR an application has at most " + std::to_string(limits::kRedisMonitorsMax) +
+                    " monitors at a node");
+    return count(one, task, reply_at);
+  }
+  one.is_monitor = true;
+  one.gathering = std::make_unique<Gathering>(Gathering{task});
+  monitors.all[conn] = monitors.polls + 1;
+  next_monitor_look_ = Instant{};
+}
+
+void Server::end_monitor(ConnId conn, Conn& one) {
+  if (std::exchange(one.is_monitor, false)) monitors_.at(one.client.ledger()->name).all.erase(conn);
+}
+
+void Server::serve_monitors(Now now) {
+  next_monitor_look_ = now.mono + limits::kRedisMonitorInterval;
+  for (auto& [application, taps] : taps_) {
+    std::erase_if(taps, [&](const auto& one) {
+      if (one.second.until <= now.mono) tapped_bytes_ -= one.second.bytes;
+      return one.second.until <= now.mono;
+    });
+  }
+  std::erase_if(taps_, [](const auto& one) { return one.second.empty(); });
+  std::erase_if(monitors_, [](const auto& one) { return one.second.all.empty() && !one.second.is_polling; });
+  for (auto& [application, monitors] : monitors_) {
+    if (std::exchange(monitors.is_polling, true)) continue;
+    ++monitors.polls;
+    const auto done = [this, &own = monitors](const std::shared_ptr<const activity::Gathered>& all) {
+      own.is_polling = false;
+      show_lines(own, *all, ports_.now());
+    };
+    if (!activity_.gatherer().ask({activity::Topic::kRedisMonitor, application}, done, now))
+      monitors.is_polling = false;
+  }
+}
+
+void Server::show_lines(const Monitors& monitors, const activity::Gathered& all, Now now) {
+  std::vector<const activity::MonitorLine*> lines;
+  bool has_lost_lines = false;
+  for (const auto& [node, report] : all.reports) {
+    for (const activity::MonitorLine& line : report.redis.lines) lines.push_back(&line);
+    has_lost_lines = has_lost_lines || report.redis.has_lost_lines;
+  }
+  std::ranges::stable_sort(lines, {}, &activity::MonitorLine::wall_ms);
+  for (const auto& [conn, first_poll] : monitors.all) {
+    Conn& one = *conns_.at(conn);
+    if (first_poll > monitors.polls || one.is_killed) continue;
+    touch(conn, one);
+    if (one.gathering && one.gathering->task.is(Handling::kMonitor)) {
+      // All nodes have a tap now, so the monitor sees whatever a client sends after this reply.
+      const size_t reply_at = one.output.size();
+      one.out().ok();
+      count(one, std::exchange(one.gathering, nullptr)->task, reply_at);
+      continue;
+    }
+    const auto may_read = [&](std::string_view ns) {
+      return gateway_.authorize(one.session.caller, Action::kRead, ns) == Permission::kGiven;
+    };
+    one.is_killed = has_lost_lines || one.output.size() + one.place.output > limits::kRedisMonitorBytesMax ||
+                    !gateway_.confirm(one.session.caller, now) || !may_read(one.session.first_namespace);
+    if (one.is_killed) continue;
+    for (const activity::MonitorLine* line : lines) {
+      gateway_.meter().add(limits::kRedisDeliveryWork + work_of_bytes(line->text.size()));
+      if (line->ns == one.session.first_namespace || may_read(line->ns)) one.out().simple(line->text);
+    }
+  }
+}
+
+}  // namespace patronus::redis
