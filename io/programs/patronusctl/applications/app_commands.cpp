@@ -271,6 +271,7 @@ void add_app_commands(const Verb& top) {
            .type_name("PATH"),
        {"--take-over", added.takes_over, "its namespaces may have keys already, such as from a restore"}});
   add_app_view_commands(app);
+  add_app_activity_commands(app);
   auto& given = top.keep<AppGiven>();
   const Option name("NAME", given.name);
   add_setting_options(

@@ -11,6 +11,8 @@ namespace patronus::ctl {
 
 // list, show
 void add_app_view_commands(const Verb& app);
+// top, clients, slow
+void add_app_activity_commands(const Verb& app);
 
 // "1 key", "2 keys"
 [[nodiscard]] std::string counted(uint64_t number, const std::string& noun);
