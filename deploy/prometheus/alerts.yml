@@ -269,6 +269,17 @@ groups:
           description: >-
             Writes beyond its quota are refused. Delete keys that aren't needed, or raise the quota: `patronusctl doctor` has the command.
 
+      - alert: ApplicationNearlyFull
+        expr: >-
+          max by (application) (patronus_application_bytes / patronus_application_quota_bytes and patronus_application_evicts == 0) > 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The application {{ $labels.application }} takes {{ $value | humanizePercentage }} of its quota
+          description: >-
+            Writes beyond its quota are refused. Delete keys that aren't needed, or raise the quota: `patronusctl doctor` has the command.
+
       - alert: LogLinesDropped
         expr: increase(patronus_log_lines_dropped_total[15m]) > 0
         labels:

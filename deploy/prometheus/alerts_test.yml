@@ -265,6 +265,22 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="NamespaceNearlyFull",alertstate="firing",severity="warning",name="shop"}', value: 1}
 
+  - name: an application fills up, and one that evicts is no problem
+    interval: 1m
+    input_series:
+      - {series: 'patronus_application_quota_bytes{instance="a",application="shop"}', values: 1000x29}
+      - {series: 'patronus_application_bytes{instance="a",application="shop"}', values: 890x14 910x14}
+      - {series: 'patronus_application_evicts{instance="a",application="shop"}', values: 0x29}
+      - {series: 'patronus_application_quota_bytes{instance="a",application="cache"}', values: 1000x29}
+      - {series: 'patronus_application_bytes{instance="a",application="cache"}', values: 999x29}
+      - {series: 'patronus_application_evicts{instance="a",application="cache"}', values: 1x29}
+    promql_expr_test:
+      - {eval_time: 14m, expr: 'ALERTS{alertname="ApplicationNearlyFull"}'}
+      - eval_time: 22m
+        expr: ALERTS{alertname="ApplicationNearlyFull"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ApplicationNearlyFull",alertstate="firing",severity="warning",application="shop"}', value: 1}
+
   - name: lines of a log are dropped, and the alert ends when none is any more
     interval: 1m
     input_series:

@@ -259,6 +259,9 @@ class Alerts(SharedClusterCase):
             self.assert_status(node.ask("PUT", "/api/v1/namespaces/small", settings, {"Content-Type": "application/json"}), 201)
             self.assert_status(node.put("small", "key", bytes(750)), 201)
             self.assertIn("namespace_fills", findings())
+            self.assert_status(node.post("/api/v1/applications", {"name": "shop", "redis": True, "quota_bytes": 1000}), 201)
+            self.assert_status(node.put("shop-3", "key", bytes(750)), 201)
+            self.assertIn("application_fills", findings())
             fill_to(0.91)
             self.assertIn("quota_fills", findings())
             fill_to(0.98)
@@ -266,9 +269,10 @@ class Alerts(SharedClusterCase):
             self.assertTrue(node.status()["degraded"])
             metrics = node.ask("GET", "/metrics").body.decode()
             for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes", 'patronus_namespace_bytes{name="small"}',
-                         'patronus_namespace_quota_bytes{name="small"}'):
+                         'patronus_namespace_quota_bytes{name="small"}', 'patronus_application_bytes{application="shop"}',
+                         'patronus_application_quota_bytes{application="shop"}', 'patronus_application_evicts{application="shop"}'):
                 self.assertIn(f"\n{name} ", metrics)
-        self.saw("what NamespaceNearlyFull, QuotaNearlyFull and QuotaFull read; alerts_test.yml has the rules")
+        self.saw("what NamespaceNearlyFull, ApplicationNearlyFull, QuotaNearlyFull and QuotaFull read; alerts_test.yml has the rules")
 
     def test_a_full_disk(self) -> None:
         if self.disk is None:

@@ -95,10 +95,11 @@ class Scraped(Case):
             prometheus = cluster.prometheus
             assert prometheus is not None
             self.use_everything(cluster)
+            shop = cluster.nodes[0].post("/api/v1/applications", {"name": "shop", "quota_bytes": 1 << 20}).json()["token"]
             recorded = [rule["name"] for rule in prometheus.rules() if rule["type"] == "recording"]
             asked = recorded + [self.as_grafana_asks(expression) for expression in expressions()]
             for expression in asked:
-                wait_for(f"data for {expression}", lambda expression=expression: self.has_data(cluster, prometheus, expression))
+                wait_for(f"data for {expression}", lambda expression=expression: self.has_data(cluster, prometheus, expression, shop))
             jobs = {"patronus", "patronus-haproxy", "patronus-litestream"}
             wait_for("all jobs to be up", lambda: {one["metric"]["job"] for one in prometheus.query("up == 1")} == jobs)
             leads = self.as_grafana_asks(expressions()[0])
@@ -123,10 +124,12 @@ class Scraped(Case):
         return expression.replace("$instance", ".*").replace("$__rate_interval", "10s")
 
     @staticmethod
-    def has_data(cluster: MonitoredCluster, prometheus: Prometheus, expression: str) -> bool:
+    def has_data(cluster: MonitoredCluster, prometheus: Prometheus, expression: str, shop: str) -> bool:
         """Rates need requests, so some are made meanwhile."""
         cluster.nodes[0].put("monitoring", "key", b"value")
         cluster.nodes[1].get("monitoring", "key")
+        for method, body in (("PUT", b"value"), ("GET", None)):
+            cluster.nodes[0].ask(method, "/api/v1/state/shop/key", body, {"Authorization": f"Bearer {shop}"})
         return any(sample["value"][1] != "NaN" for sample in prometheus.query(expression))
 
 
