@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/archive.h"
+#include "core/state/applications/application_ops.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/restore/staged_rows.h"
 #include "sim/workload/generator.h"
@@ -41,6 +43,37 @@ bool is_entry_of(const WriteOp& request, const WriteOp& logged) {
   const auto* done = std::get_if<RedisOp>(&logged);
   return asked != nullptr && asked->has_scripts ? done != nullptr && done->request_hash != 0
                                                 : request == logged;
+}
+
+model::Json planned_settings(const NamespaceSettings& own) {
+  const model::Json eviction = own.eviction == Eviction::kNone ? model::Json()
+                               : own.eviction == Eviction::kNever
+                                   ? model::Json("never")
+                                   : model::to_json(eviction_text(own.eviction));
+  return model::object(
+      {{"private", own.is_private},
+       {"history_bytes", own.history_bytes ? model::to_json(*own.history_bytes) : model::Json()},
+       {"eviction", eviction},
+       {"grant_count", own.grants.size()}});
+}
+
+void describe_application_op(const ApplicationOp& op, model::LogEntry& to) {
+  if (const auto* put = std::get_if<PutApplicationOp>(&op)) {
+    to.planned = model::object({{"redis", put->application.has_redis},
+                                {"etcd_namespace", put->application.etcd_namespace},
+                                {"expected", put->expected.value}});
+    if (put->token) to.chosen_id = put->token->id;
+  }
+  if (const auto* rotate = std::get_if<RotateApplicationOp>(&op)) {
+    const ApiToken& token = rotate->token.token;
+    to.chosen_id = rotate->token.id;
+    to.planned = model::object({{"replaced", model::List(rotate->replaced.begin(), rotate->replaced.end())},
+                                {"name", token.name},
+                                {"role", role_text(token.role)},
+                                {"namespaces", model::List(token.namespaces.begin(), token.namespaces.end())},
+                                {"redis_namespace", token.redis_namespace},
+                                {"etcd_namespace", token.etcd_namespace}});
+  }
 }
 
 model::Rules rules_of(const Profile& profile) {
@@ -87,6 +120,10 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
   if (batch != nullptr && batch->ns == kApiTokenNamespace) to.chosen_id = batch->then.at(0).key;
   if (batch != nullptr && batch->ns == kConfigNamespace)
     to.chosen_number = result.outcome == patronus::Outcome::kCompareFailed ? 1 : 0;
+  if (batch != nullptr && batch->ns == kSettingsNamespace)
+    to.planned = planned_settings(deserialized<NamespaceSettings>(batch->then.at(0).value.view()).value());
+  if (const auto* application = std::get_if<ApplicationOp>(&command.op))
+    describe_application_op(*application, to);
   if (std::holds_alternative<CompactOp>(command.op))
     to.chosen_number = result.outcome == patronus::Outcome::kNotFound ? 1 : 0;
   const auto* account = std::get_if<AccountOp>(&command.op);
@@ -111,7 +148,7 @@ void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
     // The count is deleted with the settings.
     const auto evicted = static_cast<int64_t>(state.kv().evicted(space));
     const int64_t more = evicted - std::exchange(evicted_[space], evicted);
-    to.evicted[space] = state.registry().configured().contains(space) ? more : INT64_MAX;
+    to.evicted[space] = state.registry().has_settings(space) ? more : INT32_MAX;
   }
 }
 
@@ -124,6 +161,8 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
   // were, its response would fit no revision.
   if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused)
     describe_command(decode_command(entry.payload.view()).value(), applied.result, result);
+  if (const ApiToken* token = state.registry().token(result.chosen_id))
+    result.chosen_number = token->created_wall_ms;
   if (const std::optional<Restoration>& restored = state.staging().last();
       restored && restored->revision == entry.index) {
     result.restored = static_cast<int64_t>(restored->begun.snapshot.value);

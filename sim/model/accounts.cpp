@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "sim/model/ownership.h"
+
 namespace patronus::sim::model {
 namespace {
 
@@ -220,27 +222,23 @@ Response end_session(Execution& run) {
   return {204};
 }
 
-Json token_item(const std::string& id, const Row& token) {
-  const Json& fields = token.fields;
-  return object({{"id", id},
-                 {"name", fields.get("name")},
-                 {"role", fields.get("role")},
-                 {"namespaces", list_of(fields, "namespaces")},
-                 {"redis_namespace", fields.get("redis_namespace")},
-                 {"etcd_namespace", fields.get("etcd_namespace")},
-                 {"hosts", anything()},
-                 {"certificates", 0},
-                 {"created_at", anything()},
-                 {"created_by", fields.get("created_by")},
-                 {"expires_at", fields.get("expires_at")}});
+Json check_databases(const State& state, const Request& request) {
+  const std::string name = text_of(request.body, "redis_namespace");
+  for (const std::string& space : owned_spaces(name, object({{"redis", true}}))) {
+    if (const std::string owner = owner_of(state, space); !owner.empty() && owner != name)
+      refuse(409, "name_overlaps");
+  }
+  return object();
 }
 
 Response create_token(Execution& run) {
   const Json& wanted = run.request.body;
   if (has(wanted, "expires_at") && run.number_arg("_expires_ms") <= run.latest_wall_ms)
     refuse(422, "invalid_fields");
+  run.plan(check_databases);
   run.put_row(run.state.tokens, run.chosen_id,
               with(wanted, {{"created_by", run.credential.principal},
+                            {"created_ms", run.chosen_number},
                             {"expires_ms", run.number_arg("_expires_ms")}}));
   run.audit("token.create", run.chosen_id, Json(text_of(wanted, "name") + ", " + text_of(wanted, "role")));
   return {201, with(token_item(run.chosen_id, run.state.tokens.at(run.chosen_id)), {{"token", anything()}})};
@@ -306,6 +304,21 @@ constexpr Operation kAccountOperations[] = {
 };
 
 }  // namespace
+
+Json token_item(const std::string& id, const Row& token) {
+  const Json& fields = token.fields;
+  return object({{"id", id},
+                 {"name", fields.get("name")},
+                 {"role", fields.get("role")},
+                 {"namespaces", list_of(fields, "namespaces")},
+                 {"redis_namespace", fields.get("redis_namespace")},
+                 {"etcd_namespace", fields.get("etcd_namespace")},
+                 {"hosts", anything()},
+                 {"certificates", 0},
+                 {"created_at", anything()},
+                 {"created_by", fields.get("created_by")},
+                 {"expires_at", fields.get("expires_at")}});
+}
 
 Response user_response(int status, const std::string& id) {
   return {.later = [=](const State& state) -> Response {

@@ -1,4 +1,4 @@
-// What the model's operations on accounts and on second factors share.
+// What the model's operations on accounts, second factors and applications share.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 namespace patronus::sim::model {
 
 // accounts.cpp
+Json token_item(const std::string& id, const Row& token);
 Response user_response(int status, const std::string& id);
 size_t end_sessions(Execution& run, const std::string& user, const std::string& except = {});
 Response open_session(Execution& run, const std::string& user);

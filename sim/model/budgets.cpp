@@ -1,7 +1,9 @@
 // Quotas, eviction and the budgets of histories (deploy/docs/namespaces.md).
 #include <algorithm>
+#include <tuple>
 
 #include "sim/model/model.h"
+#include "sim/model/ownership.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim::model {
@@ -9,7 +11,6 @@ namespace {
 
 constexpr int64_t kItemBytes = 192;       // of a key or a change, besides its texts
 constexpr int64_t kHeldBytesMax = 1'024;  // of a lock or a lease
-constexpr int64_t kUnlimited = INT64_MAX / 2;
 
 int64_t key_bytes(const State& state, const std::string& space) {
   int64_t bytes = 0;
@@ -27,26 +28,41 @@ int64_t count_held(const State& state, const std::string& space) {
          std::ranges::count_if(state.leases, [&](const auto& one) { return one.second.home == space; });
 }
 
-bool evicts(const State& state, const std::string& space) {
-  return state.setting(space, "eviction") == Json("expiring") ||
-         state.setting(space, "eviction") == Json("oldest");
+int64_t sum_over(const Budget& budget, const auto& of_space) {
+  int64_t sum = 0;
+  for (const std::string& space : budget.spaces) sum += of_space(space);
+  return sum;
 }
 
-int64_t quota_of(const Execution& run, const std::string& space) {
-  const Json quota = run.state.setting(space, "quota_bytes");
-  if (!quota.is<picojson::null>()) return whole_number(quota.to_str()).value();
-  return evicts(run.state, space) ? run.rules.quota_bytes / 2 : kUnlimited;
+int64_t key_bytes(const State& state, const Budget& budget) {
+  return sum_over(budget, [&](const std::string& space) { return key_bytes(state, space); });
+}
+
+int64_t count_held(const State& state, const Budget& budget) {
+  return sum_over(budget, [&](const std::string& space) { return count_held(state, space); });
+}
+
+int64_t held_bytes(const LogEntry& entry, const Budget& budget) {
+  return sum_over(budget, [&](const std::string& space) { return entry.usage.at(space).held_bytes; });
+}
+
+int64_t count_evicted(const LogEntry& entry, const Budget& budget) {
+  return sum_over(budget, [&](const std::string& space) { return entry.evicted.at(space); });
 }
 
 // False if no key may go.
-bool evict_one(Execution& run, const std::string& space) {
-  std::optional<std::pair<int64_t, std::string>> first;
-  const bool by_age = run.state.setting(space, "eviction") == Json("oldest");
-  for (const auto& [name, key] : run.state.spaces.at(space)) {
-    const int64_t rank = !by_age ? key.expires_ms : key.lease == 0 ? key.modified : 0;
-    if (rank != 0 && key.modified != run.revision && (!first || rank < first->first)) first = {rank, name};
+bool evict_one(Execution& run, const Budget& budget) {
+  std::optional<std::tuple<int64_t, std::string, std::string>> first;
+  for (const std::string& space : budget.spaces) {
+    const Json rule = run.state.setting(space, "eviction");
+    if (rule == Json("none")) continue;
+    for (const auto& [name, key] : run.state.spaces.at(space)) {
+      const int64_t rank = rule != Json("oldest") ? key.expires_ms : key.lease == 0 ? key.modified : 0;
+      if (rank != 0 && key.modified != run.revision && (!first || std::tie(rank, name, space) < *first))
+        first = {rank, name, space};
+    }
   }
-  return first && evicts(run.state, space) && run.erase(space, first->second);
+  return first && run.erase(std::get<2>(*first), std::get<1>(*first));
 }
 
 int64_t change_bytes(const Change& change) {
@@ -71,32 +87,38 @@ std::pair<int64_t, int64_t> history_bytes(const History& history, const std::str
 }  // namespace
 
 void Model::evict_excess(const LogEntry& entry, Execution& run) {
-  for (auto [space, left] : entry.evicted) {
-    const int64_t room = quota_of(run, space) - entry.usage.at(space).held_bytes;
-    while (left > 0 && key_bytes(run.state, space) > room && evict_one(run, space)) --left;
+  if (entry.usage.empty()) return;
+  for (const Budget& budget : budgets_of(run.state, run.rules)) {
+    const int64_t room = budget.quota - held_bytes(entry, budget);
+    int64_t left = count_evicted(entry, budget);
+    while (left > 0 && key_bytes(run.state, budget) > room && evict_one(run, budget)) --left;
   }
 }
 
 bool Model::make_room(const LogEntry& entry, Execution& run, const State& before, bool is_cluster_full) {
-  for (const auto& [space, usage] : entry.usage) {
-    const int64_t quota = quota_of(run, space);
-    const auto bytes = [&, &name = space] { return key_bytes(run.state, name); };
+  if (entry.usage.empty()) return true;
+  for (const Budget& budget : budgets_of(run.state, run.rules)) {
+    const int64_t quota = budget.quota;
+    const int64_t held = held_bytes(entry, budget);
+    const auto bytes = [&] { return key_bytes(run.state, budget); };
     // A lock or a lease needs some room in the reserve, however large it is.
-    if (count_held(run.state, space) > count_held(before, space) &&
-        bytes() + usage.held_bytes - (entry.lacked_quota ? 0 : kHeldBytesMax) >= quota + quota / 64)
+    if (count_held(run.state, budget) > count_held(before, budget) &&
+        bytes() + held - (entry.lacked_quota ? 0 : kHeldBytesMax) >= quota + quota / 64)
       return false;
-    const int64_t had = key_bytes(before, space);
+    const int64_t had = key_bytes(before, budget);
     if (bytes() <= had) continue;
-    const bool has_lease = std::ranges::any_of(run.state.spaces.at(space), [&](const auto& one) {
-      return one.second.modified == run.revision && one.second.lease != 0;
-    });
-    const int64_t room = quota - usage.held_bytes;
+    const bool has_lease = sum_over(budget, [&](const std::string& space) {
+                             return std::ranges::count_if(run.state.spaces.at(space), [&](const auto& one) {
+                               return one.second.modified == run.revision && one.second.lease != 0;
+                             });
+                           }) > 0;
+    const int64_t room = quota - held;
     const int64_t reserve = has_lease && !entry.lacked_quota ? quota / 128 : 0;
-    int64_t left = entry.evicted.at(space);
+    int64_t left = count_evicted(entry, budget);
     for (; bytes() > std::max(had, room + reserve); --left) {
-      if (!evict_one(run, space)) return false;
+      if (!evict_one(run, budget)) return false;
     }
-    while (left > 0 && (is_cluster_full || bytes() > std::max(had, room)) && evict_one(run, space)) --left;
+    while (left > 0 && (is_cluster_full || bytes() > std::max(had, room)) && evict_one(run, budget)) --left;
   }
   return true;
 }

@@ -22,7 +22,7 @@ const std::map<std::string_view, Operation>& all_operations() {
     std::map<std::string_view, Operation> all;
     for (const auto operations :
          {key_operations(), lease_operations(), etcd_operations(), account_operations(), factor_operations(),
-          table_operations(), namespace_operations(), cluster_operations()}) {
+          table_operations(), namespace_operations(), cluster_operations(), application_operations()}) {
       for (const Operation& operation : operations) all.emplace(operation.action, operation);
     }
     return all;
@@ -226,6 +226,8 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
     run.chosen_id = entry.chosen_id;
     run.chosen_number = entry.chosen_number;
     run.script_ms = entry.script_ms;
+    run.planned = entry.planned;
+    run.state_at = [this](int64_t earlier) -> const State& { return *at(earlier).state; };
     call.expected = run_request(run);
     const bool has_room = make_room(entry, run, before, may_lack_quota(call, revision()));
     if (entry.lacked_quota) {
@@ -273,53 +275,6 @@ void Model::check_quota(const Call& call, const LogEntry& entry, const State& be
       entry.used_bytes > std::max(rules_.quota_bytes * 65 / 64, moments_.back().used_bytes))
     mismatch(call, "lets the state grow to " + std::to_string(entry.used_bytes) +
                        " bytes, which is beyond the quota");
-}
-
-// What is equal keeps its revisions. Watches don't get these changes, but begin again.
-void Model::restore(const LogEntry& entry, Execution& run) const {
-  const Moment& snapshot = at(entry.restored);
-  const auto is_restored = [&](const std::string& space) {
-    return !entry.restored_spaces || entry.restored_spaces->contains(space);
-  };
-  for (const auto& [space, saved] : snapshot.state->spaces) {
-    if (!is_restored(space)) continue;
-    // For its history, that is like a clearing.
-    if (entry.restored_spaces) run.done.clearings.emplace(space, run.revision);
-    Keys restored;
-    for (auto [name, key] : saved) {
-      const bool is_temporary = key.expires_ms != 0 || key.lease != 0;
-      if ((is_temporary && !entry.restores_lifetimes) ||
-          (key.lease != 0 && !run.state.leases.contains(key.lease)))
-        continue;
-      if (key.expires_ms != 0) key.expires_ms += run.lease_ms - snapshot.lease_ms;
-      const Key* now = run.find(space, name);
-      const auto content = [](const Key& one) {
-        return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id);
-      };
-      const bool is_equal =
-          now != nullptr && content(*now) == content(key) && (!run.state.is_third || key.expires_ms == 0);
-      restored[name] = is_equal ? *now : run.put(space, name, key);
-    }
-    run.state.spaces.at(space) = restored;
-  }
-  std::erase_if(run.done.changes, [&](const Change& change) { return is_restored(change.space); });
-  for (const auto& [space, saved] : snapshot.state->settings) {
-    if (entry.restores_settings && is_restored(space) && !run.state.settings.contains(space))
-      run.put_row(run.state.settings, space, saved.fields);
-  }
-  if (entry.restored_spaces) return;
-  for (const auto table : {&State::sites, &State::policies}) {
-    Rows& rows = run.state.*table;
-    const Rows& saved = (*snapshot.state).*table;
-    std::erase_if(rows, [&](const auto& row) { return !saved.contains(row.first); });
-    for (auto [id, row] : saved) {
-      // A probe key that was replaced stays replaced.
-      const int64_t generation = rows.contains(id) ? number_of(rows.at(id).fields, "key_generation") : 0;
-      if (generation > number_of(row.fields, "key_generation"))
-        row.fields = with(row.fields, {{"key_generation", generation}});
-      if (!rows.contains(id) || rows.at(id).fields != row.fields) run.put_row(rows, id, row.fields);
-    }
-  }
 }
 
 int64_t Model::oldest_known(const Call& call) const {
@@ -376,6 +331,7 @@ std::optional<Response> Model::read_at(int64_t revision, const Call& call, int64
   run.rank = valid_rights(copy, call, 0).rank;
   run.sees_grants =
       permits(rights_of(*at(call.credential.since).state, call.credential), "GET /api/v1/groups", "");
+  run.state_at = [this](int64_t earlier) -> const State& { return *at(earlier).state; };
   run.latest_wall_ms = wall_ms(now_ms) + kWallErrorMs;
   run.lag_ms = (now_ms - moment.committed_ms) * 11 / 10 + kCommitDelayMaxMs;
   const Response response = run_request(run);
@@ -416,9 +372,11 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
       needs_upgrade(call.request) && refusal_of(valid_rights(known, call, 0), call.request) == 0)
     return;
   check_admission(call, 0, now_ms);
-  if (text_of(response.body, "code") == "upgrade_pending" && !at(oldest_known(call)).state->is_upgraded &&
-      (needs_upgrade(call.request) || names_wide_key(call.request)))
-    return;
+  const bool is_too_new =
+      (!known.is_upgraded && (needs_upgrade(call.request) || names_wide_key(call.request))) ||
+      (!known.is_third && call.request.action.find("/applications") != std::string::npos &&
+       writes(call.request));
+  if (is_too_new && text_of(response.body, "code") == "upgrade_pending") return;
   const int64_t past =
       number_of(call.request.body, "revision") + whole_number(arg_of(call.request, "revision")).value_or(0);
   const bool is_compacted =

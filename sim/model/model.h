@@ -40,7 +40,8 @@ struct LogEntry {
   Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
   // At most so many keys were evicted from each namespace.
   std::map<std::string, int64_t> evicted = {};
-  int64_t script_ms = 0;  // see Execution
+  int64_t script_ms = 0;  // see Execution, also for the next
+  Json planned = {};
 };
 
 // One attempt of a request.
@@ -114,6 +115,7 @@ class Model {
   void execute(Call& call, const LogEntry& entry, Execution& run, int64_t now_ms);
   std::optional<Response> stored_for(const Call& call) const;
   void check_quota(const Call& call, const LogEntry& entry, const State& before, const State& after) const;
+  // restores.cpp
   void restore(const LogEntry& entry, Execution& run) const;
   // The oldest revision by which a node may judge the call's credential.
   int64_t oldest_known(const Call& call) const;

@@ -1,6 +1,7 @@
 // The settings of namespaces, their clearing, and groups (deploy/docs/namespaces.md).
 #include <utility>
 
+#include "sim/model/ownership.h"
 #include "sim/model/state.h"
 
 namespace patronus::sim::model {
@@ -30,40 +31,46 @@ void check_ids(const Execution& run) {
 }
 
 // Returns the status: 201 if the row is new.
-int replace_row(Execution& run, Rows State::* table, const std::string& name) {
+int replace_row(Execution& run, Rows State::* table, const std::string& name, const Json& fields) {
   const int64_t modified = modified_in(run.state.*table, name);
   if (run.has_arg("If-Match") && run.number_arg("If-Match") != modified) {
     throw Refusal{{.later = [=](const State& state) -> Response {
       return {412, object({{"code", "precondition_failed"}}), modified_in(state.*table, name)};
     }}};
   }
-  run.put_row(run.state.*table, name, run.request.body);
+  run.put_row(run.state.*table, name, fields);
   return modified == 0 ? 201 : 200;
 }
 
+// Those in effect.
 Row settings_of(const State& state, const std::string& name) {
-  return state.settings.contains(name) ? state.settings.at(name) : Row{object()};
+  Row row = state.settings.contains(name) ? state.settings.at(name) : Row{object()};
+  for (const char* field : {"private", "history_bytes", "eviction"})
+    row.fields = with(row.fields, {{field, state.setting(name, field)}});
+  return row;
 }
 
 Json namespace_item(const State& state, const std::string& name, const Row& settings, bool with_grants) {
   const Json& fields = settings.fields;
   const Usage& usage = state.usage.at(name);
-  const Json item = object({{"name", name},
-                            {"quota_bytes", fields.get("quota_bytes")},
-                            {"history_bytes", fields.get("history_bytes")},
-                            {"eviction", has(fields, "eviction") ? text_of(fields, "eviction") : "none"},
-                            {"private", flag_of(fields, "private")},
-                            {"mod_revision", settings.modified},
-                            {"usage", object({{"keys", state.spaces.at(name).size()},
-                                              {"bytes", usage.bytes},
-                                              {"history_bytes", usage.history_bytes},
-                                              {"oldest_revision", usage.oldest}})}});
+  Json item = object({{"name", name},
+                      {"quota_bytes", fields.get("quota_bytes")},
+                      {"history_bytes", fields.get("history_bytes")},
+                      {"eviction", fields.get("eviction")},
+                      {"private", flag_of(fields, "private")},
+                      {"mod_revision", settings.modified},
+                      {"usage", object({{"keys", state.spaces.at(name).size()},
+                                        {"bytes", usage.bytes},
+                                        {"history_bytes", usage.history_bytes},
+                                        {"oldest_revision", usage.oldest}})}});
+  if (const std::string owner = owner_of(state, name); !owner.empty())
+    item = with(item, {{"application", owner}});
+  if (shares_quota(state, name)) item = with(item, {{"shares_quota", true}});
   return with_grants ? with(item, {{"grants", living(state, fields)}}) : item;
 }
 
-Response namespace_response(const Execution& run, int status, bool with_grants) {
-  const std::string name = run.arg("namespace");
-  return {.later = [=, settings = settings_of(run.state, name)](const State& state) -> Response {
+Response namespace_response(const std::string& name, const Row& settings, int status, bool with_grants) {
+  return {.later = [=](const State& state) -> Response {
     return {status, namespace_item(state, name, settings, with_grants), settings.modified};
   }};
 }
@@ -83,10 +90,57 @@ Response list_namespaces(Execution& run) {
   return {200, with(run.page(items), {{"revision", run.revision}})};
 }
 
+Response get_namespace(Execution& run) {
+  const std::string name = run.arg("namespace");
+  return namespace_response(name, settings_of(run.state, name), 200, run.sees_grants);
+}
+
+// A request names the settings that it wants in effect. What it leaves out follows the namespace's
+// application, and so does what equals the application's, unless the namespace has that of its own already.
+Json plan_settings(const State& state, const Request& request) {
+  const Json& body = request.body;
+  const std::string& space = request.args.at("namespace");
+  const std::string owner = owner_of(state, space);
+  const Json application =
+      owner.empty() ? object({{"eviction", "none"}}) : state.applications.at(owner).fields;
+  const Json stored = state.settings.contains(space) ? state.settings.at(space).fields : object();
+  const auto own_value = [&](const char* field, const Json& given, bool may_stay) {
+    const bool follows = !has(body, field) || (body.get(field) == application.get(field) &&
+                                               !(may_stay && stored.get(field) == given));
+    return follows ? Json() : given;
+  };
+  const bool has_quota = has(body, "quota_bytes");
+  const Json eviction = has(body, "eviction") ? body.get("eviction")
+                        : has_quota           ? Json("none")
+                                              : application.get("eviction");
+  const bool is_none = eviction == Json("none");
+  const Json own_eviction =
+      has_quota || owner.empty()
+          ? (is_none ? Json() : eviction)
+          : own_value("eviction", is_none ? Json("never") : eviction, !has(stored, "quota_bytes"));
+  const List grants = living(state, body);
+  return object(
+      {{"private", has(body, "private") ? flag_of(body, "private") : !owner.empty()},
+       {"history_bytes", own_value("history_bytes", body.get("history_bytes"), true)},
+       {"eviction", own_eviction},
+       {"grants", grants},
+       {"grant_count", grants.size()},
+       {"history_in_effect", (has(body, "history_bytes") ? body : application).get("history_bytes")},
+       {"eviction_in_effect", eviction}});
+}
+
 Response put_namespace(Execution& run) {
   check_ids(run);
-  run.audit("namespace.set", run.arg("namespace"), anything());
-  return namespace_response(run, replace_row(run, &State::settings, run.arg("namespace")), true);
+  const std::string name = run.arg("namespace");
+  const Json plan = run.plan(plan_settings);
+  Json own = run.request.body;
+  for (const char* field : {"private", "history_bytes", "eviction", "grants"})
+    own = with(own, {{field, plan.get(field)}});
+  const int status = replace_row(run, &State::settings, name, own);
+  run.audit("namespace.set", name, anything());
+  const Json shown = with(
+      own, {{"history_bytes", plan.get("history_in_effect")}, {"eviction", plan.get("eviction_in_effect")}});
+  return namespace_response(name, {.fields = shown, .modified = run.revision}, status, true);
 }
 
 // Watches don't get these deletions, but begin again.
@@ -116,7 +170,7 @@ Response put_group(Execution& run) {
   const std::string name = run.has_arg("name") ? run.arg("name") : text_of(run.request.body, "name");
   check_ids(run);
   if (!run.has_arg("name") && run.state.groups.contains(name)) refuse(409, "group_exists");
-  const int status = replace_row(run, &State::groups, name);
+  const int status = replace_row(run, &State::groups, name, run.request.body);
   run.audit("group.set", name, anything());
   return {.later = [=, group = run.state.groups.at(name)](const State& state) -> Response {
     return {status, group_item(state, name, group), group.modified};
@@ -144,8 +198,7 @@ Response list_groups(Execution& run) {
 
 constexpr Operation kNamespaceOperations[] = {
     {"GET /api/v1/namespaces", list_namespaces},
-    {"GET /api/v1/namespaces/{namespace}",
-     [](Execution& run) { return namespace_response(run, 200, run.sees_grants); }},
+    {"GET /api/v1/namespaces/{namespace}", get_namespace},
     {"PUT /api/v1/namespaces/{namespace}", put_namespace},
     {"DELETE /api/v1/namespaces/{namespace}", delete_namespace},
     {"POST /api/v1/namespaces/{namespace}/clear", clear_namespace},

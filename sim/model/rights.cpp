@@ -33,8 +33,10 @@ Rights rights_of(const State& state, const Credential& credential) {
     rights.namespaces.insert(text_of(fields, "redis_namespace") + (i == 0 ? "" : "-" + std::to_string(i)));
   if (has(fields, "etcd_namespace"))
     rights.namespaces.insert(rights.etcd_space = text_of(fields, "etcd_namespace"));
+  for (const auto& [space, keys] : state.spaces) {
+    if (state.setting(space, "private") == Json(true)) rights.private_spaces.insert(space);
+  }
   for (const auto& [space, settings] : state.settings) {
-    if (flag_of(settings.fields, "private")) rights.private_spaces.insert(space);
     for (const Json& grant : list_of(settings.fields, "grants")) {
       if (!is_grant_for(state, grant, credential.principal)) continue;
       Rank& granted = rights.grants[space];
@@ -59,7 +61,10 @@ int refusal_of(const Rights& rights, const Request& request) {
     return rank_in(rights, lock.substr(0, lock.find('/'))) >= Rank::kViewer;
   };
   const std::set<std::string> spaces = spaces_of(request);
-  bool may = !spaces.empty() || permits(rights, request.action, "");
+  // Whether an application is the caller's own is decided when it is read.
+  const bool reads_application = request.action == "GET /api/v1/applications/{name}";
+  bool may =
+      !spaces.empty() || permits(rights, reads_application ? "GET /api/v1/applications" : request.action, "");
   for (const std::string& space : spaces) {
     may = may && permits(rights, request.action, space);
     for (const Words& words : request.commands) may = may && permits(rights, "redis " + words[0], space);

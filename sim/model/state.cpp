@@ -5,6 +5,8 @@
 #include <sstream>
 #include <utility>
 
+#include "sim/world/violation.h"
+
 namespace patronus::sim::model {
 namespace {
 
@@ -28,6 +30,28 @@ int64_t Execution::number_arg(const std::string& name) const {
   std::string text = arg(name);
   std::erase(text, '"');
   return whole_number(text).value_or(0);
+}
+
+Json Execution::plan(Json (*prepare)(const State&, const Request&)) const {
+  if (!is_entry) return prepare(state, request);
+  std::optional<picojson::object> common;
+  for (int64_t seen = began; seen < revision; ++seen) {
+    try {
+      const picojson::object one = prepare(state_at(seen), request).get<picojson::object>();
+      if (!std::ranges::all_of(one, [&](const auto& field) {
+            return !has(planned, field.first) || planned.get(field.first) == field.second;
+          }))
+        continue;
+      if (!common) common = one;
+      for (auto& [name, value] : *common) value = value == one.at(name) ? value : anything();
+    } catch (const Refusal&) {
+      continue;
+    }
+  }
+  if (common) return Json(*common);
+  throw Violation("model", describe(request) + " is in the log at revision " + std::to_string(revision) +
+                               " as " + shown(planned) + ", which no state since revision " +
+                               std::to_string(began) + " allows");
 }
 
 const Key* Execution::find(const std::string& space, const std::string& name) const {

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,8 +20,8 @@
 
 namespace patronus::sim::model {
 
-// The namespaces that only the generator writes to.
-inline constexpr std::array<const char*, 5> kSpaces{"shop", "shop-1", "redis", "redis-1", "etcd"};
+// The namespaces that only the generator writes to. It uses the last two only for applications.
+inline constexpr std::array kSpaces{"shop", "shop-1", "redis", "redis-1", "etcd", "shop.etcd", "blog"};
 inline constexpr int64_t kSharedHistoryBytes = 32 << 20;
 inline constexpr const char* kUntyped = "application/octet-stream";
 
@@ -95,16 +96,15 @@ struct State {
       usage[space] = {};
     }
   }
-  // A field of the namespace's settings; null if it has none.
-  Json setting(const std::string& space, const std::string& name) const {
-    return settings.contains(space) ? settings.at(space).fields.get(name) : Json();
-  }
+  // ownership.cpp: a field of the settings that are in effect for the namespace; null if it has none.
+  Json setting(const std::string& space, const std::string& name) const;
 
   bool is_third = false;     // protocol version 3 or later
   bool is_upgraded = false;  // beyond protocol version 1
   std::map<std::string, Keys> spaces;
   Usages usage;
-  Rows settings;
+  Rows settings;      // the namespaces' own
+  Rows applications;  // by name
   Rows groups;
   List cluster_settings{object()};  // those that are set, by version
   int64_t cluster_settings_modified = 0;
@@ -173,18 +173,25 @@ struct Execution {
   bool sees_grants = false;    // of a read: its caller began as an administrator
   int64_t lag_ms = 0;          // of a read: how much later than `lease_ms` it may happen
   int64_t latest_wall_ms = 0;  // at which a node may have refused the request by itself
-  // What a node chooses for a new object: its id, and a lock's fencing token. For the cluster's
+  // What a node chooses for a new object: its id, a lock's fencing token, a token's time. For the cluster's
   // settings the number is 1 if the node has checked the request against an earlier version, and for a
   // compaction if an earlier one has named the revision.
   std::string chosen_id = {};
   int64_t chosen_number = 0;
   History done = {};
   int64_t script_ms = 0;  // the lease time at which the leader ran the request's scripts
+  std::function<const State&(int64_t revision)> state_at = nullptr;
+  Json planned = {};  // the fields of plan() that the entry tells
 
   bool has_arg(const std::string& name) const { return request.args.contains(name); }
   // Empty or 0 if it is missing. Quotes around a number don't count.
   std::string arg(const std::string& name) const { return has_arg(name) ? request.args.at(name) : ""; }
   int64_t number_arg(const std::string& name) const;
+
+  // A node checks and completes some requests before it logs them, by any state since they were sent.
+  // `prepare` does that, or refuses. Its result must agree with the entry; other fields become anything() if
+  // several states fit and differ in them.
+  Json plan(Json (*prepare)(const State&, const Request&)) const;
 
   const Key* find(const std::string& space, const std::string& name) const;
   // The keys as they were at an earlier revision, or else as they are; nullopt if that is compacted.
@@ -222,6 +229,7 @@ std::span<const Operation> factor_operations();
 std::span<const Operation> table_operations();
 std::span<const Operation> namespace_operations();
 std::span<const Operation> cluster_operations();
+std::span<const Operation> application_operations();
 Response run_redis(Execution& run);
 
 // rights.cpp: what a user or token may do, whether or not its session or time has ended.

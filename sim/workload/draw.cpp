@@ -1,6 +1,14 @@
 #include "sim/workload/draw.h"
 
+#include "sim/model/ownership.h"
+
 namespace patronus::sim {
+
+std::string Draw::space() const {
+  if (state().applications.empty() || chance(600)) return pick_of(std::span(model::kSpaces).first(5));
+  const auto& [name, application] = pick_of(state().applications);
+  return pick_of(model::owned_spaces(name, application.fields));
+}
 
 std::string Draw::value(bool may_be_binary) const {
   if (profile.fills_quota && chance(700)) return std::string(2'000 + tape.choose(5'000), 'q');
@@ -35,11 +43,24 @@ model::Request Draw::with_condition(model::Request request, const model::Rows& r
   return request;
 }
 
+model::Request Draw::if_unchanged(model::Request request, const model::Rows& rows) const {
+  const auto row = rows.find(request.args.begin()->second);
+  if (row != rows.end() && chance(200))
+    request.args["If-Match"] = '"' + std::to_string(near(row->second.modified)) + '"';
+  return request;
+}
+
 // Worlds with few stored responses would evict them; sim/workload/client.h covers that.
 model::Request Draw::idempotent(model::Request request) const {
   if (!profile.few_responses && chance(300))
     request.args["Idempotency-Key"] = chance(100) ? "reused" : "g" + std::to_string(serial);
   return request;
+}
+
+model::Request draw_from(Draw& d, std::span<const Choice> choices) {
+  std::vector<const Choice*> lots;
+  for (const Choice& choice : choices) lots.insert(lots.end(), choice.weight, &choice);
+  return d.pick_of(lots)->draw(d);
 }
 
 }  // namespace patronus::sim

@@ -46,7 +46,7 @@ struct Draw {
   // The id of an element of the map; sometimes, and if it is empty, one that doesn't exist.
   std::string id_in(const auto& map) const { return map.empty() || chance(50) ? "none" : pick_of(map).first; }
 
-  std::string space() const { return pick_of(model::kSpaces); }
+  std::string space() const;
   std::string key() const {
     return chance(80) ? pick_of(model::wide_keys()) : pick({"a", "ab", "b", "b/c", "\xc3\xa9"});
   }
@@ -75,6 +75,8 @@ struct Draw {
   model::Request paged(model::Request request) const;
   model::Request with_consistency(model::Request request) const;
   model::Request with_condition(model::Request request, const model::Rows& rows) const;
+  // The first argument names the row.
+  model::Request if_unchanged(model::Request request, const model::Rows& rows) const;
   model::Request idempotent(model::Request request) const;
 };
 
@@ -91,6 +93,9 @@ std::span<const Choice> factor_choices();
 std::span<const Choice> table_choices();
 std::span<const Choice> namespace_choices();
 std::span<const Choice> cluster_choices();
+std::span<const Choice> application_choices();
+// One of them, by their weights.
+model::Request draw_from(Draw& d, std::span<const Choice> choices);
 
 model::Request draw_founder_login();
 // With a password alone; or a new user.

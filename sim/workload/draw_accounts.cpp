@@ -84,7 +84,7 @@ Request draw_audit_search(Draw& d) {
   if (!request.args.contains("user") || d.chance(300))
     request.args["action"] =
         d.pick({"user.update", "user.delete", "token.create", "token.revoke", "site.create", "policy.update",
-                "namespace.set", "namespace.clear", "group.set"});
+                "namespace.set", "namespace.clear", "group.set", "app.add", "app.set", "app.remove"});
   return request;
 }
 

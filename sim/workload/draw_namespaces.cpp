@@ -1,4 +1,5 @@
 // Requests about the settings of namespaces, their clearing, and groups.
+#include "sim/model/ownership.h"
 #include "sim/workload/draw.h"
 
 namespace patronus::sim {
@@ -15,11 +16,16 @@ Request about_a_namespace(const Draw& d, const std::string& method, const std::s
   return {method + " /api/v1/namespaces/{namespace}" + suffix, {{"namespace", d.space()}}};
 }
 
-Request if_unchanged(const Draw& d, Request request, const model::Rows& rows) {
-  const auto row = rows.find(request.args.begin()->second);
-  if (row != rows.end() && d.chance(200))
-    request.args["If-Match"] = '"' + std::to_string(d.near(row->second.modified)) + '"';
-  return request;
+// Mostly such that it stays in the quota of its application.
+Json draw_owned_settings(const Draw& d, const Json& application, const model::List& grants) {
+  Json body = object({{"grants", d.chance(500) ? grants : model::List()}});
+  if (d.chance(400)) body = with(body, {{"private", d.chance(500)}});
+  if (d.chance(400))
+    body = with(body, {{"history_bytes",
+                        d.chance(500) ? model::number_of(application, "history_bytes") : d.number(3'000)}});
+  if (d.chance(600))
+    body = with(body, {{"eviction", d.chance(500) ? application.get("eviction") : Json("none")}});
+  return body;
 }
 
 Request draw_settings(Draw& d) {
@@ -32,6 +38,11 @@ Request draw_settings(Draw& d) {
   grant("user", d.id_in(d.state().users));
   grant("token", d.id_in(d.state().tokens));
   Request request = about_a_namespace(d, "PUT");
+  const std::string owner = model::owner_of(d.state(), request.args.at("namespace"));
+  if (!owner.empty() && d.chance(750)) {
+    request.body = draw_owned_settings(d, d.state().applications.at(owner).fields, grants);
+    return d.if_unchanged(request, d.state().settings);
+  }
   request.body = object({{"private", d.chance(500)}, {"grants", grants}});
   if (d.chance(400))
     request.body = with(request.body, {{"history_bytes", d.chance(200) ? 0 : d.number(3'000)}});
@@ -41,7 +52,7 @@ Request draw_settings(Draw& d) {
   if (d.profile.small_quotas && d.chance(700))
     request.body =
         with(request.body, {{"eviction", d.state().is_third && d.chance(400) ? "oldest" : "expiring"}});
-  return if_unchanged(d, request, d.state().settings);
+  return d.if_unchanged(request, d.state().settings);
 }
 
 Request draw_usage(Draw& d) {
@@ -63,7 +74,7 @@ Request draw_group_request(Draw& d) {
   }
   if (method == "POST")
     return {"POST /api/v1/groups", {}, object({{"name", draw_group_name(d)}, {"users", users}})};
-  return if_unchanged(d, {request.action, request.args, object({{"users", users}})}, d.state().groups);
+  return d.if_unchanged({request.action, request.args, object({{"users", users}})}, d.state().groups);
 }
 
 constexpr Choice kNamespaceChoices[] = {

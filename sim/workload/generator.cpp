@@ -1,8 +1,10 @@
 #include "sim/workload/generator.h"
 
 #include <algorithm>
+#include <set>
 
 #include "sim/checkers/worker_checker.h"
+#include "sim/model/ownership.h"
 
 namespace patronus::sim {
 
@@ -19,6 +21,19 @@ std::string with_one_character_changed(Track& tape, std::string secret) {
       tape.chance(300) ? secret.back() : secret[tape.choose(static_cast<uint32_t>(secret.size()))];
   changed = changed == 'A' ? 'Q' : 'A';
   return secret;
+}
+
+// How a request in an application's namespace is counted a second time; empty for other requests.
+std::string kind_of_visit(const model::State& state, const model::Call& call) {
+  const std::set<std::string> spaces = model::spaces_of(call.request);
+  const std::string owner = spaces.empty() ? "" : model::owner_of(state, *spaces.begin());
+  if (owner.empty()) return "";
+  const auto token = state.tokens.find(call.credential.id);
+  if (token == state.tokens.end() || model::application_of(state, token->second) != owner)
+    return "another caller in an application";
+  return std::string("an application by ") + (call.request.is_redis()  ? "Redis"
+                                              : call.request.is_etcd() ? "etcd"
+                                                                       : "HTTP");
 }
 
 }  // namespace
@@ -62,6 +77,11 @@ Generator::Generator(const Profile& profile, Events& events, Tape& tape, Network
     families_.insert(families_.end(), families_.size(), factor_choices());
     pause_max_ = std::min<Duration>(pause_max_, 25ms);
   }
+  // An application too needs many requests until its quota is full.
+  if (tape.track("generator").chance(profile.small_quotas ? 400 : 150)) {
+    families_.insert(families_.end(), 2 * families_.size(), application_choices());
+    pause_max_ = std::min<Duration>(pause_max_, 15ms);
+  }
 }
 
 int64_t Generator::now_ms() const { return (events_.now() - Instant{}) / 1ms; }
@@ -79,7 +99,7 @@ void Generator::finish() {
     last_reads_.push_back({"GET /api/v1/state/{namespace}", {{"namespace", space}}});
   for (const char* path : {"users", "tokens", "groups"})
     last_reads_.push_back({std::string("GET /api/v1/") + path});
-  for (const char* path : {"sites", "policies", "paths", "namespaces"})
+  for (const char* path : {"sites", "policies", "paths", "namespaces", "applications"})
     last_reads_.push_back({std::string("GET /api/v1/") + path, {{"consistency", "linearizable"}}});
 }
 
@@ -109,6 +129,8 @@ std::optional<model::Request> Generator::closing_request() const {
   if (model::has(model_.state().cluster_settings.back(), "leader_zone"))
     return model::Request{
         "PATCH /api/v1/cluster/config", {}, model::object({{"leader_zone", model::Json()}})};
+  if (const model::Rows& applications = model_.state().applications; !applications.empty())
+    return model::Request{"DELETE /api/v1/applications/{name}", {{"name", applications.begin()->first}}};
   for (const auto& [space, keys] : model_.state().spaces) {
     if (model_.state().settings.contains(space))
       return model::Request{"DELETE /api/v1/namespaces/{namespace}", {{"namespace", space}}};
@@ -140,13 +162,11 @@ void Generator::act(Client& client) {
 
 model::Request Generator::draw_request(Draw& draw) const {
   if (profile_.workers && token_for(kWorkerSpace) == nullptr && draw.chance(700)) return draw_token(draw);
-  const std::span<const Choice> family = draw.pick_of(families_);
-  std::vector<const Choice*> lots;
-  for (const Choice& choice : family) lots.insert(lots.end(), choice.weight, &choice);
-  const model::Request request = draw.pick_of(lots)->draw(draw);
+  const model::Request request = draw_from(draw, draw.pick_of(families_));
   const auto may = [&](const model::Credential& one) { return model_.permits_now(request, one); };
   // Only tokens can use Redis.
-  const bool lacks_token = request.is_redis() && std::none_of(credentials_.begin(), credentials_.end(), may);
+  const bool lacks_token =
+      request.is_redis() && !draw.caller && std::none_of(credentials_.begin(), credentials_.end(), may);
   return lacks_token && !draw.chance(300) ? draw_token(draw) : request;
 }
 
@@ -245,8 +265,10 @@ void Generator::take(Client& client, model::Call& call, const WireResult& result
   if (trace_.keeps())
     trace_.line(events_.now(), client.name,
                 "result: " + (has_response ? describe(result.response) : without));
-  ++responses_[call.request.action + ": " +
-               (has_response ? std::to_string(result.response.status) : without)];
+  const std::string status = ": " + (has_response ? std::to_string(result.response.status) : without);
+  ++responses_[call.request.action + status];
+  if (const std::string visit = kind_of_visit(model_.state(), call); !visit.empty())
+    ++responses_[visit + status];
   if (result.kind == WireResult::Kind::kNotDone) model::Model::check_not_done(call);
   if (has_response) {
     model_.check(call, result.response, now_ms());
@@ -266,16 +288,19 @@ void Generator::learn(Client& client, const model::Call& call, const model::Resp
                             model::text_of(body.get("user"), "id"), "", model::text_of(body, "access_token"),
                             call.revision});
   }
-  if (call.request.action == "POST /api/v1/tokens" && response.status == 201) {
-    const std::string id = model::text_of(body, "id");
+  const auto keep_token = [&](const std::string& id, const model::Json& fields) {
     credentials_.push_back(
-        {Kind::kToken, id, id, model::text_of(body, "name"), model::text_of(body, "token"), call.revision});
-    if (model::has(call.request.body, "redis_namespace"))
-      credentials_.back().redis_space = model::text_of(call.request.body, "redis_namespace");
-    if (model::has(call.request.body, "etcd_namespace"))
-      credentials_.back().etcd_space = model::text_of(call.request.body, "etcd_namespace");
-  }
-  if (model::has(body, "token") && model::has(body, "user"))
+        {Kind::kToken, id, id, model::text_of(fields, "name"), model::text_of(body, "token"), call.revision});
+    if (model::has(fields, "redis_namespace"))
+      credentials_.back().redis_space = model::text_of(fields, "redis_namespace");
+    if (model::has(fields, "etcd_namespace"))
+      credentials_.back().etcd_space = model::text_of(fields, "etcd_namespace");
+  };
+  if (call.request.action == "POST /api/v1/tokens" && response.status == 201)
+    keep_token(model::text_of(body, "id"), call.request.body);
+  if (const std::string id = model::text_of(body, "token_id"); model_.state().tokens.contains(id))
+    keep_token(id, model_.state().tokens.at(id).fields);
+  if (model::has(body, "token") && model::has(body, "url"))
     links_.push_back({model::text_of(body, "token"), model::text_of(body.get("user"), "id"), call.revision});
   wallet_.learn(call, body);
   if (credentials_.size() > kCredentialsKept)

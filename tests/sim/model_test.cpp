@@ -42,12 +42,13 @@ class ModelTest : public ::testing::Test {
     return model_.begin(label_ = std::to_string(++sent_), request, caller, now_ms_);
   }
   // Of the request that was sent last.
-  void commit(const std::string& chosen_id = {}) {
+  void commit(const std::string& chosen_id = {}, const Json& planned = {}) {
     model_.commit({.lease_ms = now_ms_,
                    .label = label_,
                    .origin = std::to_string(++sent_),
                    .chosen_id = chosen_id,
-                   .used_bytes = 1'000},
+                   .used_bytes = 1'000,
+                   .planned = planned},
                   now_ms_);
   }
   std::shared_ptr<model::Call> write(const Request& request, const Credential& caller,
@@ -123,6 +124,24 @@ TEST_F(ModelTest, ADamagedTokenAndOneForAnotherNamespaceReadNothing) {
   EXPECT_THROW(check(send(kRead, token), {403}), Violation);
 }
 
+TEST_F(ModelTest, AnApplicationIsAddedOnlyIfItsNamespaceWasUnusedAtSomeMomentOfTheRequest) {
+  const Request add{"POST /api/v1/applications", {}, object({{"name", "shop"}})};
+  send(add, root_);
+  const std::string early = label_;
+  write(put_of("x"), root_);
+  send(add, root_);
+  EXPECT_THROW(commit("token"), Violation);
+  check(send(add, root_), {409, object({{"code", "namespace_in_use"}})});
+  label_ = early;
+  commit("token", object({{"redis", false}}));
+  EXPECT_TRUE(model_.state().applications.contains("shop"));
+}
+
+TEST_F(ModelTest, AnEntryHasOnlyWhatItsRequestAsksFor) {
+  send({"POST /api/v1/applications", {}, object({{"name", "shop"}})}, root_);
+  EXPECT_THROW(commit("token", object({{"redis", true}})), Violation);
+}
+
 TEST_F(ModelTest, AWatchHasEachChangeOnceAndInOrder) {
   write(put_of("x"), root_);
   write(put_of("y"), root_);
@@ -151,7 +170,8 @@ TEST(Totals, TooManyChecksWithoutAResultFailARun) {
 }
 
 TEST(Generator, GetsASuccessForEveryOperationOfTheModel) {
-  std::set<std::string> missing;
+  std::set<std::string> missing{"an application by HTTP", "an application by Redis",
+                                "an application by etcd"};
   for (const std::string& action : model::modelled_actions()) missing.insert(action);
   for (uint64_t seed = 1; seed <= 500 && !missing.empty(); ++seed) {
     const Outcome outcome = run_world(Tape::from_seed(seed), false);

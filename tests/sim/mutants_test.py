@@ -125,6 +125,8 @@ CAUGHT = [
     ("no-grant-check-at-apply", "who has lost a grant still writes through a node that lags"),
     ("ignore-lease-scope", "one application ends the lease of another"),
     ("ignore-namespace-quota", "one namespace fills the cluster"),
+    ("quota-for-each-database", "an application takes its quota once for each of its databases"),
+    ("open-applications", "everybody with a role reads and writes an application's keys"),
     ("evict-latest", "a cache loses the keys that it needs longest"),
     ("keep-refused-changes", "a write that is refused for lack of quota takes effect"),
     ("read-present-for-past", "a read at an old revision lacks keys"),

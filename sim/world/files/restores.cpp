@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 #include <variant>
 
+#include "core/base/archive.h"
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
+#include "core/state/rights/application.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/restore.h"
 #include "io/storage/snapshot/format.h"
@@ -34,6 +38,34 @@ size_t count_keys(const Backup& backup) {
   size_t count = 0;
   for (const auto& [key, value] : backup.rows) count += keys.read(key, value) ? 1U : 0U;
   return count;
+}
+
+// The row of each namespace's application.
+std::map<std::string, KeyView, std::less<>> owners_in(const Backup& backup) {
+  std::map<std::string, KeyView, std::less<>> owners;
+  for (const auto& [key, value] : backup.rows) {
+    if (!is_access_row(key) || key_name(key).ns != kApplicationNamespace) continue;
+    const KeyView row = decode_key_row(key, value).value();
+    for (const std::string& ns : namespaces_of_application(row.key, row.value)) owners.emplace(ns, row);
+  }
+  return owners;
+}
+
+// Keys of an application that was removed after the older backup return private.
+void add_settings_of_removed(const Backup& latest, const Backup& older, auto& rows) {
+  const std::string closed = serialized(NamespaceSettings{.is_private = true});
+  const auto still_owned = owners_in(latest);
+  for (auto [ns, row] : owners_in(older)) {
+    const auto is_its_key = [&, &name = ns](const auto& one) {
+      return is_key_row(one.first) && key_name(one.first).ns == name;
+    };
+    if (still_owned.contains(ns) || std::ranges::none_of(older.rows, is_its_key)) continue;
+    std::string key;
+    name_row(kSettingsNamespace, ns, key);
+    row.key = ns;
+    row.value = closed;
+    rows.emplace(key, encode_key_row(row).text());
+  }
 }
 
 // The message for the operator.
@@ -130,14 +162,17 @@ void Restores::restore_merged(const Backup& latest, const Backup& older) {
   options.cluster = kRestoredCluster;
   if (tape_.chance(700)) {
     options.file = older.file;
+    const auto owned = owners_in(latest);
     for (const auto& [key, value] : older.rows) {
       if (kind_of_row(key) == RowKind::kSelection && !rows.contains(row_key(RowKind::kPolicy, key.substr(1))))
         continue;
-      // Those of a namespace that has settings in the database are not taken.
-      const bool is_settings = is_access_row(key) && key_name(key).ns == kSettingsNamespace;
+      // Those of a namespace that has settings or an application in the database are not taken.
+      const bool is_settings =
+          is_access_row(key) && key_name(key).ns == kSettingsNamespace && !owned.contains(key_name(key).key);
       if (is_settings || (!is_in_database(key) && kind_of_row(key) != RowKind::kSession))
         rows.emplace(key, value);
     }
+    add_settings_of_removed(latest, older, rows);
   }
   const auto done = restore_database(std::move(database), "founder", options);
   if (const auto* failure = std::get_if<std::string>(&done)) throw Violation("files", *failure);

@@ -1,0 +1,63 @@
+// What the restore of a snapshot does in a running cluster (deploy/docs/backups.md).
+#include <string>
+#include <tuple>
+
+#include "sim/model/model.h"
+#include "sim/model/ownership.h"
+
+namespace patronus::sim::model {
+
+// What is equal keeps its revisions. Watches don't get these changes, but begin again.
+void Model::restore(const LogEntry& entry, Execution& run) const {
+  const Moment& snapshot = at(entry.restored);
+  const auto is_restored = [&](const std::string& space) {
+    return !entry.restored_spaces || entry.restored_spaces->contains(space);
+  };
+  for (const auto& [space, saved] : snapshot.state->spaces) {
+    if (!is_restored(space)) continue;
+    // For its history, that is like a clearing.
+    if (entry.restored_spaces) run.done.clearings.emplace(space, run.revision);
+    Keys restored;
+    for (auto [name, key] : saved) {
+      const bool is_temporary = key.expires_ms != 0 || key.lease != 0;
+      if ((is_temporary && !entry.restores_lifetimes) ||
+          (key.lease != 0 && !run.state.leases.contains(key.lease)))
+        continue;
+      if (key.expires_ms != 0) key.expires_ms += run.lease_ms - snapshot.lease_ms;
+      const Key* now = run.find(space, name);
+      const auto content = [](const Key& one) {
+        return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id);
+      };
+      const bool is_equal =
+          now != nullptr && content(*now) == content(key) && (!run.state.is_third || key.expires_ms == 0);
+      restored[name] = is_equal ? *now : run.put(space, name, key);
+    }
+    run.state.spaces.at(space) = restored;
+  }
+  std::erase_if(run.done.changes, [&](const Change& change) { return is_restored(change.space); });
+  // Applications stay as they are. Keys whose application or settings were removed are as private as before.
+  for (const auto& [space, keys] : run.state.spaces) {
+    if (!is_restored(space) || run.state.settings.contains(space) || !owner_of(run.state, space).empty())
+      continue;
+    if (snapshot.state->settings.contains(space) && entry.restores_settings) {
+      run.put_row(run.state.settings, space, snapshot.state->settings.at(space).fields);
+    } else if (!keys.empty() && !owner_of(*snapshot.state, space).empty()) {
+      run.put_row(run.state.settings, space, object({{"private", true}}));
+    }
+  }
+  if (entry.restored_spaces) return;
+  for (const auto table : {&State::sites, &State::policies}) {
+    Rows& rows = run.state.*table;
+    const Rows& saved = (*snapshot.state).*table;
+    std::erase_if(rows, [&](const auto& row) { return !saved.contains(row.first); });
+    for (auto [id, row] : saved) {
+      // A probe key that was replaced stays replaced.
+      const int64_t generation = rows.contains(id) ? number_of(rows.at(id).fields, "key_generation") : 0;
+      if (generation > number_of(row.fields, "key_generation"))
+        row.fields = with(row.fields, {{"key_generation", generation}});
+      if (!rows.contains(id) || rows.at(id).fields != row.fields) run.put_row(rows, id, row.fields);
+    }
+  }
+}
+
+}  // namespace patronus::sim::model
