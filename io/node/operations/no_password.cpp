@@ -72,10 +72,7 @@ std::optional<Who> identify_without_password(Gateway& gateway, const http::Reque
   if (!needs_no_password(remote) || request.header("authorization") != nullptr) return std::nullopt;
   if (std::ranges::any_of(request.headers, is_of_browser) || !names_loopback(request.header("host")) ||
       !is_json(request.header("content-type"))) {
-    return Problem::forbidden(
-        "cross_origin",
-        "a web page could have sent this request, so it needs a token; without one, send "
-        "Content-Type: application/json to localhost, and no Origin or Sec-Fetch header");
+    return Problem::forbidden("like_a_web_page", "a web page could have sent this request");
   }
   return identify_rpc(gateway, "", remote, now, stale_will_do);
 }

@@ -85,7 +85,9 @@ void Driver::keep_placement() {
   std::optional<BatchOp> change =
       api::missing_record(store, api::kZoneNamespace, self, services_.cluster.zone);
   if (!change) change = api::missing_record(store, api::kEtcdAddressNamespace, self, etcd_address_);
-  if (!change) change = api::missing_record(store, kRedisAddressNamespace, self, redis_.address());
+  // Without waiting for its turn: a script may add an application as soon as the node is ready.
+  if (auto address = api::missing_record(store, kRedisAddressNamespace, self, redis_.address()))
+    write_own(std::move(*address));
   if (!change && node_.knows_as_leader()) change = api::outdated_placement(store);
   if (change) write_own(std::move(*change));
 }

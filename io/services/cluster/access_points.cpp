@@ -117,7 +117,10 @@ Step get_access_points(ClusterService& node, Call&, Now now) {
     return respond_with(contract::AccessPoints{access_point(node, redis_port(settings)),
                                                access_point(node, etcd_port(settings))});
   };
-  if (all_listen()) return respond(Pause::Reason::kProgress, now);
+  const std::vector<SettingsChange>& changes = node.state.registry().cluster_settings().history;
+  const bool is_settled =
+      changes.empty() || node.cluster_stamp(now).wall_ms - changes.back().wall_ms > in_ms(kListenerPatience);
+  if (is_settled || all_listen()) return respond(Pause::Reason::kProgress, now);
   return Pause{now.mono + kListenerPatience, respond, all_listen};
 }
 

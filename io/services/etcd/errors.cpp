@@ -36,6 +36,10 @@ Error error_of_problem(const http::Response& response) {
     case 401:
       return error(Code::kUnauthenticated, "invalid auth token");
     case 403:
+      if (problem == "like_a_web_page")
+        return error(Code::kPermissionDenied,
+                     "a web page could have sent this request, so it needs a token; without one, send "
+                     "Content-Type: application/json to localhost, and no Origin or Sec-Fetch header");
       return permission_denied();
     case 413:
       return error(Code::kInvalidArgument, "request is too large");

@@ -2,10 +2,25 @@
 
 from __future__ import annotations
 
+import socket
 from typing import Sequence
 
 from balanced import BalancedCluster
 from ports import Ports
+from waiting import DEADLINE_SECONDS
+
+CLIENT = "127.0.0.77"  # an address of this machine that is no trusted proxy
+
+
+def address_seen(port: int, token: str, first_bytes: Sequence[bytes] = (), source: str = "127.0.0.1") -> tuple[str, str]:
+    """The client's address in CLIENT INFO, and the one that it really has."""
+    with socket.create_connection(("127.0.0.1", port), DEADLINE_SECONDS, (source, 0)) as connection:
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        for piece in first_bytes:
+            connection.sendall(piece)
+        connection.sendall(f"AUTH {token}\r\nCLIENT INFO\r\nQUIT\r\n".encode())
+        with connection.makefile() as replies:
+            return replies.read().split(" addr=")[1].split()[0], "%s:%d" % connection.getsockname()
 
 
 class RedisCluster(BalancedCluster):

@@ -16,6 +16,7 @@ from cluster import Cluster, Node, clean_environment
 from load import Writers, check_stored
 from operators import Ctl, run_at
 from ports import Ports
+from redis_cluster import CLIENT, RedisCluster, address_seen
 from releases import LATEST, ROOT, UPGRADABLE, cluster_version_of, programs_of, source_of, version_of
 from waiting import wait_for
 
@@ -213,6 +214,27 @@ class FromLatestRelease(Ctl):
                 self.assertEqual(list(node.data.glob("aside-*")), [])
             self.saw(f"{len(writes)} writes over HTTP, and {[load.done for load in self.clients.loads]} rounds of Redis, etcd and locks; "
                      f"one login throughout, from {self.release}")
+
+
+class BehindThePresentHaproxy(Ctl):
+    def test_redis_clients_are_served_throughout_and_known_by_their_addresses_afterwards(self) -> None:
+        ports = Ports()
+        self.addCleanup(ports.release)
+        cluster = RedisCluster(ports)
+        for node in cluster.nodes:
+            node.program = programs_of("34eabf7e") / "patronusd"
+        with cluster.start():
+            token = cluster.token(["redis"])
+
+            for node in cluster.nodes:
+                # HAProxy takes the nodes in turn.
+                for _ in range(6):
+                    with redis.Redis.from_url(cluster.url(token)) as client:
+                        self.assertTrue(client.set("greeting", "hello"))
+                node.program = None
+                cluster.restart(node)
+                cluster.balancer.wait_all_up()
+            wait_for("the client's own address", lambda: address_seen(cluster.redis_port, token, source=CLIENT)[0].startswith(CLIENT))
 
 
 class FromOldestRelease(FromLatestRelease):
