@@ -334,11 +334,11 @@ EOT
   done
   if [ -e .run/redis ]; then
     echo "  Redis        redis://NAME:TOKEN@127.0.0.1:6380, nodes on 6381 to 6383"
-    echo "  Redis token  build/patronusctl token add NAME --role operator --redis NAME --private"
+    echo "  Redis token  build/patronusctl app add NAME --redis"
   fi
   if [ -e .run/etcd ]; then
     echo "  etcd         etcdctl --endpoints 127.0.0.1:2379 --user NAME:TOKEN, nodes on 2381 to 2383"
-    echo "  etcd token   build/patronusctl token add NAME --role operator --etcd NAME --private"
+    echo "  etcd token   build/patronusctl app add NAME --etcd"
   fi
   if [ -e .run/backup-targets ]; then echo "  archive      $(cat .run/backup-targets); build/patronusctl backup status"; fi
   if [ -e .run/litestream-program ]; then echo "  copies       of each node's database, by Litestream, at the same place"; fi
