@@ -47,32 +47,40 @@ std::shared_ptr<Ledger> Activity::ledger_of(const Caller& program) {
   auto at = ledgers_.find(application);
   if (at == ledgers_.end())
     at = ledgers_.emplace(application, std::make_shared<Ledger>(std::string(application))).first;
+  if (at->second->token == program.user) return at->second;
+  follow_state(at->second);
   Ledger& ledger = *at->second;
-  if (ledger.token == program.user) return at->second;
   const ApiToken& token = gateway_.token_of(program);
   ledger.token = program.user;
-  ledger.label = application == program.user ? "token:" + token.name : ledger.name;
+  if (application == program.user) ledger.label = "token:" + token.name;
   const auto own = [&](std::string ns) {
-    if (std::ranges::find(ledger.spaces, ns) == ledger.spaces.end()) ledger.spaces.push_back(std::move(ns));
+    if (std::ranges::find(ledger.spaces, ns) != ledger.spaces.end()) return;
+    ledger.ignore_evictions(gateway_.store().kv().evicted(ns));
+    ledger.spaces.push_back(std::move(ns));
   };
   for (int64_t database = 0; !token.redis_namespace.empty() && database < limits::kRedisDatabases; ++database)
     own(redis_database(token.redis_namespace, database));
   if (!token.etcd_namespace.empty()) own(token.etcd_namespace);
-  follow_state(ledger);
+  if (application != program.user) own(ledger.name);
   return at->second;
 }
 
-void Activity::follow_state(Ledger& ledger) {
+void Activity::follow_state(std::shared_ptr<Ledger>& ledger) {
   const StateView& store = gateway_.store();
-  const Application* stored = store.registry().application(ledger.name);
+  const Application* stored = store.registry().application(ledger->name);
   const int64_t created = stored == nullptr ? 0 : stored->created_wall_ms;
   // An application must not inherit from a removed one with its name. One that is adopted keeps its figures.
-  if (const int64_t before = std::exchange(ledger.created_wall_ms, created); before != created)
-    before == 0 ? ledger.forget_keys() : ledger.forget_all();
+  if (created != ledger->created_wall_ms) {
+    ledger->is_retired = ledger->created_wall_ms != 0;
+    if (ledger->is_retired) ledger = std::make_shared<Ledger>(ledger->name);
+    ledger->forget_keys();
+    ledger->created_wall_ms = created;
+  }
+  if (ledger->spaces.empty()) return;
   uint64_t evicted = 0;
-  for (const std::string& ns : ledger.spaces) evicted += store.kv().evicted(ns);
-  store.meter().add(limits::kRedisFindWork + ledger.spaces.size() * limits::kRedisVisitWork);
-  ledger.note_evictions(evicted);
+  for (const std::string& ns : ledger->spaces) evicted += store.kv().evicted(ns);
+  store.meter().add(ledger->spaces.size() * limits::kRedisVisitWork);
+  ledger->note_evictions(evicted);
 }
 
 // The id is the time with ten more bits, which tell the entries of one millisecond apart.
@@ -100,7 +108,8 @@ void Activity::end_periods(Instant now) {
     return one.second.use_count() == 1 && store.api_token(one.second->token) == nullptr &&
            store.registry().application(one.first) == nullptr;
   });
-  for (const auto& [name, ledger] : ledgers_) follow_state(*ledger);
+  store.meter().add(ledgers_.size() * limits::kRedisChangeWork);
+  for (auto& [name, ledger] : ledgers_) follow_state(ledger);
   for (int64_t left = std::min<int64_t>(ended, limits::kActivityPeriods); left > 0; --left) {
     uint64_t work = 0;
     for (const auto& [name, ledger] : ledgers_) {
@@ -141,9 +150,9 @@ Gathered Activity::own_part(const Query& query, Now now) {
 Report Activity::report(const Query& query, const NodeId& asker, Now now) {
   Report report;
   const auto at = ledgers_.find(query.application);
+  if (at != ledgers_.end()) follow_state(at->second);
   Ledger* ledger = at == ledgers_.end() ? nullptr : at->second.get();
   gateway_.meter().add(limits::kRequestWork);
-  if (ledger != nullptr) follow_state(*ledger);
   if (query.topic == Topic::kSummary) report.summary = summary();
   if (query.topic == Topic::kHistory) report_history(ledger, report);
   if (query.topic >= Topic::kRedisInfo && redis_part_) redis_part_(query, asker, ledger, report.redis, now);
@@ -159,8 +168,8 @@ Report Activity::report(const Query& query, const NodeId& asker, Now now) {
 std::vector<SummaryRow> Activity::summary() {
   std::vector<SummaryRow> rows;
   gateway_.meter().add(ledgers_.size() * limits::kRedisChangeWork);
-  for (const auto& [name, ledger] : ledgers_) {
-    follow_state(*ledger);
+  for (auto& [name, ledger] : ledgers_) {
+    follow_state(ledger);
     const Period recent = ledger->last(limits::kRecentPeriods);
     if (recent.requests + recent.connections > 0) rows.push_back({ledger->label, recent});
   }

@@ -59,8 +59,8 @@ class Activity final : private Gatherer::Host {
   [[nodiscard]] uint64_t random_word() override { return gateway_.random_word(); }
 
   void end_periods(Instant now);
-  // Brings the ledger up to date with the state.
-  void follow_state(Ledger& ledger);
+  // Brings the ledger up to date with the state, or replaces it if its application was removed.
+  void follow_state(std::shared_ptr<Ledger>& ledger);
   [[nodiscard]] std::vector<SummaryRow> summary();
   void report_history(const Ledger* ledger, Report& report) const;
   void report_clients(const Ledger& ledger, size_t limit, Instant now, Report& report) const;

@@ -68,7 +68,7 @@ void Ledger::forget_slow(Protocol protocol) {
 
 // The state's count begins anew when the settings of a namespace change.
 void Ledger::note_evictions(uint64_t all) {
-  present_.evictions += all - std::min(all, evicted_.value_or(all));
+  present_.evictions += all - std::min(all, evicted_);
   evicted_ = all;
 }
 
@@ -86,15 +86,6 @@ void Ledger::end_period() {
 void Ledger::forget_keys() {
   keys = {};
   slow_.clear();
-}
-
-void Ledger::forget_all() {
-  forget_keys();
-  present_ = ended_ = {};
-  past_.clear();
-  commands_.clear();
-  last_command_ = nullptr;
-  accepted_redis = refused = 0;
 }
 
 Period Ledger::present() const {

@@ -45,7 +45,7 @@ class Client;
 
 class Ledger {
  public:
-  explicit Ledger(std::string application) : name(std::move(application)) {}
+  explicit Ledger(std::string application) : name(std::move(application)), label(name) {}
 
   void count(const Served& request);
   // `entry` has what `request` lacks. `client` is null if it has left.
@@ -53,11 +53,11 @@ class Ledger {
   void forget_slow(Protocol protocol);
   // `all`: how many keys this node has evicted from `spaces`.
   void note_evictions(uint64_t all);
+  // So many were evicted from a namespace before it was added to `spaces`.
+  void ignore_evictions(uint64_t count) { evicted_ += count; }
   void end_period();
   // Forgets names of keys and arguments.
   void forget_keys();
-  // And everything else but the connections.
-  void forget_all();
 
   // The present one first.
   [[nodiscard]] std::vector<Period> periods() const;
@@ -75,6 +75,7 @@ class Ledger {
   std::string token;       // the id of the token that has connected last
   int64_t created_wall_ms = 0;      // of the application's object; 0 if it has none
   std::vector<std::string> spaces;  // the namespaces that its tokens own
+  bool is_retired = false;  // its application was removed, and only old connections and requests have it
   BusyKeys keys;
   uint64_t accepted_redis = 0;  // connections
   uint64_t refused = 0;         // connections of any protocol, for a limit
@@ -87,7 +88,7 @@ class Ledger {
   Period present_;
   std::deque<Period> past_;  // the latest first
   Period ended_;             // all periods before the present one
-  std::optional<uint64_t> evicted_;
+  uint64_t evicted_ = 0;
   std::unordered_map<const char*, CommandCount> commands_;
   const char* last_command_ = nullptr;  // with its count, since pipelines repeat a command
   CommandCount* last_count_ = nullptr;

@@ -34,7 +34,7 @@ void Dispatcher::begin_counting(Waiting& waiting, const api::Call& call, std::st
   CallingClient* calling = client_of(call.conn);
   if (calling == nullptr || !call.caller->is_program() || !is_for_keys(operation)) return;
   activity::Client& client = calling->figures();
-  if (!client.ledger() || client.ledger()->name != application)
+  if (!client.ledger() || client.ledger()->name != application || client.ledger()->is_retired)
     client.join(activity_.ledger_of(*call.caller));
   client.protocol = protocol_of(operation);
   client.heard_at = now.mono;

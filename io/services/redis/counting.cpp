@@ -58,9 +58,9 @@ void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cos
                                 : info->is_internal() ? kConfigName
                                                       : info->name;
   const bool has_failed = one.output[reply_at] == '-';
-  if (name.data() != last_counted_.name || has_failed != last_counted_.has_failed)
-    last_counted_ = {name.data(), has_failed, &metrics_.redis_commands[{name, has_failed}]};
-  ++*last_counted_.count;
+  uint64_t*& of_node = command_counts_[name.data()][has_failed ? 1 : 0];
+  if (of_node == nullptr) of_node = &metrics_.redis_commands[{name, has_failed}];
+  ++*of_node;
   activity::Ledger* ledger = one.client.ledger().get();
   if (ledger == nullptr) return;
   ++one.client.requests;

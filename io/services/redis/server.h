@@ -7,6 +7,7 @@
 // they were sent.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -244,12 +245,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   Metrics& metrics_;
   const Instant started_;
   Now now_;  // of the call that is being served
-  // Its place in Metrics::redis_commands, since pipelines repeat a command.
-  struct {
-    const char* name = nullptr;
-    bool has_failed = false;
-    uint64_t* count = nullptr;
-  } last_counted_;
+  // Places in Metrics::redis_commands, by the address of a command's name, which is found much faster.
+  std::unordered_map<const char*, std::array<uint64_t*, 2>> command_counts_;
   ScanCursors cursors_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
   size_t unanswered_ = 0;  // groups, also of clients that have left

@@ -65,6 +65,9 @@ class Replicas(Ctl):
                     return not waiting
 
                 wait_for("a write through each replica", all_have_written)
+                # A replica asks the other replicas through the leader.
+                wait_for("the activity of all nodes", lambda: set(cluster.replicas[0].ask("GET", "/api/v1/activity").json()["nodes"]) ==
+                         {node.name for node in cluster.nodes})
                 operator = self.operator(cluster)
                 shown = self.ok(operator.run("status", *operator.flags([first]), PATRONUS_TOKEN=str(first.token)))
                 self.ok(operator.run("doctor", *operator.flags([first]), PATRONUS_TOKEN=str(first.token)))

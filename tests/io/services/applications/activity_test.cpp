@@ -128,6 +128,7 @@ TEST_F(ApplicationActivity, ANewApplicationInheritsNothingFromARemovedOne) {
   EXPECT_TRUE(get<contract::SlowCommands>("/applications/blog/slow", next).items.empty());
   const auto body = get<contract::ApplicationActivity>("/applications/blog/activity", next);
   EXPECT_TRUE(body.busiest_keys.empty() && body.commands.empty());
+  EXPECT_EQ(get<contract::ApplicationClients>("/applications/blog/clients", next).total, 0U);
 }
 
 TEST_F(ApplicationActivity, AFullApplicationHasOneFindingAndAFullCacheHasNone) {
