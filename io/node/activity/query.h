@@ -11,7 +11,7 @@
 namespace patronus::activity {
 
 enum class Topic : uint8_t {
-  kSummary,  // of all applications
+  kSummary = 1,  // of all applications
   kHistory,
   kClients,
   kSlow,

@@ -17,7 +17,7 @@
 
 namespace patronus::activity {
 
-enum class Protocol : uint8_t { kHttp, kRedis, kEtcd };
+enum class Protocol : uint8_t { kHttp = 1, kRedis, kEtcd };
 [[nodiscard]] std::string_view protocol_name(Protocol protocol);
 
 // A report's size limits all of its texts and lists.

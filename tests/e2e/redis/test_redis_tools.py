@@ -112,6 +112,7 @@ class Tools(Ctl):
         self.assertEqual({one["node"] for one in slow}, {node.name for node in self.cluster.nodes})
         self.assertIn("eval for i = 1, 2e7 do end 1 report", self.ctl("slow", "shop").stdout)
         top = self.ctl("top").stdout
+        self.assertEqual(top.splitlines()[1].split()[5], "4", "the slow commands of all nodes")
         self.assertEqual([line.split()[0] for line in top.splitlines()], ["NAME", "shop", "jobs"], top)
         self.saw(top)
 

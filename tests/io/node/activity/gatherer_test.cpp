@@ -9,7 +9,10 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
+
+#include "core/base/archive.h"
 
 namespace patronus::activity::gatherer_test {
 namespace {
@@ -80,6 +83,20 @@ class Gathering : public ::testing::Test {
   Now now_{Instant{1}, {}};
   uint64_t random_ = 0;
 };
+
+TEST(Messages, EachTopicAndEachPartOfAReportCanBeDecoded) {
+  for (Topic topic = Topic::kSummary; topic <= Topic::kRedisMonitor;
+       topic = Topic(static_cast<int>(topic) + 1)) {
+    const Query query{topic, "shop", 1, {"id", "2"}, 3};
+    EXPECT_EQ(deserialized<Query>(serialized(query)), query);
+  }
+  // Default values have the shortest encodings, and the first enumerators.
+  Report report;
+  const auto add_one = [](auto&... lists) { (lists.emplace_back(), ...); };
+  add_one(report.summary, report.periods, report.all_work, report.commands, report.keys, report.sources,
+          report.clients, report.slow, report.redis.lines);
+  EXPECT_EQ(serialized(deserialized<Report>(serialized(report)).value_or(Report{})), serialized(report));
+}
 
 TEST_F(Gathering, AMemberAndAReplicaEachReachAllNodes) {
   ASSERT_TRUE(ask("b") && ask("r1"));
