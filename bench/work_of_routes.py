@@ -17,7 +17,8 @@ USERS = 9900
 CASES = """
 GET /; GET /.well-known/jwks.json; GET /assets/{version}/{file}; GET /health; GET /health/leader; GET /health/live
 GET /health/ready?verbose; GET /health/weight; GET /metrics; GET /version; GET openapi.json; GET /pki/ca.crl refused
-GET /pki/ca.crt refused; GET /_patronus/login refused; GET access-points
+GET /pki/ca.crt refused; GET /_patronus/login refused; GET /_patronus/logout refused; POST /_patronus/logout refused
+GET /_patronus/host; GET access-points
 GET state?limit=1000; GET state/{namespace}?limit=1000&meta; GET state/{namespace}/watch?from_revision=1; POST state/watch watches
 PUT state/{namespace}/{key} value; GET state/{namespace}/{key}; DELETE state/{namespace}/{key} new_key
 POST state/{namespace}/batch batch; POST redis/{namespace}/write members; POST redis/{namespace}/read all_members

@@ -59,6 +59,32 @@ bool is_ascii(std::string_view text) {
 std::string composed(std::string_view text) { return normalized(text, UTF8PROC_COMPOSE); }
 std::string decomposed(std::string_view text) { return normalized(text, UTF8PROC_DECOMPOSE); }
 
+std::string folded(std::string_view text) {
+  if (is_ascii(text)) return ascii_lower(text);
+  // The options are bits of one enumeration.
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange)
+  constexpr auto kOptions = static_cast<utf8proc_option_t>(
+      UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_STRIPMARK | UTF8PROC_IGNORE);
+  std::string result;
+  for_each_code_point(text, [&](int32_t point, std::string_view bytes) {
+    std::array<utf8proc_int32_t, 32> parts{};  // the longest decomposition has 18
+    // Upper case first: the Turkish "ı" has no folding, but becomes "I".
+    const utf8proc_ssize_t count =
+        point == kInvalidByte
+            ? -1
+            : utf8proc_decompose_char(utf8proc_toupper(point), parts.data(), parts.size(), kOptions, nullptr);
+    if (count < 0 || static_cast<size_t>(count) > parts.size()) {
+      result += bytes;
+      return;
+    }
+    for (size_t i = 0; i < static_cast<size_t>(count); ++i) {
+      std::array<utf8proc_uint8_t, 4> encoded{};
+      result.append(encoded.begin(), encoded.begin() + utf8proc_encode_char(parts[i], encoded.data()));
+    }
+  });
+  return result;
+}
+
 // Lower case, not case folding: folding would make "straße" and "strasse" one address.
 bool is_worth_composing(std::string_view text) {
   constexpr size_t kMarksInARowMax = 8;

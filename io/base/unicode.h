@@ -24,6 +24,10 @@ namespace patronus {
 // The one spelling of an email address: without stray spaces, in lower case, composed.
 [[nodiscard]] std::string normal_email(std::string_view address);
 
+// What is left of the text for a program that ignores case, accents, invisible characters and compatibility
+// forms: "Ädmin" and "ａｄｍｉｎ" both give "admin". It takes linear time. Invalid bytes stay.
+[[nodiscard]] std::string folded(std::string_view text);
+
 // Replaces what a terminal would execute, or what changes the order of the text around it, by \uXXXX: control
 // characters other than those in `kept`, bidirectional controls, and invalid bytes. JSON stays equal JSON.
 [[nodiscard]] std::string for_terminal(std::string_view text, std::string_view kept = "");

@@ -9,7 +9,9 @@ std::span<const Operation> access_point_operations();
 std::span<const Operation> activity_operations();
 std::span<const Operation> admin_operations();
 std::span<const Operation> alarm_operations();
+std::span<const Operation> application_check_operations();
 std::span<const Operation> application_login_operations();
+std::span<const Operation> application_logout_operations();
 std::span<const Operation> application_operations();
 std::span<const Operation> archive_operations();
 std::span<const Operation> audit_operations();
@@ -87,7 +89,9 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"auth", session_operations},
                                    {"users", user_operations},
                                    {"users", token_operations},
+                                   {"applications", application_check_operations},
                                    {"applications", application_login_operations},
+                                   {"applications", application_logout_operations},
                                    {"applications", application_operations},
                                    {"applications", key_survey_operations},
                                    {"applications", activity_operations},

@@ -42,6 +42,8 @@ constexpr Row kRows[] = {
     {kNobody,   kAll,       "POST",   "/api/v1/auth/invitation"},
     {kNobody,   kAll,       "GET",    "/_patronus/login"},
     {kNobody,   kNone,      "POST",   "/api/v1/auth/recover"},
+    {kNobody,   kAll,       "GET POST", "/_patronus/logout"},
+    {kNobody,   kAll,       "GET",    "/_patronus/host"},
     {kMember,   kAll,       "GET",    "/api/v1/auth/me"},
     {kMember,   kUnlimited, "GET",    "/api/v1/auth/check"},
     {kMember,   kUsers,     "POST",   "/api/v1/auth/logout /api/v1/auth/change-password"},

@@ -149,7 +149,8 @@ api::Who Dispatcher::identify(const api::Operation& operation, const api::Call& 
   }
   if (operation.need != api::Need::kApplication)
     return api::identify(gateway_, node_.crypto, call.request, call.remote.secure, now, stale_will_do);
-  const std::string host = api::application_host(node_.settings.values(), call.request);
+  const std::string host =
+      api::application_host(node_.settings.values(), gateway_.store().registry(), call.request);
   return api::identify_at_application(gateway_, node_.crypto, call.request, host, now, stale_will_do);
 }
 

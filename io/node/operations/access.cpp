@@ -180,14 +180,18 @@ std::optional<Problem> namespace_problem(const Gateway& gateway, const Caller& c
                                 " it; an administrator gives one with patronusctl namespace grant");
 }
 
-std::string application_host(const LiveSettings& settings, const http::Request& request) {
+bool is_application_host(const LiveSettings& settings, const Registry& registry, std::string_view host) {
+  return std::ranges::count(settings.application_hosts, host) > 0 || !registry.application_at(host).empty();
+}
+
+std::string application_host(const LiveSettings& settings, const Registry& registry,
+                             const http::Request& request) {
   const std::vector<std::string_view> given = request.all("x-forwarded-host");
   if (given.size() != 1) return {};
   std::string host(given.front());
   std::transform(host.begin(), host.end(), host.begin(), http::to_lower);
   if (host.ends_with(":443")) host.resize(host.size() - 4);
-  const auto& hosts = settings.application_hosts;
-  return std::find(hosts.begin(), hosts.end(), host) == hosts.end() ? std::string() : host;
+  return is_application_host(settings, registry, host) ? host : std::string();
 }
 
 }  // namespace patronus::api

@@ -58,8 +58,12 @@ using Who = std::variant<Nobody, Caller, NotYet, Problem>;
 [[nodiscard]] UserRole role_of(Need need);
 [[nodiscard]] std::optional<UserRole> role_of(std::string_view text);
 
-// The host of the application that the request is for, as its load balancer says. Empty if it is unknown or
-// not among the settings.
-[[nodiscard]] std::string application_host(const LiveSettings& settings, const http::Request& request);
+// Whether users may log in at this host: it is an application's, or in the setting app_hosts.
+[[nodiscard]] bool is_application_host(const LiveSettings& settings, const Registry& registry,
+                                       std::string_view host);
+// The host of the application that the request is for, as its load balancer says. Empty if it is missing,
+// repeated or no application's.
+[[nodiscard]] std::string application_host(const LiveSettings& settings, const Registry& registry,
+                                           const http::Request& request);
 
 }  // namespace patronus::api

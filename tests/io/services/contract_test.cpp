@@ -273,6 +273,9 @@ void Contract::check_users() {
         R"({"challenge":")" + challenge + R"(","url":"https://app.example.org/"})");
   check("applicationLogin", "GET /_patronus/login?code=x&to=/", 403, "",
         "X-Forwarded-Host: app.example.org\r\n");
+  check("applicationHost", "GET /_patronus/host", 200, "", "X-Forwarded-Host: app.example.org\r\n");
+  check("applicationLogoutLink", "GET /_patronus/logout", 200, "", "X-Forwarded-Host: app.example.org\r\n");
+  check("applicationLogout", "POST /_patronus/logout", 200, "", "X-Forwarded-Host: app.example.org\r\n");
   check("logout", "POST /api/v1/auth/logout", 204);
 }
 

@@ -377,9 +377,9 @@ TEST(Permissions, OtherMethodsAndUnknownParametersAreRefused) {
   Stage stage;
   stage.api.token = stage.admin;
   // Other programs call these, and may add what they want.
-  const std::set<std::string> lenient{"GET /",        "GET /assets/{version}/{file}",
-                                      "GET /metrics", "GET /api/v1/openapi.json",
-                                      "GET /version", "GET /api/v1/auth/sso/callback"};
+  const std::set<std::string> lenient{
+      "GET /",        "GET /assets/{version}/{file}",  "GET /metrics",          "GET /api/v1/openapi.json",
+      "GET /version", "GET /api/v1/auth/sso/callback", "GET /_patronus/logout", "POST /_patronus/logout"};
   for (const std::string& route : routes()) {
     Request request = request_for(route);
     const std::string method = route.substr(0, route.find(' '));

@@ -40,6 +40,8 @@ inline std::map<std::string, Details> details_of_accounts() {
        {"", "?to=/&code={secret}",
         "X-Forwarded-Host: app.example.org\r\nX-Request-Id: 1\r\nCookie: "
         "__Host-patronus_login={attempt}\r\n"}},
+      {"GET /_patronus/logout", {"", "", "X-Forwarded-Host: app.example.org\r\n"}},
+      {"POST /_patronus/logout", {"", "", "X-Forwarded-Host: app.example.org\r\n"}},
       {"POST /api/v1/users", {user + R"(,"role":"viewer"})"}},
       {"POST /api/v1/users/invitations", {R"({"email":"i@example.org","name":"I","role":"viewer"})"}},
       {"POST /api/v1/auth/invitation", {R"({"token":"{secret}"})"}},
