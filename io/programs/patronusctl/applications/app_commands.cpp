@@ -12,6 +12,7 @@
 #include "io/base/values/duration.h"
 #include "io/contract/accounts/users.h"
 #include "io/programs/patronusctl/applications/credentials.h"
+#include "io/programs/patronusctl/applications/rule_commands.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/field_options.h"
@@ -278,6 +279,7 @@ void add_app_commands(const Verb& top) {
       app.add("set", "Changes the settings that are given, and keeps the others. none removes one.",
               {set_application, given}, {name}),
       given);
+  add_rule_commands(app);
   app.add("rotate", "Makes a new token. The former one stays valid during the overlap.",
           {rotate_application, given},
           {name,
