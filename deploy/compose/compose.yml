@@ -199,9 +199,11 @@ services:
       FRONT_NODE6: dashboard6:8443
       FRONT_NODE7: dashboard7:8443
       FRONT_REPLICAS_DNS: replica
+      FRONT_LUA: /usr/local/etc/haproxy/login.lua
     volumes:
       - certificates:/etc/patronus/tls:ro
       - ../haproxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro
+      - ../haproxy/login.lua:/usr/local/etc/haproxy/login.lua:ro
 
   prometheus:
     image: prom/prometheus:v2.53.3

@@ -1,17 +1,17 @@
 # An application behind Traefik 3, whose users log in to the dashboard of Patronus. For the file provider; change the names:
 #
-#   app.example.org              the application; the nodes need it in PATRONUS_APP_HOSTS
+#   app.example.org              the application: patronusctl app add NAME --host app.example.org
 #   127.0.0.1:3000               its server
 #   dashboard.example.org        the dashboard's load balancer: PATRONUS_PUBLIC_URL
 #   /etc/traefik/patronus-ca.crt the authority of the load balancer's certificate
 #
-# The entry point must not trust forwarded headers of clients, which is the default. The rules about Upgrade let only WebSockets have a
+# The entry point must not trust forwarded headers of clients, which is the default. The rule about Upgrade lets only WebSockets have a
 # tunnel: nobody checks what a client sends through it.
 http:
   routers:
-    # Where the dashboard sends the browser after the login.
+    # Where the dashboard sends the browser after the login, and where users log out.
     app-login:
-      rule: Host(`app.example.org`) && Path(`/_patronus/login`)
+      rule: Host(`app.example.org`) && (Path(`/_patronus/login`) || Path(`/_patronus/logout`))
       priority: 3000
       service: patronus
       tls: {}
@@ -19,26 +19,16 @@ http:
       observability:
         accessLogs: false
 
-    # Only for operators and administrators. Not PathPrefix: some applications take /Admin for /admin.
-    app-operators:
-      rule: >-
-        Host(`app.example.org`) && PathRegexp(`(?i)^/+admin`)
-        && (!HeaderRegexp(`Upgrade`, `.`) || HeaderRegexp(`Upgrade`, `(?i)^websocket$`))
-      priority: 2000
-      middlewares: [patronus-clean, patronus-operator]
-      service: app
-      tls: {}
-
-    # Everybody who is logged in is at least a member.
+    # The nodes decide who may open which path: patronusctl app rule add --help.
     app:
       rule: Host(`app.example.org`) && (!HeaderRegexp(`Upgrade`, `.`) || HeaderRegexp(`Upgrade`, `(?i)^websocket$`))
       priority: 1000
-      middlewares: [patronus-clean, patronus-member]
+      middlewares: [patronus-clean, patronus-check]
       service: app
       tls: {}
 
   middlewares:
-    # The client's own headers go first. Some servers for Python take the last two for the load balancer's.
+    # The client's own headers go first. Some frameworks take the last four for the path.
     patronus-clean:
       headers:
         customRequestHeaders:
@@ -49,20 +39,16 @@ http:
           Remote_Groups: ""
           Script_Name: ""
           Path_Info: ""
+          X-Original-URL: ""
+          X-Rewrite-URL: ""
 
-    patronus-member:
-      forwardAuth: &check
-        # To require a group too, append for example &group=shop.
-        address: https://dashboard.example.org/api/v1/auth/check?role=member
+    patronus-check:
+      forwardAuth:
+        address: https://dashboard.example.org/api/v1/auth/check
         tls:
           ca: /etc/traefik/patronus-ca.crt
         # Cookie and Authorization: what the application may see of them.
         authResponseHeaders: [Remote-User, Remote-Email, Remote-Role, Remote-Name, Remote-Groups, Cookie, Authorization]
-
-    patronus-operator:
-      forwardAuth:
-        <<: *check
-        address: https://dashboard.example.org/api/v1/auth/check?role=operator
 
   services:
     app:

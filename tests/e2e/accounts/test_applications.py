@@ -119,7 +119,7 @@ def start_caddy(authority: Authority, pem: Path, port: int, application: str, da
              "Host dashboard.example.org": f"Host 127.0.0.1:{dashboard_port}",
              "/etc/caddy/patronus-ca.crt": str(authority.certificate)}
     # Debian's version 2.6 has other names for these.
-    names |= {"tls_trust_pool file": "tls_trusted_ca_certs", "log_skip": "skip_log", "{args[0]}": "{args.0}"}
+    names |= {"tls_trust_pool file": "tls_trusted_ca_certs", "log_skip": "skip_log"}
     configuration = directory / "Caddyfile"
     configuration.write_text("{\n\tadmin off\n\tauto_https disable_redirects\n}\n" + example(CADDY, names))
     return Proxy([found("caddy"), "run", "--config", str(configuration)], directory, port, authority.client_context())
@@ -168,7 +168,8 @@ class Applications(Case):
         self.behind = {"HAProxy": f"https://app.test:{port}", "nginx": f"https://app.test:{self.nginx_port}",
                        "Caddy": f"https://app.test:{self.caddy_port}"}
         self.for_chromium = f"https://localhost:{port}"  # a name that it can look up
-        hosts = [urlsplit(url).netloc for url in (*self.behind.values(), self.for_chromium)]
+        # HAProxy has its rules in variables. The others' are in the cluster: _add_application().
+        hosts = [urlsplit(url).netloc for url in (self.behind["HAProxy"], self.for_chromium)]
         for node in self.cluster.nodes:
             node.environment |= {"PATRONUS_PUBLIC_URL": self.dashboard, "PATRONUS_APP_HOSTS": ", ".join(hosts)}
 
@@ -180,6 +181,7 @@ class Applications(Case):
             for proxy in proxies:
                 self.addCleanup(proxy.program.kill)
             self._add_user()
+            self._add_application()
             browser = Browser(self.authority)
             try:
                 for url in self.behind.values():
@@ -188,6 +190,9 @@ class Applications(Case):
                     self._check_roles(browser, url)
                     self._check_tricks(browser, url)
                     self._open_three_tabs(url)
+                    self._log_out_at(url)
+                for name in ("nginx", "Caddy"):
+                    self._check_public_path(self.behind[name])
                 self._check_cookies(browser)
                 self._check_programs()
                 with Chromium() as chromium:
@@ -206,6 +211,30 @@ class Applications(Case):
         self.user_id = self.assert_status(node.post("/api/v1/users", USER), 201).json()["id"]
         for group in ("team", "shop"):
             self.assert_status(node.post("/api/v1/groups", {"name": group, "users": [self.user_id]}), 201)
+
+    def _add_application(self) -> None:
+        rules = [{"path": "/admin", "role": "operator"}, {"path": "/static", "public": True}]
+        hosts = [{"host": f"app.test:{port}", "rules": rules} for port in (self.nginx_port, self.caddy_port)]
+        self.assert_status(self.cluster.nodes[0].post("/api/v1/applications", {"name": "app", "hosts": hosts}), 201)
+
+    def _check_public_path(self, url: str) -> None:
+        visitor = Browser(self.authority)
+        told = self._headers(visitor.open(url + "/static/a.css?role=admin&v=1", headers={"X-Original-URL": "/admin"}))
+        self.assertEqual([name for name in told if name.startswith(("remote", "x-original"))], [])
+        forged = visitor.open(url + "/static/a.css", headers={"Remote-User": "root"})
+        self.assertTrue(forged.status == 403 or b"root" not in self.assert_status(forged, 200).body, forged)
+        for path in ("/Static/a.css", "/static.json", "/static/%252e%252e/admin"):
+            self._sent_to_log_in(visitor, url + path)
+
+    def _log_out_at(self, url: str) -> None:
+        browser = Browser(self.authority)
+        self.assert_status(browser.open(self._code(browser, url)), 302)
+        self._refused(browser.open(url + "/_patronus/logout", headers={"Sec-Fetch-Site": "cross-site"}), 403)
+        self.assert_status(browser.open(url), 200)
+        page = self.assert_status(browser.open(url + "/_patronus/logout", "POST", headers={"Origin": url}), 200)
+        self.assertIn("You are logged out", page.text())
+        self._sent_to_log_in(browser, url)
+        wait_for("the dashboard's session to end", lambda: browser.open(f"{self.dashboard}/api/v1/auth/me").status == 401)
 
     def _refused(self, answer: Answer, status: int) -> None:
         """Unlike assert_status(), also by a load balancer or with a page for people."""
@@ -351,6 +380,14 @@ class Applications(Case):
         page.click("form button")
         page.call("waitForURL", wanted)
         page.wait_text(self.user_id)
+        # Another site's link only leads to a question.
+        page.call("goto", self.dashboard + "/health")
+        page.run(f"setTimeout(() => location.assign('{self.for_chromium}/_patronus/logout'))")
+        page.call("waitForURL", f"{self.for_chromium}/_patronus/logout")
+        page.wait_text("Do you want to log out?")
+        page.click("form button")
+        page.call("waitForSelector", "text=Log in again")
+        page.wait_text("You are logged out")
 
     def _plant_a_session(self, chromium: Chromium) -> None:
         """Another application of the domain can set cookies for the dashboard. They must not make a user somebody else."""
