@@ -118,7 +118,8 @@ class WebApplications(Case):
         self.assertEqual(login, self.cluster.balancer.url)
         challenge, _, url = rest.partition("/")
         dashboard = self.client()
-        dashboard.token = dashboard.post("/api/v1/auth/login", {"email": USER["email"], "password": USER["password"]}).json()["access_token"]
+        session = dashboard.post("/api/v1/auth/login", {"email": USER["email"], "password": USER["password"]})
+        dashboard.token = session.json()["access_token"]
         code = dashboard.post("/api/v1/auth/login-codes", {"challenge": challenge, "url": unquote(url)}).json()["location"]
         back = self.open(host, code.removeprefix(f"https://{host}"), {"Cookie": begun.cookies[0].partition(";")[0]})
         return {"Cookie": self.assert_status(back, 302).cookies[0].partition(";")[0]}
@@ -148,7 +149,8 @@ class WebApplications(Case):
         self.ctl(f"group add staff {USER['email']}")
         wait_for("the group to count", lambda: self.open("wiki.example.org", headers=cookie).status == 200)
         told = self.assert_status(self.open("wiki.example.org", "/metrics", cookie, b"x" * 100_000), 200).json()
-        self.assertEqual((told["size"], told["headers"]["remote-name"], told["headers"]["host"]), (100_000, USER["name"], "wiki.example.org"))
+        self.assertEqual(told["size"], 100_000)
+        self.assertEqual((told["headers"]["remote-name"], told["headers"]["host"]), (USER["name"], "wiki.example.org"))
         self.assertNotIn("cookie", told["headers"])
         with WebSocket(self.client(), "/live", {"Host": "wiki.example.org", **cookie}) as stream:
             stream.send(FINAL | TEXT)
