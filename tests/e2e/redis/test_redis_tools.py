@@ -107,7 +107,7 @@ class Tools(Ctl):
         self.wires[2].ask(b"set", b"huge", bytes(1 << 20))
         entries = self.wires[0].ask(b"slowlog", b"get").value
         self.assertEqual([entry.value[3].value[0].value for entry in entries], [b"set", b"eval", b"eval", b"eval"])
-        self.assertEqual(self.connect("jobs", self.cluster.redis_port).ask(b"slowlog", b"get").value.count(entries[0]), 0)
+        self.assertNotIn("huge", repr(self.connect("jobs", self.cluster.redis_port).ask(b"slowlog", b"get")))
         slow = json.loads(self.ctl("slow", "shop", "-o", "json").stdout)["items"]
         self.assertEqual({one["node"] for one in slow}, {node.name for node in self.cluster.nodes})
         self.assertIn("eval for i = 1, 2e7 do end 1 report", self.ctl("slow", "shop").stdout)
