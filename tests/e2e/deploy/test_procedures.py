@@ -83,7 +83,8 @@ class Procedures(Case):
         self.assertEqual((redis["url"], redis["advice"], len(etcd["endpoints"])), ("rediss://dashboard.example.org:6379", None, 3))
         token = self.manual.sh("dashboard1", "patronusctl token add visitor --role operator --redis visitor --etcd visitor").strip()
         authority = "--cacert /etc/patronus/tls/ca.crt"
-        self.manual.wait("dashboard2", f"redis-cli -u rediss://visitor:{token}@balancer:6379 {authority} client info | grep ' addr=10.77.0.2:'")
+        client = f"redis-cli -u rediss://visitor:{token}@balancer:6379 {authority}"
+        self.manual.wait("dashboard2", f"{client} client info | grep ' addr=10.77.0.2:'")
         self.manual.sh("dashboard2", f"etcdctl --endpoints {','.join(etcd['endpoints'])} {authority} --user visitor:{token} put a 1")
         self.assertIn("nothing has changed", self.manual.run(renew))
 
