@@ -127,7 +127,6 @@ class WebApplications(Case):
     def test_one_command_adds_an_application(self) -> None:
         with self.cluster.start() as cluster:
             self.user_id = self.assert_status(cluster.nodes[0].post("/api/v1/users", USER), 201).json()["id"]
-            self.ctl(f"config set public_url {cluster.balancer.url}")
             self.ctl(f"app add wiki --host wiki.example.org --group staff --upstream {self.first.address}")
             self.assertEqual(self.open("wiki.example.org").status, 401)
             cookie = self.log_in("wiki.example.org")

@@ -8,9 +8,9 @@
 
 #include "io/base/limits.h"
 #include "io/base/text.h"
-#include "io/base/values/address.h"
 #include "io/base/values/duration.h"
 #include "io/contract/accounts/users.h"
+#include "io/contract/applications/host_text.h"
 #include "io/programs/patronusctl/applications/credentials.h"
 #include "io/programs/patronusctl/applications/rule_commands.h"
 #include "io/programs/patronusctl/client/commands.h"
@@ -44,8 +44,8 @@ std::vector<std::string> unless_none(const std::vector<std::string>& given) {
 // A new host gets the upstreams and rules of the first present one, so that it is no more open than that.
 void take_hosts(const std::vector<std::string>& names, std::vector<contract::LoginHost>& hosts) {
   std::vector<contract::LoginHost> wanted;
-  for (const std::string& typed : unless_none(names)) {
-    const std::string name = host_in_url(trimmed(typed)).value_or(typed);
+  for (std::string name : unless_none(names)) {
+    if (const auto reason = api::normalize_host(name)) throw Stop{kUsage, "--host '" + name + "' " + *reason};
     const auto present = std::ranges::find(hosts, name, &contract::LoginHost::host);
     wanted.push_back(present != hosts.end() ? *present
                      : hosts.empty()        ? contract::LoginHost()
@@ -110,6 +110,7 @@ int add_application(Cluster& cluster, const AppGiven& given) {
   if (!given.preset.empty() || !given.out.empty()) files = unused_files(given.out, wanted.name);
   const auto token = call(cluster, to(contract::kAddApplication).with(wanted));
   const int code = print_credentials(cluster, wanted, *token, files);
+  if (!wanted.hosts.empty()) prepare_login_page(cluster);
   warn_of_missing_groups(cluster, given);
   warn_of_large_quota(cluster, wanted.quota_bytes);
   return code;
@@ -159,6 +160,7 @@ int set_application(Cluster& cluster, const AppGiven& given) {
   if (needs_token)
     print_warning("its token doesn't permit the new protocol; patronusctl app rotate " + given.name +
                   " makes one that does");
+  if (!given.hosts.empty()) prepare_login_page(cluster);
   warn_of_missing_groups(cluster, given);
   if (given.fields.given().contains("quota_bytes")) warn_of_large_quota(cluster, application->quota_bytes);
   return kOk;
