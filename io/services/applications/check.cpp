@@ -144,7 +144,7 @@ Step ask_to_log_in(const View& node, const Call& call, const std::string& host) 
   const std::string location = settings.public_url + (is_browser ? "/?return=" : "/#/return/") +
                                auth::challenge_of(attempt, node.crypto) + "/" + as_query_value(url);
   http::Response response = login_page(401, "Log in",
-                                       "<meta http-equiv=\"refresh\" content=\"0; url=" + location +
+                                       R"(<meta http-equiv="refresh" content="0; url=)" + location +
                                            "\"><p><a href=\"" + location + "\">Log in</a></p>");
   response.problem = "unauthorized";
   response.headers.push_back({"WWW-Authenticate", "Bearer"});
