@@ -130,6 +130,25 @@ Response get_application(Execution& run) {
   return application_response(run, all.at(run.arg("name")), run.sees_grants);
 }
 
+// Of the figures, the model knows only who may see keys of the namespace `_examined` in them. The node judges
+// that when it has the figures, which may be later.
+Response watch_application(Execution& run) {
+  get_application(run);
+  bool may_read = false;
+  for (int64_t later = run.revision; later <= run.latest; ++later)
+    may_read = may_read ||
+               rank_in(rights_of(run.state_at(later), run.credential), run.arg("_examined")) >= Rank::kViewer;
+  return {200, object({{"names_keys", may_read ? anything() : Json(false)}})};
+}
+
+Response watch_clients(Execution& run) {
+  const Rights first = rights_of(run.state_at(run.credential.since), run.credential);
+  if ((first.is_token || first.rank < Rank::kViewer) &&
+      rank_in(rights_of(run.state, run.credential), run.arg("name")) < Rank::kViewer)
+    refuse(403, "forbidden");
+  return watch_application(run);
+}
+
 Response not_stored(const State& state, const std::string& name) {
   const bool has_only_tokens = !state.applications.contains(name) && all_applications(state).contains(name);
   return {has_only_tokens ? 409 : 404, object({{"code", has_only_tokens ? "not_adopted" : "not_found"}})};
@@ -351,6 +370,10 @@ constexpr Operation kApplicationOperations[] = {
     {"GET /api/v1/applications", list_applications},
     {"POST /api/v1/applications", add_application},
     {"GET /api/v1/applications/{name}", get_application},
+    {"GET /api/v1/applications/{name}/keys", watch_application},
+    {"GET /api/v1/applications/{name}/activity", watch_application},
+    {"GET /api/v1/applications/{name}/clients", watch_clients},
+    {"GET /api/v1/applications/{name}/slow", watch_clients},
     {"PUT /api/v1/applications/{name}", set_application},
     {"DELETE /api/v1/applications/{name}", remove_application},
     {"POST /api/v1/applications/{name}/rotate", rotate_application},

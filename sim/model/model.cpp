@@ -332,6 +332,7 @@ std::optional<Response> Model::read_at(int64_t revision, const Call& call, int64
   run.sees_grants =
       permits(rights_of(*at(call.credential.since).state, call.credential), "GET /api/v1/groups", "");
   run.state_at = [this](int64_t earlier) -> const State& { return *at(earlier).state; };
+  run.latest = this->revision();
   run.latest_wall_ms = wall_ms(now_ms) + kWallErrorMs;
   run.lag_ms = (now_ms - moment.committed_ms) * 11 / 10 + kCommitDelayMaxMs;
   const Response response = run_request(run);

@@ -181,7 +181,8 @@ struct Execution {
   History done = {};
   int64_t script_ms = 0;  // the lease time at which the leader ran the request's scripts
   std::function<const State&(int64_t revision)> state_at = nullptr;
-  Json planned = {};  // the fields of plan() that the entry tells
+  int64_t latest = 0;  // of a read: the revision when its response arrived
+  Json planned = {};   // the fields of plan() that the entry tells
 
   bool has_arg(const std::string& name) const { return request.args.contains(name); }
   // Empty or 0 if it is missing. Quotes around a number don't count.

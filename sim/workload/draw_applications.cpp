@@ -35,7 +35,7 @@ Json draw_application_settings(const Draw& d, const std::string& name, bool is_n
     body = with(body, {{"quota_bytes", 200 + d.number(d.profile.fills_quota ? 20'000 : 1'200)}});
   if (d.profile.small_quotas)
     body = with(body, {{"eviction", d.pick({"none", "expiring", "expiring", "oldest", "oldest"})}});
-  if (d.chance(200)) body = with(body, {{"connections_max", 100}, {"work_percent", 20 + d.number(80)}});
+  if (d.chance(200)) body = with(body, {{"connections_max", 100}, {"work_percent", d.chance(700) ? 1 : 50}});
   return body;
 }
 
@@ -69,14 +69,18 @@ Request draw_rotation(Draw& d) {
   return request;
 }
 
-// Who asks for tokens is judged by the role at two moments.
+// Who asks for tokens or figures is judged by the role at two moments.
 Request draw_application_read(Draw& d) {
   const model::Credential& caller = d.pick_of(d.credentials);
-  if (d.chance(400) ||
+  if (d.chance(200) ||
       (caller.kind == model::Credential::Kind::kSession && !d.has_fixed_role(caller.principal)))
     return d.with_consistency(d.paged({"GET /api/v1/applications"}));
   d.caller = caller;
-  return d.with_consistency(about_an_application(d, "GET"));
+  if (d.chance(300)) return d.with_consistency(about_an_application(d, "GET"));
+  Request request = about_an_application(
+      d, "GET", d.pick({"/keys", "/keys", "/activity", "/activity", "/clients", "/slow"}));
+  request.args["_examined"] = d.chance(600) ? request.args.at("name") : d.space();
+  return request;
 }
 
 // The order of eviction shows only where keys of several namespaces meet, and many have a time to live.
@@ -118,7 +122,7 @@ constexpr Choice kKindsOfApplicationRequests[] = {
      [](Draw& d) {
        return d.idempotent(d.if_unchanged(about_an_application(d, "DELETE"), d.state().applications));
      }},
-    {6, draw_application_read},
+    {10, draw_application_read},
     {3, [](Draw& d) { return draw_from(d, namespace_choices()); }},
     {42, draw_as_an_application},
 };

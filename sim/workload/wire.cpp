@@ -88,6 +88,17 @@ std::vector<model::Words> redis_pipeline(const model::Request& request, const mo
   return pipeline;
 }
 
+// For the figures of an application.
+bool names_keys_of(const Json& body, const std::string& space) {
+  const auto names_one = [&](const Json& item) {
+    return model::text_of(item, "namespace") == space &&
+           (!model::text_of(item, "key").empty() || !model::list_of(item, "arguments").empty());
+  };
+  return std::ranges::any_of(body.get<picojson::object>(), [&](const auto& field) {
+    return std::ranges::any_of(model::list_of(body, field.first), names_one);
+  });
+}
+
 WireResult upgrade_pending() {
   return {WireResult::Kind::kResponse, {409, model::object({{"code", "upgrade_pending"}})}};
 }
@@ -187,6 +198,8 @@ WireResult decode_http(const model::Request& request, const HttpAnswer& response
       return std::ranges::count(model::kSpaces, model::text_of(item, "name")) == 0;
     });
   }
+  if (status == 200 && request.args.contains("_examined"))
+    body = model::object({{"names_keys", names_keys_of(body, request.args.at("_examined"))}});
   if (status < 400) return {kResponse, {status, body, etag}};
   if (request.is_etcd()) return decode_etcd_error(status, body);
   if (model::text_of(body, "code") == "quota_exceeded") return {kResponse, {status}};
