@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Counts the instructions that a node's event loop executes for a small request, with valgrind's callgrind. Unlike times, these
 counts show a difference of one percent. Exit code: 0, or 1 if they could not be measured."""
+# flake8: noqa: E402
 
 from __future__ import annotations
 
